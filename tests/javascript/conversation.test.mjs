@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { Conversation } from "../../zmqchat/pages/chat/conversation.js";
-import { History } from "../../zmqchat/pages/chat/history.js";
+import { Conversation } from "../../zmqchat/pages/client/conversation.js";
+import { History } from "../../zmqchat/pages/client/history.js";
 
 const some = (...seqs) => seqs.map((seq) => ({ seq, msg: `m${seq}` }));
 const seqs = (conversation) => conversation.messages.map(({ seq }) => seq);

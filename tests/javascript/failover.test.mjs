@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { retryDelayMs } from "../../zmqchat/pages/net/backoff.js";
-import { NodeList } from "../../zmqchat/pages/net/nodes.js";
+import { retryDelayMs } from "../../zmqchat/pages/client/backoff.js";
+import { NodeList } from "../../zmqchat/pages/client/nodes.js";
 
 test("the longest delay doubles from half a second to thirty; the shortest is 0", () => {
   const longest = [0, 1, 2, 5, 6, 50].map((failures) => retryDelayMs(failures, () => 1));

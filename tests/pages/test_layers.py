@@ -10,7 +10,7 @@ from pathlib import Path
 from zmqchat.web.assets.bundle import PAGES_DIR
 
 # Each of these folders imports only from those before it. Every page may import from all of them.
-SHARED = ("styles", "ui", "net", "compose", "chat", "shell")
+SHARED = ("client", "styles", "ui", "net", "compose", "chat", "shell")
 # The pages that build on other pages.
 BUILDS_ON = {
     "framed": {"customer"},

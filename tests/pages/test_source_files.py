@@ -17,7 +17,7 @@ from zmqchat.web.assets.bundle import PAGE_CATALOGUES
 from zmqchat.web.assets.widget_bundle import card_script, widget_script
 
 SCRIPTS = sorted(PAGES.rglob("*.js"))
-PROTOCOL = (PAGES / "net/protocol.js").read_text(encoding="utf-8")
+PROTOCOL = (PAGES / "client/protocol.js").read_text(encoding="utf-8")
 
 # Every API that makes a browser interpret text as markup or code.
 SINKS = re.compile(

@@ -30,7 +30,7 @@ def test_credentials_depend_on_the_node(page: Page) -> None:
     """The cookie goes only to the page's node, and still works after the renewal token expires."""
     shown = run(
         page,
-        "net/credentials.js",
+        "client/credentials.js",
         """const here = location.origin, there = "http://127.0.0.1:1";
         const both = (c) => [here, there].map((node) => {
             const proof = c.authFor(node);
@@ -62,7 +62,7 @@ def test_retries_preserve_message_order(page: Page) -> None:
     """Messages written during the retry delay queue behind the rejected ones."""
     sent = run(
         page,
-        "compose/unsent.js",
+        "client/unsent.js",
         """localStorage.clear();
         const sent = [];
         const send = (event) => { sent.push(event.data); return true; };

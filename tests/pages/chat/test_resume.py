@@ -104,7 +104,7 @@ def test_edits_are_loaded_without_resume(page: Page) -> None:
     """The connection opens during the first history load; later, a RESUME times out."""
     texts = page.evaluate(
         """async () => {
-            const { OpenConversation } = await import("/pages/chat/open-conversation.js");
+            const { OpenConversation } = await import("/pages/client/open-conversation.js");
             const stored = [1, 2, 3].map((seq) => ({ seq, msg: "old" }));
             const edit = (seq) => (stored[seq - 1] = { seq, msg: "new", version: 1 });
             const history = async (_name, { after }) => ({

@@ -112,7 +112,7 @@ def test_replayed_edits_are_not_unread(windows: Windows, nodes: list[str]):
     counts = page.evaluate(
         """async () => {
             const { HostEvents } = await import("/pages/customer/host-events.js");
-            const { KEY } = await import("/pages/net/protocol.js");
+            const { KEY } = await import("/pages/client/protocol.js");
             const hidden = { value: "hidden", configurable: true };
             Object.defineProperty(document, "visibilityState", hidden);
             const counts = [];

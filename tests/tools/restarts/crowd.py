@@ -1,6 +1,6 @@
 """Thousands of simulated pages, in a separate process so that they don't delay timed clients.
 
-Like the real page (``zmqchat/pages/net/connection.js``), each requests an address from the
+Like the real page (``zmqchat/pages/client/connection.js``), each requests an address from the
 known nodes, with randomised backoff. It is minimal, since it shares the machine with the nodes.
 Each has a separate address in 127.0.0.0/8, so that the nodes can use their default limits.
 """

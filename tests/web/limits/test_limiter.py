@@ -53,7 +53,7 @@ async def test_rest_requests_are_limited_per_address(tmp_path: Path) -> None:
     few = Limits(requests_per_address_per_s=0.1)
     async with one_node(tmp_path, limits=few, operators=[]) as node:
         url = node.record.url
-        for path in ("/", "/desk", "/widget.js", "/pages/net/rest.js"):
+        for path in ("/", "/desk", "/widget.js", "/pages/client/rest.js"):
             assert (await fetch(url + path)).code == 200
         statuses = [(await fetch(f"{url}{path}")).code for path in ("/livez", "/api/online")]
         assert statuses == [200, 429]
@@ -74,7 +74,7 @@ async def test_page_requests_are_limited_per_address(tmp_path: Path) -> None:
     async with one_node(tmp_path, limits=few) as node:
         url = node.record.url
         assert (await fetch(f"{url}/desk")).code == 200
-        for path in ("/", "/chat", "/widget.js", "/pages/net/rest.js", "/pages/page-desk.js"):
+        for path in ("/", "/chat", "/widget.js", "/pages/client/rest.js", "/pages/page-desk.js"):
             refused = await fetch(url + path)
             assert refused.code == 429
             assert refused.body.endswith(

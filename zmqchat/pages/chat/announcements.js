@@ -6,7 +6,7 @@ import { t } from "../ui/i18n.js";
 /** @type {Set<number>} used to skip announcements that are repeated after a failover */
 const shownIds = new Set();
 
-/** @param {import("../net/protocol.js").Announcement} announcement */
+/** @param {import("../client/protocol.js").Announcement} announcement */
 export function showAnnouncement({ id, msg }) {
   if (shownIds.has(id)) return;
   shownIds.add(id);

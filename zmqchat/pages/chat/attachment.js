@@ -2,9 +2,9 @@
  * Renders a message's attachment: a picture, a player, or a card with the file name and a download
  * button, plus a progress bar during the upload.
  *
- * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
- * @typedef {import("../compose/unsent.js").Unsent} Unsent
+ * @typedef {import("../client/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("../client/unsent.js").Unsent} Unsent
  *
  * @typedef {object} Attachment
  * @property {FileMetadata} file

@@ -3,8 +3,8 @@
  *
  * A message is "stored" once a node has saved it, and "unsent" until then.
  *
- * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("../compose/unsent.js").Unsent} Unsent
+ * @typedef {import("../client/protocol.js").Message} Message
+ * @typedef {import("../client/unsent.js").Unsent} Unsent
  * @typedef {import("./display-names.js").DisplayNames} DisplayNames
  *
  * @typedef {Unsent["state"] | "unanswered" | "lost"} DeliveryState A message is "unanswered" if no
@@ -53,7 +53,7 @@
  * @property {boolean} [isStart] whether the conversation opens here
  */
 
-import { withoutButtonLabels } from "./buttons/buttons.js";
+import { withoutButtonLabels } from "../client/buttons.js";
 import {
   getCaption,
   makeAttachment,
@@ -69,7 +69,7 @@ import { MARK } from "./formatting/parse.js";
 import { renderFormatted } from "./formatting/render.js";
 import { linkify } from "./links.js";
 import { authorName, getQuote, isAuthor, makeQuote, updateQuote } from "./quote.js";
-import { UPLOAD_LOST } from "../compose/unsent.js";
+import { UPLOAD_LOST } from "../client/unsent.js";
 import { dateFormatter, t, currentLanguage } from "../ui/i18n.js";
 
 /** @type {Readonly<Record<DeliveryState, (unsent: Unsent) => string>>} */

@@ -8,12 +8,12 @@
  *
  * @typedef {import("../net/api.js").Api} Api
  * @typedef {import("./display-names.js").DisplayNames} DisplayNames
- * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("../net/protocol.js").Ack} Ack
- * @typedef {import("../net/protocol.js").ErrorData} ErrorData
- * @typedef {import("../net/protocol.js").ResumeResult} ResumeResult
- * @typedef {import("../net/protocol.js").ReadMark} ReadMark
- * @typedef {import("../net/rest.js").Refused} Refused
+ * @typedef {import("../client/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Ack} Ack
+ * @typedef {import("../client/protocol.js").ErrorData} ErrorData
+ * @typedef {import("../client/protocol.js").ResumeResult} ResumeResult
+ * @typedef {import("../client/protocol.js").ReadMark} ReadMark
+ * @typedef {import("../client/rest.js").Refused} Refused
  * @typedef {import("./bubble.js").Entry} Entry
  *
  * @typedef {object} ChatHooks Let the desk show e-mails, and messages of other conversations.
@@ -33,8 +33,8 @@ import { Composer } from "../compose/composer.js";
 import { watchMidnight } from "./days.js";
 import { byId, coalesce } from "../ui/dom.js";
 import { describeErrorCode } from "../net/failures.js";
-import { OpenConversation } from "./open-conversation.js";
-import { toStoredMessage } from "../compose/outbox.js";
+import { OpenConversation } from "../client/open-conversation.js";
+import { toStoredMessage } from "../client/outbox.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { scrollToRow, scrollToUnread } from "./positioning.js";
 import { ReadReporter } from "./read-reporter.js";
@@ -43,7 +43,7 @@ import { Thread } from "./thread.js";
 import { interleave, buildRows, isBeforeLoaded } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { unsentActions } from "./actions/unsent-actions.js";
-import { ReadMarks } from "./read-marks.js";
+import { ReadMarks } from "../client/read-marks.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { hasFormatting } from "./formatting/parse.js";
 

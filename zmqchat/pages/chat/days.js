@@ -2,7 +2,7 @@
  * Calendar days in the user's time zone.
  */
 
-import { serverDate } from "../ui/browser/clock.js";
+import { serverDate } from "../client/clock.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 
 const DAY_CHECK_MS = 20_000;

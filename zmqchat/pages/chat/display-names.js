@@ -1,7 +1,7 @@
 /**
  * Display names by account. Unlike account names, display names are not unique.
  *
- * @typedef {import("../net/protocol.js").Names} Names
+ * @typedef {import("../client/protocol.js").Names} Names
  * @typedef {{firstName: string, picture: string | null}} PublicProfile The agent details that are
  *   visible to customers.
  */
@@ -39,7 +39,7 @@ export class DisplayNames {
     if (updates.length > 0) for (const onChanged of this.#watchers) onChanged();
   }
 
-  /** @param {import("../net/protocol.js").Colleague[]} team */
+  /** @param {import("../client/protocol.js").Colleague[]} team */
   setTeam(team) {
     this.#bots = team.filter(({ role }) => role === "bot").map(({ displayName }) => displayName);
     this.#pictures.clear();

@@ -5,7 +5,7 @@
  * or for a conversation that the user is viewing in any tab. Only one tab shows the alert, and the
  * sound plays once per burst of messages.
  *
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Message} Message
  */
 
 import { canChime, chime } from "../ui/browser/chime.js";
@@ -76,7 +76,7 @@ export class MessageAlerts {
 
   /**
    * Alert the agent to a new item in the notification list.
-   * @param {import("../net/protocol.js").BellItem} item
+   * @param {import("../client/protocol.js").BellItem} item
    * @param {string} msg the text of the browser notification
    */
   onBellItem({ entry, conversation, time }, msg) {

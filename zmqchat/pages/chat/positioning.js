@@ -3,7 +3,7 @@
  * loads at most one older page, so the caller must repeat the call on the next render.
  *
  * @typedef {import("./thread.js").Thread} Thread
- * @typedef {import("./open-conversation.js").OpenConversation} OpenConversation
+ * @typedef {import("../client/open-conversation.js").OpenConversation} OpenConversation
  */
 
 import { findFirstUnread, isBeforeLoaded } from "./timeline.js";
@@ -13,7 +13,7 @@ const MAX_UNREAD = 500; // above this many unread messages, open at the end inst
 /**
  * @param {Thread} thread
  * @param {OpenConversation} conversation
- * @param {import("./read-marks.js").UnreadRange | null} unread
+ * @param {import("../client/read-marks.js").UnreadRange | null} unread
  * @param {import("./bubble.js").Entry[]} stored the loaded messages
  */
 export function scrollToUnread(thread, conversation, unread, stored) {

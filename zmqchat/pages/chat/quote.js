@@ -1,7 +1,7 @@
 /**
  * Renders the quote in a reply: the beginning of the original message.
  *
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Message} Message
  * @typedef {Omit<import("./bubble.js").View, "otherReadSeq"> & Authorship} QuoteView
  * @typedef {{isOwn?: (message: Message) => boolean}} Authorship set if several users share a side
  *

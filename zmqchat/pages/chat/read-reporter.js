@@ -5,7 +5,7 @@
  * @typedef {{conversation: string, seq: number}} Position
  */
 
-import { KEY } from "../net/protocol.js";
+import { KEY } from "../client/protocol.js";
 import { isUserActive, isPageVisible, watchUserInput } from "../ui/browser/visibility.js";
 
 export class ReadReporter {

@@ -6,15 +6,15 @@
 import { showAnnouncement } from "./announcements.js";
 import { Api } from "../net/api.js";
 import { Chat } from "./chat.js";
-import { Connection } from "../net/connection.js";
-import { checkOnWake } from "../net/wake.js";
-import { Credentials } from "../net/credentials.js";
-import { setServerTime } from "../ui/browser/clock.js";
+import { Connection } from "../client/connection.js";
+import { checkOnWake } from "../client/wake.js";
+import { Credentials } from "../client/credentials.js";
+import { setServerTime } from "../client/clock.js";
 import { DisplayNames } from "./display-names.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
-import { NodeList } from "../net/nodes.js";
-import { CLOSE_KINDS, KEY } from "../net/protocol.js";
+import { NodeList } from "../client/nodes.js";
+import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { StatusLine } from "../net/status.js";
 import { closeNotificationOf, closeNotifications } from "../ui/browser/notifications.js";
 import { showToast } from "../ui/toasts.js";
@@ -39,12 +39,12 @@ export const names = new DisplayNames();
 export const observers = [];
 
 /**
- * @typedef {import("../net/protocol.js").CloseKind} CloseKind
- * @typedef {import("../net/rest.js").Refused} Refused
+ * @typedef {import("../client/protocol.js").CloseKind} CloseKind
+ * @typedef {import("../client/rest.js").Refused} Refused
  *
  * @typedef {object} SessionObserver
  * @property {(event: any) => void} onEvent
- * @property {(state: import("../net/connection.js").State) => void} [onState]
+ * @property {(state: import("../client/connection.js").State) => void} [onState]
  *
  * @typedef {object} SessionOptions
  * @property {string | null} [agent] display name of the signed-in agent
@@ -162,7 +162,7 @@ let isReconnecting = false;
 
 /**
  * Show a toast when the connection is lost or restored, but not for each retry.
- * @param {import("../net/connection.js").State["name"]} name
+ * @param {import("../client/connection.js").State["name"]} name
  * @param {string} text
  */
 function showStateToast(name, text) {

@@ -47,7 +47,7 @@ export function interleave(stored, unsent) {
 
 /**
  * @param {Entry[]} entries in order
- * @param {import("./read-marks.js").UnreadRange | null} unread
+ * @param {import("../client/read-marks.js").UnreadRange | null} unread
  * @param {ExtraRow[]} [extraRows] in order
  * @returns {Row[]}
  */
@@ -94,7 +94,7 @@ export function buildRows(entries, unread, extraRows = []) {
 }
 
 /**
- * @param {import("./read-marks.js").UnreadRange} unread
+ * @param {import("../client/read-marks.js").UnreadRange} unread
  * @param {Entry[]} entries
  * @returns {Entry | undefined} the first message that the user has not read
  */

@@ -13,7 +13,7 @@
  * @typedef {{conversation: string, typing: boolean, viewing: boolean}} Activity
  */
 
-import { KEY } from "../net/protocol.js";
+import { KEY } from "../client/protocol.js";
 import { formatList, t } from "../ui/i18n.js";
 
 const REPEAT_MS = 4000;
@@ -144,7 +144,7 @@ export class TypingTracker {
 
   /**
    * Clear the indicator of a message's author until they report activity again.
-   * @param {import("../net/protocol.js").Message} message
+   * @param {import("../client/protocol.js").Message} message
    */
   onMessage({ conversation, sender, agent }) {
     for (const { user, displayName } of this.get(conversation)) {

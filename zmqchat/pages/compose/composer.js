@@ -11,7 +11,7 @@ import { setText } from "../ui/dom.js";
 import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnterAction } from "../ui/enter-key.js";
 import { watchComposition } from "../ui/ime.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
-import { toWellFormed } from "../net/protocol.js";
+import { toWellFormed } from "../client/protocol.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
 const WARNING_FRACTION = 0.9; // show the byte counter above this fraction of the size limit

@@ -3,7 +3,7 @@
  */
 
 import { MAX_FILE_BYTES, FILE_TYPES } from "./limits.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { make } from "../ui/dom.js";
 
 const JPEG = "image/jpeg";

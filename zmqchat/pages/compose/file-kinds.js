@@ -1,7 +1,7 @@
 /**
  * File type detection, validation and size formatting.
  *
- * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("../client/protocol.js").FileMetadata} FileMetadata
  */
 
 import { MAX_FILE_BYTES, FILE_TYPES } from "./limits.js";

@@ -1,15 +1,15 @@
 /**
  * The outbox of a page, with the user's drafts.
  *
- * @typedef {import("./unsent.js").Unsent} Unsent
+ * @typedef {import("../client/unsent.js").Unsent} Unsent
  * @typedef {import("../net/api.js").Api} Api
- * @typedef {import("./unsent.js").Envelope} Envelope
+ * @typedef {import("../client/unsent.js").Envelope} Envelope
  */
 
 import { Drafts } from "./drafts.js";
 import { getFileMetadata } from "./file-kinds.js";
 import { downscaleToFit } from "./downscale.js";
-import { Outbox } from "./outbox.js";
+import { Outbox } from "../client/outbox.js";
 import { openUnsentStorage } from "./page-unsent-storage.js";
 import { guardUnload } from "./unload-guard.js";
 

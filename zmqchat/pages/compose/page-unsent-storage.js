@@ -1,5 +1,5 @@
 import { browserStorage, hasTabIdentity, tabStorage } from "../ui/browser/storage.js";
-import { UnsentStorage } from "./unsent-storage.js";
+import { UnsentStorage } from "../client/unsent-storage.js";
 
 /**
  * Return the place where the pages store a user's unsent messages.

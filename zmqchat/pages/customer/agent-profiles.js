@@ -6,7 +6,7 @@
  */
 
 import { api, names } from "../chat/session.js";
-import { rethrowUnexpected } from "../net/rest.js";
+import { rethrowUnexpected } from "../client/rest.js";
 import { showsAgentProfiles } from "./intro.js";
 
 const RETRY_MS = 30_000;

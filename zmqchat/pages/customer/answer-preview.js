@@ -2,7 +2,7 @@
  * Tracks the newest unread message from an agent (the "answer"), and prepares it for the preview
  * card above the widget's launcher.
  *
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Message} Message
  *
  * @typedef {object} Answer
  * @property {string} id

@@ -4,7 +4,7 @@
  * @typedef {import("../chat/timeline.js").ExtraRow} ExtraRow
  */
 
-import { serverNow } from "../ui/browser/clock.js";
+import { serverNow } from "../client/clock.js";
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { toDateKey } from "../chat/days.js";
 import { dateFormatter, t, watchLanguage } from "../ui/i18n.js";

@@ -19,9 +19,9 @@ import { FollowUp, resetFollowUp } from "./follow-up.js";
 import { nameMailSenders } from "../chat/formatting/mail-senders.js";
 import { OpenModeSignIn } from "./open-mode.js";
 import { MessageAlerts } from "../chat/notices.js";
-import { KEY } from "../net/protocol.js";
+import { KEY } from "../client/protocol.js";
 import { confirmDialog } from "../ui/dialog.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { activateMessageActions } from "../chat/actions/message-actions.js";
 import {
   api,

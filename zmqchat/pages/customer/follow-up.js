@@ -5,18 +5,18 @@
  * It appears at once while no agent is available, and otherwise after `PATIENCE_MS`. It is not
  * stored, and the next answer removes it.
  *
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Message} Message
  * @typedef {import("./contact-form.js").Contact} Contact
  */
 
 import { AddressForm, isOnlyAddress } from "./address-form.js";
-import { serverNow } from "../ui/browser/clock.js";
+import { serverNow } from "../client/clock.js";
 import { sendsMail } from "./contact-form.js";
 import { byId, setText } from "../ui/dom.js";
 import { lastAddress } from "../ui/email-address.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { t } from "../ui/i18n.js";
-import { rethrowUnexpected } from "../net/rest.js";
+import { rethrowUnexpected } from "../client/rest.js";
 import { site } from "./site-settings.js";
 import { browserStorage } from "../ui/browser/storage.js";
 import { isPageVisible } from "../ui/browser/visibility.js";

@@ -7,11 +7,11 @@
  *
  * @typedef {import("./host.js").Host} Host
  * @typedef {import("../net/api.js").Api} Api
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Message} Message
  */
 
-import { CLOSE_KINDS, KEY } from "../net/protocol.js";
-import { rethrowUnexpected } from "../net/rest.js";
+import { CLOSE_KINDS, KEY } from "../client/protocol.js";
+import { rethrowUnexpected } from "../client/rest.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
 import { AnswerPreview } from "./answer-preview.js";
 import { UnreadCounter } from "./unread.js";
@@ -67,7 +67,7 @@ export class HostEvents {
     this.#handlers[event.key]?.(event.data);
   }
 
-  /** @param {import("../net/connection.js").State} state */
+  /** @param {import("../client/connection.js").State} state */
   onState(state) {
     this.#host.post("status", { status: state.name });
     const kind = state.name === "closed" && CLOSE_KINDS[state.cause];

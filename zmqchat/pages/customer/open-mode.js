@@ -5,7 +5,7 @@
  * @typedef {import("../net/api.js").Api} Api
  */
 
-import { Refused, Unreachable } from "../net/rest.js";
+import { Refused, Unreachable } from "../client/rest.js";
 import { tabStorage } from "../ui/browser/storage.js";
 
 const NAME_KEY = "zmqchat-name";

@@ -5,7 +5,7 @@
 
 import { byId, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
-import { KEY } from "../net/protocol.js";
+import { KEY } from "../client/protocol.js";
 import { browserStorage } from "../ui/browser/storage.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
@@ -66,7 +66,7 @@ export class RatingForm {
     this.#needsResend = true;
   }
 
-  /** @param {import("../net/protocol.js").RatingState} state */
+  /** @param {import("../client/protocol.js").RatingState} state */
   update({ mayRate, rating, msg }) {
     if (mayRate && this.#pendingRating && this.#needsResend) {
       return this.#sendRating(this.#pendingRating);

@@ -13,8 +13,8 @@
  * @property {string[]} fragments
  */
 
-import { KEY } from "../net/protocol.js";
-import { rethrowUnexpected } from "../net/rest.js";
+import { KEY } from "../client/protocol.js";
+import { rethrowUnexpected } from "../client/rest.js";
 import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { LANGUAGE_KEY, preferredTags } from "../ui/language-choice.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";

@@ -6,7 +6,7 @@
  * @typedef {import("./host.js").HostUser} HostUser
  */
 
-import { Refused, rethrowUnexpected } from "../net/rest.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { storeIdentity, loadIdentity } from "./visitor.js";
 
 export const SITE_SEPARATOR = ":"; // separates the site from the user id in an account name

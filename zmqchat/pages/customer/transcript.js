@@ -2,7 +2,7 @@
  * Exports the conversation as a text file.
  *
  * @typedef {import("../net/api.js").Api} Api
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("../client/protocol.js").Message} Message
  */
 
 import { displayText } from "../chat/quote.js";

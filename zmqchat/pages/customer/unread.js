@@ -26,7 +26,7 @@ export class UnreadCounter {
     return this.#readSeq;
   }
 
-  /** @param {import("../net/protocol.js").Message} message */
+  /** @param {import("../client/protocol.js").Message} message */
   add({ sender, seq, withdrawn }) {
     if (withdrawn) this.#withdrawnSeqs.add(seq);
     if (this.#withdrawnSeqs.has(seq)) this.#unreadSeqs.delete(seq);

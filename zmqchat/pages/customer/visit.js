@@ -10,10 +10,10 @@
  * @typedef {{title: string, address: string, search?: string, hash?: string}} PageLocation
  */
 
-import { toWellFormed } from "../net/protocol.js";
+import { toWellFormed } from "../client/protocol.js";
 import { metaContent, truncate } from "../ui/dom.js";
 import { findLanguage, preferredTags } from "../ui/language-choice.js";
-import { Refused, rethrowUnexpected } from "../net/rest.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 
 const MAX_FIELD_LENGTH = 64; // in characters
 const MAX_TITLE_LENGTH = 200;

@@ -8,14 +8,14 @@
  * A link from an e-mail can give one tab a separate identity, which ends with the tab.
  *
  * @typedef {import("../net/api.js").Api} Api
- * @typedef {import("../net/credentials.js").Credentials} Credentials
- * @typedef {import("../net/protocol.js").Identity} Identity
+ * @typedef {import("../client/credentials.js").Credentials} Credentials
+ * @typedef {import("../client/protocol.js").Identity} Identity
  *
  * @typedef {Pick<Identity, "token" | "user" | "displayName"> & {renewAt: number}} StoredIdentity
  */
 
 import { storeAddressProof } from "../net/address-proof.js";
-import { Refused, rethrowUnexpected, Unreachable } from "../net/rest.js";
+import { Refused, rethrowUnexpected, Unreachable } from "../client/rest.js";
 import { metaContent } from "../ui/dom.js";
 import { browserStorage, hasTabIdentity, IDENTITY_KEY, personalStorage, tabStorage } from "../ui/browser/storage.js";
 

@@ -25,8 +25,8 @@ import { OwnMessages } from "./conversation/own-messages.js";
 import { Panes } from "./panes.js";
 import { Person } from "./persons/person.js";
 import { Presence } from "./state/presence.js";
-import { KEY } from "../net/protocol.js";
-import { Refused, rethrowUnexpected } from "../net/rest.js";
+import { KEY } from "../client/protocol.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { RemovalHandler } from "./removal.js";
 import { RenderPace } from "./render-pace.js";
 import { ReplyPicker } from "./writing/replies.js";
@@ -275,7 +275,7 @@ export function catchUp(conversations) {
   reportErrors(inbox.catchUp([...missing, ...conversations.filter((name) => roster.hasGap(name))]));
 }
 
-/** @param {import("../net/protocol.js").CaseChange} change */
+/** @param {import("../client/protocol.js").CaseChange} change */
 export function onCaseChange(change) {
   const { conversation, entry } = change;
   roster.onCaseChange(change);

@@ -4,7 +4,7 @@
  */
 
 import { listLocalConversations } from "../compose/clear-local-data.js";
-import { Refused, rethrowUnexpected } from "../net/rest.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { showError, showToast } from "../ui/toasts.js";

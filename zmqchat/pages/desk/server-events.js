@@ -1,7 +1,7 @@
 /** Dispatches server events to the desk's components. */
 
 import { currentAccount } from "../net/account.js";
-import { KEY } from "../net/protocol.js";
+import { KEY } from "../client/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
 import { showForRole } from "../shell/app-header.js";
 import { onConnectedChange } from "../shell/connected.js";
@@ -130,7 +130,7 @@ export function handleServerEvents() {
 
 /**
  * Handle a message that was not sent from this page. The agent may have sent it from another one.
- * @param {import("../net/protocol.js").Message} message
+ * @param {import("../client/protocol.js").Message} message
  * @param {boolean} answersOpenChat
  */
 function onOtherMessage(message, answersOpenChat) {

@@ -15,7 +15,7 @@ import { site } from "../customer/site-settings.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
 import { loadAddressProof } from "../net/address-proof.js";
 import { describeError } from "../net/failures.js";
-import { NO_AUTH, Refused, sendRequest } from "../net/rest.js";
+import { NO_AUTH, Refused, sendRequest } from "../client/rest.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { t } from "../ui/i18n.js";

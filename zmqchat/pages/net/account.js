@@ -2,10 +2,10 @@
  * Sign-in and sign-out. Requests go to the node that served this page, because no other node
  * receives the cookie.
  *
- * @typedef {import("./protocol.js").Account} Account
+ * @typedef {import("../client/protocol.js").Account} Account
  */
 
-import { sendRequest } from "./rest.js";
+import { sendRequest } from "../client/rest.js";
 
 // Password hashing is deliberately slow, and other sign-ins may be queued.
 export const SIGN_IN_TIMEOUT_MS = 20_000;
@@ -14,7 +14,7 @@ const SIGN_IN_PATH = "/sign-in";
 
 /**
  * @returns {Promise<Account>} the signed-in account
- * @throws {import("./rest.js").Refused} if not signed in
+ * @throws {import("../client/rest.js").Refused} if not signed in
  */
 export async function currentAccount() {
   return (await requestOwnNode({ path: "/api/me" })).data;
@@ -31,7 +31,7 @@ export function hasLeadAccess({ role, auditor = false, leads = [] }) {
 /**
  * @param {{name: string, password: string} | {link: string}} credentials
  * @returns {Promise<Account>}
- * @throws {import("./rest.js").Refused} if the credentials are invalid
+ * @throws {import("../client/rest.js").Refused} if the credentials are invalid
  */
 export async function signIn(credentials) {
   const request = { path: "/api/sign-in", body: credentials, timeoutMs: SIGN_IN_TIMEOUT_MS };
@@ -41,7 +41,7 @@ export async function signIn(credentials) {
 /**
  * @param {Account} account an account that has no password yet
  * @param {{password: string, displayName: string, email?: string}} fields
- * @throws {import("./rest.js").Refused} if the password is not acceptable
+ * @throws {import("../client/rest.js").Refused} if the password is not acceptable
  */
 export async function setFirstPassword({ xsrf }, fields) {
   const request = { path: "/api/me", body: fields, timeoutMs: SIGN_IN_TIMEOUT_MS };
@@ -82,7 +82,7 @@ export function goToSignIn(isDisabled = false, path = location.pathname.split("/
 
 /**
  * Send a request, with the sign-in cookie, to the node that served this page.
- * @param {import("./rest.js").RestRequest} request
+ * @param {import("../client/rest.js").RestRequest} request
  * @param {Record<string, string>} headers
  */
 export function requestOwnNode(request, headers = {}) {

@@ -1,15 +1,15 @@
 /**
  * The REST requests of the customer page and the desk.
  *
- * @typedef {import("./protocol.js").Head} Head
- * @typedef {import("./protocol.js").Names} Names
- * @typedef {import("./protocol.js").Case} Case
- * @typedef {import("./protocol.js").CaseEntry} CaseEntry
- * @typedef {import("./protocol.js").Colleague} Colleague
- * @typedef {import("./protocol.js").Identity} Identity
+ * @typedef {import("../client/protocol.js").Head} Head
+ * @typedef {import("../client/protocol.js").Names} Names
+ * @typedef {import("../client/protocol.js").Case} Case
+ * @typedef {import("../client/protocol.js").CaseEntry} CaseEntry
+ * @typedef {import("../client/protocol.js").Colleague} Colleague
+ * @typedef {import("../client/protocol.js").Identity} Identity
  *
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean, rulesVersion?: string}} HeadPage
- * @typedef {import("./protocol.js").Reply & ReplyDetails} Reply
+ * @typedef {import("../client/protocol.js").Reply & ReplyDetails} Reply
  *
  * @typedef {object} ReplyDetails
  * @property {string} key does not change with the name
@@ -26,8 +26,8 @@
  */
 
 import { storeAddressProof } from "./address-proof.js";
-import { ChatApi, conversationPath } from "./chat-api.js";
-import { Unreachable, sendRequest } from "./rest.js";
+import { ChatApi, conversationPath } from "../client/chat-api.js";
+import { Unreachable, sendRequest } from "../client/rest.js";
 
 const LIST_PAGE_SIZE = 500;
 const SEARCH_PAGE_SIZE = 30;
@@ -72,7 +72,7 @@ export class Api extends ChatApi {
 
   /**
    * @param {string} user
-   * @returns {Promise<import("./protocol.js").Details>}
+   * @returns {Promise<import("../client/protocol.js").Details>}
    */
   async getCustomer(user) {
     return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
@@ -86,7 +86,7 @@ export class Api extends ChatApi {
   /**
    * List all online users from one URL, since list versions are specific to a node.
    * @param {string} node
-   * @returns {Promise<import("./protocol.js").OnlineList>} the combined list, with the lowest
+   * @returns {Promise<import("../client/protocol.js").OnlineList>} the combined list, with the lowest
    *   version among its pages
    */
   async listOnline(node) {
@@ -190,17 +190,17 @@ export class Api extends ChatApi {
     return (await this.request({ path: "/api/team" })).data;
   }
 
-  /** @returns {Promise<{agents: import("./protocol.js").AgentWorkload[]}>} */
+  /** @returns {Promise<{agents: import("../client/protocol.js").AgentWorkload[]}>} */
   async workload() {
     return (await this.request({ path: "/api/workload" })).data;
   }
 
-  /** @returns {Promise<import("./protocol.js").TeamInfo[]>} */
+  /** @returns {Promise<import("../client/protocol.js").TeamInfo[]>} */
   async teams() {
     return (await this.request({ path: "/api/teams" })).data.teams;
   }
 
-  /** @returns {Promise<import("./protocol.js").BellItem[]>} newest first */
+  /** @returns {Promise<import("../client/protocol.js").BellItem[]>} newest first */
   async listNotifications() {
     return (await this.request({ path: "/api/notifications" })).data;
   }
@@ -224,7 +224,7 @@ export class Api extends ChatApi {
    * Search all messages, notes and customers.
    * @param {string} q the search query
    * @param {string} [before] the cursor from the previous response
-   * @returns {Promise<import("./protocol.js").SearchPage>}
+   * @returns {Promise<import("../client/protocol.js").SearchPage>}
    */
   async search(q, before) {
     const result = await this.request({

@@ -1,8 +1,8 @@
 /**
  * Admin API for the cluster. The node that served the page queries the other nodes.
  *
- * @typedef {import("./credentials.js").Credentials} Credentials
- * @typedef {import("./rest.js").RestRequest} RestRequest
+ * @typedef {import("../client/credentials.js").Credentials} Credentials
+ * @typedef {import("../client/rest.js").RestRequest} RestRequest
  *
  * @typedef {object} NodeStatus A node's self-reported status; times are in seconds.
  * @property {string} version
@@ -53,7 +53,7 @@
  * @property {number | null} longestMs
  */
 
-import { sendRequest, NO_AUTH } from "./rest.js";
+import { sendRequest, NO_AUTH } from "../client/rest.js";
 
 export class ClusterApi {
   #credentials;

@@ -2,7 +2,7 @@
  * User-facing error messages. The server's texts are meant for operators and are only a fallback.
  */
 
-import { RateLimited, Refused, QueryTimeout, Unreachable } from "./rest.js";
+import { RateLimited, Refused, QueryTimeout, Unreachable } from "../client/rest.js";
 import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i18n.js";
 
 const BAD_ARGUMENT = "bad_argument";

@@ -18,7 +18,7 @@
  */
 
 import { currentAccount, requestOwnNode, SIGN_IN_TIMEOUT_MS } from "./account.js";
-import { Refused } from "./rest.js";
+import { Refused } from "../client/rest.js";
 
 const PROFILE_PATH = "/api/profile";
 const RESET_PATH = "/api/password-reset";
@@ -73,7 +73,7 @@ export async function checkResetLink(token) {
  * @param {string} token
  * @param {string} password
  * @param {object} [factor] the answer to a second-factor challenge
- * @returns {Promise<import("./protocol.js").Account>}
+ * @returns {Promise<import("../client/protocol.js").Account>}
  */
 export function resetPassword(token, password, factor) {
   return fetchData(`${RESET_PATH}/complete`, { token, password, factor });

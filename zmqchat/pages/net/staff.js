@@ -2,8 +2,8 @@
  * API for staff accounts, teams and the read log, which records access to customer data. Uses only
  * the node that served the page, because no other node receives the cookie.
  *
- * @typedef {import("./credentials.js").Credentials} Credentials
- * @typedef {import("./rest.js").RestRequest} RestRequest
+ * @typedef {import("../client/credentials.js").Credentials} Credentials
+ * @typedef {import("../client/rest.js").RestRequest} RestRequest
  *
  * @typedef {object} Colleague A team member's account.
  * @property {string} user
@@ -42,7 +42,7 @@
  * @property {string | null} detail the search text or file name
  */
 
-import { sendRequest, NO_AUTH } from "./rest.js";
+import { sendRequest, NO_AUTH } from "../client/rest.js";
 
 const ACCOUNTS_PATH = "/api/team/accounts";
 const LOG_PAGE_SIZE = 30;

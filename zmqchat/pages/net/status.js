@@ -1,14 +1,14 @@
 /**
  * Displays the connection status and errors.
  *
- * @typedef {import("./connection.js").State} State
- * @typedef {import("./protocol.js").CloseKind} CloseKind
+ * @typedef {import("../client/connection.js").State} State
+ * @typedef {import("../client/protocol.js").CloseKind} CloseKind
  * @typedef {import("../ui/i18n.js").Key} Key
  */
 
 import { setText } from "../ui/dom.js";
 import { describeClose } from "./failures.js";
-import { CLOSE_KINDS } from "./protocol.js";
+import { CLOSE_KINDS } from "../client/protocol.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
 /** @type {{[Name in State["name"]]: (state: any) => string}} */

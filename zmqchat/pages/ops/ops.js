@@ -13,7 +13,7 @@
 import { requireSignIn, staySignedIn } from "../shell/agent.js";
 import { relativeTime } from "../shell/relative-time.js";
 import { ClusterApi } from "../net/cluster.js";
-import { Credentials } from "../net/credentials.js";
+import { Credentials } from "../client/credentials.js";
 import { describeError } from "../net/failures.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { formatAsMs, recordSamples, showCharts } from "./cluster-charts.js";

@@ -14,7 +14,7 @@ import { Field } from "../shell/forms/field.js";
 import { formCard, hint, link, liveRegion, row } from "../shell/forms/parts.js";
 import { describeError } from "../net/failures.js";
 import { fetchProfile } from "../net/profile.js";
-import { serverNow } from "../ui/browser/clock.js";
+import { serverNow } from "../client/clock.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { attempt, enqueue, repeatWhileVisible, request, RETRY_MS } from "../shell/forms/api.js";

@@ -12,7 +12,7 @@
 import { addFactor, askForPassword, showRecoveryCodes } from "../shell/factors/dialogs.js";
 import { button, ensureId, formCard, hint, iconButton, liveRegion, row } from "../shell/forms/parts.js";
 import { goToSignIn } from "../net/account.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";

@@ -7,7 +7,7 @@ import { button, formCard, hint, row } from "../shell/forms/parts.js";
 import { goToSignIn, setFirstPassword } from "../net/account.js";
 import { describeError } from "../net/failures.js";
 import { canResetPassword, changePassword, updateProfile, fetchProfile } from "../net/profile.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { readSsoSettings } from "../net/sso.js";
 import { PreferencesCard } from "./alert-preferences.js";
 import { account, credentials, enqueue } from "../shell/forms/api.js";

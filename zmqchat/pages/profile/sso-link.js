@@ -2,7 +2,7 @@
 
 import { button, formCard, hint, link, liveRegion, row } from "../shell/forms/parts.js";
 import { describeError } from "../net/failures.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { LINK_ERROR_KEY, linkAccount } from "../net/sso.js";
 import { tabStorage } from "../ui/browser/storage.js";
 import { t } from "../ui/i18n.js";

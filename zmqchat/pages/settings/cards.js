@@ -5,7 +5,7 @@
  * @typedef {Record<string, any>} Values Setting values by dotted path.
  */
 
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { account, attempt, request, RETRY_MS } from "../shell/forms/api.js";

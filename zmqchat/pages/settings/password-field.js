@@ -3,7 +3,7 @@
 import { guardUnload } from "../compose/unload-guard.js";
 import { input } from "../shell/forms/controls.js";
 import { Field } from "../shell/forms/field.js";
-import { Unreachable } from "../net/rest.js";
+import { Unreachable } from "../client/rest.js";
 import { t } from "../ui/i18n.js";
 import { enqueue, RETRY_MS } from "../shell/forms/api.js";
 import { describeProblem } from "./problems.js";

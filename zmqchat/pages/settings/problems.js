@@ -2,7 +2,7 @@
 
 import { codeBlock, panel, row } from "../shell/forms/parts.js";
 import { describeError } from "../net/failures.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { make } from "../ui/dom.js";
 import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i18n.js";
 import { formatTimeAgo } from "../shell/forms/formats.js";

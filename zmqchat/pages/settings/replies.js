@@ -1,7 +1,7 @@
 /** The "Replies and articles" page. */
 
 import { Api } from "../net/api.js";
-import { NodeList } from "../net/nodes.js";
+import { NodeList } from "../client/nodes.js";
 import { account, credentials } from "../shell/forms/api.js";
 import { ReplyEditor } from "../shell/replies/editor.js";
 import { Library } from "../shell/replies/library.js";

@@ -18,7 +18,7 @@
 import { allowUnload, guardUnload } from "../compose/unload-guard.js";
 import { Field } from "../shell/forms/field.js";
 import { button, disclosure } from "../shell/forms/parts.js";
-import { Refused, Unreachable } from "../net/rest.js";
+import { Refused, Unreachable } from "../client/rest.js";
 import { tabStorage } from "../ui/browser/storage.js";
 import { t } from "../ui/i18n.js";
 import { account, enqueue, RETRY_MS } from "../shell/forms/api.js";

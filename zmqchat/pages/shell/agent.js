@@ -1,11 +1,11 @@
 /**
  * Checks the agent's sign-in, renews the cookie, and handles sign-out. Used only with accounts.
  *
- * @typedef {import("../net/protocol.js").Account} Account
+ * @typedef {import("../client/protocol.js").Account} Account
  *
  * @typedef {object} DeskSession The desk components that a sign-out affects.
  * @property {import("../chat/chat.js").Chat} chat
- * @property {import("../net/connection.js").Connection} connection
+ * @property {import("../client/connection.js").Connection} connection
  * @property {() => number} countWaiting counts the agent's waiting customers
  */
 
@@ -15,7 +15,7 @@ import { clearLocalData, hasLocalData } from "../compose/clear-local-data.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { openPreferencesMenu } from "../ui/preferences-menu.js";
-import { Refused, rethrowUnexpected, Unreachable } from "../net/rest.js";
+import { Refused, rethrowUnexpected, Unreachable } from "../client/rest.js";
 import { t } from "../ui/i18n.js";
 
 const RETRY_MS = 2000;
@@ -59,7 +59,7 @@ export async function requireSignIn() {
  * Renew the cookie periodically, so that it does not expire during a working day. Also adopt the
  * new XSRF token that another tab broadcasts after signing in again.
  * @param {Account} account
- * @param {import("../net/credentials.js").Credentials} credentials
+ * @param {import("../client/credentials.js").Credentials} credentials
  */
 export function staySignedIn({ user }, credentials) {
   openBroadcast(SIGNED_IN)?.addEventListener("message", ({ data }) => {
@@ -80,7 +80,7 @@ export function staySignedIn({ user }, credentials) {
 /**
  * Set up the sign-out button, and leave this page when another tab signs out.
  * @param {Account} account
- * @param {import("../net/connection.js").Connection} connection
+ * @param {import("../client/connection.js").Connection} connection
  * @param {DeskSession} [session]
  */
 export function watchSignOut({ user }, connection, session) {

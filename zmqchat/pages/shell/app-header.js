@@ -1,7 +1,7 @@
 /**
  * The header of the agents' pages (app-header.html): page links and the account menu.
  *
- * @typedef {import("../net/protocol.js").Account} Account
+ * @typedef {import("../client/protocol.js").Account} Account
  */
 
 import { staffName } from "./staff-name.js";

@@ -12,15 +12,15 @@
 
 import { AWAY_PREFIX } from "../compose/clear-local-data.js";
 import { byId, make, setText } from "../ui/dom.js";
-import { rethrowUnexpected } from "../net/rest.js";
-import { retryDelayMs } from "../net/backoff.js";
+import { rethrowUnexpected } from "../client/rest.js";
+import { retryDelayMs } from "../client/backoff.js";
 import { browserStorage } from "../ui/browser/storage.js";
 import { setAway } from "../ui/browser/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { openBroadcast } from "./agent.js";
 import { watchTime } from "./relative-time.js";
-import { serverNow } from "../ui/browser/clock.js";
+import { serverNow } from "../client/clock.js";
 import { Listbox } from "../ui/listbox.js";
 import { Popover } from "../ui/popover.js";
 

@@ -2,7 +2,7 @@
  * The bell in the header: an agent's notifications and their read state. A notification's `entry`
  * property is its id.
  *
- * @typedef {import("../net/protocol.js").BellItem} BellItem
+ * @typedef {import("../client/protocol.js").BellItem} BellItem
  * @typedef {(item: BellItem, isReply: boolean) => void} OpenHandler
  *
  * @typedef {object} BellSource
@@ -13,8 +13,8 @@
 import { staffName } from "./staff-name.js";
 import { deskPath } from "./address.js";
 import { requestOwnNode } from "../net/account.js";
-import { CoalescedLoad } from "../net/coalesced-load.js";
-import { Refused } from "../net/rest.js";
+import { CoalescedLoad } from "../client/coalesced-load.js";
+import { Refused } from "../client/rest.js";
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { showTime } from "./relative-time.js";
@@ -84,7 +84,7 @@ export class Bell {
     await this.reload();
   }
 
-  /** @param {import("../net/protocol.js").Message} message a notification may quote its old text */
+  /** @param {import("../client/protocol.js").Message} message a notification may quote its old text */
   onEdit({ conversation }) {
     if (this.items.some((item) => item.conversation === conversation)) this.reload();
   }

@@ -1,7 +1,7 @@
 /** The time limit and the error texts of requests that wait for the language model. */
 
 import { describeError } from "../net/failures.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { t } from "../ui/i18n.js";
 
 /** A last resort: the node enforces the configured timeout. */

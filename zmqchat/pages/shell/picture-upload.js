@@ -1,7 +1,7 @@
 /** Uploads a picture, rasterised and downscaled to fit the server's limit. */
 
 import { currentAccount } from "../net/account.js";
-import { checkResponse, Refused, Unreachable } from "../net/rest.js";
+import { checkResponse, Refused, Unreachable } from "../client/rest.js";
 import { make } from "../ui/dom.js";
 
 // The sizes are those of web/api/pictures.py and features/replies/rules.py.

@@ -1,6 +1,6 @@
 /** Formats times as short relative labels. */
 
-import { serverDate, serverNow } from "../ui/browser/clock.js";
+import { serverDate, serverNow } from "../client/clock.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 
 const MINUTE_MS = 60_000;

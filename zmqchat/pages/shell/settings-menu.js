@@ -1,6 +1,6 @@
 /** The menu of the settings, which only admins see. It marks the current page, and problems. */
 
-import { NO_AUTH, rethrowUnexpected, sendRequest } from "../net/rest.js";
+import { NO_AUTH, rethrowUnexpected, sendRequest } from "../client/rest.js";
 import { byId, icon } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 
@@ -45,7 +45,7 @@ export function markProblems(services) {
 
 /**
  * Mark the problems once, on a page that does not watch the services.
- * @param {import("../net/credentials.js").Credentials} credentials
+ * @param {import("../client/credentials.js").Credentials} credentials
  */
 export async function loadProblems(credentials) {
   const auth = credentials.authFor(location.origin) ?? NO_AUTH;

@@ -8,7 +8,7 @@
  */
 
 import { describeError } from "../net/failures.js";
-import { NO_AUTH, rethrowUnexpected, sendRequest } from "../net/rest.js";
+import { NO_AUTH, rethrowUnexpected, sendRequest } from "../client/rest.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
@@ -22,7 +22,7 @@ export class SetupStatus {
   #view;
 
   /**
-   * @param {import("../net/credentials.js").Credentials} credentials
+   * @param {import("../client/credentials.js").Credentials} credentials
    * @param {{show: (setup: Setup) => void, isVisible: boolean}} [view] another view of the status.
    *   The status is polled only while that view or the banner is visible.
    */
@@ -56,7 +56,7 @@ export class SetupStatus {
     }
   }
 
-  /** @param {import("../net/rest.js").RestRequest} request a request that returns the status */
+  /** @param {import("../client/rest.js").RestRequest} request a request that returns the status */
   async #request(request) {
     const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
     const { data } = await sendRequest(location.origin, request, auth);

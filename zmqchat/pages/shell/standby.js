@@ -5,18 +5,18 @@
  * It is a standby session, which only listens. It therefore marks nothing as read, suppresses no
  * alert, and does not replace the desk if agents are limited to one session.
  *
- * @typedef {import("../net/protocol.js").Account} Account
+ * @typedef {import("../client/protocol.js").Account} Account
  */
 
 import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
-import { Connection } from "../net/connection.js";
-import { checkOnWake } from "../net/wake.js";
-import { NodeList } from "../net/nodes.js";
-import { CLOSE_KINDS, KEY } from "../net/protocol.js";
-import { Refused, rethrowUnexpected } from "../net/rest.js";
+import { Connection } from "../client/connection.js";
+import { checkOnWake } from "../client/wake.js";
+import { NodeList } from "../client/nodes.js";
+import { CLOSE_KINDS, KEY } from "../client/protocol.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { startLinkedBell } from "./bell.js";
-import { setServerTime } from "../ui/browser/clock.js";
+import { setServerTime } from "../client/clock.js";
 import { byId, setText } from "../ui/dom.js";
 import { closeNotificationOf, closeNotifications } from "../ui/browser/notifications.js";
 import { leavePage, onDisabled } from "./agent.js";
@@ -76,7 +76,7 @@ export class Standby {
     if (isRemoval) for (const watcher of removalWatchers) watcher();
   }
 
-  /** @param {import("../net/connection.js").State} state */
+  /** @param {import("../client/connection.js").State} state */
   #onState(state) {
     if (state.name === "connecting") return;
     // Removals may have been missed.

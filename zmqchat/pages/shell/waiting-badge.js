@@ -1,14 +1,14 @@
 /**
  * Shows, on the staff pages other than the desk, how many customers are waiting for this agent.
  *
- * @typedef {import("../net/protocol.js").AgentWorkload} AgentWorkload
+ * @typedef {import("../client/protocol.js").AgentWorkload} AgentWorkload
  * @typedef {{agents: AgentWorkload[], others: AgentWorkload[], unassigned: {waiting: number}}} Workload
  */
 
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { requestOwnNode } from "../net/account.js";
-import { CoalescedLoad } from "../net/coalesced-load.js";
-import { Refused } from "../net/rest.js";
+import { CoalescedLoad } from "../client/coalesced-load.js";
+import { Refused } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { chimeOnce } from "../chat/notices.js";
 

@@ -18,7 +18,7 @@ import {
   requestResetLink,
   resetPassword,
 } from "../net/profile.js";
-import { Refused, rethrowUnexpected } from "../net/rest.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 import {
   completeSso,
   LINK_ERROR_KEY,

@@ -17,7 +17,7 @@ const menus = ["team", "label", "colleague", "channel"].map((id) => byId(id, HTM
 const [teamMenu, labelMenu, agentMenu, channelMenu] = menus;
 
 /**
- * @param {import("../net/protocol.js").Account} account
+ * @param {import("../client/protocol.js").Account} account
  * @param {URLSearchParams} params the initial filters
  * @param {() => void} onChanged called with valid filters only
  */
@@ -117,7 +117,7 @@ function applyPeriod() {
 }
 
 /**
- * @param {import("../net/protocol.js").Account} account
+ * @param {import("../client/protocol.js").Account} account
  * @param {URLSearchParams} params
  */
 async function loadMenus({ role, auditor, leads }, params) {

@@ -28,7 +28,7 @@
 import { deskLink } from "../shell/address.js";
 import { removalWatchers } from "../shell/standby.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
-import { serverNow } from "../ui/browser/clock.js";
+import { serverNow } from "../client/clock.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 import { formatDuration } from "./metrics.js";

@@ -1,7 +1,7 @@
 /**
  * The "Now" view: today's metrics, and the queue by channel and by agent.
  *
- * @typedef {import("../net/protocol.js").AgentWorkload} Row `user` is "" for unassigned cases
+ * @typedef {import("../client/protocol.js").AgentWorkload} Row `user` is "" for unassigned cases
  * @typedef {{agents: Row[], others: Row[], unassigned: Row}} Workload
  *
  * @typedef {object} QueueFigures
@@ -13,7 +13,7 @@
  * @property {Record<string, number>} overdueByAssignee
  */
 
-import { serverDate, serverNow } from "../ui/browser/clock.js";
+import { serverDate, serverNow } from "../client/clock.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId, make, pathIcon, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
@@ -61,7 +61,7 @@ let rows = [];
 let overdueCounts = new Map();
 let isReadOnly = false;
 
-/** @param {import("../net/protocol.js").Account} account */
+/** @param {import("../client/protocol.js").Account} account */
 export function showNow({ auditor = false }) {
   isReadOnly = auditor;
   byId("today", HTMLElement).append(waitingTile, overdueTile, ...tiles);

@@ -28,7 +28,7 @@ import { fillTile } from "./tiles.js";
 const [totals, charts] = ["totals", "charts"].map((id) => byId(id, HTMLElement));
 
 /**
- * @param {import("../net/protocol.js").Account} account
+ * @param {import("../client/protocol.js").Account} account
  * @param {URLSearchParams} params
  */
 export async function showOverTime(account, params) {

@@ -4,7 +4,7 @@
  * @typedef {{from: string, to: string}} Period both days are included
  */
 
-import { serverDate } from "../ui/browser/clock.js";
+import { serverDate } from "../client/clock.js";
 import { make } from "../ui/dom.js";
 import { currentLocale } from "../ui/i18n.js";
 

@@ -6,7 +6,7 @@
  */
 
 import { kindIcon, kindName } from "../shell/channel-kinds.js";
-import { serverNow } from "../ui/browser/clock.js";
+import { serverNow } from "../client/clock.js";
 import { byId, make, replaceElement, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { KeyedList } from "../ui/keyed-list.js";

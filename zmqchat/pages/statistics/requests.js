@@ -28,7 +28,7 @@
 
 import { requestOwnNode } from "../net/account.js";
 import { describeError } from "../net/failures.js";
-import { Refused } from "../net/rest.js";
+import { Refused } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { watchLanguage } from "../ui/i18n.js";
 import { countDays } from "./periods.js";

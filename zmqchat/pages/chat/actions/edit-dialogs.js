@@ -9,7 +9,7 @@
  */
 
 import { describeError } from "../../net/failures.js";
-import { toWellFormed } from "../../net/protocol.js";
+import { toWellFormed } from "../../client/protocol.js";
 import { make, setText } from "../../ui/dom.js";
 import { isSendKey } from "../../ui/enter-key.js";
 import { watchComposition } from "../../ui/ime.js";
@@ -20,7 +20,7 @@ import { hasFormatting } from "../formatting/parse.js";
 import { whileSaving } from "../../ui/readiness.js";
 
 /**
- * @param {import("../../net/protocol.js").Message} message
+ * @param {import("../../client/protocol.js").Message} message
  * @param {EditHandlers} handlers
  */
 export function openEditDialog(message, { submit, onClose }) {
@@ -47,7 +47,7 @@ export function openEditDialog(message, { submit, onClose }) {
 }
 
 /**
- * @param {import("../../net/protocol.js").Message} message
+ * @param {import("../../client/protocol.js").Message} message
  * @param {EditHandlers} handlers
  */
 export function openWithdrawDialog({ file }, { submit, onClose }) {

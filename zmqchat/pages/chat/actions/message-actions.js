@@ -1,13 +1,13 @@
 /**
  * Actions on a stored message: reply, edit, withdraw, and jump to the quoted message.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {import("../chat.js").Chat} Chat
  */
 
-import { conversationPath } from "../../net/chat-api.js";
-import { EDIT_WINDOW_MS } from "../../net/protocol.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { EDIT_WINDOW_MS } from "../../client/protocol.js";
+import { serverNow } from "../../client/clock.js";
 import { byId } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { openEditDialog, openWithdrawDialog } from "./edit-dialogs.js";

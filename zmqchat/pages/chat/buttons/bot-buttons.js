@@ -3,7 +3,7 @@
  */
 
 import { ButtonGroup } from "./button-group.js";
-import { findOffer } from "./buttons.js";
+import { findOffer } from "../../client/buttons.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 

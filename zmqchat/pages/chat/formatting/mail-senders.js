@@ -5,7 +5,7 @@ const SENDER_LINE = /^\[from (\S+@\S+)\]\n\n/; // as in features/email/intake/co
 
 /**
  * @param {import("../bubble.js").Entry[]} entries changed in place
- * @param {import("../../net/protocol.js").Message[]} messages one for each entry
+ * @param {import("../../client/protocol.js").Message[]} messages one for each entry
  */
 export function nameMailSenders(entries, messages) {
   const mails = messages.map(({ clientId }) => MAIL_ID.exec(clientId ?? "")?.[0]);

@@ -7,7 +7,7 @@
 
 import { make, setText } from "../../ui/dom.js";
 import { describeError } from "../../net/failures.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { openLightbox } from "./lightbox.js";
 import { t } from "../../ui/i18n.js";
 

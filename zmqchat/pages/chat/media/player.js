@@ -2,7 +2,7 @@
  * Plays a voice message or a video. Nothing is loaded until the user presses Play. If the browser
  * cannot decode the file, only its card remains, from which it can be saved.
  *
- * @typedef {import("../../net/protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("../../client/protocol.js").FileMetadata} FileMetadata
  *
  * @typedef {object} PlayerSource
  * @property {() => Promise<string>} getUrl returns a short-lived URL of the file

@@ -4,7 +4,7 @@
  */
 
 import { ButtonGroup } from "../../chat/buttons/button-group.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { tabStorage } from "../../ui/browser/storage.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

@@ -13,7 +13,7 @@
  * @property {Record<string, string>} questions the slugs for questions to tap
  */
 
-import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { metaContent } from "../../ui/dom.js";
 import { currentLanguage } from "../../ui/i18n.js";
 
@@ -87,7 +87,7 @@ export class ArticleRequests {
 
   /**
    * @param {string} path
-   * @param {Omit<import("../../net/rest.js").RestRequest, "path">} request
+   * @param {Omit<import("../../client/rest.js").RestRequest, "path">} request
    */
   async #request(path, { query, body } = {}) {
     const site = this.setup?.site ?? new URLSearchParams(location.search).get("site") ?? "";

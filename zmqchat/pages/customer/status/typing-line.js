@@ -28,7 +28,7 @@ export class TypingLine {
     this.#tracker.onTyping(activity);
   }
 
-  /** @param {import("../../net/protocol.js").Message} message */
+  /** @param {import("../../client/protocol.js").Message} message */
   onMessage(message) {
     this.#tracker.onMessage(message);
   }

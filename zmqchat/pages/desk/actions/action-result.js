@@ -1,7 +1,7 @@
 /** Confirms the latest action in a toast. The menu offers "Undo" until the next action. */
 
 import { describeError } from "../../net/failures.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { byId, make } from "../../ui/dom.js";
 import { showToast } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";

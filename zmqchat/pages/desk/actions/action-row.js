@@ -171,7 +171,7 @@ function showEarlierAnswer() {
   setText(byId("answered-earlier", HTMLElement), text);
 }
 
-/** @param {import("../../net/protocol.js").Case | null} current */
+/** @param {import("../../client/protocol.js").Case | null} current */
 function render(current) {
   for (const id of ["copy-link", "details"]) button(id).hidden = chat.name === null;
   const isLocked = current === null || isReadOnly;
@@ -201,7 +201,7 @@ function render(current) {
 }
 
 /**
- * @param {import("../../net/protocol.js").Case} current
+ * @param {import("../../client/protocol.js").Case} current
  * @returns {string} the assignee's name; "" if there is none
  */
 function showAssignee(current) {

@@ -3,12 +3,12 @@
  *
  * @typedef {import("../../ui/listbox.js").ListOption} ListOption
  * @typedef {Omit<ListOption, "label"> & {label: string, to?: string, team?: string}} Recipient
- * @typedef {import("../../net/protocol.js").Colleague} Colleague Its field `here` is true if the
+ * @typedef {import("../../client/protocol.js").Colleague} Colleague Its field `here` is true if the
  *   colleague is available.
  */
 
 import { t } from "../../ui/i18n.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { Listbox } from "../../ui/listbox.js";
@@ -66,7 +66,7 @@ export function openAssignPanel(options) {
   note.addEventListener("input", showButton);
   showButton();
 
-  /** @type {import("../../net/protocol.js").AgentWorkload[]} */
+  /** @type {import("../../client/protocol.js").AgentWorkload[]} */
   let workload = [];
   /** @param {string} [selectedKey] */
   const render = (selectedKey) => {
@@ -113,8 +113,8 @@ function findByPrefix(recipients, query) {
  * List available colleagues, then teams, then colleagues who are away. The workload does not affect
  * the order, because it arrives later and must not move any row.
  * @param {Colleague[]} colleagues
- * @param {import("../../net/protocol.js").TeamInfo[]} teams
- * @param {import("../../net/protocol.js").AgentWorkload[]} workload
+ * @param {import("../../client/protocol.js").TeamInfo[]} teams
+ * @param {import("../../client/protocol.js").AgentWorkload[]} workload
  * @returns {Recipient[]}
  */
 function listRecipients(colleagues, teams, workload) {

@@ -13,7 +13,7 @@
  */
 
 import { api } from "../../chat/session.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { openDialog } from "../../ui/dialog.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

@@ -19,8 +19,8 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
-import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { caseRequests, onCaseChange, roster } from "../components.js";
 import { restore, reverseAction } from "./case-actions.js";
 

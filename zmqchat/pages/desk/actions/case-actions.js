@@ -10,9 +10,9 @@
  */
 
 import { api, names, observers } from "../../chat/session.js";
-import { KEY } from "../../net/protocol.js";
-import { rethrowUnexpected } from "../../net/rest.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { KEY } from "../../client/protocol.js";
+import { rethrowUnexpected } from "../../client/rest.js";
+import { serverNow } from "../../client/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";
@@ -377,7 +377,7 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
 /**
  * Bring back what an action has removed. A reminder that was due returns in a moment.
  * @param {CaseSnapshot} target
- * @param {import("../../net/protocol.js").Case} before
+ * @param {import("../../client/protocol.js").Case} before
  */
 export async function restore(target, { status, urgent, snoozed, snoozedUntil, reminder }) {
   // A handover reopens a case. The node refuses to close it if the customer has written since.

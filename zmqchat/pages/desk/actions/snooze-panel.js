@@ -1,7 +1,7 @@
 /** The "Snooze" panel: sets a conversation's wake-up time and reminder. */
 
 import { t } from "../../ui/i18n.js";
-import { serverDate } from "../../ui/browser/clock.js";
+import { serverDate } from "../../client/clock.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { ActionPanel } from "./action-panel.js";
 import { lastSnoozes } from "./panel-drafts.js";

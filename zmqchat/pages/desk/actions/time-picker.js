@@ -6,7 +6,7 @@
  */
 
 import { dateFormatter, t } from "../../ui/i18n.js";
-import { serverDate, serverNow } from "../../ui/browser/clock.js";
+import { serverDate, serverNow } from "../../client/clock.js";
 import { icon, make } from "../../ui/dom.js";
 import { Listbox } from "../../ui/listbox.js";
 import { names } from "../../chat/session.js";

@@ -5,8 +5,8 @@
  * @typedef {import("./request.js").AssistNotice} AssistNotice
  */
 
-import { toWellFormed } from "../../net/protocol.js";
-import { Refused } from "../../net/rest.js";
+import { toWellFormed } from "../../client/protocol.js";
+import { Refused } from "../../client/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { byId } from "../../ui/dom.js";
 import { currentLanguage, t } from "../../ui/i18n.js";

@@ -12,7 +12,7 @@
  */
 
 import { api } from "../../chat/session.js";
-import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { describeModelError, MODEL_LIMITS } from "../../shell/model-requests.js";
 import { t } from "../../ui/i18n.js";
 import { render } from "../components.js";

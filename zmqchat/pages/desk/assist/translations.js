@@ -2,13 +2,13 @@
  * Translates the customer's messages while their conversation is open. Nothing is stored.
  *
  * @typedef {import("../../chat/bubble.js").Entry} Entry
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {import("./translation-view.js").Translation} Translation
  */
 
 import { getCaption } from "../../chat/attachment.js";
 import { desk } from "../../chat/session.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { getConnected, onConnectedChange } from "../../shell/connected.js";
 import { currentLanguage } from "../../ui/i18n.js";
 import { chat, renderWithThread } from "../components.js";

@@ -6,7 +6,7 @@
  */
 
 import { formatDueTime, formatFullTime } from "../../shell/relative-time.js";
-import { serverDate, serverNow } from "../../ui/browser/clock.js";
+import { serverDate, serverNow } from "../../client/clock.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { ENDING_MS, formatTimeLeft, getObstacle, getTemplate, getWindowEnd } from "./allowance.js";

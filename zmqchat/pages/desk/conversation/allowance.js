@@ -5,7 +5,7 @@
  * @typedef {import("./channels.js").Capabilities} Capabilities
  */
 
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { t } from "../../ui/i18n.js";
 
 const MINUTE_MS = 60_000;

@@ -67,7 +67,7 @@ export function usesMail(conversation) {
 /**
  * Return the channel that a message claims. This is only a reason to ask the node, since a chat
  * client can claim one too. Only e-mail can continue a chat.
- * @param {import("../../net/protocol.js").Message} message
+ * @param {import("../../client/protocol.js").Message} message
  */
 export function getChannelHint({ clientId, sender, conversation }) {
   return sender === conversation && clientId?.startsWith("email:") ? "email" : "";

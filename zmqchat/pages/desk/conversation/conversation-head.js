@@ -2,7 +2,7 @@
  * The heading of the open conversation: the subject or the customer, and a status line. Also warns, in the composer,
  * that a colleague is writing.
  *
- * @typedef {import("../../net/protocol.js").Case} Case
+ * @typedef {import("../../client/protocol.js").Case} Case
  */
 
 import { staffName } from "../../shell/staff-name.js";

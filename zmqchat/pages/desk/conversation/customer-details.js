@@ -2,8 +2,8 @@
  * Loads and edits the details of the selected customer.
  *
  * @typedef {import("../../net/api.js").Api} Api
- * @typedef {import("../../net/protocol.js").Details} Details
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Details} Details
+ * @typedef {import("../../client/protocol.js").Message} Message
  *
  * @typedef {object} Address
  * @property {string} address
@@ -12,8 +12,8 @@
  */
 
 import { describeError } from "../../net/failures.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { showError } from "../../ui/toasts.js";
 import { getCustomerChannel } from "./channels.js";
 import { findEmail } from "./customer-email-finder.js";

@@ -1,7 +1,7 @@
 /**
  * Finds an e-mail address in a customer's messages.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  */
 
 import { lastAddress } from "../../ui/email-address.js";

@@ -1,7 +1,7 @@
 /** Edits a value of the customer panel in place. */
 
 import { describeError } from "../../net/failures.js";
-import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { make, setText } from "../../ui/dom.js";
 import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";

@@ -2,7 +2,7 @@
 
 import { api, names } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

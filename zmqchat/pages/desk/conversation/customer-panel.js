@@ -8,7 +8,7 @@
 
 import { names } from "../../chat/session.js";
 import { isMessenger, kindIcon, kindName } from "../../shell/channel-kinds.js";
-import { serverDate } from "../../ui/browser/clock.js";
+import { serverDate } from "../../client/clock.js";
 import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";

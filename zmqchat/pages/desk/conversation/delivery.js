@@ -34,12 +34,12 @@
  * @typedef {{action: string, label: string}} Remedy
  */
 
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { byId, make, truncate } from "../../ui/dom.js";
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { showError } from "../../ui/toasts.js";
 import { currentLocale, dateFormatter, formatList, t } from "../../ui/i18n.js";
 import { isMessenger, kindName } from "../../shell/channel-kinds.js";
@@ -156,7 +156,7 @@ export class DeliveryStatus {
     else if (!this.#isOnline) await this.reload(conversation);
   }
 
-  /** @param {import("../../net/protocol.js").Message} message answers follow the customer's channel */
+  /** @param {import("../../client/protocol.js").Message} message answers follow the customer's channel */
   async onQuestion(message) {
     if (message.conversation !== this.#conversation) return;
     if (!this.#channel?.active && getChannelHint(message) === "" && !usesMessenger(message.conversation)) return;

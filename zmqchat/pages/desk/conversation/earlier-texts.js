@@ -23,7 +23,7 @@ export function activateEarlierTexts() {
 /** @param {HTMLElement} anchor a button in an edited or withdrawn message */
 async function showEarlierTexts(anchor) {
   const message = { conversation: chat.name ?? "", seq: Number(closestBubble(anchor)?.dataset.seq) };
-  /** @type {import("../../net/protocol.js").EarlierText[]} */
+  /** @type {import("../../client/protocol.js").EarlierText[]} */
   const texts = (await api.request({ path: `${messagePath(message)}/versions` })).data;
   if (!anchor.isConnected) return;
   const items = texts.map(({ msg, fileName, replaceTime }) => {

@@ -6,8 +6,8 @@
  * (ratings).
  *
  * @typedef {import("../../net/api.js").Api} Api
- * @typedef {import("../../net/protocol.js").CaseEntry} CaseEntry
- * @typedef {import("../../net/protocol.js").CaseChange} CaseChange
+ * @typedef {import("../../client/protocol.js").CaseEntry} CaseEntry
+ * @typedef {import("../../client/protocol.js").CaseChange} CaseChange
  * @typedef {import("../../chat/timeline.js").ExtraRow} ExtraRow
  *
  * @typedef {object} NameLookup
@@ -16,8 +16,8 @@
  */
 
 import { staffName } from "../../shell/staff-name.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { t } from "../../ui/i18n.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
@@ -119,7 +119,7 @@ export class CaseEntries {
   #onNotFound;
   #name = "";
   #count = 0; // the number of entries according to the case, including purged ones
-  /** @type {import("../../net/protocol.js").Case | null} loaded with the entries */
+  /** @type {import("../../client/protocol.js").Case | null} loaded with the entries */
   case = null;
   /** @type {ExtraRow[]} the dividers between topics; closing the case ends a topic */
   topicRows = [];

@@ -11,7 +11,7 @@
  * @property {boolean} isClosing whether the case is being closed; adds a button to skip the label
  */
 
-import { conversationPath } from "../../net/chat-api.js";
+import { conversationPath } from "../../client/chat-api.js";
 import { describeError } from "../../net/failures.js";
 import { api } from "../../chat/session.js";
 import { make, setText } from "../../ui/dom.js";

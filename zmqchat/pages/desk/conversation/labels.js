@@ -1,6 +1,6 @@
 /** The desk's label controls: the menu item, and the topic history. */
 
-import { KEY } from "../../net/protocol.js";
+import { KEY } from "../../client/protocol.js";
 import { observers } from "../../chat/session.js";
 import { byId } from "../../ui/dom.js";
 import { chat, currentCase, isReadOnly, renderers } from "../components.js";

@@ -2,12 +2,12 @@
  * Knows which answers the signed-in agent wrote, on any device. A message names its agent only by
  * display name, which can change and is not unique, so the node is asked.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  */
 
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { conversationOpened } from "../state/signals.js";
 
 export class OwnMessages {

@@ -7,10 +7,10 @@
  */
 
 import { api, names } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { button } from "../../shell/forms/parts.js";
 import { make, replaceElement } from "../../ui/dom.js";
 import { entries, navigation, reportErrors } from "../components.js";

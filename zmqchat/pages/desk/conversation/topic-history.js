@@ -9,9 +9,9 @@
  * @property {"good" | "bad" | null} rating
  */
 
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { api } from "../../chat/session.js";
 import { make } from "../../ui/dom.js";
 import { labelChip } from "../../ui/label-chip.js";

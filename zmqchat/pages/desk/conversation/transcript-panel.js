@@ -1,7 +1,7 @@
 /** The panel that saves a conversation as a file. */
 
 import { saveBlob } from "../../compose/download.js";
-import { conversationPath } from "../../net/chat-api.js";
+import { conversationPath } from "../../client/chat-api.js";
 import { describeError } from "../../net/failures.js";
 import { make, setText } from "../../ui/dom.js";
 import { Popover } from "../../ui/popover.js";

@@ -1,7 +1,7 @@
 /** Describes a wait in a row and in the conversation's heading. */
 
 import { formatDueTime, formatWaitTime, relativeTime } from "../../shell/relative-time.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { t } from "../../ui/i18n.js";
 import { isClosing } from "../state/queue-order.js";
 

@@ -1,7 +1,7 @@
 /**
  * The rules of the lists' filter.
  *
- * @typedef {import("../../net/protocol.js").Case} Case
+ * @typedef {import("../../client/protocol.js").Case} Case
  *
  * @typedef {object} ListFilter a missing property matches every conversation
  * @property {string} [status] a key of `STATUSES`

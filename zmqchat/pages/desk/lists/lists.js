@@ -21,7 +21,7 @@
  * @property {import("../status/mentions.js").Mentions | null} mentions
  */
 
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";

@@ -7,7 +7,7 @@
  */
 
 import { chimeOnce, predatesConnection } from "../../chat/notices.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { isPageVisible } from "../../ui/browser/visibility.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

@@ -2,7 +2,7 @@
  * Renders the row of a conversation: an icon, and two lines. The first has the customer, their
  * presence and a time; the second has the subject or the latest message, and a tag or the assignee's avatar.
  *
- * @typedef {import("../../net/protocol.js").Case} Case
+ * @typedef {import("../../client/protocol.js").Case} Case
  * @typedef {(className: string) => HTMLElement} ElementLookup
  *
  * @typedef {object} RowState
@@ -165,7 +165,7 @@ export class RowRenderer {
     updateAvatar(find("avatar"), colleague ? { ...colleague, account: colleague.user } : null);
   }
 
-  /** @param {import("../../net/protocol.js").Message} message */
+  /** @param {import("../../client/protocol.js").Message} message */
   #previewText(message) {
     const { sender, agent } = message;
     const msg = displayText(message);
@@ -179,7 +179,7 @@ export class RowRenderer {
   }
 }
 
-/** @param {import("../../net/protocol.js").BellItem} assignment an automatic one has no author */
+/** @param {import("../../client/protocol.js").BellItem} assignment an automatic one has no author */
 function describeOrigin({ author, authorName }) {
   return author ? t("people.from", { name: authorName }) : t("people.for_you");
 }

@@ -1,10 +1,10 @@
 /** The automatic replies to a conversation's answers. Each is a folded line, and changes no state. */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, reportErrors } from "../components.js";

@@ -2,7 +2,7 @@
  * Loads the envelopes of one conversation. An envelope says which messages came as one e-mail, and
  * has everything that they lack: the real sender, the recipients, the refused files.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {{seq: number, name: string, bytes: number, reason: string, program?: boolean}} RefusedFile
  *
  * @typedef {object} MailEnvelope
@@ -28,9 +28,9 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { nullIfNotFound } from "../../client/rest.js";
 
 const PAGE_SIZE = 100;
 

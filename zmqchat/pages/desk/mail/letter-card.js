@@ -10,7 +10,7 @@ import { focusBubble } from "../../chat/actions/message-toolbar.js";
 import { makeText, showStatus } from "../../chat/bubble.js";
 import { toDateKey } from "../../chat/days.js";
 import { plainText } from "../../chat/formatting/parse.js";
-import { serverDate } from "../../ui/browser/clock.js";
+import { serverDate } from "../../client/clock.js";
 import { icon, make } from "../../ui/dom.js";
 import { currentLanguage, dateFormatter, t } from "../../ui/i18n.js";
 import { makeMenuItem, Menu } from "../../ui/menu.js";

@@ -1,9 +1,9 @@
 /** Offers "New e-mail" and "Set aside". They exist only for an agent who has a mailbox. */
 
 import { api, observers } from "../../chat/session.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { linkedFilter } from "../../shell/address.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

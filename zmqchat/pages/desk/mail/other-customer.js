@@ -6,7 +6,7 @@
 
 import { api } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
-import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { button, liveRegion, setAriaLabel } from "../../shell/forms/parts.js";
 import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";

@@ -17,9 +17,9 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
+import { conversationPath } from "../../client/chat-api.js";
 import { describeError } from "../../net/failures.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
 const DELAY_MS = 400; // moving through the list sends no requests

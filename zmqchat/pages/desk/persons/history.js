@@ -6,11 +6,11 @@
  */
 
 import { storedEntry } from "../../chat/bubble.js";
-import { OpenConversation } from "../../chat/open-conversation.js";
+import { OpenConversation } from "../../client/open-conversation.js";
 import { api } from "../../chat/session.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { usesMail } from "../conversation/channels.js";
 import { describeTrouble } from "../conversation/delivery-failures.js";
 import { loadOverview } from "../conversation/delivery.js";

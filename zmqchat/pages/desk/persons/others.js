@@ -5,7 +5,7 @@
  * @property {string} conversation
  * @property {string} title
  * @property {string} time of its last message
- * @property {import("../../net/protocol.js").Case | null} case
+ * @property {import("../../client/protocol.js").Case | null} case
  * @property {import("./person.js").Related} [linked]
  */
 

@@ -2,7 +2,7 @@
 
 import { api, names } from "../../chat/session.js";
 import { saveBlob } from "../../compose/download.js";
-import { nullIfNotFound, Refused, rethrowUnexpected } from "../../net/rest.js";
+import { nullIfNotFound, Refused, rethrowUnexpected } from "../../client/rest.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";

@@ -7,7 +7,7 @@
 import { formatDay } from "../../chat/days.js";
 import { api, names } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

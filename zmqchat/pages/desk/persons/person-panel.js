@@ -6,7 +6,7 @@
 
 import { api } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
-import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError } from "../../ui/toasts.js";

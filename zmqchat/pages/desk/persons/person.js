@@ -16,15 +16,15 @@
  * @property {string} conversation
  * @property {string} subject
  * @property {string} updateTime
- * @property {import("../../net/protocol.js").Case} case
+ * @property {import("../../client/protocol.js").Case} case
  *
  * @typedef {{linked: Related[], offers: Related[], unprovenAddress: string, subject?: string,
  *   contact?: string, threads?: OtherThread[], hasMoreThreads?: boolean}} Overview
  */
 
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { getCustomerChannel } from "../conversation/channels.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
@@ -46,7 +46,7 @@ export class Person {
   #listeners = [];
   #loader = new CoalescedLoad(() => this.#load());
   #isReloadDue = false;
-  /** @type {{heads: import("../../net/protocol.js").Head[], hasMore: boolean}} further threads */
+  /** @type {{heads: import("../../client/protocol.js").Head[], hasMore: boolean}} further threads */
   #paged = { heads: [], hasMore: true };
 
   /** @param {import("../../net/api.js").Api | null} api null without accounts */

@@ -1,16 +1,16 @@
 /** The server's results for one query, loaded page by page. */
 
 import { describeError } from "../../net/failures.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { makeMatcher, tokenize } from "../../ui/search-text.js";
 import { fetchEntries } from "../set-aside/entries.js";
 
 export class SearchRequest {
-  /** @type {import("../../net/protocol.js").FoundCustomer[]} */
+  /** @type {import("../../client/protocol.js").FoundCustomer[]} */
   customers = [];
-  /** @type {import("../../net/protocol.js").Hit[]} */
+  /** @type {import("../../client/protocol.js").Hit[]} */
   hits = [];
-  /** @type {import("../../net/protocol.js").FoundNote[]} */
+  /** @type {import("../../client/protocol.js").FoundNote[]} */
   notes = [];
   /** @type {import("../set-aside/entries.js").EntryPage | null} */
   setAside = null;
@@ -22,7 +22,7 @@ export class SearchRequest {
   next = null;
   /** @type {unknown} */
   error = null;
-  /** @type {Map<string, import("../../net/protocol.js").Message>} edits, which may overtake a response */
+  /** @type {Map<string, import("../../client/protocol.js").Message>} edits, which may overtake a response */
   #edits = new Map();
   /** @type {Promise<void> | null} */
   #loading = null;
@@ -45,7 +45,7 @@ export class SearchRequest {
     this.notes = previous.notes.filter(({ msg }) => matches(msg));
   }
 
-  /** @param {import("../../net/protocol.js").Message} edited an edited or withdrawn message */
+  /** @param {import("../../client/protocol.js").Message} edited an edited or withdrawn message */
   onEdit(edited) {
     this.#edits.set(edited.id, edited);
     this.#applyEdits();

@@ -78,7 +78,7 @@ export class SearchView {
     this.#render();
   }
 
-  /** @param {import("../../net/protocol.js").Message} edited */
+  /** @param {import("../../client/protocol.js").Message} edited */
   onEdit(edited) {
     if (this.request.query === "") return;
     this.request.onEdit(edited);

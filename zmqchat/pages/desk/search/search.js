@@ -56,7 +56,7 @@ export class Search {
     for (const { view } of [this.palette, this.#list]) view.forget(conversation);
   }
 
-  /** @param {import("../../net/protocol.js").Message} message an edited or withdrawn message */
+  /** @param {import("../../client/protocol.js").Message} message an edited or withdrawn message */
   onEdit(message) {
     for (const { view } of [this.palette, this.#list]) view.onEdit(message);
   }

@@ -9,7 +9,7 @@ import { linkify } from "../../chat/links.js";
 import { api } from "../../chat/session.js";
 import { saveBlob } from "../../compose/download.js";
 import { describeError } from "../../net/failures.js";
-import { nullIfNotFound, Refused } from "../../net/rest.js";
+import { nullIfNotFound, Refused } from "../../client/rest.js";
 import { button, iconButton, liveRegion } from "../../shell/forms/parts.js";
 import { formatFullTime } from "../../shell/relative-time.js";
 import { byId, make, setText } from "../../ui/dom.js";
@@ -69,7 +69,7 @@ export class EntryView {
 
   /**
    * @param {number} id
-   * @param {import("../../net/rest.js").RestRequest} request
+   * @param {import("../../client/rest.js").RestRequest} request
    * @returns {Promise<any>} null after a failure, which is shown
    */
   async #request(id, request) {

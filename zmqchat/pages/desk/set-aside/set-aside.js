@@ -4,9 +4,9 @@
  */
 
 import { api, observers } from "../../chat/session.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import {

@@ -13,7 +13,7 @@
  * @property {string} [seenTime] the time of the newest message or edit
  */
 
-import { conversationPath } from "../../net/chat-api.js";
+import { conversationPath } from "../../client/chat-api.js";
 
 const HANDOVER_MS = 5000; // how long after a handover its conversation may still disappear
 
@@ -27,7 +27,7 @@ export class CaseRequests {
   /**
    * @param {import("../../net/api.js").Api} api
    * @param {import("../conversation/entries.js").NameLookup} getName
-   * @param {(change: import("../../net/protocol.js").CaseChange) => void} onChanged
+   * @param {(change: import("../../client/protocol.js").CaseChange) => void} onChanged
    */
   constructor(api, getName, onChanged) {
     this.#api = api;

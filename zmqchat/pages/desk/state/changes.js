@@ -4,13 +4,13 @@
  * The first connection loads the full list. Reconnects request only the changes, and fall back to
  * the full list if the node cannot provide the changes.
  *
- * @typedef {import("../../net/protocol.js").DeskChanges} DeskChanges
- * @typedef {import("../../net/protocol.js").ChangedHead} ChangedHead a conversation's latest counters
+ * @typedef {import("../../client/protocol.js").DeskChanges} DeskChanges
+ * @typedef {import("../../client/protocol.js").ChangedHead} ChangedHead a conversation's latest counters
  *   and handling state
  */
 
-import { PendingResume } from "../../net/pending-resume.js";
-import { KEY } from "../../net/protocol.js";
+import { PendingResume } from "../../client/pending-resume.js";
+import { KEY } from "../../client/protocol.js";
 
 export class ChangeSync {
   #lastSyncAt = 0; // database time of the last sync; 0 before the first connection

@@ -11,7 +11,7 @@
  * @typedef {import("../../chat/display-names.js").DisplayNames} DisplayNames
  */
 
-import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
 
 const BATCH_SIZE = 2000; // conversations per batch
 const PAGE_SIZE = 500;

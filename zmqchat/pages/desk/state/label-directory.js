@@ -6,8 +6,8 @@
  * @typedef {import("../../ui/label-chip.js").Label} Label
  */
 
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { api } from "../../chat/session.js";
 import { render, reportErrors } from "../components.js";
 

@@ -7,12 +7,12 @@
  * Behind a load balancer, the list may come from another node. Its version is then meaningless, and
  * it may lack a change from just before the buffering began, so it is loaded a second time.
  *
- * @typedef {import("../../net/protocol.js").PresenceChange} PresenceChange
+ * @typedef {import("../../client/protocol.js").PresenceChange} PresenceChange
  *
- * @typedef {import("../../net/protocol.js").OnlineList} OnlineList
+ * @typedef {import("../../client/protocol.js").OnlineList} OnlineList
  */
 
-import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { t } from "../../ui/i18n.js";
 import { conversationErased } from "./signals.js";
 

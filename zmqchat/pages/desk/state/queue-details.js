@@ -81,7 +81,7 @@ export class QueueDetails {
     }
   }
 
-  /** @param {import("../../net/protocol.js").Head} head */
+  /** @param {import("../../client/protocol.js").Head} head */
   #setWindow({ conversation, lastSeq: seq, queue }) {
     if (!usesMessenger(conversation)) return;
     const times = [queue?.closingTime, queue?.windowEndTime];

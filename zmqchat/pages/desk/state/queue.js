@@ -1,7 +1,7 @@
 /**
  * Rules for unanswered, skipped and snoozed conversations. The order is in queue-order.js.
  *
- * @typedef {import("../../net/protocol.js").Case} Case
+ * @typedef {import("../../client/protocol.js").Case} Case
  * @typedef {(name: string) => Case | null} CaseLookup
  */
 

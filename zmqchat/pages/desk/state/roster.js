@@ -8,10 +8,10 @@
  *
  * The read mark is the seq of the last message that any agent has read.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
- * @typedef {import("../../net/protocol.js").Head} Head
- * @typedef {import("../../net/protocol.js").ChangedHead} ChangedHead
- * @typedef {import("../../net/protocol.js").Case} Case
+ * @typedef {import("../../client/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Head} Head
+ * @typedef {import("../../client/protocol.js").ChangedHead} ChangedHead
+ * @typedef {import("../../client/protocol.js").Case} Case
  *
  * @typedef {object} Summary
  * @property {number} lastSeq
@@ -172,7 +172,7 @@ export class Roster {
     this.#update(conversation, summary);
   }
 
-  /** @param {import("../../net/protocol.js").CaseChange} change */
+  /** @param {import("../../client/protocol.js").CaseChange} change */
   onCaseChange(change) {
     this.#update(change.conversation, { case: change.case });
   }

@@ -32,7 +32,7 @@ export const conversationUnlisted = new Signal();
 /** @type {Signal<string>} Nothing of a conversation may remain. It is unlisted next. */
 export const conversationErased = new Signal();
 
-/** @type {Signal<import("../../net/protocol.js").Message>} A message was edited or withdrawn. */
+/** @type {Signal<import("../../client/protocol.js").Message>} A message was edited or withdrawn. */
 export const messageEdited = new Signal();
 
 /** @type {Signal<void>} The text or the files in the message field have changed. */

@@ -2,10 +2,10 @@
  * The teams that conversations can belong to. No event announces a new or renamed team, so the list
  * is refreshed while the agent works, and whenever a case refers to an unknown team.
  *
- * @typedef {import("../../net/protocol.js").TeamInfo} TeamInfo
+ * @typedef {import("../../client/protocol.js").TeamInfo} TeamInfo
  */
 
-import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { conversationOpened } from "./signals.js";
 
 const MAX_AGE_MS = 30_000;

@@ -4,8 +4,8 @@
  * A conversation is reserved while its assignee is available. Once the node reports that the
  * assignee has been absent for two minutes, any agent may take the conversation.
  *
- * @typedef {import("../../net/protocol.js").Colleague} Colleague
- * @typedef {import("../../net/protocol.js").Case} Case
+ * @typedef {import("../../client/protocol.js").Colleague} Colleague
+ * @typedef {import("../../client/protocol.js").Case} Case
  */
 
 import { staffName } from "../../shell/staff-name.js";

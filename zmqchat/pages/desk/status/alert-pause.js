@@ -5,8 +5,8 @@
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { postSignedIn, requestOwnNode } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
-import { rethrowUnexpected } from "../../net/rest.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { rethrowUnexpected } from "../../client/rest.js";
+import { serverNow } from "../../client/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { formatDueTime, watchTime } from "../../shell/relative-time.js";

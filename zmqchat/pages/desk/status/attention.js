@@ -3,7 +3,7 @@
  * and has had recent input.
  */
 
-import { KEY } from "../../net/protocol.js";
+import { KEY } from "../../client/protocol.js";
 import { isPageVisible } from "../../ui/browser/visibility.js";
 
 const IDLE_MS = 5 * 60_000;
@@ -25,7 +25,7 @@ export class AttentionReporter {
     this.#onActivity();
   }
 
-  /** @param {import("../../net/protocol.js").Welcome} welcome */
+  /** @param {import("../../client/protocol.js").Welcome} welcome */
   connected({ acceptsLooking }) {
     this.#isSupported = acceptsLooking;
     this.#lastSent = false;

@@ -11,7 +11,7 @@ export class Checklist {
   #element = byId("checklist", HTMLElement);
   #isAdmin;
 
-  /** @param {import("../../net/protocol.js").Account} account */
+  /** @param {import("../../client/protocol.js").Account} account */
   constructor({ role, user, displayName: name }) {
     this.#isAdmin = role === "admin";
     const title = byId("checklist-title", HTMLElement);

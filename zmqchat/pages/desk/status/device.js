@@ -7,7 +7,7 @@ import { currentLanguage, t, watchLanguage } from "../../ui/i18n.js";
 import { postSignedIn } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
 import { enable, refresh } from "../../net/push.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { byId } from "../../ui/dom.js";
 import { findWorker, ignoreBrowserRefusal, startWorker } from "../../ui/browser/service-worker.js";
 import { Switch } from "../../ui/switches.js";
@@ -27,7 +27,7 @@ const offer = byId("push-offer", HTMLElement);
 const activeNote = byId("push-active", HTMLElement);
 const enableButton = byId("push-offer-enable", HTMLButtonElement);
 
-/** @param {import("../../net/protocol.js").Account | null} account null in open mode (no sign-in) */
+/** @param {import("../../client/protocol.js").Account | null} account null in open mode (no sign-in) */
 export function activateDevice(account) {
   const wantsOffer = new Switch(`push-offer-${account?.user}`, true);
   const update = async () => {

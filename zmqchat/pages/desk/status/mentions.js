@@ -4,7 +4,7 @@
  * bell counts it only while that row is out of view. Everything else shows in the bell alone.
  * Opening a conversation marks its notifications as read.
  *
- * @typedef {import("../../net/protocol.js").BellItem} BellItem
+ * @typedef {import("../../client/protocol.js").BellItem} BellItem
  */
 
 import { Bell } from "../../shell/bell.js";
@@ -87,7 +87,7 @@ export class Mentions {
 
   /**
    * @param {string} conversation a conversation assigned to this agent
-   * @param {import("../../net/protocol.js").Message | null} newest its latest message
+   * @param {import("../../client/protocol.js").Message | null} newest its latest message
    * @returns {string | null} the time of the latest handover or note for this agent; null if
    *   someone other than its author has written in the conversation since then
    */
@@ -100,7 +100,7 @@ export class Mentions {
     return newest.createTime <= item.time || newest.agent === item.authorName ? item.time : null;
   }
 
-  /** @param {import("../../net/protocol.js").Message} message an edited or withdrawn message */
+  /** @param {import("../../client/protocol.js").Message} message an edited or withdrawn message */
   onEdit(message) {
     this.#bell.onEdit(message);
   }

@@ -3,7 +3,7 @@
  * blocked if a colleague has just answered, or is typing. "Send and done" is blocked if the customer
  * has written in the meantime. "Done" is blocked if there is a draft, or no answer.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  */
 
 import { byId, make, truncate } from "../../ui/dom.js";

@@ -6,11 +6,11 @@
  */
 
 import { api, observers } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
-import { KEY } from "../../net/protocol.js";
-import { nullIfNotFound } from "../../net/rest.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { KEY } from "../../client/protocol.js";
+import { nullIfNotFound } from "../../client/rest.js";
+import { serverNow } from "../../client/clock.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { account, answerGuard, chat, delivery, renderers, reportErrors } from "../components.js";

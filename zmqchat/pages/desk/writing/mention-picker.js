@@ -4,9 +4,9 @@
  * @typedef {import("../../ui/listbox.js").ListOption & {label: string}} MentionOption
  *
  * @typedef {object} Mentionable
- * @property {import("../../net/protocol.js").Colleague[]} colleagues sorted with the available ones
+ * @property {import("../../client/protocol.js").Colleague[]} colleagues sorted with the available ones
  *   first; their field `here` is true
- * @property {import("../../net/protocol.js").TeamInfo[]} teams
+ * @property {import("../../client/protocol.js").TeamInfo[]} teams
  */
 
 import { staffName } from "../../shell/staff-name.js";
@@ -114,7 +114,7 @@ function makeOptions({ colleagues, teams }) {
 }
 
 /**
- * @param {import("../../net/protocol.js").MentionReport} report
+ * @param {import("../../client/protocol.js").MentionReport} report
  * @param {Mentionable} mentionable
  * @returns {[string, "good" | "bad"][]} sentences for the note's author
  */

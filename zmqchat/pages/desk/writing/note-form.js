@@ -3,11 +3,11 @@
  * by mistake.
  *
  * @typedef {import("../../net/api.js").Api} Api
- * @typedef {import("../../net/protocol.js").CaseChange} CaseChange
+ * @typedef {import("../../client/protocol.js").CaseChange} CaseChange
  */
 
 import { Drafts, NOTE_PREFIX } from "../../compose/drafts.js";
-import { newClientId } from "../../compose/client-id.js";
+import { newClientId } from "../../client/client-id.js";
 import { describeError } from "../../net/failures.js";
 import { byId, setText } from "../../ui/dom.js";
 import { isSendKey } from "../../ui/enter-key.js";
@@ -121,7 +121,7 @@ export class NoteForm {
     this.focus();
   }
 
-  /** @param {import("../../net/protocol.js").MentionReport} report */
+  /** @param {import("../../client/protocol.js").MentionReport} report */
   showMentions(report) {
     const results = describeMentions(report, this.#getMentionable());
     for (const [text, kind] of results) showToast(text, kind);

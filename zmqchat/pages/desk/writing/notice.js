@@ -6,7 +6,7 @@
 
 import { names } from "../../chat/session.js";
 import { kindName } from "../../shell/channel-kinds.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { byId, setText, truncate } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import {

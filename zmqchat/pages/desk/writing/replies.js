@@ -10,7 +10,7 @@
  */
 
 import { byId, icon, make } from "../../ui/dom.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { watchComposition } from "../../ui/ime.js";
 import { makeMatcher } from "../../ui/search-text.js";
 import { t } from "../../ui/i18n.js";

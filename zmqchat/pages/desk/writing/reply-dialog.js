@@ -17,7 +17,7 @@ export function reloadEditorQuestions() {
 
 /**
  * @param {import("../../net/api.js").Api} api
- * @param {import("../../net/protocol.js").Account | null} account
+ * @param {import("../../client/protocol.js").Account | null} account
  * @returns {Promise<void>} resolves when the dialog closes
  */
 export async function editReplies(api, account) {

@@ -9,10 +9,10 @@
  */
 
 import { api, desk, observers } from "../../chat/session.js";
-import { CoalescedLoad } from "../../net/coalesced-load.js";
+import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
-import { KEY } from "../../net/protocol.js";
-import { Refused } from "../../net/rest.js";
+import { KEY } from "../../client/protocol.js";
+import { Refused } from "../../client/rest.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { showError } from "../../ui/toasts.js";
@@ -112,7 +112,7 @@ class ScheduledList {
     this.#onChanged();
   }
 
-  /** @param {import("../../net/protocol.js").Message & {clientId: string}} stored */
+  /** @param {import("../../client/protocol.js").Message & {clientId: string}} stored */
   #onMessage(stored) {
     const { clientId, sender } = stored;
     if (ownMessages.isFromThisPage(stored)) this.#finished.add(clientId); // it may still be loading

@@ -1,9 +1,9 @@
 /** The "Send later" panel, which schedules the composer's text. */
 
 import { api, desk } from "../../chat/session.js";
-import { newClientId } from "../../compose/client-id.js";
-import { toWellFormed } from "../../net/protocol.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { newClientId } from "../../client/client-id.js";
+import { toWellFormed } from "../../client/protocol.js";
+import { serverNow } from "../../client/clock.js";
 import { setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";

@@ -2,12 +2,12 @@
  * The line of suggested replies above the composer. It also reports which replies were sent, so
  * that suggestions improve. Failed requests are ignored: the desk works without them.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {{name: string, title: string, text: string, language: string, seq: number}} Suggestion
  */
 
-import { conversationPath } from "../../net/chat-api.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { conversationPath } from "../../client/chat-api.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { button } from "../../shell/forms/parts.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

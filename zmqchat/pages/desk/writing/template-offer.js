@@ -5,9 +5,9 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../net/chat-api.js";
+import { conversationPath } from "../../client/chat-api.js";
 import { describeError } from "../../net/failures.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { byId, setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { chat, delivery } from "../components.js";

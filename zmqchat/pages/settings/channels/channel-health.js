@@ -13,7 +13,7 @@
 
 import { formatTimeAgo, formatUpcoming } from "../../shell/forms/formats.js";
 import { disclosure, hint } from "../../shell/forms/parts.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { describeName, describeState, explainCause } from "../health.js";

@@ -7,7 +7,7 @@
 
 import { describeNextOpening } from "../../customer/availability.js";
 import { button, formCard, hint, link, liveRegion, row } from "../../shell/forms/parts.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { make, setText } from "../../ui/dom.js";
 import { dateFormatter, t } from "../../ui/i18n.js";
 import { attempt, enqueue, poll } from "../../shell/forms/api.js";

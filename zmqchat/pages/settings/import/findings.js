@@ -5,7 +5,7 @@
  */
 
 import { formCard, panel } from "../../shell/forms/parts.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { make, replaceElement, setText } from "../../ui/dom.js";
 import { t, translateIfKnown } from "../../ui/i18n.js";
 import { getCard } from "../cards.js";

@@ -7,7 +7,7 @@
 
 import { guardUnload } from "../../compose/unload-guard.js";
 import { describeError } from "../../net/failures.js";
-import { Refused, rethrowUnexpected } from "../../net/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { button, formCard, hint, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

@@ -7,7 +7,7 @@
  * @typedef {import("./run.js").Run} Run
  */
 
-import { nullIfNotFound, Refused } from "../../net/rest.js";
+import { nullIfNotFound, Refused } from "../../client/rest.js";
 import { attempt, enqueue, request, RETRY_MS } from "../../shell/forms/api.js";
 import { formCard, hint } from "../../shell/forms/parts.js";
 import { byId, icon, make, replaceElement } from "../../ui/dom.js";

@@ -1,12 +1,12 @@
 /**
  * Uploads the files of an import in pieces. A second attempt continues where the first one ended.
  *
- * @typedef {import("../../net/files.js").UploadOptions} UploadOptions
+ * @typedef {import("../../client/files.js").UploadOptions} UploadOptions
  * @typedef {import("./run.js").Upload} Upload
  */
 
-import { postFile } from "../../net/files.js";
-import { NO_AUTH, Unreachable } from "../../net/rest.js";
+import { postFile } from "../../client/files.js";
+import { NO_AUTH, Unreachable } from "../../client/rest.js";
 import { credentials, request, RETRY_MS } from "../../shell/forms/api.js";
 import { IMPORT_PATH } from "./run.js";
 

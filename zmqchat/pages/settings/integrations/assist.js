@@ -4,7 +4,7 @@
  * @typedef {{contextTokens: number, overflow: string}} Profile what the last test found
  */
 
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { poll, request } from "../../shell/forms/api.js";
 import { NO_AUTOCORRECT, textControl } from "../../shell/forms/controls.js";
 import { describeModelError, MODEL_LIMITS } from "../../shell/model-requests.js";

@@ -6,7 +6,7 @@
  */
 
 import { guardUnload } from "../../compose/unload-guard.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { request } from "../../shell/forms/api.js";
 import { switchControl } from "../../shell/forms/controls.js";
 import { button, hint, link, liveRegion, row } from "../../shell/forms/parts.js";

@@ -6,7 +6,7 @@
 
 import { input, menuControl, switchControl } from "../../shell/forms/controls.js";
 import { row, setAriaLabel } from "../../shell/forms/parts.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 

@@ -5,7 +5,7 @@
  */
 
 import { describeError } from "../../net/failures.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { request } from "../../shell/forms/api.js";
 import { menuControl } from "../../shell/forms/controls.js";
 import { hint, link, setAriaLabel } from "../../shell/forms/parts.js";

@@ -41,7 +41,7 @@
  * @typedef {{ok: boolean, problem: string, detail: string, name: string, link: string}} TestResult
  */
 
-import { nullIfNotFound } from "../../net/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { enqueue, request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
 import { translateIfKnown } from "../../ui/i18n.js";
 import { Card, getCards, loadWithRetries } from "../cards.js";

@@ -6,7 +6,7 @@
  */
 
 import { guardUnload } from "../../compose/unload-guard.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { enqueue } from "../../shell/forms/api.js";
 import { button, disclosure, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";

@@ -5,7 +5,7 @@
  */
 
 import { formatSeconds, formatTimeAgo, formatUpcoming } from "../../shell/forms/formats.js";
-import { serverNow } from "../../ui/browser/clock.js";
+import { serverNow } from "../../client/clock.js";
 import { t, translateIfKnown } from "../../ui/i18n.js";
 
 /**

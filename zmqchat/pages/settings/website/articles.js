@@ -5,7 +5,7 @@
  * @typedef {import("../../net/api.js").Reply} Reply
  */
 
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { request } from "../../shell/forms/api.js";
 import { switchControl } from "../../shell/forms/controls.js";
 import { setAriaLabel } from "../../shell/forms/parts.js";

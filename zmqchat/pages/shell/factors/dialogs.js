@@ -14,7 +14,7 @@
 
 import { saveBlob } from "../../compose/download.js";
 import { describeError } from "../../net/failures.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { copyText } from "../../ui/browser/clipboard.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

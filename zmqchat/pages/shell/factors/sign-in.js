@@ -5,7 +5,7 @@
  */
 
 import { currentAccount, requestOwnNode, SIGN_IN_TIMEOUT_MS } from "../../net/account.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { t } from "../../ui/i18n.js";
 import { addFactor, askForFactor } from "./dialogs.js";
 import { getPasskey } from "./passkeys.js";

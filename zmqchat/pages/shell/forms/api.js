@@ -3,9 +3,9 @@
  */
 
 import { requireSignIn, staySignedIn } from "../agent.js";
-import { Credentials } from "../../net/credentials.js";
+import { Credentials } from "../../client/credentials.js";
 import { describeError } from "../../net/failures.js";
-import { NO_AUTH, rethrowUnexpected, sendRequest } from "../../net/rest.js";
+import { NO_AUTH, rethrowUnexpected, sendRequest } from "../../client/rest.js";
 import { setText } from "../../ui/dom.js";
 
 export const RETRY_MS = 3000;

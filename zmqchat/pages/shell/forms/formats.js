@@ -1,6 +1,6 @@
 /** Formats times, durations and names for the settings pages. */
 
-import { serverDate, serverNow } from "../../ui/browser/clock.js";
+import { serverDate, serverNow } from "../../client/clock.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 
 /** @type {["day" | "hour" | "minute", number][]} */

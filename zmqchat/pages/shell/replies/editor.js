@@ -3,8 +3,8 @@
  * the desk. Needs editor.css.
  */
 
-import { newClientId } from "../../compose/client-id.js";
-import { rethrowUnexpected } from "../../net/rest.js";
+import { newClientId } from "../../client/client-id.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { icon, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { button, externalLink, liveRegion } from "../forms/parts.js";

@@ -9,7 +9,7 @@
  * @property {() => void} onRemoved
  */
 
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";

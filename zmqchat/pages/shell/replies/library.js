@@ -16,7 +16,7 @@
 
 import { Drafts, REPLY_PREFIX } from "../../compose/drafts.js";
 import { hasLeadAccess } from "../../net/account.js";
-import { nullIfNotFound } from "../../net/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { truncate } from "../../ui/dom.js";
 import { currentLanguage } from "../../ui/i18n.js";
 
@@ -34,7 +34,7 @@ export class Library {
 
   /**
    * @param {import("../../net/api.js").Api} api
-   * @param {import("../../net/protocol.js").Account | null} account null in open mode
+   * @param {import("../../client/protocol.js").Account | null} account null in open mode
    * @param {{languages?: string[], sites?: [id: string, name: string][]}} shop the main language
    *   comes first; only admins can read these settings
    */
@@ -50,7 +50,7 @@ export class Library {
   /**
    * @param {string} path
    * @param {object} [body]
-   * @param {Partial<import("../../net/rest.js").RestRequest>} [options]
+   * @param {Partial<import("../../client/rest.js").RestRequest>} [options]
    */
   async request(path, body, options) {
     return (await this.#api.request({ path, body, timeoutMs: TIMEOUT_MS, ...options })).data;

@@ -1,7 +1,7 @@
 /** Explains why a request of the editor failed. */
 
 import { describeError } from "../../net/failures.js";
-import { Refused } from "../../net/rest.js";
+import { Refused } from "../../client/rest.js";
 import { setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 

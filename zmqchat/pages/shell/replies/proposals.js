@@ -4,7 +4,7 @@
  * @typedef {ApiSchemas["Proposal"] & {isQuestion: boolean}} Proposal
  */
 
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { button, hint } from "../forms/parts.js";

@@ -1,6 +1,6 @@
 /** The questions for which a reply is suggested: those that the team typed, and learned ones. */
 
-import { rethrowUnexpected } from "../../net/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { make, truncate } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { hint, iconButton, setAriaLabel } from "../forms/parts.js";

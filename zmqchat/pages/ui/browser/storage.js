@@ -1,6 +1,6 @@
 /** Key-value storage that survives a reload, per tab or per browser. */
 
-import { SafeStorage } from "./safe-storage.js";
+import { SafeStorage } from "../../client/safe-storage.js";
 
 export const tabStorage = new SafeStorage(() => sessionStorage);
 export const browserStorage = new SafeStorage(() => localStorage);

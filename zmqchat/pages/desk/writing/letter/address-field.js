@@ -1,7 +1,7 @@
 /** A row of recipients. Typed or pasted addresses become buttons, which remove them again. */
 
 import { api } from "../../../chat/session.js";
-import { rethrowUnexpected } from "../../../net/rest.js";
+import { rethrowUnexpected } from "../../../client/rest.js";
 import { button, setAriaLabel } from "../../../shell/forms/parts.js";
 import { byId, icon, make, replaceElement } from "../../../ui/dom.js";
 import { t } from "../../../ui/i18n.js";

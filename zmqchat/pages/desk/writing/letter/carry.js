@@ -1,7 +1,7 @@
 /** Moves the open conversation's answer to another conversation. */
 
 import { api } from "../../../chat/session.js";
-import { nullIfNotFound } from "../../../net/rest.js";
+import { nullIfNotFound } from "../../../client/rest.js";
 import { t } from "../../../ui/i18n.js";
 import { showError } from "../../../ui/toasts.js";
 import { chat, navigation } from "../../components.js";

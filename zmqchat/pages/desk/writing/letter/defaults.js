@@ -11,8 +11,8 @@
  */
 
 import { api } from "../../../chat/session.js";
-import { CoalescedLoad } from "../../../net/coalesced-load.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../../net/rest.js";
+import { CoalescedLoad } from "../../../client/coalesced-load.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../../client/rest.js";
 import { chat, delivery, render } from "../../components.js";
 import { listMailboxes } from "../../mail/mail-menu.js";
 import { getDraftChannel, getEnvelopes } from "../../mail/threads.js";

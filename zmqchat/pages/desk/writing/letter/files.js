@@ -8,7 +8,7 @@
 import { api, desk } from "../../../chat/session.js";
 import { downscaleToFit } from "../../../compose/downscale.js";
 import { getMediaType } from "../../../compose/file-kinds.js";
-import { rethrowUnexpected } from "../../../net/rest.js";
+import { rethrowUnexpected } from "../../../client/rest.js";
 import { account, chat } from "../../components.js";
 import { changeDraft, getKind, readDraft } from "./drafts.js";
 

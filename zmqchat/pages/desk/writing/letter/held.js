@@ -8,7 +8,7 @@
 import { makeText } from "../../../chat/bubble.js";
 import { names } from "../../../chat/session.js";
 import { button } from "../../../shell/forms/parts.js";
-import { serverNow } from "../../../ui/browser/clock.js";
+import { serverNow } from "../../../client/clock.js";
 import { icon, make, setText } from "../../../ui/dom.js";
 import { t } from "../../../ui/i18n.js";
 import { showResult } from "../../actions/action-result.js";

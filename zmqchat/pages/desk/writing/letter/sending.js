@@ -7,10 +7,10 @@
 
 import { hasFormatting } from "../../../chat/formatting/parse.js";
 import { api, desk } from "../../../chat/session.js";
-import { newClientId } from "../../../compose/client-id.js";
+import { newClientId } from "../../../client/client-id.js";
 import { describeError } from "../../../net/failures.js";
-import { toWellFormed } from "../../../net/protocol.js";
-import { Refused } from "../../../net/rest.js";
+import { toWellFormed } from "../../../client/protocol.js";
+import { Refused } from "../../../client/rest.js";
 import { addMarks } from "../../../shell/replies/reply-text.js";
 import { byId } from "../../../ui/dom.js";
 import { t } from "../../../ui/i18n.js";

@@ -22,7 +22,7 @@
  *   a retry on another node, which would only add to the database load.
  */
 
-import { estimateServerTime } from "../ui/browser/clock.js";
+import { estimateServerTime } from "./clock.js";
 
 const RESPONSE_TIMEOUT_MS = 4000;
 const TOO_MANY_REQUESTS = 429;

@@ -2,7 +2,7 @@
  * Holds a user's unsent messages and their files until a node has stored them.
  *
  * @typedef {import("./unsent.js").Unsent} Unsent
- * @typedef {import("../net/files.js").UploadRequest} UploadRequest
+ * @typedef {import("./files.js").UploadRequest} UploadRequest
  */
 
 import { UPLOAD_LOST, UnsentMessages } from "./unsent.js";
@@ -22,7 +22,7 @@ export class Outbox {
   /**
    * @param {object} options
    * @param {string} options.user
-   * @param {import("../net/chat-api.js").ChatApi} options.api
+   * @param {import("./chat-api.js").ChatApi} options.api
    * @param {import("./unsent-storage.js").UnsentStorage} options.storage
    * @param {(event: object) => boolean} options.send
    * @param {() => void} options.onChanged
@@ -108,7 +108,7 @@ export class Outbox {
 
   /**
    * Handle an ERROR event.
-   * @param {import("../net/protocol.js").ErrorData} error
+   * @param {import("./protocol.js").ErrorData} error
    * @returns {boolean} whether the error refers to an unsent message
    */
   handleError(error) {
@@ -160,9 +160,9 @@ export class Outbox {
 /**
  * Return the stored message that an acknowledgement stands for.
  * @param {Unsent} unsent
- * @param {import("../net/protocol.js").Ack} ack
+ * @param {import("./protocol.js").Ack} ack
  * @param {string | null} agent the author's display name, if the author is an agent
- * @returns {import("../net/protocol.js").Message}
+ * @returns {import("./protocol.js").Message}
  */
 export function toStoredMessage(unsent, ack, agent) {
   const { id, seq, createTime, clientId } = ack;

@@ -6,14 +6,14 @@
  * The unread range is fixed when the conversation is opened and does not change as messages are
  * marked as read.
  *
- * @typedef {import("../net/chat-api.js").ChatApi} Api
- * @typedef {import("../net/protocol.js").ReadMark} ReadMark
+ * @typedef {import("./chat-api.js").ChatApi} Api
+ * @typedef {import("./protocol.js").ReadMark} ReadMark
  *
  * @typedef {{afterSeq: number, lastSeq: number}} UnreadRange A range of seqs, possibly empty.
  */
 
-import { CoalescedLoad } from "../net/coalesced-load.js";
-import { Refused } from "../net/rest.js";
+import { CoalescedLoad } from "./coalesced-load.js";
+import { Refused } from "./rest.js";
 
 export class ReadMarks {
   /** @type {UnreadRange | null} the unread range at the time of opening; null until loaded */

@@ -10,8 +10,8 @@
  * An unsent message has none yet. It is displayed below the message whose seq is in its `after`
  * property, or at the end if that property is not set.
  *
- * @typedef {import("../net/protocol.js").ErrorData} ErrorData
- * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("./protocol.js").ErrorData} ErrorData
+ * @typedef {import("./protocol.js").FileMetadata} FileMetadata
  * @typedef {import("./unsent-storage.js").SavedMessage} SavedMessage
  *
  * @typedef {object} Envelope The addressing fields of a message.
@@ -36,10 +36,10 @@
  * @typedef {SavedMessage & DeliveryStatus} Unsent
  */
 
-import { retryDelayMs } from "../net/backoff.js";
+import { retryDelayMs } from "./backoff.js";
 import { newClientId } from "./client-id.js";
-import { KEY } from "../net/protocol.js";
-import { serverNow } from "../ui/browser/clock.js";
+import { KEY } from "./protocol.js";
+import { serverNow } from "./clock.js";
 
 const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;

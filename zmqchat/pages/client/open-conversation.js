@@ -4,16 +4,16 @@
  *
  * Live messages are accepted before the history is loaded, so none is lost during loading.
  *
- * @typedef {import("../net/chat-api.js").ChatApi} Api
- * @typedef {import("../net/protocol.js").Message} Message
- * @typedef {import("../net/protocol.js").ResumeResult} ResumeResult
+ * @typedef {import("./chat-api.js").ChatApi} Api
+ * @typedef {import("./protocol.js").Message} Message
+ * @typedef {import("./protocol.js").ResumeResult} ResumeResult
  */
 
-import { PendingResume } from "../net/pending-resume.js";
+import { PendingResume } from "./pending-resume.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
-import { KEY } from "../net/protocol.js";
-import { Refused, Unreachable } from "../net/rest.js";
+import { KEY } from "./protocol.js";
+import { Refused, Unreachable } from "./rest.js";
 
 export class OpenConversation {
   #conversation;

@@ -3,12 +3,12 @@
  *
  * At most one load runs in each direction. Responses that arrive after `close` are ignored.
  *
- * @typedef {import("../net/chat-api.js").ChatApi} Api
+ * @typedef {import("./chat-api.js").ChatApi} Api
  * @typedef {import("./conversation.js").Conversation} Conversation
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("./protocol.js").Message} Message
  */
 
-import { CoalescedLoad } from "../net/coalesced-load.js";
+import { CoalescedLoad } from "./coalesced-load.js";
 
 export class History {
   #api;

@@ -10,7 +10,7 @@
  * @property {string} sender
  * @property {string} receiver
  * @property {string} msg
- * @property {import("../net/protocol.js").FileMetadata | null} file the attachment
+ * @property {import("./protocol.js").FileMetadata | null} file the attachment
  * @property {number} [replyTo] seq of the quoted message
  * @property {boolean} [formatted]
  * @property {boolean} [generated]
@@ -21,7 +21,7 @@
  * @property {string} refusal the error code if a node permanently rejected the message, or ""
  * @property {string} refusalText the error text that came with `refusal`
  *
- * @typedef {import("../ui/browser/safe-storage.js").SafeStorage} SafeStorage
+ * @typedef {import("./safe-storage.js").SafeStorage} SafeStorage
  *
  * @typedef {object} Areas
  * @property {SafeStorage} tab

@@ -4,7 +4,7 @@
  * No network or DOM access. Once `isLoaded` is true, there are no gaps from the oldest loaded
  * message up to `contiguousSeq`.
  *
- * @typedef {import("../net/protocol.js").Message} Message
+ * @typedef {import("./protocol.js").Message} Message
  */
 
 export class Conversation {

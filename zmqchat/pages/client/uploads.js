@@ -5,8 +5,8 @@
  * retained until its message is stored, because the uploaded copy may expire on the node and have
  * to be sent again.
  *
- * @typedef {import("../net/protocol.js").FileMetadata} FileMetadata
- * @typedef {import("../net/files.js").UploadRequest} UploadRequest
+ * @typedef {import("./protocol.js").FileMetadata} FileMetadata
+ * @typedef {import("./files.js").UploadRequest} UploadRequest
  *
  * @typedef {object} Upload
  * @property {UploadRequest} payload
@@ -14,8 +14,8 @@
  * @property {boolean} isDone
  */
 
-import { retryDelayMs } from "../net/backoff.js";
-import { RateLimited, Refused, Unreachable } from "../net/rest.js";
+import { retryDelayMs } from "./backoff.js";
+import { RateLimited, Refused, Unreachable } from "./rest.js";
 
 export class Uploads {
   #upload;
@@ -29,7 +29,7 @@ export class Uploads {
   #retryTimer;
 
   /**
-   * @param {import("../net/chat-api.js").ChatApi["upload"]} upload
+   * @param {import("./chat-api.js").ChatApi["upload"]} upload
    * @param {object} listener
    * @param {(clientId: string, file: FileMetadata) => void} listener.onDone
    * @param {(clientId: string, refused: Refused) => void} listener.onRefused

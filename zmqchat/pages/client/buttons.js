@@ -1,7 +1,7 @@
 /**
  * Reads a bot's buttons from messages.
  *
- * @typedef {import("../../net/protocol.js").Message} Message
+ * @typedef {import("./protocol.js").Message} Message
  */
 
 /**
