@@ -58,33 +58,6 @@ def test_credentials_depend_on_the_node(page: Page) -> None:
     ]
 
 
-def test_retries_preserve_message_order(page: Page) -> None:
-    """Messages written during the retry delay queue behind the rejected ones."""
-    sent = run(
-        page,
-        "client/unsent.js",
-        """localStorage.clear();
-        const sent = [];
-        const send = (event) => { sent.push(event.data); return true; };
-        const unsent = new m.UnsentMessages({ put() {}, all: () => [] }, send, () => {});
-        const write = (msg) =>
-          unsent.add({ conversation: "ann", sender: "ann", receiver: "desk", msg, file: null });
-        unsent.connected();
-        write("one");
-        write("two");
-        const ids = sent.map(({ clientId }) => clientId);
-        for (const clientId of ids.toReversed()) {
-          unsent.handleError({ clientId, retryable: true, msg: "busy" });
-        }
-        write("three");
-        const before = sent.length;
-        while (sent.length < before + 3) await new Promise((done) => setTimeout(done, 10));
-        localStorage.clear();
-        return sent.map(({ msg }) => msg);""",
-    )
-    assert sent == ["one", "two", "one", "two", "three"]
-
-
 @pytest.mark.parametrize("step", [37, pytest.param(1, marks=pytest.mark.large)])
 def test_text_folding_matches_the_server(page: Page, step: int) -> None:
     """Covers the assigned characters, sampled from the ideographs on, and some sequences."""

@@ -22,7 +22,7 @@ def test_pending_messages_are_sent_after_a_reload(windows: Windows, urls: list[s
     customer = windows.named_customer(urls[0], "Ulrike", prepare=traffic.prepare)
     for text in ("one", "two"):
         customer.say(text)
-    wait_for(customer, 2, lambda: traffic.sent(Key.MESSAGE))
+    wait_for(customer, 1, lambda: traffic.sent(Key.MESSAGE))
     customer.box.fill("not yet")
     customer.page.reload()
     for text in ("one", "two"):
@@ -30,7 +30,7 @@ def test_pending_messages_are_sent_after_a_reload(windows: Windows, urls: list[s
     assert customer.texts() == ["one", "two"]
     expect(customer.box).to_have_value("not yet")
     ids = [data["clientId"] for data in traffic.sent(Key.MESSAGE)]
-    assert ids == ids[:2] * 2
+    assert set(ids[:-1]) == {ids[0]} != {ids[-1]}  # the second message waits for the first
 
 
 def test_refused_messages_are_retried_or_left_to_the_user(

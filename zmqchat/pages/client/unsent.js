@@ -7,7 +7,10 @@
  * A `refused` message waits for the user to retry or discard it. Messages stay in browser storage
  * until they are acknowledged or discarded.
  *
- * An unsent message has none yet. It is displayed below the message whose seq is in its `after`
+ * Each conversation has at most one message in flight. A node can reject one message for a retry
+ * and accept the next, so sending several at once could reorder them.
+ *
+ * An unsent message has no seq yet. It is displayed below the message whose seq is in its `after`
  * property, or at the end if that property is not set.
  *
  * @typedef {import("./protocol.js").ErrorData} ErrorData
@@ -29,11 +32,14 @@
  * @typedef {object} DeliveryStatus
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
  * @property {boolean} isOverdue whether the message has waited long enough to warn the user
- * @property {number} failures consecutive failures on this connection
- * @property {number | undefined} ackTimer
  * @property {number | undefined} overdueTimer
  *
  * @typedef {SavedMessage & DeliveryStatus} Unsent
+ *
+ * @typedef {object} Attempt The message that a conversation's other messages wait for.
+ * @property {Unsent} unsent
+ * @property {number} failures consecutive failures on this connection
+ * @property {number} timer for the acknowledgement or, after a failure, for the retry
  */
 
 import { retryDelayMs } from "./backoff.js";
@@ -53,8 +59,8 @@ const RETRY_DELAYS_MS = Object.freeze({ rate_limited: 1000 });
 export class UnsentMessages {
   /** @type {Map<string, Unsent>} */
   #byClientId = new Map();
-  /** @type {Map<string, number>} retry timers by conversation */
-  #retryTimers = new Map();
+  /** @type {Map<string, Attempt>} by conversation */
+  #attempts = new Map();
   #storage;
   #send;
   #onChanged;
@@ -83,9 +89,8 @@ export class UnsentMessages {
    */
   add(message) {
     const clientId = newClientId();
-    // Preserve the order of messages written within the same millisecond.
+    // Preserve the order of messages written within a millisecond, or after the clock went back.
     const writtenAt = Math.max(serverNow(), this.#lastWrittenAt + 1);
-    this.#lastWrittenAt = writtenAt;
     const unsent = this.#track({ ...message, clientId, writtenAt, refusal: "", refusalText: "" });
     this.#storage.put(unsent);
     this.#sendOrQueue(unsent);
@@ -100,16 +105,13 @@ export class UnsentMessages {
   /** Resend all messages that are ready, in the order they were written. */
   connected() {
     this.#restore(); // pick up messages left by closed tabs
-    for (const timer of this.#retryTimers.values()) clearTimeout(timer);
-    this.#retryTimers.clear();
-    for (const unsent of this.#getSorted()) {
-      unsent.failures = 0;
-      if (canSend(unsent)) this.#trySend(unsent);
-    }
+    this.disconnected();
+    for (const { conversation } of this.#getSorted()) this.#sendNext(conversation);
   }
 
   /** Requeue in-flight messages, because their acknowledgements can no longer arrive. */
   disconnected() {
+    for (const conversation of this.#attempts.keys()) this.#endAttempt(conversation);
     for (const unsent of this.#byClientId.values()) {
       if (canSend(unsent)) this.#setState(unsent, "waiting");
     }
@@ -175,6 +177,7 @@ export class UnsentMessages {
     Object.assign(unsent, { refusal: code, refusalText: text, after: null });
     this.#setState(unsent, "refused");
     this.#storage.put(unsent);
+    this.#sendNext(unsent.conversation);
   }
 
   /**
@@ -188,7 +191,8 @@ export class UnsentMessages {
     this.#setOverdue(unsent, false);
     this.#storage.put(unsent);
     this.#setState(unsent, "waiting");
-    this.#sendWaiting(unsent.conversation);
+    this.#endAttempt(unsent.conversation); // skip the retry delay
+    this.#sendNext(unsent.conversation);
     this.#startOverdueTimer(unsent);
   }
 
@@ -251,38 +255,51 @@ export class UnsentMessages {
 
   /** @param {Unsent} unsent */
   #sendOrQueue(unsent) {
-    if (!isFileReady(unsent)) this.#setState(unsent, "uploading");
-    // Queue behind a pending retry to preserve the message order.
-    else if (this.#retryTimers.has(unsent.conversation)) this.#setState(unsent, "waiting");
-    else this.#trySend(unsent);
-    if (isFileReady(unsent)) this.#startOverdueTimer(unsent);
+    if (!isFileReady(unsent)) return this.#setState(unsent, "uploading");
+    this.#sendNext(unsent.conversation);
+    this.#startOverdueTimer(unsent);
   }
 
   /**
-   * Schedule a retry of all waiting messages in the conversation. If only this message were
-   * retried, it could overtake earlier ones.
    * @param {Unsent} unsent
-   * @param {number} delayMs minimum delay
+   * @param {number} minDelayMs
    */
-  #retryLater(unsent, delayMs) {
-    this.#setState(unsent, "waiting");
-    unsent.failures += 1;
-    const { conversation, failures } = unsent;
-    if (this.#retryTimers.has(conversation)) return;
-    const timer = setTimeout(
-      () => this.#sendWaiting(conversation),
-      delayMs + retryDelayMs(failures),
-    );
-    this.#retryTimers.set(conversation, timer);
+  #retryLater(unsent, minDelayMs) {
+    const attempt = this.#attempts.get(unsent.conversation);
+    if (attempt?.unsent !== unsent) return;
+    attempt.failures += 1;
+    clearTimeout(attempt.timer);
+    const delayMs = minDelayMs + retryDelayMs(attempt.failures);
+    attempt.timer = setTimeout(() => this.#trySend(unsent, attempt.failures), delayMs);
+    this.#setQueueState(unsent.conversation, "waiting");
+  }
+
+  /**
+   * Send the conversation's oldest message, unless one is in flight or waits for its retry.
+   * @param {string} conversation
+   */
+  #sendNext(conversation) {
+    const queue = this.messagesIn(conversation).filter(canSend);
+    const active = this.#attempts.get(conversation)?.unsent;
+    if (active && queue.includes(active)) return this.#setQueueState(conversation, active.state);
+    this.#endAttempt(conversation);
+    if (queue.length > 0) this.#trySend(queue[0]);
   }
 
   /** @param {string} conversation */
-  #sendWaiting(conversation) {
-    clearTimeout(this.#retryTimers.get(conversation));
-    this.#retryTimers.delete(conversation);
-    for (const unsent of this.messagesIn(conversation)) {
-      if (unsent.state === "waiting" && canSend(unsent)) this.#trySend(unsent);
-    }
+  #endAttempt(conversation) {
+    clearTimeout(this.#attempts.get(conversation)?.timer);
+    this.#attempts.delete(conversation);
+  }
+
+  /**
+   * Queued messages share the state of the one that they wait for.
+   * @param {string} conversation
+   * @param {Unsent["state"]} state
+   */
+  #setQueueState(conversation, state) {
+    for (const unsent of this.messagesIn(conversation).filter(canSend)) unsent.state = state;
+    this.#onChanged();
   }
 
   /** Load messages persisted before a reload or by another tab. */
@@ -305,12 +322,11 @@ export class UnsentMessages {
     const delivery = {
       state: saved.refusal ? "refused" : "waiting",
       isOverdue: false,
-      failures: 0,
-      ackTimer: undefined,
       overdueTimer: undefined,
     };
     const unsent = { ...saved, ...delivery };
     this.#byClientId.set(unsent.clientId, unsent);
+    this.#lastWrittenAt = Math.max(this.#lastWrittenAt, unsent.writtenAt);
     return unsent;
   }
 
@@ -321,21 +337,24 @@ export class UnsentMessages {
   #untrack(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return undefined;
-    clearTimeout(unsent.ackTimer);
     clearTimeout(unsent.overdueTimer);
     this.#byClientId.delete(clientId);
+    // Not at once: the caller may be about to remove the next message too.
+    queueMicrotask(() => this.#sendNext(unsent.conversation));
     this.#onChanged();
     return unsent;
   }
 
   /** @param {Unsent} unsent */
-  #trySend(unsent) {
+  #trySend(unsent, failures = 0) {
     const { msg, sender, receiver, clientId, replyTo, replyRoute, formatted, generated, wantsPerson } = unsent;
     const options = { replyTo, replyRoute, formatted, generated, wantsPerson };
     const data = { msg, sender, receiver, clientId, ...options, file: unsent.file?.id };
     const isSent = this.#send({ key: KEY.MESSAGE, data });
-    this.#setState(unsent, isSent ? "sending" : "waiting");
-    if (isSent) unsent.ackTimer = setTimeout(() => this.#retryLater(unsent, 0), ACK_TIMEOUT_MS);
+    this.#setQueueState(unsent.conversation, isSent ? "sending" : "waiting");
+    if (!isSent) return this.#endAttempt(unsent.conversation);
+    const timer = setTimeout(() => this.#retryLater(unsent, 0), ACK_TIMEOUT_MS);
+    this.#attempts.set(unsent.conversation, { unsent, failures, timer });
   }
 
   /**
@@ -343,7 +362,6 @@ export class UnsentMessages {
    * @param {Unsent["state"]} state
    */
   #setState(unsent, state) {
-    clearTimeout(unsent.ackTimer);
     unsent.state = state;
     this.#onChanged();
   }

@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { UnsentMessages } from "../../zmqchat/pages/client/unsent.js";
+
+function openOutbox(context) {
+  context.mock.method(globalThis, "setTimeout", () => 0);
+  const sent = [];
+  const storage = { put() {}, remove() {}, all: () => [] };
+  const unsent = new UnsentMessages(
+    storage,
+    ({ data }) => sent.push(data.msg) > 0,
+    () => {},
+  );
+  const write = (msg, conversation = "ann") => unsent.add({ conversation, msg, file: null });
+  const runLastTimer = () => setTimeout.mock.calls.at(-1).arguments[0]();
+  return { unsent, sent, write, runLastTimer };
+}
+
+test("no message overtakes one that waits for its retry", async (context) => {
+  const { unsent, sent, write, runLastTimer } = openOutbox(context);
+  const clientId = write("one");
+  write("two");
+  unsent.handleError({ clientId, code: "busy", retryable: true });
+  runLastTimer();
+  assert.deepEqual(sent, ["one", "one"]);
+  await unsent.remove(clientId, 1);
+  assert.deepEqual(sent, ["one", "one", "two"]);
+});
+
+test("neither a refused message nor another conversation delays a message", (context) => {
+  const { unsent, sent, write } = openOutbox(context);
+  const clientId = write("one");
+  write("two");
+  write("for Bob", "bob");
+  unsent.handleError({ clientId, code: "forbidden", retryable: false });
+  assert.deepEqual(sent, ["one", "for Bob", "two"]);
+});
+
+test("discarding several messages sends none of them", async (context) => {
+  const { unsent, sent, write } = openOutbox(context);
+  const clientIds = [write("one"), write("two")];
+  await clientIds.map((clientId) => unsent.remove(clientId));
+  assert.deepEqual(sent, ["one"]);
+});
