@@ -13,11 +13,9 @@
  * @typedef {{conversation: string, typing: boolean, viewing: boolean}} Activity
  */
 
-import { KEY } from "../client/protocol.js";
+import { KEY, TYPING_EXPIRY_MS, TYPING_REPEAT_MS } from "../client/protocol.js";
 import { formatList, t } from "../ui/i18n.js";
 
-const REPEAT_MS = 4000;
-const EXPIRY_MS = 6000;
 const IDLE_MS = 5000; // typing ends after this long without input
 
 export class TypingReporter {
@@ -46,7 +44,7 @@ export class TypingReporter {
     field.form?.addEventListener("submit", () => setTimeout(() => this.#stopIfEmpty()));
     document.addEventListener("visibilitychange", () => this.report());
     for (const name of ["focus", "blur"]) addEventListener(name, () => this.report());
-    setInterval(() => this.#resendActivity(), REPEAT_MS);
+    setInterval(() => this.#resendActivity(), TYPING_REPEAT_MS);
   }
 
   /** @param {string | null} conversation the newly opened conversation */
@@ -134,7 +132,7 @@ export class TypingTracker {
     if (user === this.#ownUser) return;
     this.#drop(conversation, user);
     if (typing || viewing) {
-      const timer = setTimeout(() => this.#expire(conversation, user), EXPIRY_MS);
+      const timer = setTimeout(() => this.#expire(conversation, user), TYPING_EXPIRY_MS);
       const byUser = this.#activities.get(conversation) ?? new Map();
       byUser.set(user, { user, displayName: displayName || user, typing, timer });
       this.#activities.set(conversation, byUser);

@@ -17,7 +17,7 @@
  */
 
 import { toWellFormed } from "./protocol.js";
-import { Unreachable, checkResponse } from "./rest.js";
+import { Unreachable, checkResponse, sendOnce } from "./rest.js";
 
 const HEADERS_TIMEOUT_MS = 10_000;
 const BODY_TIMEOUT_MS = 120_000;
@@ -31,7 +31,28 @@ const STALLED_MS = 30_000; // abort an upload that makes no progress for this lo
  * @returns {Promise<FileMetadata>} the file metadata returned by the node
  */
 export function upload(node, auth, payload, options) {
-  return postFile(uploadUrl(node, payload), auth, payload, options);
+  const post = typeof XMLHttpRequest === "undefined" ? postWithoutProgress : postFile;
+  return post(uploadUrl(node, payload), auth, payload, options);
+}
+
+/**
+ * For Node.js and other runtimes without XMLHttpRequest.
+ * @type {typeof postFile}
+ */
+async function postWithoutProgress(url, auth, payload, { signal }) {
+  const path = url.pathname + url.search;
+  const request = { path, body: payload.file, signal, timeoutMs: BODY_TIMEOUT_MS };
+  const result = await sendOnce(url.origin, request, { ...auth, headers: fileHeaders(auth, payload) });
+  return result.data;
+}
+
+/**
+ * @param {Auth} auth
+ * @param {{file: File, type: string}} payload
+ */
+function fileHeaders(auth, { file, type }) {
+  const name = encodeURIComponent(toWellFormed(file.name));
+  return { ...auth.headers, "Content-Type": type, "X-File-Name": name };
 }
 
 /**
@@ -62,8 +83,7 @@ export function postFile(url, auth, payload, { onProgress, signal }) {
     request.addEventListener("loadend", () => stallTimer.stop());
     signal.addEventListener("abort", () => request.abort());
     request.open("POST", url);
-    const name = encodeURIComponent(toWellFormed(payload.file.name));
-    const headers = { ...auth.headers, "Content-Type": payload.type, "X-File-Name": name };
+    const headers = fileHeaders(auth, payload);
     for (const [header, value] of Object.entries(headers)) request.setRequestHeader(header, value);
     request.send(payload.file);
   });

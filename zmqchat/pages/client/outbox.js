@@ -106,6 +106,13 @@ export class Outbox {
     this.#unsent.disconnected();
   }
 
+  /** Stop sending for good. The messages stay in storage. */
+  close() {
+    clearTimeout(this.#progressTimer);
+    this.#unsent.close();
+    this.#uploads.close();
+  }
+
   /**
    * Handle an ERROR event.
    * @param {import("./protocol.js").ErrorData} error

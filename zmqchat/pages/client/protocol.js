@@ -50,6 +50,8 @@
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
  * @property {boolean} acceptsLooking whether this session may send the LOOKING event, which
  *   reports that the agent is viewing the desk page
+ * @property {string} desk the account that customers write to
+ * @property {boolean} deskHere whether an agent is available
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
  * @property {number} time database time, in milliseconds since 1970
@@ -314,6 +316,10 @@ export const KEY = Object.freeze({
   SET_ASIDE: 26,
   STORAGE: 27,
 });
+
+/** A TYPING event is repeated while the activity lasts, and expires otherwise. */
+export const TYPING_REPEAT_MS = 4000;
+export const TYPING_EXPIRY_MS = 6000;
 
 /** How long an author can edit or withdraw a message. */
 export const EDIT_WINDOW_MS = 900_000;

@@ -55,6 +55,14 @@ export class ReadMarks {
     return this.#loader.request();
   }
 
+  close() {
+    this.#loader.stop();
+  }
+
+  get customerReadSeq() {
+    return this.#customerReadSeq;
+  }
+
   /** The other side's read mark. */
   get otherReadSeq() {
     return this.#isDeskSide ? this.#customerReadSeq : this.#deskReadSeq;

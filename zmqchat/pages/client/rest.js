@@ -139,8 +139,8 @@ async function fetchJson(url, request, { credentials, headers }) {
   const options = { credentials, headers, keepalive, cache: "no-store", signal: controller.signal };
   if (body !== undefined) {
     options.method = "POST";
-    options.body = JSON.stringify(body);
-    options.headers = { ...headers, "Content-Type": "application/json" };
+    options.body = body instanceof Blob ? body : JSON.stringify(body);
+    options.headers = { "Content-Type": "application/json", ...headers };
   }
   let status = 0;
   try {

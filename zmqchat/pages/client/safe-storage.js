@@ -12,7 +12,7 @@ export class SafeStorage {
   /** @type {((key: string, text: string) => void) | null} receives all writes if set */
   #delegate = null;
 
-  /** @param {() => Storage} getStorage returns the browser's storage, or throws if it is denied */
+  /** @param {() => Storage | null} getStorage returns the storage, or throws if it is denied */
   constructor(getStorage) {
     this.#getStorage = getStorage;
   }
@@ -78,7 +78,7 @@ export class SafeStorage {
    * @returns {string[]} the keys with that prefix
    */
   keys(prefix) {
-    const stored = this.#tryStorage((storage) => Object.keys(storage)) ?? [];
+    const stored = this.#tryStorage(listKeys) ?? [];
     const keys = new Set([...stored, ...this.#memory.keys()]);
     return [...keys].filter((key) => key.startsWith(prefix));
   }
@@ -96,10 +96,16 @@ export class SafeStorage {
   #tryStorage(action) {
     if (this.#delegate !== null) return null;
     try {
-      return action(this.#getStorage());
-    } catch (error) {
-      if (!(error instanceof DOMException)) throw error;
+      const storage = this.#getStorage();
+      return storage ? action(storage) : null;
+    } catch {
+      // Not only a DOMException: an app's own storage can throw anything.
       return null;
     }
   }
+}
+
+/** @param {Storage} storage */
+function listKeys(storage) {
+  return Array.from({ length: storage.length }, (_, index) => storage.key(index) ?? "");
 }

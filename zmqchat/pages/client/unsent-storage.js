@@ -16,6 +16,7 @@
  * @property {boolean} [generated]
  * @property {boolean} [wantsPerson]
  * @property {number} [replyRoute] the recipients that the agent saw
+ * @property {Record<string, string | undefined>} [route]
  * @property {number} writtenAt milliseconds since 1970
  * @property {number | null} [after] seq of the preceding message; null to show this message last
  * @property {string} refusal the error code if a node permanently rejected the message, or ""
@@ -56,7 +57,7 @@ export class UnsentStorage {
   put({ clientId, conversation, sender, receiver, msg, file, writtenAt, after, ...rest }) {
     const { replyTo, replyRoute, formatted, generated, wantsPerson, refusal, refusalText } = rest;
     const message = { clientId, conversation, sender, receiver, msg, file, writtenAt, after };
-    const options = { replyTo, replyRoute, formatted, generated, wantsPerson };
+    const options = { replyTo, replyRoute, formatted, generated, wantsPerson, route: rest.route };
     const saved = JSON.stringify({ ...message, ...options, refusal, refusalText });
     const isUploading = file !== null && file.id === "";
     const key = this.#prefix + clientId;

@@ -26,8 +26,9 @@
  * @property {boolean} [generated]
  * @property {boolean} [wantsPerson]
  * @property {number} [replyRoute] the recipients that the agent saw
+ * @property {Record<string, string | undefined>} [route] selects a new conversation's team
  *
- * @typedef {Envelope & Pick<SavedMessage, "msg" | "file">} NewMessage
+ * @typedef {Envelope & Pick<SavedMessage, "msg" | "file"> & {clientId?: string}} NewMessage
  *
  * @typedef {object} DeliveryStatus
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
@@ -88,7 +89,7 @@ export class UnsentMessages {
    * @returns {string} the new message's client id
    */
   add(message) {
-    const clientId = newClientId();
+    const clientId = message.clientId ?? newClientId();
     // Preserve the order of messages written within a millisecond, or after the clock went back.
     const writtenAt = Math.max(serverNow(), this.#lastWrittenAt + 1);
     const unsent = this.#track({ ...message, clientId, writtenAt, refusal: "", refusalText: "" });
@@ -145,6 +146,12 @@ export class UnsentMessages {
       const isStalled = unsent.isOverdue || !canSend(unsent);
       if (isStalled && typeof unsent.after !== "number") this.#pinAfter(unsent, newestSeq);
     }
+  }
+
+  /** Stop all timers. The messages stay in storage. */
+  close() {
+    this.disconnected();
+    for (const clientId of this.#byClientId.keys()) this.#untrack(clientId);
   }
 
   get isEmpty() {
@@ -348,7 +355,7 @@ export class UnsentMessages {
   /** @param {Unsent} unsent */
   #trySend(unsent, failures = 0) {
     const { msg, sender, receiver, clientId, replyTo, replyRoute, formatted, generated, wantsPerson } = unsent;
-    const options = { replyTo, replyRoute, formatted, generated, wantsPerson };
+    const options = { replyTo, replyRoute, formatted, generated, wantsPerson, route: unsent.route };
     const data = { msg, sender, receiver, clientId, ...options, file: unsent.file?.id };
     const isSent = this.#send({ key: KEY.MESSAGE, data });
     this.#setQueueState(unsent.conversation, isSent ? "sending" : "waiting");

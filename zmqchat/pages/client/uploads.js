@@ -84,6 +84,12 @@ export class Uploads {
     if (this.#current?.clientId === clientId) this.#current.controller.abort();
   }
 
+  /** Cancel all uploads. */
+  close() {
+    clearTimeout(this.#retryTimer);
+    for (const clientId of this.#uploads.keys()) this.drop(clientId);
+  }
+
   /** @param {string} clientId */
   getFile(clientId) {
     return this.#uploads.get(clientId)?.payload.file ?? null;

@@ -1,0 +1,97 @@
+/** Validates the arguments of the public calls. */
+
+import { newClientId } from "../client-id.js";
+import { toWellFormed } from "../protocol.js";
+import { ClientError } from "./errors.js";
+
+/**
+ * @typedef {object} Options
+ * @property {string | string[]} url The address of a node, or of several.
+ * @property {string} [site] The website's name, as in the widget's `data-site`.
+ * @property {string} [name] The name of a new guest.
+ * @property {() => Promise<string | null> | string | null} [getToken] Returns a new token for the
+ *   signed-in user, or null for a guest.
+ * @property {Storage | null} [storage] By default `localStorage`; null stores nothing.
+ */
+
+/**
+ * @typedef {object} SendOptions
+ * @property {File} [file]
+ * @property {number} [replyTo] The `seq` of a message to quote.
+ * @property {string} [team] The `id` of one of `state.teams`; only the first message counts.
+ * @property {boolean} [wantsPerson] Asks a bot to leave the conversation to a person.
+ */
+
+/** @typedef {ReturnType<typeof toNewMessage>} NewMessage */
+
+// The protocol's limits. A node closes the socket for a much larger message, instead of refusing it.
+const MAX_MESSAGE_BYTES = 65_536;
+const MAX_COMMENT_BYTES = 1000;
+const MAX_PAGE_LENGTH = 1000;
+const MAX_TEAM_LENGTH = 64;
+
+/**
+ * @param {Options} options
+ * @returns {string[]} the nodes' URLs
+ */
+export function checkOptions(options) {
+  const urls = [options?.url].flat();
+  const areUrls = urls.length > 0 && urls.every((url) => /^https?:\/\/[^/\s?#]+\/?$/i.test(url));
+  expect(areUrls, "url", "an address without a path, such as https://chat.example.com");
+  expect(["function", "undefined"].includes(typeof options.getToken), "getToken", "a function");
+  return urls;
+}
+
+/**
+ * @param {string} text
+ * @param {SendOptions} options
+ * @param {string | undefined} site
+ */
+export function toNewMessage(text, { file, replyTo, team, wantsPerson }, site) {
+  expect(typeof text === "string", "text", "a string");
+  expect(!file || typeof file.name === "string", "file", "a File");
+  expect(!replyTo || Number.isSafeInteger(replyTo), "replyTo", "the seq of a message");
+  expect(!team || team.length <= MAX_TEAM_LENGTH, "team", "the id of a team");
+  if (!file && text.trim() === "") throw new ClientError("empty_message", "the text is empty");
+  checkSize(text, MAX_MESSAGE_BYTES);
+  const type = file?.type || "application/octet-stream";
+  // The query and the fragment may hold secrets.
+  const page = globalThis.location?.href.split(/[?#]/)[0].slice(0, MAX_PAGE_LENGTH);
+  return {
+    clientId: newClientId(),
+    msg: toWellFormed(text),
+    file: file ? { id: "", name: file.name, type, bytes: file.size } : null,
+    content: file,
+    replyTo: replyTo || undefined,
+    wantsPerson: wantsPerson ? true : undefined,
+    route: { site, page, language: globalThis.navigator?.language, team: team || undefined },
+  };
+}
+
+/**
+ * @param {string} rating
+ * @param {string} comment
+ */
+export function checkRating(rating, comment) {
+  expect(rating === "good" || rating === "bad", "rating", '"good" or "bad"');
+  expect(typeof comment === "string", "comment", "a string");
+  checkSize(comment, MAX_COMMENT_BYTES);
+}
+
+/**
+ * @param {string} text
+ * @param {number} maxBytes
+ */
+function checkSize(text, maxBytes) {
+  if (new TextEncoder().encode(text).length <= maxBytes) return;
+  throw new ClientError("message_too_large", `the text has more than ${maxBytes} bytes`);
+}
+
+/**
+ * @param {boolean} isValid
+ * @param {string} name
+ * @param {string} expected
+ */
+function expect(isValid, name, expected) {
+  if (!isValid) throw new ClientError("bad_argument", `${name}: expected ${expected}`);
+}
