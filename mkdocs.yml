@@ -81,6 +81,7 @@ nav:
           - Okta: docs/owners/sso/okta.md
   - Developers:
       - docs/developers/embed.md
+      - docs/developers/javascript.md
       - docs/developers/webhooks.md
       - docs/developers/orders.md
       - docs/developers/client.md
