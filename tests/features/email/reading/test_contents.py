@@ -64,6 +64,8 @@ def test_a_form_keeps_its_plain_text():
         ("Order: 47110\nSize: M", FORM),
         ("Order Size\n4711 M", FORM),
         ("Order: 4711\nSize:", FORM.replace("M", "&check;")),
+        (FIELDS, FORM.replace("4711", "-4711")),
+        (f"{FIELDS} https://a.example/1", FORM.replace("M", "M https://a.example/11")),
         (FIELDS, FORM.replace("M", "<s>M</s>")),
         (f"{FIELDS}\nPlease send it", f"{FORM}Please never send it"),
         ("Size Chest\nM 96", "<table><tr><th>Size<th>Chest<tr><td>M<td>96"),

@@ -117,13 +117,16 @@ def _read_form(plain: str, rich: str) -> str:
 def _has_fields(plain: str, rows: Sequence[Line]) -> bool:
     """Whether each row is a label with its value, and the plain text has them in that order."""
     words = _join_words(plain)
-    characters = set(plain)
+    tokens = _join_tokens(plain)
     position = 0
+    value_position = 0
     for row in rows:
         if row.is_header or len(row.cells) != 2:
             return False
         label, value = map(_join_spans, row.cells)
-        if not _read_words(value) and not characters.issuperset(value):  # such as a tick
+        # Words alone would miss a value's links, signs and ticks.
+        value_position = tokens.find(_join_tokens(value), value_position)
+        if value_position < 0:
             return False
         field = _join_words(f"{label} {value}")
         position = words.find(field, position)
@@ -131,6 +134,11 @@ def _has_fields(plain: str, rows: Sequence[Line]) -> bool:
             return False
         position += len(field)
     return True
+
+
+def _join_tokens(text: str) -> str:
+    """Put spaces around each word and sign, so that a search finds only complete ones."""
+    return "".join(f" {token} " for token in re.findall(r"\w+|\S", text))
 
 
 def _join_spans(spans: Sequence[Span]) -> str:
