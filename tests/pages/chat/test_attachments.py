@@ -114,7 +114,6 @@ def test_files_are_exchanged_without_metadata_and_with_the_right_extension(
     assert Path(saved.value.path()).read_bytes() == TEXT["buffer"]
 
 
-@pytest.mark.stable
 def test_file_is_a_card_in_the_chat_and_labelled_in_lists_and_search_results(
     windows: Windows, urls: list[str]
 ) -> None:

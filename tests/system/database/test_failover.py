@@ -16,7 +16,6 @@ from tests.tools.faults.run import Plan
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
-@pytest.mark.stable
 async def test_nothing_is_lost_when_another_database_takes_over(
     tmp_path: Path, server_type: type[Server]
 ) -> None:
