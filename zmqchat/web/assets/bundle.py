@@ -51,7 +51,7 @@ const $cache={{}},$use=(name)=>$cache[name]??=$modules[name]();
 const $modules={{
 {modules}
 }};
-await $use("{entry}");
+{start}$use("{entry}");
 """
 
 
@@ -72,7 +72,16 @@ def _minify_cached(path: Path, _mtime_ns: int) -> bytes:
 
 @functools.lru_cache(maxsize=128)  # large enough to cache every page
 def page_script(page: str, _version: str) -> bytes:
-    return bundle(f"{page}/{page}.js", lambda name: read_minified(PAGES_DIR / name).decode())
+    return bundle(f"{page}/{page}.js", _read_module)
+
+
+@functools.lru_cache(maxsize=1)
+def client_script(_version: str) -> bytes:
+    return bundle("client/client.js", _read_module, export="Client")
+
+
+def _read_module(name: str) -> str:
+    return read_minified(PAGES_DIR / name).decode()
 
 
 @functools.cache
@@ -81,13 +90,20 @@ def catalogue_script(language: str, catalogue: str) -> bytes:
     return b"export const phrases=%b;" % msgspec.json.encode(read_catalogue(language, catalogue))
 
 
-def bundle(entry: str, read: Callable[[str], str]) -> bytes:
-    """Bundle a module and all its imports; the ``read`` callback returns minified source."""
+def bundle(entry: str, read: Callable[[str], str], export: str = "") -> bytes:
+    """Bundle a module and all its imports; the ``read`` callback returns minified source.
+
+    With ``export``, the result is a library that exports this name. Its modules cannot use
+    top-level ``await``, which would make every importer asynchronous.
+    """
+    function = "()=>" if export else "async()=>"
+    wait = "" if export else "await "
+    start = f"export const{{{export}}}=" if export else wait
     modules = ",\n".join(
-        f'"{name}":async()=>{{{_as_function(name, read(name))}}}'
+        f'"{name}":{function}{{{_as_function(name, read(name), wait)}}}'
         for name in _collect_modules(entry, read)
     )
-    return _BUNDLE.format(entry=entry, modules=modules).encode()
+    return _BUNDLE.format(entry=entry, modules=modules, start=start).encode()
 
 
 def _collect_modules(entry: str, read: Callable[[str], str]) -> list[str]:
@@ -112,14 +128,14 @@ def _resolve(importer: str, module: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(importer), module))
 
 
-def _as_function(name: str, text: str) -> str:
+def _as_function(name: str, text: str, wait: str) -> str:
     def use(match: re.Match[str]) -> str:
         return f'$use("{_resolve(name, match["module"])}")'
 
     def rewrite_import(match: re.Match[str]) -> str:
         names = match["names"]
         binding = "" if names is None else f"const{{{names.replace(' as ', ':')}}}="
-        return f"{binding}await {use(match)};"
+        return f"{binding}{wait}{use(match)};"
 
     exported = ",".join(match["name"] for match in _EXPORT.finditer(text))
     text = _IMPORT.sub(rewrite_import, text)

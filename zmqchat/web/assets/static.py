@@ -27,6 +27,7 @@ from zmqchat.web.assets.bundle import (
     ASSET_SUFFIXES,
     PAGES_DIR,
     catalogue_script,
+    client_script,
     page_script,
     read_minified,
 )
@@ -184,6 +185,14 @@ class PageScriptHandler(_ScriptHandler):
             raise HTTPError(404)
         script = page_script(page, version())
         await self.send_script(script, best_compression=len(script) >= LARGE_BUNDLE_BYTES)
+
+
+class ClientScriptHandler(_ScriptHandler):
+    """``/client.js``: the JavaScript client, as a module that any origin may import."""
+
+    async def get(self) -> None:
+        self.set_header("Access-Control-Allow-Origin", "*")
+        await self.send_script(client_script(version()), best_compression=True)
 
 
 class CatalogueHandler(_ScriptHandler):
