@@ -73,6 +73,8 @@ export class Cluster {
     switch (path) {
       case "/api/identity":
         return this.#identify(user, JSON.parse(body));
+      case "/api/socket-check":
+        return success("ready");
       case "/api/offered-teams":
         return success([]);
       case `/chatMsg/getWebSocketAddress/${user}`:

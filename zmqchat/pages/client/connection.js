@@ -9,16 +9,18 @@
  * If users are limited to a single session, a new login ends the previous one. The `continue` token
  * from WELCOME lets a node distinguish a reconnect from a new login. It is held in memory only.
  *
+ * A state has `isBlocked` while sockets keep failing although their node would accept them.
+ *
  * @typedef {Pick<import("./chat-api.js").ChatApi, "getSocketAddress">} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
  *
- * @typedef {{name: "connecting"}
+ * @typedef {{name: "connecting", isBlocked?: boolean}
  *   | {name: "online", node: string}
- *   | {name: "waiting", delayMs: number}
+ *   | {name: "waiting", delayMs: number, isBlocked?: boolean}
  *   | {name: "closed", cause: string, text: string}} State
  */
 
-import { Refused, Unreachable } from "./rest.js";
+import { NO_AUTH, Refused, Unreachable, rethrowUnexpected, sendOnce } from "./rest.js";
 import { retryDelayMs } from "./backoff.js";
 import {
   SIGN_IN_AGAIN,
@@ -32,6 +34,8 @@ const WELCOME_TIMEOUT_MS = 5000;
 const RESPONSE_TIMEOUT_MS = 5000;
 const STABLE_MS = 5000; // a connection that lasts this long resets the backoff
 const MAX_TICKET_RETRIES = 2; // consecutive retries after a rejected ticket
+const NO_CLOSE_FRAME = 1006;
+const BLOCKED_AFTER = 3; // failed upgrades
 
 export class Connection {
   #user;
@@ -48,6 +52,7 @@ export class Connection {
   #attempt = 0; // the current attempt; responses to older attempts are ignored
   #failureCount = 0;
   #rejectedTicketCount = 0;
+  #failedUpgradeCount = 0; // consecutive ones that no outage or limit explains
   #onlineSince = 0;
   #isAwaitingPong = false;
   #pingIntervalMs = 0;
@@ -77,6 +82,7 @@ export class Connection {
   start() {
     this.#failureCount = 0;
     this.#rejectedTicketCount = 0;
+    this.#failedUpgradeCount = 0;
     this.#connect();
   }
 
@@ -107,15 +113,20 @@ export class Connection {
     return true;
   }
 
+  get #isBlocked() {
+    return this.#failedUpgradeCount >= BLOCKED_AFTER;
+  }
+
   async #connect() {
     this.#disconnect();
     const attempt = this.#attempt;
-    this.#setState({ name: "connecting" });
+    this.#setState({ name: "connecting", isBlocked: this.#isBlocked });
     try {
       const address = await this.#api.getSocketAddress(this.#user);
       if (attempt === this.#attempt) this.#open(address);
     } catch (error) {
       if (attempt !== this.#attempt) return;
+      this.#failedUpgradeCount = 0;
       if (error instanceof Refused) this.stop(error.code, error.message);
       else if (error instanceof Unreachable) this.#retry();
       else throw error;
@@ -128,9 +139,23 @@ export class Connection {
     const proof = this.#continueToken === null ? [] : [PROOF_PREFIX + this.#continueToken];
     const socket = new WebSocket(address, [SUBPROTOCOL, ...proof]);
     socket.onmessage = (message) => this.#onMessage(JSON.parse(message.data));
-    socket.onclose = (close) => this.#onClose(close.code, close.reason);
+    socket.onclose = ({ code, reason }) => {
+      if (code === NO_CLOSE_FRAME && this.#state.name !== "online") this.#onUpgradeFailed(address);
+      else this.#onClose(code, reason);
+    };
     this.#socket = socket;
-    this.#schedule(() => this.#retry(), WELCOME_TIMEOUT_MS);
+    this.#schedule(() => this.#onUpgradeFailed(address), WELCOME_TIMEOUT_MS);
+  }
+
+  /** @param {string} address */
+  async #onUpgradeFailed(address) {
+    this.#disconnect();
+    const attempt = this.#attempt;
+    // One failure is routine when a node dies, and asking that node would delay the failover.
+    const isUnexplained = this.#failedUpgradeCount === 0 || (await wouldAccept(address));
+    if (attempt !== this.#attempt) return;
+    this.#failedUpgradeCount = isUnexplained ? this.#failedUpgradeCount + 1 : 0;
+    this.#retry();
   }
 
   /** @param {any} event */
@@ -143,6 +168,7 @@ export class Connection {
 
   /** @param {import("./protocol.js").Welcome} welcome */
   #onWelcome(welcome) {
+    this.#failedUpgradeCount = 0;
     this.#rejectedTicketCount = 0;
     this.#nodes.promote(welcome.nodes);
     this.#continueToken = welcome.continue;
@@ -185,6 +211,7 @@ export class Connection {
    * @param {string} reason
    */
   #onClose(code, reason) {
+    this.#failedUpgradeCount = 0;
     if (mayReconnect(code) || this.#mayTryNewTicket(code)) this.#retry();
     else this.stop(String(code), reason);
   }
@@ -206,7 +233,7 @@ export class Connection {
     this.#disconnect();
     const delayMs = retryDelayMs(this.#failureCount);
     this.#failureCount += 1;
-    this.#setState({ name: "waiting", delayMs });
+    this.#setState({ name: "waiting", delayMs, isBlocked: this.#isBlocked });
     this.#schedule(() => this.#connect(), delayMs);
   }
 
@@ -236,6 +263,20 @@ export class Connection {
   #setState(state) {
     this.#state = state;
     this.#onState(state);
+  }
+}
+
+/**
+ * Ask a socket's own node whether it would accept it. Browsers hide why a handshake has failed.
+ * @param {string} address
+ */
+async function wouldAccept(address) {
+  try {
+    await sendOnce(httpOrigin(address), { path: "/api/socket-check" }, NO_AUTH);
+    return true;
+  } catch (error) {
+    rethrowUnexpected(error);
+    return false;
   }
 }
 

@@ -7,7 +7,7 @@ import asyncio
 import msgspec
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
-from zmqchat.errors import ErrorCode
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.monitoring.health_report import ServiceHealth
 from zmqchat.web.monitoring.node_status import READY_TIMEOUT_S
@@ -61,6 +61,28 @@ class ReadyHandler(ApiHandler):
             self.services.config.database,
             {name: problem or "ok" for name, problem in checks.items()},
         )
+
+
+class SocketCheckHandler(ApiHandler):
+    """Browsers hide the status of a failed handshake, so a page asks for it here."""
+
+    @operation(
+        "/api/socket-check",
+        Right.ANYBODY,
+        "Check that the node would accept a WebSocket",
+        response=str,
+    )
+    async def get(self) -> None:
+        """The status is 503 if the node is not ready, or if it or the caller's address has reached
+        a limit within 10 s. If it is 200 and WebSockets keep failing, the network blocks them.
+        """
+        services = self.services
+        if services.limiter.sockets.may_have_rejected(self.request):
+            raise Refused(ErrorCode.BUSY, "a limit on connections or requests was reached")
+        if services.store.link.fails_fast or any((await services.monitor.run_checks()).values()):
+            self.refuse(ErrorCode.UNAVAILABLE, "not ready")
+        else:
+            self.respond("ready")
 
 
 class MetricsHandler(ApiHandler):

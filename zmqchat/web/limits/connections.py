@@ -11,7 +11,7 @@ from tornado.httputil import HTTPServerRequest
 from tornado.iostream import IOStream
 
 from zmqchat.errors import ErrorCode, Limited
-from zmqchat.web.limits.context import LimitContext
+from zmqchat.web.limits.context import ALL_ADDRESSES, LimitContext
 from zmqchat.web.limits.half_open import HalfOpenConnections
 from zmqchat.web.limits.proxies import limit_key
 from zmqchat.web.limits.rates import Bucket, per_second
@@ -59,6 +59,7 @@ class ConnectionLimiter:
             self._context.record_rejection(
                 "connections", "reached the system's connection limit", peer
             )
+            self._context.mark_limited(ALL_ADDRESSES)
             return None
         if self._context.proxies.trusts(peer):
             return slot, half_open
@@ -106,7 +107,7 @@ class ConnectionLimiter:
         evicted = self._half_open.add(limit_key(peer), connection, self._context.now())
         if evicted is not None:
             text = f"more than {self._limits.half_open} connections without a first request"
-            self._context.record_rejection("half_open", text, "all addresses")
+            self._context.record_rejection("half_open", text, ALL_ADDRESSES)
             evicted.close()
 
     def remove_half_open(self, connection: IOStream) -> None:
@@ -121,22 +122,27 @@ class ConnectionLimiter:
         )
         if not self._handshakes.take(self._context.now()):
             text = f"more than {self._limits.handshakes_per_s:g} connections per second"
-            self._context.record_rejection("handshakes_per_s", text, "all addresses")
+            self._context.record_rejection("handshakes_per_s", text, ALL_ADDRESSES)
             raise Limited(ErrorCode.BUSY, text, self._handshakes.wait_s())
+
+    def may_have_rejected(self, request: HTTPServerRequest) -> bool:
+        """Whether a limit could explain why this client's WebSocket has just failed."""
+        keys = (ALL_ADDRESSES, self._context.address_key(request))
+        return any(map(self._context.was_limited, keys))
 
     def take_websocket_slot(self, request: HTTPServerRequest, user: str, *, agent: bool) -> Slot:
         """Take a slot for a user's WebSocket, or raise `Limited`."""
         slot, maximum = Slot(), self._context.role_limits(agent=agent).connections_per_user
         if not slot.take(self._users, user, maximum):
             text = f"this user has reached the limit of {maximum} connections"
-            self._raise_too_many("connections_per_user", text)
+            self._raise_too_many(request, "connections_per_user", text)
         key = self._context.address_key(request)
         if key is not None and self._context.proxies.trusts(str(request.remote_ip)):
             maximum = self._limits.connections_per_address
             if not slot.take(self._addresses, key, maximum):
                 slot.release()
                 text = f"this address has reached the limit of {maximum} connections"
-                self._raise_too_many("connections_per_address", text)
+                self._raise_too_many(request, "connections_per_address", text)
         return slot
 
     def take_slow_socket_slot(self, request: HTTPServerRequest) -> Slot | None:
@@ -162,6 +168,7 @@ class ConnectionLimiter:
         )
         return None
 
-    def _raise_too_many(self, limit: str, text: str) -> NoReturn:
+    def _raise_too_many(self, request: HTTPServerRequest, limit: str, text: str) -> NoReturn:
+        self._context.mark_limited(self._context.address_key(request))
         self._context.rejection_counts[limit] += 1
         raise Limited(ErrorCode.TOO_MANY_CONNECTIONS, text, RETRY_AFTER_S)

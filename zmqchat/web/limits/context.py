@@ -16,9 +16,12 @@ from zmqchat.config import AgentLimits, CustomerLimits, Limits
 from zmqchat.errors import ErrorCode, Limited
 from zmqchat.log import RateLimitedLog
 from zmqchat.web.limits.proxies import Proxies, limit_key
-from zmqchat.web.limits.rates import Buckets
+from zmqchat.web.limits.rates import MAX_KEYS, Buckets
 
 log = logging.getLogger(__name__)
+
+ALL_ADDRESSES = "all addresses"  # the key of limits on the whole node
+RECENT_S = 10.0
 
 # "customer" and "agent" are subsections rather than limits, and idle timeouts are routine.
 _NOT_COUNTED = {"customer", "agent", "idle_timeout_s"}
@@ -44,6 +47,7 @@ class LimitContext:
         self.rejection_counts = collections.Counter(dict.fromkeys(LIMIT_NAMES, 0))  # by limit
         self.proxies = proxies
         self._throttled_log = RateLimitedLog(log)
+        self._limited_at: collections.OrderedDict[str | None, float] = collections.OrderedDict()
 
     def role_limits(self, *, agent: bool) -> AgentLimits | CustomerLimits:
         return self.limits.agent if agent else self.limits.customer
@@ -66,6 +70,7 @@ class LimitContext:
                 self.take(key, buckets, limit, text)
             except Limited:
                 self._throttled_log.warn(text, key)
+                self.mark_limited(key)
                 raise
 
     def take(self, key: str, buckets: Buckets, limit: str, text: str) -> None:
@@ -76,3 +81,14 @@ class LimitContext:
     def record_rejection(self, limit: str, text: str, address: str) -> None:
         self.rejection_counts[limit] += 1
         self._throttled_log.warn(text, address)
+        self.mark_limited(address)
+
+    def mark_limited(self, key: str | None) -> None:
+        self._limited_at[key] = self.now()
+        self._limited_at.move_to_end(key)
+        if len(self._limited_at) > MAX_KEYS:
+            self._limited_at.popitem(last=False)
+
+    def was_limited(self, key: str | None) -> bool:
+        """Whether an address has reached a limit within `RECENT_S`."""
+        return key in self._limited_at and self.now() - self._limited_at[key] < RECENT_S
