@@ -42,6 +42,8 @@ The error `bad_argument` can also have `field`, the name of an argument with an 
 snoozing a conversation that is done. Expect new reasons. Do not branch on `msg`.
 
 **Cross-origin requests** are allowed from the origin of a node, and from `allowed_origins`.
+The pages of a [listed website](protocol.md#call-from-your-website) may call the operations that are
+marked *also from listed websites*.
 
 **Pagination.** For the next page send the last row's `cursor` as `before`. A page can have fewer
 rows than `limit`, since responses with messages end at 256 KiB: check `hasMore`.
@@ -79,7 +81,11 @@ def text() -> str:
 def _section(operation: Operation) -> Iterator[str]:
     yield f"### {operation.method} {operation.path}\n\n{operation.summary}.\n"
     callers = operation.only.value if operation.only else CALLERS[operation.right]
-    yield f"- Access: {callers}{' (accounts mode only)' if operation.accounts_only else ''}"
+    if operation.accounts_only:
+        callers += " (accounts mode only)"
+    if operation.for_sites:
+        callers += "; also from listed websites"
+    yield f"- Access: {callers}"
     if operation.query:
         yield f"- Query: {_fields(operation.query)}"
     if operation.request is not None:

@@ -173,6 +173,13 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         site = self.find_site(name) or Site(name="")
         return [tag for tag in (site.chat_language, site.language) if tag]
 
+    def offered_teams(self, site: str) -> list[TeamConfig]:
+        """Return the teams that a site's customers choose from. A single team is no choice."""
+        teams = [
+            team for team in self.teams if team.offered and (not team.sites or site in team.sites)
+        ]
+        return teams if self.routing.ask_customer and len(teams) > 1 else []
+
     def has_single_session(self, role: Role) -> bool:
         """Whether a new login with this role closes the user's previous session."""
         rule = self.sessions.agent if role.is_agent else self.sessions.customer

@@ -21,6 +21,7 @@ from zmqchat.web.assets.other_versions import OtherVersions
 from zmqchat.web.assets.static import (
     FILE_NAME,
     CatalogueHandler,
+    ClientScriptHandler,
     IconHandler,
     OtherVersionHandler,
     OtherVersionMatcher,
@@ -85,7 +86,11 @@ def make_app(
                 {"services": services, "sockets": sockets},
             ),
             *_group_by_prefix(
-                (route.pattern, route.handler, {"services": services, "rights": route.rights})
+                (
+                    route.pattern,
+                    route.handler,
+                    {"services": services, "operations": route.by_method},
+                )
                 for route in routes
                 if has_accounts or not route.accounts_only
             ),
@@ -99,6 +104,7 @@ def make_app(
             (r"/widget\.js", WidgetHandler, {"services": services}),
             (r"/widget-card\.js", WidgetCardHandler, {"services": services}),
             (r"/widget-look\.js", WidgetLookHandler, {"services": services}),
+            (r"/client\.js", ClientScriptHandler),
             *account_routes,
             *((path, handler, {"services": services}) for path, handler in feature_pages.items()),
             (r"/favicon\.ico", IconHandler),

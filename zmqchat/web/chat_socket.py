@@ -33,6 +33,7 @@ from zmqchat.protocol.server_events import Welcome
 from zmqchat.protocol.tokens import find_proof
 from zmqchat.tasks import retrieve_exception
 from zmqchat.web.auth.authentication import BadTicket
+from zmqchat.web.auth.origins import ListedOrigin
 from zmqchat.web.limits.rates import Allowance
 from zmqchat.web.limits.slots import Slot
 from zmqchat.web.rest.handler import SECURITY_HEADERS, MethodHandler, set_security_headers
@@ -56,6 +57,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._sockets = sockets
         self._limiter = services.limiter
         self._message_bytes = services.limiter.limits.message_bytes
+        self._listed_origin: ListedOrigin | None = None
         self._slot: Slot | None = None
         self._session: Session | None = None
         self._pending_session: Session | None = None  # set until WELCOME is queued
@@ -82,12 +84,13 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         return PROTOCOL_V1 if PROTOCOL_V1 in subprotocols else None
 
     def check_origin(self, origin: str) -> bool:
-        return self._services.access.origins.allows(origin)
+        return self._services.access.origins.is_known(origin)
 
     async def get(self, user: str) -> None:
-        origin = self.request.headers.get("Origin")
-        if origin is not None and not self.check_origin(origin):
-            self._reject(ErrorCode.FORBIDDEN, f"origin {origin[:200]!r} is not allowed")
+        try:
+            self._listed_origin = self._services.access.origins.check(self.request)
+        except Refused as refused:
+            self._reject(refused.code, refused.text)
             return
         try:
             await super().get(user)
@@ -114,6 +117,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             identity = await self._services.access.authenticator.identify_socket(
                 user, self.get_query_argument("ticket", None)
             )
+            self._check_listed_origin(identity)
             await self._open_session(identity)
         except BadTicket as error:
             self._services.access.audit_trail.record_rejection(
@@ -126,6 +130,15 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             _throttled_log.warn("connection rejected, database unavailable", "clients", str(error))
             return self._reject(ErrorCode.UNAVAILABLE, ErrorCode.UNAVAILABLE.text)
         return True
+
+    def _check_listed_origin(self, identity: Identity) -> None:
+        """Refuse with a close code: a page takes a failed handshake for a blocked WebSocket."""
+        if self._listed_origin is None:
+            return
+        try:
+            self._listed_origin.check_identity(identity)
+        except Refused as refused:
+            raise BadTicket(refused.text) from None
 
     async def _open_session(self, identity: Identity) -> None:
         """Open a session and queue its WELCOME, or set the close code for `open`."""

@@ -37,7 +37,6 @@ from zmqchat.web.api.auth import (
     visitor_cookie,
 )
 from zmqchat.web.api.settings import cards, outbound, sites, status
-from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Operation, get_operation
 
@@ -80,13 +79,13 @@ class RestRoute(NamedTuple):
         return prefix + PARAMETER.sub(lambda match: _PATTERNS.get(match[1], "([^/]+)"), escaped)
 
     @property
-    def rights(self) -> dict[str, Right]:
-        """The right that each HTTP method requires.
+    def by_method(self) -> dict[str, Operation]:
+        """The operation whose access rules apply to each HTTP method.
 
-        HEAD and unsupported methods require the same right as the first operation.
+        HEAD and unsupported methods have the rules of the first operation.
         """
-        fallback = dict.fromkeys(self.handler.SUPPORTED_METHODS, self.operations[0].right)
-        return fallback | {operation.method: operation.right for operation in self.operations}
+        fallback = dict.fromkeys(self.handler.SUPPORTED_METHODS, self.operations[0])
+        return fallback | {operation.method: operation for operation in self.operations}
 
 
 def make_route(handler: type[ApiHandler]) -> RestRoute | None:

@@ -73,7 +73,7 @@ def test_each_method_has_its_own_right():
         @operation("/x", Right.ADMIN, "Write", response=None)
         async def post(self): ...
 
-    rights = make_route(Handler).rights
+    rights = {method: one.right for method, one in make_route(Handler).by_method.items()}
     assert rights["GET"] is rights["HEAD"] is Right.AGENT
     assert rights["POST"] is Right.ADMIN
 

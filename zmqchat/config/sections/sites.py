@@ -73,7 +73,7 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     origins: Annotated[
         list[Annotated[str, ORIGIN]],
         EDITABLE,
-        "Origins of the pages that may embed the chat in a frame.",
+        "Origins of the pages that may embed the chat, or call the API as this site's customers.",
     ] = []
     look: Annotated[Appearance, EDITABLE] = Appearance()
     hours: Annotated[

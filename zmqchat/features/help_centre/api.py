@@ -66,6 +66,7 @@ class ArticlesHandler(_PublicArticlesHandler):
             "limit": bounded_int(MAX_LISTED),
         },
         response=list[ListedArticle],
+        for_sites=True,
     )
     async def get(self) -> None:
         """Returns the best matches for `q`, or else all articles in the order of their sections.
@@ -91,6 +92,7 @@ class ArticleHandler(_PublicArticlesHandler):
         "Read an article",
         query=_QUERY,
         response=PublicArticle,
+        for_sites=True,
     )
     async def get(self, slug: str) -> None:
         """If the article does not have the language `lang`, `language` names the one returned."""

@@ -76,6 +76,7 @@ class ArticleSetupHandler(_CustomerArticlesHandler):
         only=Only.OWNER,
         query={"site": str},
         response=ArticleSetup,
+        for_sites=True,
     )
     async def get(self, user: str) -> None:
         """`site` applies only to a customer who belongs to none."""
@@ -101,6 +102,7 @@ class ArticleOfferHandler(_CustomerArticlesHandler):
         only=Only.OWNER,
         query={"site": str, "lang": str},
         response=ArticleOffer,
+        for_sites=True,
     )
     async def post(self, user: str) -> None:
         """Agents see the titles in the case's history. The customer continues to wait."""
@@ -131,6 +133,7 @@ class ArticleHelpedHandler(_CustomerArticlesHandler):
         query={"site": str},
         request=HelpfulArticle,
         response=HelpOutcome,
+        for_sites=True,
     )
     async def post(self, user: str) -> None:
         """The wait ends only if the article fits every open question, and nothing else is owed."""

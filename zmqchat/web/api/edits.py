@@ -36,6 +36,7 @@ class MessageChangeHandler(SenderHandler):
         only=Only.OWNER_OR_AGENT,
         request=MessageChange,
         response=Message,
+        for_sites=True,
     )
     async def post(self, user: str, seq: str) -> None:
         """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw)."""

@@ -131,6 +131,7 @@ class FileUploadHandler(ApiHandler):
         query={"name": str},
         request=bytes,
         response=File,
+        for_sites=True,
     )
     async def post(self, conversation: str) -> None:  # noqa: ARG002 - handled in `prepare`
         """The body is the file. Send the returned `id` [in a message](protocol.md#files)."""
@@ -201,9 +202,10 @@ class PlaybackLinkHandler(ApiHandler):
     @operation(
         UPLOADS_PATH + "{user}/{id}/playback",
         Right.SIGNED_IN,
-        "Get a link for playing a voice message or video",
+        "Get a link for showing a picture, or playing a voice message or video",
         only=Only.OWNER_OR_AGENT,
         response=PlaybackLink,
+        for_sites=True,
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """The link needs no other credentials. It works for ten minutes, while you have access."""
@@ -235,6 +237,7 @@ class FileDownloadHandler(ApiHandler):
         only=Only.OWNER_OR_AGENT,
         query={"token": str},
         response=bytes,
+        for_sites=True,
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """Pictures are served inline, other files as attachments.
@@ -295,3 +298,6 @@ class FileDownloadHandler(ApiHandler):
         )
         self.set_header("Content-Security-Policy", DOWNLOAD_CSP)
         self.set_header("Cache-Control", "private, no-cache")
+        # A playback link ignores cookies, so a site's own page may show it in a media element.
+        if self._token and self.services.access.sign_ins is not None:
+            self.set_header("Cross-Origin-Resource-Policy", "cross-origin")

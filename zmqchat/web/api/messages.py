@@ -92,6 +92,7 @@ class MessagesHandler(SenderHandler):
         "Send a message, now or later",
         request=NewMessage,
         response=Receipt,
+        for_sites=True,
     )
     async def post(self) -> None:
         """[The protocol](protocol.md) describes scheduling, retries and limits."""
@@ -161,6 +162,7 @@ class ScheduledMessagesHandler(SenderHandler):
         query={"after": str},
         response=list[ScheduledMessage],
         extra={"hasMore": bool},
+        for_sites=True,
     )
     async def get(self) -> None:
         """The list is sorted by `clientId`, and starts after the id in `after`."""
@@ -182,6 +184,7 @@ class ScheduledMessageActsHandler(SenderHandler):
         "Deliver a scheduled message now, or cancel it",
         request=ScheduledMessageAct,
         response=Receipt,
+        for_sites=True,
     )
     async def post(self, client_id: str) -> None:
         """`act` is `deliver` or `cancel`."""

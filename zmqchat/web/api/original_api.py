@@ -30,6 +30,7 @@ class WebSocketAddressHandler(ApiHandler):
         "Get the WebSocket URL to connect to",
         only=Only.OWNER,
         response=str,
+        for_sites=True,
     )
     async def get(self, user: str) -> None:
         name = check_user_name(user)
@@ -52,6 +53,7 @@ class HistoryHandler(ApiHandler):
         query={"before": Number, "after": Number, "limit": bounded_int(HISTORY_MAX)},
         response=list[Message],
         extra={"hasMore": bool},
+        for_sites=True,
     )
     async def get(self, user: str) -> None:
         """Return the newest messages, or those `before` or `after` a `seq`."""

@@ -58,6 +58,7 @@ class PictureHandler(ApiHandler):
         "Get an uploaded picture",
         response=bytes,
         accounts_only=True,
+        for_sites=True,
     )
     async def get(self, key: str) -> None:
         picture = await self.services.store.read(pictures.find, key)

@@ -112,6 +112,7 @@ class PublicProfileHandler(AuthHandler):
         query={"agent": str},
         response=PublicProfile | None,
         accounts_only=True,
+        for_sites=True,
     )
     async def get(self) -> None:
         """`agent` is the display name in a message.

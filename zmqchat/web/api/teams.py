@@ -1,11 +1,13 @@
-"""REST API for team membership. Teams are created and changed as settings cards."""
+"""REST API for team membership and the choice of a team. Teams are changed as settings cards."""
 
 from __future__ import annotations
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
+from zmqchat.i18n.catalogues import choose_text
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import MAX_NAME_CHARS, get_customer_site
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.accounts import teams
 from zmqchat.web.auth.rights import Right
@@ -41,6 +43,13 @@ class MembershipChange(msgspec.Struct, forbid_unknown_fields=True):
     user: str
     member: bool
     lead: bool | None = None
+
+
+class OfferedTeam(msgspec.Struct):
+    """A team that a customer can choose."""
+
+    id: str
+    label: str
 
 
 def _team_list(directory: TeamDirectory) -> TeamList:
@@ -93,3 +102,37 @@ class TeamMembersHandler(ApiHandler):
             raise Refused(ErrorCode.FORBIDDEN, "you are not a lead of this team")
         if change.lead or team in directory.viewer_for(user).led_teams:
             raise Refused(ErrorCode.FORBIDDEN, "only admins can appoint or remove a lead")
+
+
+class OfferedTeamsHandler(ApiHandler):
+    """The choice that a customer has before the first message."""
+
+    @operation(
+        "/api/offered-teams",
+        Right.SIGNED_IN,
+        "List the teams that a customer can choose from",
+        query={"site": str, "language": str},
+        response=list[OfferedTeam],
+        for_sites=True,
+    )
+    async def get(self) -> None:
+        """The list is empty unless at least two are offered. Send the chosen `id` as `route.team`.
+
+        `site` defaults to the customer's site. `label` is in `language`, else in the site's
+        language, else the team's name. Both parameters have at most 64 characters.
+        """
+        config = self.services.config
+        site = self._short_argument("site") or get_customer_site(self.caller.user)
+        if self.listed_origin is not None:
+            self.listed_origin.check_site(site)
+        tags = [self._short_argument("language"), *config.site_languages(site)]
+        offered = config.offered_teams(site)
+        self.respond(
+            [OfferedTeam(team.id, choose_text(team.label, tags) or team.name) for team in offered]
+        )
+
+    def _short_argument(self, name: str) -> str:
+        text = self.get_query_argument(name, "")
+        if len(text) > MAX_NAME_CHARS:
+            raise InvalidField(name, f"expected at most {MAX_NAME_CHARS} characters")
+        return text

@@ -6,14 +6,13 @@ import contextlib
 import json
 import time
 
-from zmqchat.config.team_rules import www_alias
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store.settings import sightings
 from zmqchat.web.assets.html_pages import PageHandler, render_page, site_appearances
 from zmqchat.web.assets.localization import Localizer
 from zmqchat.web.assets.static import SCRIPT_TYPE, FileHandler, version
 from zmqchat.web.assets.widget_bundle import card_script, widget_script
-from zmqchat.web.auth.origins import NO_SITE
+from zmqchat.web.auth.origins import NO_SITE, list_site_origins
 from zmqchat.web.rest.services import Services
 
 # The widget is loaded on every page view. Browsers cache it for an hour, and may then use the
@@ -54,18 +53,8 @@ class SiteOrigins:
             await self._services.store.write(sightings.record, site, origin, origins)
 
     def _reload(self) -> None:
-        """Rebuild the origin map.
-
-        Origins added on the Settings page also allow their www alias; those in nodes.yaml do not.
-        """
-        self._origins_by_site.clear()
+        self._origins_by_site = list_site_origins(self._services.settings)
         self._next_write_at.clear()
-        auth = self._services.config.auth
-        for site in auth.sites if auth.mode == "accounts" else ():
-            allowed = self._origins_by_site[site.name] = {origin: origin for origin in site.origins}
-            if not self._services.settings.is_locked("site", site.name, "origins"):
-                for origin in site.origins:
-                    allowed.setdefault(www_alias(origin), origin)
 
 
 class _SiteScriptHandler(FileHandler):

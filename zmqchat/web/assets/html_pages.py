@@ -93,7 +93,10 @@ class NotFoundHandler(ApiHandler):
     """Any path without a route: an HTML page for browsers, JSON for programs."""
 
     async def prepare(self) -> None:
-        await respond_not_found(self)
+        if self.request.method == "OPTIONS" and "Origin" in self.request.headers:
+            await super().prepare()  # the preflight must pass, or the page cannot read the 404
+        else:
+            await respond_not_found(self)
 
 
 async def respond_not_found(handler: ApiHandler) -> None:
@@ -218,8 +221,7 @@ def _routing_json(config: Config, site: str) -> str:
         return "null"
     offered_teams = [
         {"id": team.id, "name": team.name, "label": team.label}
-        for team in config.teams
-        if config.routing.ask_customer and team.offered and (not team.sites or site in team.sites)
+        for team in config.offered_teams(site)
     ]
     rules = [rule for team in config.teams for rule in team.pages]
     parts = page_parts(rules) if rules else None

@@ -2,12 +2,30 @@
 
 A request without an Origin header is not a cross-site request. A node on a loopback address can be
 reached by several host names, and a page opened under one of them may use any of the others.
+
+The nodes' own origins and ``allowed_origins`` may call everything. An origin that only sites list
+is restricted to those sites' customers: a script on a shop's page must never reach the desk.
 """
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import NamedTuple
 from urllib.parse import urlsplit
+
+from tornado.httputil import HTTPServerRequest
+
+from zmqchat.chat.sessions.permissions import Identity
+from zmqchat.config.team_rules import www_alias
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.log import RateLimitedLog
+from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.names import MAX_NAME_CHARS, get_customer_site
+from zmqchat.settings.live import LiveSettings
+from zmqchat.web.limits.proxies import Proxies
+
+log = logging.getLogger(__name__)
 
 NO_SITE = ""  # without a site, only the node's own pages may embed the chat
 
@@ -57,8 +75,53 @@ def origin_aliases(url: str) -> list[str]:
     return [f"{scheme}://{alias}:{port}" for alias in LOOPBACK_NAMES]
 
 
+def list_site_origins(settings: LiveSettings) -> dict[str, dict[str, str]]:
+    """Return each site's allowed origins, mapped to the configured origin that allows them.
+
+    Origins added on the Settings page also allow their www alias; those in nodes.yaml do not.
+    """
+    by_site = {}
+    auth = settings.config.auth
+    for site in auth.sites if auth.mode == "accounts" else ():
+        allowed = {origin: origin for origin in site.origins}
+        if not settings.is_locked("site", site.name, "origins"):
+            for origin in site.origins:
+                allowed.setdefault(www_alias(origin), origin)
+        by_site[site.name] = allowed
+    return by_site
+
+
+class ListedOrigin(NamedTuple):
+    """An origin that may act only for customers of ``sites``. The checks raise `Refused`."""
+
+    origin: str
+    sites: list[str]
+
+    def check_identity(self, identity: Identity) -> None:
+        if identity.role is not Role.CUSTOMER:
+            raise self.refusal("staff and bots need an origin in allowed_origins")
+        self.check_customer(identity.user)
+
+    def check_customer(self, name: str) -> None:
+        site = get_customer_site(name)
+        if site not in self.sites:
+            owner = repr(site) if site else "no site"
+            raise self.refusal(f"this customer belongs to {owner}")
+
+    def check_site(self, site: str | None) -> None:
+        if not site:
+            raise self.refusal("`site` is missing")
+        if site not in self.sites:
+            raise self.refusal(f"`site` is {site[:MAX_NAME_CHARS]!r}")
+
+    def refusal(self, cause: str) -> Refused:
+        sites = " or ".join(map(repr, self.sites))
+        rule = f"origin {self.origin!r} may act only for customers of the site {sites}"
+        return Refused(ErrorCode.FORBIDDEN, f"{rule}; {cause}")
+
+
 class Origins:
-    """The origins that may use REST and WebSockets: those in ``allowed``, and every node's own.
+    """The origins that may use REST and WebSockets: the nodes', the allowed ones and the sites'.
 
     The ``node_urls`` callback returns the current URLs of the nodes. Pages may also connect to
     ``expected_urls``, of nodes that may start later: an open page's policy cannot be extended.
@@ -67,14 +130,47 @@ class Origins:
     def __init__(
         self,
         node_urls: Callable[[], Iterable[str]],
-        allowed: Iterable[str],
+        settings: LiveSettings,
+        proxies: Proxies,
         expected_urls: Sequence[str] = (),
     ) -> None:
         self._node_urls = node_urls
         self._expected_urls = expected_urls
-        self._allowed = frozenset(origin.lower() for origin in allowed)
+        self._allowed = frozenset(origin.lower() for origin in settings.config.allowed_origins)
+        self._settings = settings
+        self._proxies = proxies
+        self._throttled_log = RateLimitedLog(log)
+        self._listed: dict[str, ListedOrigin] = {}
+        settings.on_change(self._reload)
+        self._reload()
+
+    def _reload(self) -> None:
+        self._listed = {}
+        for site, origins in list_site_origins(self._settings).items():
+            for origin in origins:
+                self._listed.setdefault(origin, ListedOrigin(origin, [])).sites.append(site)
+
+    def check(self, request: HTTPServerRequest) -> ListedOrigin | None:
+        """Return the restriction on a request's origin, if any; refuse an unknown origin."""
+        origin = request.headers.get("Origin")
+        if origin is None or self.allows(origin):
+            return None
+        if origin.lower() in self._listed:
+            return self._listed[origin.lower()]
+        setting = "allowed_origins"
+        if self._settings.config.auth.mode == "accounts":
+            setting = f"a site's origins (auth.sites) for a customer's chat, or else to {setting}"
+        text = f"origin {origin[:200]!r} is not allowed"
+        address = self._proxies.client_address(request)
+        self._throttled_log.warn("request refused", address, f"{text}; add it to {setting}")
+        raise Refused(ErrorCode.FORBIDDEN, text)
+
+    def is_known(self, origin: str) -> bool:
+        """Whether an origin may read responses, which includes refusals."""
+        return origin.lower() in self._listed or self.allows(origin)
 
     def allows(self, origin: str) -> bool:
+        """Whether an origin has unrestricted access."""
         origin = origin.lower()
         if origin in self._allowed:
             return True

@@ -46,6 +46,7 @@ from zmqchat.store.messages import customer_edits, customer_profile
 from zmqchat.store.notifications import alert_preferences
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR, AuditTrail
 from zmqchat.web.auth.authentication import CustomerPolicy
+from zmqchat.web.auth.origins import ListedOrigin
 from zmqchat.web.auth.second_factor.challenges import FactorAnswer, SecondFactors
 from zmqchat.web.auth.token_authentication import TokenAuthenticator
 from zmqchat.web.limits.limiter import Limiter
@@ -251,7 +252,11 @@ class SignIns:
     # Customers.
 
     async def create_visitor(
-        self, display_name: str, request: HTTPServerRequest, site: str | None
+        self,
+        display_name: str,
+        request: HTTPServerRequest,
+        site: str | None,
+        origin: ListedOrigin | None,
     ) -> IdentityGrant:
         """Create an identity; the account name ends with the visitor's ``site``."""
         self._customers.check_visitors()
@@ -259,6 +264,9 @@ class SignIns:
         name = VISITOR_PREFIX + secrets.token_hex(VISITOR_ID_BYTES)
         if site is not None and name_problem(f"{name}@{site}") is None:
             name = f"{name}@{site}"
+        elif origin is not None:
+            max_chars = MAX_NAME_CHARS - len(f"{name}@")
+            raise origin.refusal(f"visitors need a site name of at most {max_chars} characters")
         return await self._grant_identity(
             name, self._check_visitor_name(display_name), VISITOR_TTL_S
         )
@@ -273,7 +281,9 @@ class SignIns:
             identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S
         )
 
-    async def exchange_site_token(self, token: str, request: HTTPServerRequest) -> IdentityGrant:
+    async def exchange_site_token(
+        self, token: str, request: HTTPServerRequest, origin: ListedOrigin | None
+    ) -> IdentityGrant:
         """Exchange a site's token for an identity, or raise `Refused`."""
         try:
             claims = self._sites.read(token, self._now_ms())
@@ -281,6 +291,8 @@ class SignIns:
             self.audit_trail.record_rejection("identity_refused", request, str(error))
             raise Refused(ErrorCode.UNAUTHENTICATED, str(error)) from None
         name = check_name(claims.user, "the account name (iss:sub)")
+        if origin is not None:
+            origin.check_customer(name)
         self._customers.check(name)
         self._limiter.requests.check_new_identity(request)
         display_name = await self._store.read(

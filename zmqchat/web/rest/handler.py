@@ -32,10 +32,12 @@ from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.authentication import AccountRefused
+from zmqchat.web.auth.origins import ListedOrigin
 from zmqchat.web.auth.rights import Right, check_right
+from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.services import Services
 from zmqchat.web.server.compression import compress_in_thread
-from zmqchat.web.server.http import close_connection
+from zmqchat.web.server.http import EXPOSED_HEADERS, close_connection
 
 log = logging.getLogger(__name__)
 _throttled_log = RateLimitedLog(log)
@@ -122,15 +124,18 @@ class ApiHandler(ReadHandler):
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
     auditors_may_post = False  # true only for handlers that change the caller's own account
 
-    def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
-        """``rights`` maps each HTTP method to the right it requires."""
+    def initialize(
+        self, services: Services, operations: Mapping[str, Operation] | None = None
+    ) -> None:
+        """``operations`` maps each HTTP method to the operation whose access rules apply."""
         self.services = services
         self.identity: Identity | None = None  # the authenticated caller, if any
-        self._rights = rights
+        self.listed_origin: ListedOrigin | None = None  # set if a site's own page is calling
+        self._operation = (operations or {}).get(str(self.request.method))
 
     @property
     def _right(self) -> Right:
-        return Right.ANYBODY if self._rights is None else self._rights[str(self.request.method)]
+        return Right.ANYBODY if self._operation is None else self._operation.right
 
     def set_default_headers(self) -> None:
         self.set_header("Content-Type", "application/json; charset=utf-8")
@@ -157,19 +162,30 @@ class ApiHandler(ReadHandler):
         return self.is_monitoring and self.services.access.operators.is_operator(self.request)
 
     def _check_origin(self) -> None:
-        """Let pages served by other nodes read the response (CORS, without cookies)."""
-        origin = self.request.headers.get("Origin")
-        if origin is None:
-            return
-        if not self.services.access.origins.allows(origin):
-            raise Refused(ErrorCode.FORBIDDEN, f"origin {origin[:200]!r} is not allowed")
-        self._allow_origin(origin)
+        self.listed_origin = self.services.access.origins.check(self.request)
+        if self.listed_origin is not None:
+            # A browser sends an agent's cookie along if the site and the node share a domain.
+            self.request.headers.pop("Cookie", None)
+        self._set_cors_headers()
 
-    def _allow_origin(self, origin: str) -> None:
-        self.set_header("Access-Control-Allow-Origin", origin)
-        self.set_header("Vary", "Origin")
+    def _set_cors_headers(self) -> None:
+        """Let the pages of known origins read the response (CORS, without cookies)."""
+        origin = self.request.headers.get("Origin")
+        if origin is not None and self.services.access.origins.is_known(origin):
+            self.set_header("Access-Control-Allow-Origin", origin)
+            self.set_header("Access-Control-Expose-Headers", EXPOSED_HEADERS)
+            self.set_header("Vary", "Origin")
+
+    def _check_site_operation(self) -> None:
+        """Keep a site's pages to their operations. Preflights pass, so that pages can read this."""
+        if self.listed_origin is None or (self._operation and self._operation.for_sites):
+            return
+        refused = self.listed_origin.refusal("this operation needs an origin in allowed_origins")
+        self.services.access.audit_trail.record_rejection("refused", self.request, refused.text)
+        raise refused
 
     async def _check_right(self) -> None:
+        self._check_site_operation()
         if self._right is Right.ANYBODY:
             return
         services = self.services
@@ -177,9 +193,11 @@ class ApiHandler(ReadHandler):
         if self._right is Right.OPERATOR and is_operator:
             return
         try:
-            if self._is_command():
+            if self.listed_origin is None and self._is_command():
                 return
             self.identity = await self.identify()
+            if self.listed_origin is not None and self.identity is not None:
+                self.listed_origin.check_identity(self.identity)
             check_right(self._right, self.identity, is_operator=is_operator)
             self._check_read_only()
         except Refused as refused:
@@ -309,9 +327,7 @@ class ApiHandler(ReadHandler):
         self.finish(_encode(response))
 
     def write_error(self, status_code: int, **kwargs: Any) -> None:
-        origin = self.request.headers.get("Origin")
-        if origin is not None and self.services.access.origins.allows(origin):
-            self._allow_origin(origin)
+        self._set_cors_headers()
         error = kwargs.get("exc_info", (None, None, None))[1]
         if isinstance(error, Refused):
             if isinstance(error, Limited):

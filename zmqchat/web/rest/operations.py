@@ -51,6 +51,7 @@ class Operation(NamedTuple):
     extra: Mapping[str, Any]
     accounts_only: bool
     deprecated: bool
+    for_sites: bool
 
 
 _registry: dict[Callable[..., Any], Operation] = {}
@@ -68,12 +69,16 @@ def operation(
     only: Only | None = None,
     accounts_only: bool = False,
     deprecated: bool = False,
+    for_sites: bool = False,
 ) -> Callable[[Method], Method]:
     """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
 
     Each ``{parameter}`` in ``path`` becomes an argument of the method. ``right`` is checked before
     the method runs. If ``accounts_only`` is set, the operation does not exist in open mode. A
     ``deprecated`` one keeps working, and its docstring names the replacement.
+
+    ``for_sites`` lets the pages of a listed website call it, as that site's customer. Such an
+    operation must not set a cookie.
 
     ``request`` is the type of the request body and ``response`` the type of ``data``; `bytes`
     stands for a body that is not JSON. ``extra`` gives the types of any response fields other than
@@ -101,6 +106,7 @@ def operation(
             extra=extra or {},
             accounts_only=accounts_only,
             deprecated=deprecated,
+            for_sites=for_sites,
         )
         return method
 

@@ -10,8 +10,8 @@ from typing import NamedTuple
 from tornado.web import stream_request_body
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.services import Services
 from zmqchat.web.server.http import MAX_BODY_BYTES, content_length, limit_body
 
@@ -35,8 +35,10 @@ class BodyLimit(NamedTuple):
 class StreamedHandler(ApiHandler):
     """Collects the body in memory. Its path must match `STREAMED_PATHS`."""
 
-    def initialize(self, services: Services, rights: Mapping[str, Right] | None = None) -> None:
-        super().initialize(services, rights)
+    def initialize(
+        self, services: Services, operations: Mapping[str, Operation] | None = None
+    ) -> None:
+        super().initialize(services, operations)
         self._body: io.BytesIO | None = None  # while it is arriving, and there is room
         self._limit = BodyLimit(0, HeldBytes())
         self._size = 0

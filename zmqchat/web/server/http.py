@@ -74,6 +74,7 @@ MAX_HEADER_LINES = 100  # about 30 is typical; parsing thousands takes Tornado 1
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
 MAX_RATE_LIMITED_RESPONSES = 20  # the connection is closed after this many 429s in a row
 MAX_DIGITS = 19  # maximum digits parsed from Content-Length
+EXPOSED_HEADERS = "Retry-After, Date"  # pages of other origins may read these
 
 IDLE_LIMIT = "idle_timeout_s"  # not counted as a rejection, since idle connections are normal
 
@@ -306,7 +307,9 @@ class _Request(HTTPMessageDelegate):
         self._stream.has_unread_body = True
         self._stream.max_body_bytes = MAX_BODY_BYTES
         self._stream.end_half_open()
-        if self._stream.rate_limited_count >= MAX_RATE_LIMITED_RESPONSES:
+        # A page would take a refused preflight for a network failure.
+        is_preflight = isinstance(start_line, RequestStartLine) and start_line.method == "OPTIONS"
+        if self._stream.rate_limited_count >= MAX_RATE_LIMITED_RESPONSES and not is_preflight:
             return self._reject(ErrorCode.RATE_LIMITED, "too many requests were refused")
         if _is_post(start_line, STREAMED_PATHS):
             self._set_timeout("upload_timeout_s", self._limiter.limits.upload_timeout_s)
@@ -351,8 +354,12 @@ class _Request(HTTPMessageDelegate):
                 "Connection": "close",
                 "Content-Type": "application/json; charset=UTF-8",
                 "Content-Length": str(len(body)),
+                "Access-Control-Allow-Origin": "*",  # the response only names a limit
+                "Access-Control-Expose-Headers": EXPOSED_HEADERS,
             }
         )
+        if code is ErrorCode.RATE_LIMITED:
+            headers["Retry-After"] = "1"  # a new connection gets the exact time
         line = ResponseStartLine("HTTP/1.1", code.status, HTTPStatus(code.status).phrase)
         self._connection.write_headers(line, headers, body)
         self._connection.finish()  # also closes the connection, since the body was not read

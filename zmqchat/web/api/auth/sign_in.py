@@ -208,6 +208,7 @@ class MeHandler(AuthHandler):
         only=Only.SIGNED_IN,
         response=SignedIn,
         accounts_only=True,
+        for_sites=True,
     )
     async def get(self) -> None:
         """A cookie that is more than six hours old is renewed."""
@@ -255,6 +256,7 @@ class IdentitiesHandler(AuthHandler):
         request=IdentityRequest,
         response=NewIdentity,
         accounts_only=True,
+        for_sites=True,
     )
     async def post(self) -> None:
         """`{displayName}` creates a visitor.
@@ -268,10 +270,13 @@ class IdentitiesHandler(AuthHandler):
         the same browser got for entering the address makes that address verified.
         """
         body = self.parse_body(IdentityRequest)
+        origin = self.listed_origin
         if body.token is not None:
-            grant = await self.sign_ins.exchange_site_token(body.token, self.request)
+            grant = await self.sign_ins.exchange_site_token(body.token, self.request, origin)
         elif body.mail is not None:
             link = await self.sign_ins.check_mail_link(body.mail, self.request)
+            if origin is not None:
+                origin.check_identity(link.identity)
             grant, owner = self.sign_ins.open_mail_link(link, self.request), link.identity
             if await self.sign_ins.verify_address(link, body.address_proof):
                 self.services.chat.typing.notify_customer_changed(owner.user, owner.display_name)
@@ -283,9 +288,13 @@ class IdentitiesHandler(AuthHandler):
                     renamed.user, renamed.display_name
                 )
         elif body.display_name is not None:
+            if origin is not None:
+                origin.check_site(body.site)
             if body.site is not None:
                 self._check_site(body.site)
-            grant = await self.sign_ins.create_visitor(body.display_name, self.request, body.site)
+            grant = await self.sign_ins.create_visitor(
+                body.display_name, self.request, body.site, origin
+            )
         else:
             raise Refused(ErrorCode.BAD_ARGUMENT, "expected displayName or token, got neither")
         customer = grant.identity
