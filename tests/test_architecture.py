@@ -82,7 +82,7 @@ ORDERS = {
     ),
     "web": (
         *("limits", "server", "certificates", "uploads", "auth", "monitoring", "rest", "api"),
-        *("assets", "chat_socket", "routes", "app"),
+        *("assets", "chat_socket", "routes", "openapi", "app"),
     ),
     "features": ("record", *installed.NAMES, "installed"),
 }
