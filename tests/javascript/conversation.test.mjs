@@ -85,3 +85,10 @@ test("an older page that arrives after a reload is discarded and requested again
   );
   assert.deepEqual(seqs(chat), [16, 17, 18, 19]);
 });
+
+test("a late copy of an old message leaves no gap in the history", () => {
+  const conversation = new Conversation("ann");
+  conversation.addNewest([{ seq: 8 }, { seq: 9 }], true, 0);
+  conversation.add({ seq: 2 });
+  assert.equal(conversation.oldestSeq, 8);
+});

@@ -29,6 +29,8 @@ export class Conversation {
    * @param {Message} message
    */
   add(message) {
+    // A late copy of an old message would hide the gap between it and the loaded range.
+    if (this.hasOlder && message.seq < this.oldestSeq) return this.update(message);
     this.#insert([message]);
     this.#extendContiguousRange();
   }
