@@ -15,6 +15,12 @@ const success = (data, more) => ({ code: 1, data, ...more });
 export class Cluster {
   epoch = 1;
   limitedUntil = 0;
+  deskHere = true;
+  rejectsSockets = false; // as when stopping, overloaded or at a connection limit
+  closeCode = 0; // sent instead of WELCOME
+  socketNode = null; // the node that all addresses name
+  oldNodes = new Set(); // they lack the routes for polling
+  disabledUsers = new Set();
   refusedTexts = new Set();
   erasedUsers = new Set();
   usersByToken = new Map();
@@ -41,7 +47,7 @@ export class Cluster {
   }
 
   edit(message, msg) {
-    Object.assign(message, { msg, version: (message.version ?? 0) + 1 });
+    Object.assign(message, { msg, editedAt: this.#world.now, version: (message.version ?? 0) + 1 });
     this.broadcast(message.conversation, KEY.EDIT, message);
   }
 
@@ -69,16 +75,23 @@ export class Cluster {
     if (this.#isLimited) return refusal(429, "rate_limited");
     if (headers.Authorization && !user) return refusal(401, "unauthenticated");
     if (this.erasedUsers.has(user)) return refusal(410, "erased");
+    if (this.disabledUsers.has(user)) return refusal(403, "disabled");
+    const isNewRoute = /\/(poll|socket-check)$/.test(path);
+    if (isNewRoute && this.oldNodes.has(url.origin)) return refusal(404, "not_found");
     const { messages, readSeq } = this.conversation(user);
     switch (path) {
       case "/api/identity":
         return this.#identify(user, JSON.parse(body));
       case "/api/socket-check":
-        return success("ready");
+        return this.rejectsSockets ? refusal(503, "busy") : success("ready");
+      case "/api/messages":
+        return this.#post(user, JSON.parse(body));
+      case `/api/conversations/${user}/poll`:
+        return this.#poll(url.origin, user, JSON.parse(body));
       case "/api/offered-teams":
         return success([]);
       case `/chatMsg/getWebSocketAddress/${user}`:
-        return success(`ws://${url.host}/${user}`);
+        return success(`ws://${new URL(this.socketNode ?? url).host}/${user}`);
       case `/chatMsg/getHistoryChat/${user}`:
         return readHistory(messages, Object.fromEntries(url.searchParams));
       case `/api/conversations/${user}`:
@@ -89,16 +102,43 @@ export class Cluster {
   }
 
   welcome(socket) {
-    socket.push(KEY.WELCOME, {
-      node: socket.node,
-      nodes: [socket.node],
-      continue: null,
-      pingIntervalMs: 10_000,
+    if (this.rejectsSockets) return socket.end(1006);
+    if (this.closeCode) return socket.end(this.closeCode);
+    const session = { continue: null, pingIntervalMs: 10_000 };
+    socket.push(KEY.WELCOME, { ...this.#describe(socket.node), ...session });
+  }
+
+  #describe(node) {
+    return {
+      node,
+      nodes: [node],
       databaseEpoch: String(this.epoch),
       time: this.#world.now,
       desk: DESK,
-      deskHere: true,
-    });
+      deskHere: this.deskHere,
+    };
+  }
+
+  #post(user, data) {
+    if (data.sender !== user || data.receiver !== DESK) throw new Error(`${user} sent ${data.msg}`);
+    if (this.refusedTexts.has(data.msg)) return refusal(422, "not_stored");
+    return success({ message: this.#storeOnce(user, data) });
+  }
+
+  #poll(node, user, { databaseEpoch, after, since, readSeq }) {
+    const { messages, readSeq: customerReadSeq } = this.conversation(user);
+    const isSameDatabase = databaseEpoch === String(this.epoch);
+    if (isSameDatabase) this.#markRead(user, Math.min(readSeq, messages.length));
+    const complete = isSameDatabase && messages.length - after <= PAGE_SIZE;
+    const changes = {
+      upTo: messages.length,
+      messages: complete ? messages.slice(after) : [],
+      edits: complete ? messages.filter(({ editedAt }) => editedAt >= since) : [],
+      complete,
+      customerReadSeq,
+      deskReadSeq: 0,
+    };
+    return success({ ...this.#describe(node), user, changes });
   }
 
   receive(socket, { key, data }) {
@@ -131,9 +171,9 @@ export class Cluster {
     return success({ user, token });
   }
 
-  #storeOnce(user, { clientId, msg }) {
+  #storeOnce(user, { clientId, msg, route }) {
     const stored = this.conversation(user).messages.find((other) => other.clientId === clientId);
-    return stored ?? this.#store(user, { sender: user, agent: null, clientId, msg });
+    return stored ?? this.#store(user, { sender: user, agent: null, clientId, msg, route });
   }
 
   #store(user, fields) {

@@ -11,6 +11,7 @@ const LATE_MS = 15_000; // longer than all of the client's timeouts
 export class Network {
   faultRate = 0;
   refusesUpgrades = false;
+  ignoresUpgrades = false;
   deadNodes = new Set();
   sockets = new Set();
   requests = [];
@@ -82,6 +83,7 @@ class Socket {
     this.#world = network.world;
     this.#tab = network.world.tab;
     this.#world.later(network.delayMs(), () => {
+      if (network.ignoresUpgrades) return;
       if (network.deadNodes.has(this.node) || network.refusesUpgrades) return this.end(1006);
       network.sockets.add(this);
       this.#world.cluster.welcome(this);

@@ -47,6 +47,11 @@ class Story {
       world.network.kill(node, { isSilent: world.random() < 0.5 });
       world.later(world.random() * 30_000, () => world.network.deadNodes.delete(node));
     },
+    blockUpgrades: () => {
+      const { world } = this;
+      world.network.refusesUpgrades = world.random() < 0.7; // may last beyond the story's end
+      if (world.network.refusesUpgrades) world.cluster.closeSockets(1006);
+    },
     limitRate: () => {
       this.world.cluster.limitedUntil = this.world.now + this.world.random() * 4000;
     },

@@ -131,17 +131,20 @@ class Delivery:
             self._on_outcome(self._now(), stored)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
+        self.mark_read_as(session.identity, mark)
+
+    def mark_read_as(self, identity: Identity, mark: MarkRead) -> None:
         """Store a read mark, then send it to both sides of the conversation.
 
         Raises `Refused` if access is denied or too many writes are pending.
         """
         conversation = mark.conversation
-        check_may_read(conversation, session.identity)
-        side = Side.DESK if session.is_agent else Side.CUSTOMER
+        check_may_read(conversation, identity)
+        side = Side.DESK if identity.is_agent else Side.CUSTOMER
 
         def on_stored(seq: int | None) -> None:
             if seq is not None:
-                body = encode_read(conversation, seq, session.identity.sender_name)
+                body = encode_read(conversation, seq, identity.sender_name)
                 frame = ChatFrame(ChatKind.READ, Audience.ALL, conversation, seq, body)
                 self._bus.publish_chat(frame)
                 self.on_chat_frame(frame)

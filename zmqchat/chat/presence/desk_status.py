@@ -73,6 +73,10 @@ class DeskStatus:
     def is_here(self, session: Session) -> bool:
         return self._reported.get(session, bool(self._availability.present_agents))
 
+    async def is_here_for_customer(self, user: str) -> bool:
+        """Decide the status for a customer without a session."""
+        return user in await self._select(self._get_coverage(), [user])
+
     def is_here_for_site(self, site: str) -> bool:
         """Whether a new visitor of a site, on a page without a rule, would find an agent."""
         config, coverage = self._settings.config, self._get_coverage()

@@ -270,6 +270,8 @@ export class Chat {
     this.#readReporter.reset(); // the last read mark may have been lost
     if (this.name !== null) this.#readMarks.refresh();
     this.#outgoing.connected();
+    // The outbox has adopted other tabs' messages, which this tab may have received already.
+    for (const message of this.messages) this.#markStoredIfOwn(message);
     this.#current?.connected();
   }
 

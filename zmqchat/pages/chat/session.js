@@ -82,6 +82,7 @@ export function startSession(user, options = {}) {
   const connection = new Connection({
     user,
     api,
+    pollingApi: options.agent ? undefined : api,
     nodes,
     onEvent: (event) => {
       handlers[event.key]?.(event);

@@ -9,7 +9,8 @@
  * If users are limited to a single session, a new login ends the previous one. The `continue` token
  * from WELCOME lets a node distinguish a reconnect from a new login. It is held in memory only.
  *
- * A state has `isBlocked` while sockets keep failing although their node would accept them.
+ * A state has `isBlocked` while sockets keep failing although their node would accept them. With
+ * `pollingApi`, the connection then goes online by polling, and tries sockets in the background.
  *
  * @typedef {Pick<import("./chat-api.js").ChatApi, "getSocketAddress">} Api
  * @typedef {import("./nodes.js").NodeList} NodeList
@@ -21,6 +22,7 @@
  */
 
 import { NO_AUTH, Refused, Unreachable, rethrowUnexpected, sendOnce } from "./rest.js";
+import { Polling } from "./polling.js";
 import { retryDelayMs } from "./backoff.js";
 import {
   SIGN_IN_AGAIN,
@@ -36,10 +38,14 @@ const STABLE_MS = 5000; // a connection that lasts this long resets the backoff
 const MAX_TICKET_RETRIES = 2; // consecutive retries after a rejected ticket
 const NO_CLOSE_FRAME = 1006;
 const BLOCKED_AFTER = 3; // failed upgrades
+const BLOCKED_RETRY_MS = 60_000; // between sockets while polling
 
 export class Connection {
   #user;
   #api;
+  #pollingApi;
+  /** @type {Polling | null} */
+  #polling = null;
   #nodes;
   #onEvent;
   #onState;
@@ -64,13 +70,15 @@ export class Connection {
    * @param {object} options
    * @param {string} options.user
    * @param {Api} options.api
+   * @param {import("./chat-api.js").ChatApi} [options.pollingApi] only for customers
    * @param {NodeList} options.nodes
    * @param {(event: any) => void} options.onEvent
    * @param {(state: State) => void} options.onState
    */
-  constructor({ user, api, nodes, onEvent, onState }) {
+  constructor({ user, api, pollingApi, nodes, onEvent, onState }) {
     this.#user = user;
     this.#api = api;
+    this.#pollingApi = pollingApi;
     this.#nodes = nodes;
     this.#onEvent = onEvent;
     this.#onState = onState;
@@ -82,7 +90,7 @@ export class Connection {
   start() {
     this.#failureCount = 0;
     this.#rejectedTicketCount = 0;
-    this.#failedUpgradeCount = 0;
+    this.#unblock();
     this.#connect();
   }
 
@@ -93,13 +101,15 @@ export class Connection {
    */
   stop(cause, text = "") {
     this.#disconnect();
+    this.#unblock();
     this.#continueToken = null;
     this.#setState({ name: "closed", cause, text });
   }
 
   /** Reconnect immediately, or ping if online. Call when the page or the network wakes up. */
   checkNow() {
-    if (this.#state.name === "waiting" || this.#isDraining) this.#connect();
+    if (this.#polling) this.#polling.pollSoon();
+    else if (this.#state.name === "waiting" || this.#isDraining) this.#connect();
     else if (this.#state.name === "online" && !this.#isAwaitingPong) this.#ping();
   }
 
@@ -108,9 +118,16 @@ export class Connection {
    * @returns {boolean} false if disconnected
    */
   send(event) {
-    if (this.#state.name !== "online" || this.#socket?.readyState !== WebSocket.OPEN) return false;
+    if (this.#state.name !== "online") return false;
+    if (this.#polling) return this.#polling.send(event);
+    if (this.#socket?.readyState !== WebSocket.OPEN) return false;
     this.#socket.send(JSON.stringify(event));
     return true;
+  }
+
+  /** Whether the socket has received its WELCOME. */
+  get #hasSession() {
+    return this.#state.name === "online" && !this.#polling;
   }
 
   get #isBlocked() {
@@ -120,7 +137,7 @@ export class Connection {
   async #connect() {
     this.#disconnect();
     const attempt = this.#attempt;
-    this.#setState({ name: "connecting", isBlocked: this.#isBlocked });
+    if (!this.#polling) this.#setState({ name: "connecting", isBlocked: this.#isBlocked });
     try {
       const address = await this.#api.getSocketAddress(this.#user);
       if (attempt === this.#attempt) this.#open(address);
@@ -140,7 +157,7 @@ export class Connection {
     const socket = new WebSocket(address, [SUBPROTOCOL, ...proof]);
     socket.onmessage = (message) => this.#onMessage(JSON.parse(message.data));
     socket.onclose = ({ code, reason }) => {
-      if (code === NO_CLOSE_FRAME && this.#state.name !== "online") this.#onUpgradeFailed(address);
+      if (code === NO_CLOSE_FRAME && !this.#hasSession) this.#onUpgradeFailed(address);
       else this.#onClose(code, reason);
     };
     this.#socket = socket;
@@ -149,13 +166,42 @@ export class Connection {
 
   /** @param {string} address */
   async #onUpgradeFailed(address) {
+    if (this.#polling) return this.#retry();
     this.#disconnect();
     const attempt = this.#attempt;
     // One failure is routine when a node dies, and asking that node would delay the failover.
     const isUnexplained = this.#failedUpgradeCount === 0 || (await wouldAccept(address));
     if (attempt !== this.#attempt) return;
     this.#failedUpgradeCount = isUnexplained ? this.#failedUpgradeCount + 1 : 0;
+    if (this.#isBlocked && this.#pollingApi) {
+      this.#polling = new Polling({
+        user: this.#user,
+        api: this.#pollingApi,
+        onEvent: (event) => this.#onPolled(event),
+        onFailed: (error) => this.#onPollingFailed(error),
+      });
+    }
     this.#retry();
+  }
+
+  /** @param {any} event */
+  #onPolled(event) {
+    if (event.key === KEY.WELCOME) this.#goOnline(event.data);
+    this.#onEvent(event);
+  }
+
+  /** @param {Refused | Unreachable} error */
+  #onPollingFailed(error) {
+    if (error instanceof Refused) return this.stop(error.code, error.message);
+    this.#unblock();
+    this.#failedUpgradeCount = BLOCKED_AFTER - 1; // after one lost request, one socket is enough
+    this.#retry();
+  }
+
+  #unblock() {
+    this.#failedUpgradeCount = 0;
+    this.#polling?.close();
+    this.#polling = null;
   }
 
   /** @param {any} event */
@@ -168,14 +214,19 @@ export class Connection {
 
   /** @param {import("./protocol.js").Welcome} welcome */
   #onWelcome(welcome) {
-    this.#failedUpgradeCount = 0;
+    this.#unblock();
     this.#rejectedTicketCount = 0;
-    this.#nodes.promote(welcome.nodes);
     this.#continueToken = welcome.continue;
-    this.#onlineSince = Date.now();
     this.#pingIntervalMs = welcome.pingIntervalMs;
     this.#schedulePing();
-    this.#setState({ name: "online", node: welcome.node });
+    this.#goOnline(welcome);
+  }
+
+  /** @param {{node: string, nodes: string[]}} welcome */
+  #goOnline({ node, nodes }) {
+    this.#nodes.promote(nodes);
+    this.#onlineSince = Date.now();
+    this.#setState({ name: "online", node });
   }
 
   /**
@@ -211,8 +262,9 @@ export class Connection {
    * @param {string} reason
    */
   #onClose(code, reason) {
-    this.#failedUpgradeCount = 0;
-    if (mayReconnect(code) || this.#mayTryNewTicket(code)) this.#retry();
+    const mayRetry = mayReconnect(code) || this.#mayTryNewTicket(code);
+    this.#unblock(); // the upgrade has worked
+    if (mayRetry) this.#retry();
     else this.stop(String(code), reason);
   }
 
@@ -222,7 +274,7 @@ export class Connection {
    * @param {number} code
    */
   #mayTryNewTicket(code) {
-    if (code !== SIGN_IN_AGAIN || this.#state.name === "online") return false;
+    if (code !== SIGN_IN_AGAIN || this.#hasSession) return false;
     this.#rejectedTicketCount += 1;
     return this.#rejectedTicketCount <= MAX_TICKET_RETRIES;
   }
@@ -231,6 +283,7 @@ export class Connection {
     const wasStable = this.#state.name === "online" && Date.now() - this.#onlineSince >= STABLE_MS;
     if (wasStable) this.#failureCount = 0;
     this.#disconnect();
+    if (this.#polling) return this.#schedule(() => this.#connect(), BLOCKED_RETRY_MS);
     const delayMs = retryDelayMs(this.#failureCount);
     this.#failureCount += 1;
     this.#setState({ name: "waiting", delayMs, isBlocked: this.#isBlocked });

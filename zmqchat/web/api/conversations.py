@@ -1,4 +1,4 @@
-"""REST API for finding conversations: lists, online customers and read marks."""
+"""REST API for finding conversations: lists, online customers, read marks and polling."""
 
 from __future__ import annotations
 
@@ -7,9 +7,10 @@ from typing import Any, Literal
 
 import msgspec
 
+from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, InvalidField, Refused
-from zmqchat.protocol.client_events import MAX_NUMBER
+from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store.accounts import accounts
@@ -17,12 +18,13 @@ from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.records import ConversationHead
-from zmqchat.store.messages import conversations
+from zmqchat.store.messages import changes, conversations
 from zmqchat.store.queue import listing
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.store.queue.reader import QueueFilter
+from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import DisplayNames, Only, bounded_int, operation
 
 LIST_DEFAULT, LIST_MAX = 200, 1000
@@ -230,11 +232,90 @@ class WatermarksHandler(ApiHandler):
         "Get a conversation's last sequence number and read marks",
         only=Only.OWNER_OR_AGENT,
         response=ReadMarks,
+        for_sites=True,
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
         states = await self.services.store.read(conversations.get_states, [conversation])
         self.respond(ReadMarks(conversation, *(states[0][1:4] if states else (0, 0, 0))))
+
+
+class PollRequest(msgspec.Struct, rename="camel"):
+    """The position of the previous poll, and the customer's read mark."""
+
+    database_epoch: str = ""
+    after: Number = 0
+    since: Number = 0
+    read_seq: Number = 0
+
+
+class PollResult(msgspec.Struct, rename="camel"):
+    """A conversation's changes. The other fields are those of WELCOME."""
+
+    changes: changes.ConversationChanges
+    node: str
+    nodes: list[str]
+    user: str
+    desk: str
+    desk_here: bool
+    database_epoch: str
+    time: int
+
+
+class PollHandler(ApiHandler):
+    """Serves customers without a WebSocket. Its URL is constant, so one CORS preflight suffices."""
+
+    @operation(
+        "/api/conversations/{user}/poll",
+        Right.SIGNED_IN,
+        "Get a customer's new messages and edits, and set the read mark",
+        only=Only.OWNER,
+        request=PollRequest,
+        response=PollResult,
+        for_sites=True,
+    )
+    async def post(self, user: str) -> None:
+        """For customers whose WebSockets are blocked. It responds at once.
+
+        Start with `{}`. Then send the last response's `databaseEpoch`, its `changes.upTo` as
+        `after`, and its `time` as `since`. Repeat `readSeq` until `customerReadSeq` confirms it.
+
+        Load the history whenever `changes.complete` is false: at the start, after a restore, and
+        after more than 50 messages or edits, or 256 KiB of either.
+        """
+        services = self.services
+        customer = self._identify_customer(check_user_name(user))
+        name = customer.user
+        body = self.parse_body(PollRequest)
+        is_same_database = body.database_epoch == services.database_epoch
+        after = body.after if is_same_database else None
+        now_ms = services.clock.now_ms()  # before reading, so that the next poll misses no edit
+        found = await services.store.read(changes.read, name, after, body.since)
+        if not found.up_to and await services.store.is_erased(name):
+            raise Refused(ErrorCode.ERASED)
+        read_seq = min(body.read_seq, found.up_to)
+        if is_same_database and read_seq > found.customer_read_seq:
+            services.chat.delivery.mark_read_as(customer, MarkRead(name, read_seq))
+        result = PollResult(
+            changes=found,
+            node=services.cluster.peers.own.name,
+            nodes=services.cluster.peers.live_urls(),
+            user=name,
+            desk=customer.desk,
+            desk_here=await services.chat.desk_status.is_here_for_customer(name),
+            database_epoch=services.database_epoch,
+            time=now_ms,
+        )
+        await self.respond_large(result)
+
+    def _identify_customer(self, name: str) -> Identity:
+        authenticator = self.services.access.authenticator
+        identity = self.caller
+        if isinstance(authenticator, OpenAuthenticator):
+            identity = authenticator.trust(name)
+        if identity.is_agent or identity.user != name:
+            raise Refused(ErrorCode.FORBIDDEN, "only its customer can poll a conversation")
+        return identity
 
 
 class OwnMessagesHandler(ApiHandler):

@@ -71,10 +71,13 @@ class SocketCheckHandler(ApiHandler):
         Right.ANYBODY,
         "Check that the node would accept a WebSocket",
         response=str,
+        for_sites=True,
     )
     async def get(self) -> None:
-        """The status is 503 if the node is not ready, or if it or the caller's address has reached
-        a limit within 10 s. If it is 200 and WebSockets keep failing, the network blocks them.
+        """If the status is 200 and WebSockets keep failing, the network blocks them.
+
+        The status is 503 if the node is not ready, or if it or the caller's address has reached
+        a limit within 10 s.
         """
         services = self.services
         if services.limiter.sockets.may_have_rejected(self.request):

@@ -68,6 +68,7 @@ export class CustomerChat {
       user,
       nodes,
       api: { getSocketAddress: () => this.#getSocketAddress() },
+      pollingApi: this.api,
       onEvent: ({ key, data }) => this.#handlers[key]?.(data),
       onState: (state) => this.#onState(state),
     });
@@ -177,7 +178,8 @@ export class CustomerChat {
     try {
       return await this.api.getSocketAddress(this.user);
     } catch (error) {
-      this.#update({ error: toClientError(error) }); // the connection does not report why it waits
+      // The connection does not report why it waits. While it polls, a failed lookup is no error.
+      if (this.#facts.status !== "online") this.#update({ error: toClientError(error) });
       throw error;
     }
   }
@@ -222,6 +224,8 @@ export class CustomerChat {
       this.#openConversation();
     }
     this.outbox.connected();
+    // The outbox has adopted other tabs' messages, which this tab may have received already.
+    for (const message of this.#conversation?.state.messages ?? []) this.#markStoredIfOwn(message);
     this.#sendReports();
     // A RATE event follows if the conversation can still be rated.
     this.#update({ error: null, deskHere: welcome.deskHere, ...NOT_RATED });
