@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import itertools
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
@@ -29,6 +30,7 @@ from zmqchat.web.assets.static import (
     PageScriptHandler,
 )
 from zmqchat.web.chat_socket import ChatSocketHandler
+from zmqchat.web.openapi import OpenApiHandler
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.services import Services
 from zmqchat.web.routes import PREFIX, Routes
@@ -105,6 +107,7 @@ def make_app(
             (r"/widget-card\.js", WidgetCardHandler, {"services": services}),
             (r"/widget-look\.js", WidgetLookHandler, {"services": services}),
             (r"/client\.js", ClientScriptHandler),
+            (r"/openapi\.json", OpenApiHandler, {"routes": routes, "building": asyncio.Lock()}),
             *account_routes,
             *((path, handler, {"services": services}) for path, handler in feature_pages.items()),
             (r"/favicon\.ico", IconHandler),

@@ -1,7 +1,9 @@
-"""Builds the OpenAPI document from the `operation` declarations."""
+"""Builds the OpenAPI document from the `operation` declarations, and serves it."""
 
 from __future__ import annotations
 
+import asyncio
+import functools
 import json
 import re
 from collections.abc import Mapping
@@ -11,9 +13,11 @@ import msgspec
 
 from zmqchat.errors import ErrorCode
 from zmqchat.protocol.client_events import PROTOCOL_V1
+from zmqchat.web.assets.static import FileHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.routes import PARAMETER, Routes
+from zmqchat.web.server.compression import compress_in_thread
 
 # Schema names by class name, where they differ. Generated clients depend on the schema names.
 _SCHEMA_NAMES = {
@@ -26,6 +30,7 @@ _SCHEMA_NAMES = {
     "StatisticsReport": "Numbers",
 }
 
+_REFERENCE = re.compile(r'"#/components/schemas/([^"]+)"')
 _CREDENTIALS: list[dict[str, list[str]]] = [{"bearer": []}, {"cookie": []}]
 SECURITY: dict[Right, list[dict[str, list[str]]]] = {
     right: _CREDENTIALS for right in Right if right is not Right.ANYBODY
@@ -54,6 +59,9 @@ def describe(routes: Routes) -> dict[str, Any]:
         [*types, ErrorCode], ref_template="#/components/schemas/{name}"
     )
     schemas = dict(zip([*types, ErrorCode], result, strict=True))
+    bodies = [schemas.get(operation.request) for operation in routes.operations]
+    for name in _find_components(bodies, components):
+        _describe_defaults(components[name])
     refusal = _envelope(0, {"type": "null"}, {"error": schemas[ErrorCode]})
     refusal["properties"] |= {name: {"type": ["string", "null"]} for name in ("field", "reason")}
     return {
@@ -77,6 +85,25 @@ def describe(routes: Routes) -> dict[str, Any]:
             "responses": {"Refused": {"description": "Refused", "content": _as_json(refusal)}},
         },
     }
+
+
+def _find_components(schema: Any, components: Mapping[str, Any]) -> set[str]:
+    """Return the names of the components that a schema refers to, directly or not."""
+    found: set[str] = set()
+    pending = [schema]
+    while pending:
+        names = set(_REFERENCE.findall(json.dumps(pending.pop()))) - found
+        found |= names
+        pending += [components[name] for name in names]
+    return found
+
+
+def _describe_defaults(schema: dict[str, Any]) -> None:
+    """Move defaults into the descriptions: openapi-typescript makes such fields required."""
+    for field in schema.get("properties", {}).values():
+        if "default" in field:
+            default = json.dumps(field.pop("default"))
+            field["description"] = f"{field.get('description', '')} Default: `{default}`.".lstrip()
 
 
 def _json_types(operation: Operation) -> list[Any]:
@@ -108,6 +135,8 @@ def _operation(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, An
             "default": {"$ref": "#/components/responses/Refused"},
         },
     }
+    if operation.for_sites:
+        result["x-for-sites"] = True
     if operation.deprecated:
         result["deprecated"] = True
     if query:
@@ -137,7 +166,27 @@ def _as_json(schema: Any) -> dict[str, Any]:
     return {"application/json": {"schema": schema}}
 
 
+@functools.cache
 def render(routes: Routes) -> str:
     """Return the contents of docs/openapi.json."""
     document = json.dumps(describe(routes), indent=1, ensure_ascii=False) + "\n"
     return re.sub(r'(?<=["/])\w+(?=")', lambda name: _SCHEMA_NAMES.get(name[0], name[0]), document)
+
+
+class OpenApiHandler(FileHandler):
+    """``/openapi.json``: built on the first request, and readable by every origin."""
+
+    def initialize(self, routes: Routes, building: asyncio.Lock) -> None:
+        self._routes = routes
+        self._building = building
+
+    async def get(self) -> None:
+        async with self._building:  # anybody may ask, so this takes at most one thread
+            body = (await asyncio.to_thread(render, self._routes)).encode()
+            compressed = await compress_in_thread(body, self.request)
+        if compressed is not None:
+            self.set_header("Content-Encoding", "gzip")
+        self.set_header("Content-Type", "application/json; charset=utf-8")
+        self.set_header("Cache-Control", "no-cache")
+        self.set_header("Access-Control-Allow-Origin", "*")
+        self.finish(compressed or body)

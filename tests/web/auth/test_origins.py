@@ -30,6 +30,7 @@ FOR_SITES = {
     "GET /api/articles/{slug}",
     "GET /api/conversations/{user}",
     "POST /api/conversations/{user}/messages/{seq}",
+    "POST /api/conversations/{user}/poll",
     "POST /api/conversations/{user}/signed-in",
     "POST /api/customers/{user}",
     "GET /api/customers/{user}/articles",
@@ -47,6 +48,7 @@ FOR_SITES = {
     "GET /api/offered-teams",
     "GET /api/pictures/{id}",
     "GET /api/public-profile",
+    "GET /api/socket-check",
     "GET /chatMsg/getHistoryChat/{user}",
     "GET /chatMsg/getWebSocketAddress/{user}",
 }

@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import json
 import re
+import subprocess
 import sys
 from pathlib import Path
 
@@ -16,6 +17,7 @@ import zmqchat
 from scripts.reference import openapi, rest
 from tests.support.accounts import ask, connected
 from tests.web.example_requests import EXAMPLES, sample_path
+from tests.web.one_node import one_node
 from tests.web.world import world
 from zmqchat.features.installed import ROUTES
 from zmqchat.web.auth.rights import Right
@@ -32,6 +34,36 @@ def find_operation(method, url):
 def test_openapi_document_is_current_and_valid():
     assert openapi.FILE.read_text() == openapi.text(), "run scripts/openapi"
     validate(json.loads(openapi.FILE.read_text()))
+
+
+async def test_nodes_serve_the_document(tmp_path):
+    async with one_node(tmp_path) as node:
+        response = await ask(f"{node.record.url}/openapi.json", Origin="https://editor.example")
+    assert json.loads(response.body) == json.loads(openapi.FILE.read_text())
+    assert response.headers["Access-Control-Allow-Origin"] == "*"
+
+
+@pytest.mark.long
+def test_generated_types_accept_the_manuals_requests(tmp_path):
+    docs = openapi.FILE.parent
+    tools = docs.parent / ".venv/javascript/node_modules/.bin"
+    if not tools.is_dir():
+        pytest.skip("TypeScript is missing")
+    manual = (docs / "reference/protocol.md").read_text().replace("\\\n", "")
+    requests = re.findall(r"curl .*?(/api/\S+).* -d '(\{.*\})'", manual)
+    assert {"/api/identity", "/api/messages"} <= {url for url, _ in requests}
+    requests.append(("/api/messages", '{"msg": "Hi", "route": {"team": "sales"}}'))  # nested
+    lines = ['import type { operations } from "./api.js";']
+    for url, body in requests:
+        request = f'operations["{find_operation("POST", url).id}"]["requestBody"]'
+        lines.append(f'({body}) satisfies {request}["content"]["application/json"];')
+    (tmp_path / "requests.ts").write_text("\n".join(lines))
+    for command in (
+        (tools / "openapi-typescript", openapi.FILE, "--output", "api.d.ts"),
+        (tools / "tsc", "--strict", "--noEmit", "--skipLibCheck", "--lib", "es5", "requests.ts"),
+    ):
+        result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        assert result.returncode == 0, result.stdout + result.stderr
 
 
 def test_schema_names_are_unique():
