@@ -82,6 +82,8 @@ def text() -> str:
 def _section(operation: Operation) -> Iterator[str]:
     yield f"### {operation.method} {operation.path}\n\n{operation.summary}.\n"
     callers = operation.only.value if operation.only else CALLERS[operation.right]
+    if operation.for_reports:
+        callers += ", [report tokens](../owners/statistics.md#a-token-for-reports)"
     if operation.accounts_only:
         callers += " (accounts mode only)"
     if operation.for_sites:

@@ -90,3 +90,22 @@ def test_users_get_no_token_and_bots_no_password(run: Run) -> None:
         assert words in answer.err[0]
     Path("nodes.yaml").write_text(f"{NODES}auth: {{mode: open}}\n")
     assert "tokens are not available in open mode" in run("token", "create", "faq").err[0]
+
+
+@pytest.mark.parametrize("name", ["weekly", "é " * 31 + "🙂🙂"], ids=["short", "longest"])
+def test_report_tokens_are_no_accounts(run: Run, name: str) -> None:
+    assert run("token", "create", "faq").code == SUCCESS
+    listings = (("token", "list", "--json"), ("user", "list", "--json"))
+    before = [run(*command) for command in listings]
+    for _ in range(2):
+        assert "statistics" in run("token", "create", name, "--reports").err[0]
+    assert [run(*command) for command in listings] == before
+    assert json.loads(run("token", "list", "--reports", "--json").out) == [{"name": name}]
+    assert name in run("token", "list", "--reports").out
+    assert "add --reports" in run("token", "create", name).err[0]
+    assert "already exists" in run("token", "create", "faq", "--reports").err[0]
+    assert run("token", "create", name, "--reports", "--display-name", "W").code == USAGE
+    assert run("token", "revoke", name).code == SUCCESS
+    assert json.loads(run("token", "list", "--reports", "--json").out) == []
+    noted = json.loads(run("audit", "--user", name, "--json").out)
+    assert [one["action"] for one in noted] == ["token_revoked", "token_made", "token_made"]

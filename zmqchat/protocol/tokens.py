@@ -91,6 +91,7 @@ class Purpose(enum.StrEnum):
     IDENTITY = "identity"  # a customer without a password, on all nodes
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
     BEARER = "renewal"  # an agent or a bot, on all nodes; also called a renewal token
+    REPORT = "report"  # reading statistics; `sub` is the token's name, and no account
     TICKET = "ticket"  # one WebSocket
     FILE = "file"  # reading one file, in a player that cannot send headers
     DEVICE = "device"  # exempts a known device from sign-in delays caused by other devices

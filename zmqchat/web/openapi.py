@@ -40,7 +40,7 @@ SCHEMES = {
     "bearer": {
         "type": "http",
         "scheme": "bearer",
-        "description": "An identity, a renewal token of WELCOME, or the token of a bot.",
+        "description": "An identity, a renewal token of WELCOME, or a bot or report token.",
     },
     "cookie": {
         "type": "apiKey",
@@ -137,6 +137,8 @@ def _operation(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, An
     }
     if operation.for_sites:
         result["x-for-sites"] = True
+    if operation.for_reports:
+        result["x-for-reports"] = True
     if operation.deprecated:
         result["deprecated"] = True
     if query:

@@ -17,6 +17,7 @@ from zmqchat.features.statistics.facts import Grouping, Period
 from zmqchat.features.statistics.sources import DayRange, ReportScope, days_between
 from zmqchat.protocol.client_events import MAX_NUMBER, Role
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import bounded_int, operation
@@ -44,6 +45,10 @@ _FILTERS: dict[str, Any] = {
 
 class _ReportHandler(ApiHandler):
     """Parses the filters that all reports share."""
+
+    @property
+    def viewer(self) -> Viewer:
+        return UNRESTRICTED if self.is_report else super().viewer
 
     def _parse_zone(self) -> zoneinfo.ZoneInfo:
         zone = self.get_query_argument("zone", "") or "UTC"
@@ -104,7 +109,7 @@ class _ReportHandler(ApiHandler):
 
     def _parse_teams(self) -> frozenset[str] | None:
         """Return the teams to report on, or None for all conversations."""
-        may_see_all = self.caller.role is Role.ADMIN or self.caller.is_auditor
+        may_see_all = self.is_report or self.caller.role is Role.ADMIN or self.caller.is_auditor
         team = self.get_query_argument("team", "")
         if not team:
             return None if may_see_all else self.viewer.led_teams
@@ -136,6 +141,7 @@ class NumbersHandler(_ReportHandler):
         "Get team statistics",
         query={**_FILTERS, "separator": Literal[",", ";", "tab"], "format": Literal["json", "csv"]},
         response=report.StatisticsReport,
+        for_reports=True,
     )
     async def get(self) -> None:
         """The default period is the last seven days in UTC.
@@ -163,14 +169,15 @@ class NumbersHandler(_ReportHandler):
             await self.respond_large(result)
             return
         name, variant = f"numbers-{days.first}-{days.last}.csv", CSV_FORMATS[separator]
-        await self.log_read(ReadKind.EXPORTED, detail=name)
+        if not self.is_report:  # the read log is about staff
+            await self.log_read(ReadKind.EXPORTED, detail=name)
         self.set_header("Content-Type", f"text/csv; charset={variant.charset}")
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
         team_names = {team.id: team.name for team in self.services.config.teams}
         self.finish(to_csv(result, team_names, variant))
 
 
-class QueueFiguresHandler(ApiHandler):
+class QueueFiguresHandler(_ReportHandler):
     """The current state of the queue."""
 
     @operation(
@@ -178,6 +185,7 @@ class QueueFiguresHandler(ApiHandler):
         Right.LEAD,
         "Count the waiting and overdue conversations, by channel and assignee",
         response=current.QueueFigures,
+        for_reports=True,
     )
     async def get(self) -> None:
         """Counts the conversations that the caller may see, like `/api/workload`."""
@@ -199,6 +207,7 @@ class OverviewHandler(_ReportHandler):
         "Get the main figures, with waits in opening hours, and the busy hours",
         query={**_FILTERS, "step": bounded_int(MAX_DAYS)},
         response=overview.Overview,
+        for_reports=True,
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. Weekdays and hours are those of `zone`.
@@ -218,6 +227,7 @@ class GroupsHandler(_ReportHandler):
         "Get the main figures by label, agent, team, site or channel",
         query={**_FILTERS, "by": Grouping},
         response=list[overview.Summary],
+        for_reports=True,
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. The default of `by` is `label`.

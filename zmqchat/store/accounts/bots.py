@@ -9,7 +9,7 @@ from __future__ import annotations
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import parse_name
-from zmqchat.store.accounts import accounts
+from zmqchat.store.accounts import accounts, report_tokens
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.db.transactions import Transactions
 
@@ -28,6 +28,9 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
             text = f"{name!r} is not a bot, and only bots can have a token"
             raise Refused(ErrorCode.NAME_IN_USE, text)
         if existing is None:
+            if report_tokens.find_id(database, name) is not None:
+                text = f"{name!r} is a report token; add --reports to replace it"
+                raise Refused(ErrorCode.NAME_IN_USE, text)
             accounts.check_name_available(database, name)
         account = existing or accounts.get_or_create(transactions, now_ms, name, Role.AGENT, name)
         return accounts.change(

@@ -42,7 +42,7 @@ from zmqchat.protocol.tokens import (
     UserToken,
 )
 from zmqchat.settings.live import LiveSettings
-from zmqchat.store.accounts import access_checks, sign_in_rules
+from zmqchat.store.accounts import access_checks, report_tokens, sign_in_rules
 from zmqchat.store.database import Store
 from zmqchat.store.db.open_timeout import with_open_timeout
 from zmqchat.store.db.records import AccountRecord, NodeRecord
@@ -116,6 +116,20 @@ class TokenAuthenticator:
         if authorization and identity.role in (Role.AGENT, Role.ADMIN):
             await self._check_sign_in_rules(token)
         return identity
+
+    async def identify_report(self, request: HTTPServerRequest) -> str | None:
+        """Return the name of a request's report token, if it has one; refuse a revoked one."""
+        authorization = request.headers.get("Authorization", "")
+        if not authorization.lower().startswith(_BEARER):
+            return None
+        try:
+            token = self.read_token(Purpose.REPORT, authorization[len(_BEARER) :].strip())
+        except BadToken:
+            return None
+        if await self._store.read(report_tokens.find_id, token.sub) != token.jti:
+            text = "this report token was revoked or replaced"
+            raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, text)
+        return token.sub
 
     async def _check_sign_in_rules(self, token: UserToken) -> None:
         """Apply `sign_in_rules` to a renewal token.

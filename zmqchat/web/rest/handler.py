@@ -131,6 +131,7 @@ class ApiHandler(ReadHandler):
         self.services = services
         self.identity: Identity | None = None  # the authenticated caller, if any
         self.listed_origin: ListedOrigin | None = None  # set if a site's own page is calling
+        self.is_report = False  # the caller has a report token, and no identity
         self._operation = (operations or {}).get(str(self.request.method))
 
     @property
@@ -195,6 +196,9 @@ class ApiHandler(ReadHandler):
         try:
             if self.listed_origin is None and self._is_command():
                 return
+            self.is_report = await self._has_report_token()
+            if self.is_report:
+                return
             self.identity = await self.identify()
             if self.listed_origin is not None and self.identity is not None:
                 self.listed_origin.check_identity(self.identity)
@@ -213,6 +217,19 @@ class ApiHandler(ReadHandler):
         return await self.services.access.authenticator.identify(
             self.request, trust_customers=self.defers_account_check
         )
+
+    async def _has_report_token(self) -> bool:
+        """Raises `Refused` if the token is revoked, or the operation is not for reports."""
+        sign_ins = self.services.access.sign_ins
+        if sign_ins is None:
+            return False
+        name = await sign_ins.authenticator.identify_report(self.request)
+        if name is None:
+            return False
+        if self._operation is None or not self._operation.for_reports:
+            text = "a report token reads only statistics without customers' names and texts"
+            raise AccountRefused(ErrorCode.FORBIDDEN, name, text)
+        return True
 
     def _check_read_only(self) -> None:
         """Refuse POST requests from auditors (read-only staff), unless the route is exempt."""

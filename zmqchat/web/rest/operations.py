@@ -52,6 +52,7 @@ class Operation(NamedTuple):
     accounts_only: bool
     deprecated: bool
     for_sites: bool
+    for_reports: bool
 
 
 _registry: dict[Callable[..., Any], Operation] = {}
@@ -70,6 +71,7 @@ def operation(
     accounts_only: bool = False,
     deprecated: bool = False,
     for_sites: bool = False,
+    for_reports: bool = False,
 ) -> Callable[[Method], Method]:
     """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
 
@@ -78,7 +80,8 @@ def operation(
     ``deprecated`` one keeps working, and its docstring names the replacement.
 
     ``for_sites`` lets the pages of a listed website call it, as that site's customer. Such an
-    operation must not set a cookie.
+    operation must not set a cookie. ``for_reports`` admits report tokens, which have no identity.
+    Such an operation must only read, and return no customer's name or text.
 
     ``request`` is the type of the request body and ``response`` the type of ``data``; `bytes`
     stands for a body that is not JSON. ``extra`` gives the types of any response fields other than
@@ -107,6 +110,7 @@ def operation(
             accounts_only=accounts_only,
             deprecated=deprecated,
             for_sites=for_sites,
+            for_reports=for_reports,
         )
         return method
 
