@@ -11,7 +11,7 @@ from click import ClickException
 from packaging.version import Version
 
 from scripts.releasing.dependencies import describe_dependencies
-from scripts.releasing.programs import python
+from scripts.releasing.programs import python, script
 
 BUILD_SDIST = "import sys, setuptools.build_meta as backend; backend.build_sdist(sys.argv[1])"
 PIP_OPTIONS = ("--no-deps", "--no-index", "--no-build-isolation", "--no-cache-dir")
@@ -27,6 +27,9 @@ def build_packages(source: Path, version: Version, scratch: Path) -> Path:
     project = _try_wheel(plain, scratch / "plain", f"{version}")
     (output / "DEPENDENCIES.md").write_text(describe_dependencies(project), "utf-8")
     shutil.copy(source / "constraints.txt", output)
+
+    print("Packing the JavaScript client", flush=True)
+    script("pack-client", output, source)
 
     print("Compiling the second wheel, which takes a few minutes", flush=True)
     native = _build_wheel(sdist, scratch / "native", is_compiled=True)

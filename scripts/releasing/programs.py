@@ -21,6 +21,10 @@ def python(*arguments: str | Path, cwd: Path, **env: str) -> str:
     return _run(sys.executable, *arguments, cwd=cwd, PATH=path, **env)
 
 
+def script(name: str, *arguments: str | Path) -> str:
+    return _run(Path(__file__).parents[1] / name, *arguments, cwd=Path.cwd())
+
+
 def _run(*argv: str | Path, cwd: Path, **env: str) -> str:
     try:
         done = subprocess.run(

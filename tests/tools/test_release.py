@@ -22,6 +22,7 @@ from tests.support.processes import ROOT
 FILES = {
     ".gitignore": "dist/\n*.db\n__pycache__/\n",
     "CHANGELOG.md": "# Changelog\n\n## Unreleased\n\n### Added\n- More.\n\n## 1.0.0 - 2020-01-01\n",
+    "LICENSE": "MIT",
     "MANIFEST.in": "include *.c *.db *.md\n",
     "README.md": "tar xf zmqchat-1.1.0.tar.gz\n",
     "SECURITY.md": (ROOT / "SECURITY.md").read_text(),
@@ -42,6 +43,7 @@ from importlib.util import find_spec
 from zmqchat import __version__
 print("zmqchat", __version__, "(compiled)" if find_spec("zmqchat.fast") else "")
 """,
+    "zmqchat/pages/client/client.js": "export class Client {}",
 }
 needs_gcc = pytest.mark.skipif(shutil.which("gcc") is None, reason="gcc is missing")
 in_project = pytest.mark.usefixtures("_project")
@@ -54,7 +56,7 @@ def _project(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("GIT_CONFIG_GLOBAL", os.devnull)
     monkeypatch.setenv("PYTHONPATH", str(ROOT))
-    Path("zmqchat").mkdir()
+    Path("zmqchat/pages/client").mkdir(parents=True)
     for name, text in FILES.items():
         Path(name).write_text(text)
     shell("git init && git config user.name Ann && git config user.email ann@example.com")
@@ -135,6 +137,10 @@ def test_release_is_tagged_and_can_be_rebuilt():
     verify = "cd dist/2.0.0 && sha256sum --check SHA256SUMS"
     verified = shell(verify)
     assert all(name in verified for name in ("manylinux", "none-any", "tar.gz", "DEPENDENCIES"))
+    assert "zmqchat-client-2.0.0.tgz" in verified
+    workflow = (ROOT / ".github/workflows/release.yml").read_text()
+    for_pypi = Path("dist/2.0.0").glob(re.search(r"mv (\S+) dist", workflow)[1])
+    assert sorted(file.suffix for file in for_pypi) == [".gz", ".whl", ".whl"]
 
     shell("rm -r dist && git switch --detach")
     assert release("2.0.0", "--build-only").returncode == 0
