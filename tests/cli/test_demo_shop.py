@@ -38,6 +38,9 @@ async def test_the_desk_is_filled_and_needs_no_setup(tmp_path):
 
         async with browser.get(demo.website) as home:  # the help centre links to it
             assert (home.status, home.url.path) == (200, "/shop")
+            assert 'href="/own-chat/"' in await home.text()
+        async with browser.get(f"{demo.website}/own-chat/chat.js") as example:
+            assert f'url: "{demo.chat}", site: "alder"' in await example.text()
         (await browser.get(f"{demo.website}/desk")).close()
         assert all((await get("setup"))["steps"].values())
         assert await get("notifications") == []

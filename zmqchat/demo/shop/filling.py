@@ -21,6 +21,7 @@ from zmqchat.demo.shop import content
 from zmqchat.demo.shop.api import ShopApi
 from zmqchat.demo.shop.archive import write_archive
 from zmqchat.demo.shop.content import ADMIN, DOMAIN, FILES, MAILBOX, SITE, load
+from zmqchat.demo.shop.own_chat import own_chat_routes
 from zmqchat.demo.shop.stories import open_stories
 from zmqchat.demo.shop.website import MESSENGER_PATH, ORDERS_PATH, make_routes
 
@@ -40,7 +41,7 @@ class Shop:
         self._site_secret = ""  # nosec B105
 
     def routes(self) -> list[web.RouteDef]:
-        return make_routes(self._chat)
+        return make_routes(self._chat) + own_chat_routes(self._chat, SITE, self.site_token)
 
     def site_token(self, claims: dict[str, Any]) -> str:
         expiry = int(time.time()) + _TOKEN_LIFETIME_S
