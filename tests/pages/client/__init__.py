@@ -1,0 +1,1 @@
+"""The JavaScript client, against real nodes."""

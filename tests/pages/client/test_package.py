@@ -1,0 +1,104 @@
+"""The npm package, as a front-end developer installs it."""
+
+import json
+import shutil
+import subprocess
+
+import pytest
+
+from tests.pages.client.nodes import shop_nodes
+from tests.support.processes import PATIENCE_S, ROOT
+from zmqchat.web.assets.bundle import client_script
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.skipif(shutil.which("npm") is None, reason="npm is missing"),
+]
+
+IMPORT = """
+import assert from "node:assert/strict";
+for (const name of ["window", "document", "navigator", "location", "localStorage", "sessionStorage",
+                    "addEventListener", "fetch", "WebSocket", "setTimeout", "setInterval"]) {
+  delete globalThis[name];
+  Object.defineProperty(globalThis, name, { get: () => assert.fail(`used ${name}`) });
+}
+const globals = Object.keys(globalThis);
+const exported = await import(process.argv[2]);
+assert.deepEqual(Object.keys(exported), ["Client"]);
+assert.equal(new exported.Client({ url: "https://chat.example.com" }).getState().status, "closed");
+assert.deepEqual(Object.keys(globalThis), globals);
+"""
+TYPED = """
+import { Client, type Message, type Options, type State, type Unsent } from "zmqchat-client";
+const options: Options = { url: "https://chat.example.com", getToken: async () => null };
+const chat = new Client(options);
+const state: State = chat.getState();
+const rows: (Message | Unsent)[] = [...state.messages, ...state.unsent];
+chat.retry(chat.send("Hello", { file: new File([], "a.txt"), replyTo: 1 }));
+const blob: Blob = await chat.download(rows[0].file!);
+// @ts-expect-error
+chat.rate("excellent");
+// @ts-expect-error
+chat.subscribe(({ messages }) => messages[0].agent.length);
+// @ts-expect-error
+await import("zmqchat-client/connection.js");
+"""
+CHAT = """
+import { Client } from "zmqchat-client";
+const chat = new Client({ url: process.argv[2], site: "shop" });
+chat.start();
+chat.send("My list", { file: new File(["tent, boots"], "list.txt", { type: "text/plain" }) });
+const { msg, file } = await new Promise((resolve, reject) => {
+  chat.subscribe(({ messages, unsent, error }) => {
+    if (error ?? unsent[0]?.error) reject(error ?? unsent[0].error);
+    if (messages.length > 0) resolve(messages[0]);
+  });
+});
+console.log(JSON.stringify([msg, file.name, await (await chat.download(file)).text()]));
+chat.stop(); // nothing may keep the process alive
+"""
+
+
+def run(folder, *argv):
+    done = subprocess.run(argv, cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout.strip()
+
+
+@pytest.fixture(scope="module")
+def project(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("project")
+    packed = run(folder, ROOT / "scripts/pack-client", folder)
+    (folder / "package.json").write_text('{"type": "module"}')
+    run(folder, "npm", "install", "--offline", "--no-audit", "--cache=cache", packed)
+    return folder
+
+
+def test_package_has_its_documents_and_no_dependencies(project):
+    (installed,) = project.glob("node_modules/[!.]*")
+    assert (installed / "LICENSE").read_text() == (ROOT / "LICENSE").read_text()
+    assert (installed / "README.md").is_file()
+
+
+@pytest.mark.parametrize("module", ["zmqchat-client", "./served.js"])
+def test_import_gives_only_the_client_and_has_no_side_effects(project, module):
+    (project / "served.js").write_bytes(client_script(""))
+    (project / "import.js").write_text(IMPORT)
+    run(project, "node", "import.js", module)
+
+
+def test_types_compile_strictly(project):
+    (project / "typed.ts").write_text(TYPED)
+    tsc = ROOT / ".venv/javascript/node_modules/.bin/tsc"
+    options = ("--strict", "--noEmit", "--skipDefaultLibCheck", "--module", "nodenext")
+    run(project, tsc, *options, "typed.ts")
+
+
+@pytest.mark.cluster
+def test_node_js_sends_and_downloads_a_file(project, tmp_path):
+    if "experimental-websocket" not in run(project, "node", "--help"):
+        pytest.skip("Node.js 20.10 or later is missing")
+    (project / "chat.js").write_text(CHAT)
+    with shop_nodes(tmp_path, "https://shop.example.com") as staff:
+        printed = run(project, "node", "--experimental-websocket", "chat.js", staff.urls[0])
+    assert json.loads(printed) == ["My list", "list.txt", "tent, boots"]
