@@ -100,6 +100,7 @@ def test_public_operations_are_intended() -> None:
         *("/livez", "/readyz", "/api/sign-in", "/api/sign-out", "/api/me", "/api/identity"),
         *("/api/visitor-cookie", "/api/mail/stop", "/api/mail/stop-alerts", "/api/pictures/{id}"),
         "/api/mail/rating",
+        "/api/socket-check",
         *("/api/articles", "/api/articles/{slug}"),
         *("/api/mailboxes/{mailbox}/mail", "/api/mailboxes/{mailbox}/mime"),
         "/api/messengers/{messenger}/hook",
