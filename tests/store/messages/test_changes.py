@@ -1,0 +1,17 @@
+"""The changes that a polling customer reads."""
+
+from tests.store.stores import draft, opened, store_draft
+from zmqchat.store.messages import changes, edits
+
+
+async def test_edits_are_listed_once_per_message_and_up_to_a_limit(db, monkeypatch):
+    monkeypatch.setattr(changes, "MAX_CHANGES", 1)
+    async with opened(db) as store:
+        for user in ("u1", "u1", "u2"):
+            await store_draft(store, draft(user, "original"))
+        for user, text in (("u1", "one"), ("u1", "two"), ("u2", "another customer's")):
+            await store.write(edits.change, user, 1, user, text)
+        found = await store.read(changes.read, "u1", 2, 0)
+        assert [message.msg for message in found.edits] == ["two"]
+        await store.write(edits.change, "u1", 2, "u1", "three")
+        assert not (await store.read(changes.read, "u1", 2, 0)).complete
