@@ -24,11 +24,17 @@ import { t } from "../../ui/i18n.js";
 import { kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { getChannelHint, getCustomerChannel, usesMail } from "../conversation/channels.js";
 import { describeFailure } from "../conversation/delivery-failures.js";
-import { presenceText } from "../state/presence.js";
 import { isWoken } from "../state/queue.js";
 import { UNCONFIRMED } from "../state/roster.js";
 import { describeWait } from "./deadline-text.js";
 import { formatDueTime, formatFullTime, formatWaitTime, showTime } from "../../shell/relative-time.js";
+
+/** @type {Readonly<Record<"online" | "unknown" | "offline", import("../../ui/i18n.js").Key>>} */
+const PRESENCE_KEYS = Object.freeze({
+  online: "presence.online",
+  unknown: "presence.unknown",
+  offline: "presence.offline",
+});
 
 const MAX_PREVIEW_CHARS = 120; // as much as fits in a row
 
@@ -104,7 +110,7 @@ export class RowRenderer {
     setText(find("account"), state.distinction ?? "");
     const count = usesMail(name) ? "" : `${unread} `; // each file of an e-mail is a message
     showText(find("unread"), unread > 0 ? `${count}${t("presence.unread")}` : "");
-    showText(find("presence"), online ? presenceText(online) : "");
+    showText(find("presence"), online ? t(PRESENCE_KEYS[online]) : "");
     showKind(find("symbol"), getCustomerChannel(name), summary.case, state);
     showRowTime(/** @type {HTMLTimeElement} */ (find("when")), summary, state);
     this.#showPreview(find, name, state);

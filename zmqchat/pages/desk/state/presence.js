@@ -13,23 +13,10 @@
  */
 
 import { CoalescedLoad } from "../../client/coalesced-load.js";
-import { t } from "../../ui/i18n.js";
 import { conversationErased } from "./signals.js";
 
 const SETTLE_MS = 1000; // time for a change to reach all nodes
 const GRACE_MS = 60_000; // a customer who has left keeps their place in the queue this long
-
-/** @type {Readonly<Record<"online" | "unknown" | "offline", import("../../ui/i18n.js").Key>>} */
-const PRESENCE_KEYS = Object.freeze({
-  online: "presence.online",
-  unknown: "presence.unknown",
-  offline: "presence.offline",
-});
-
-/** @param {keyof typeof PRESENCE_KEYS} state */
-export function presenceText(state) {
-  return t(PRESENCE_KEYS[state]);
-}
 
 export class Presence {
   /** Status by account: "online", or "unknown" if its node may be down. */
