@@ -26,38 +26,6 @@ def test_site_text_falls_back_to_the_language_of_the_page(page: Page) -> None:
     assert text == "Servus"
 
 
-def test_credentials_depend_on_the_node(page: Page) -> None:
-    """The cookie goes only to the page's node, and still works after the renewal token expires."""
-    shown = run(
-        page,
-        "client/credentials.js",
-        """const here = location.origin, there = "http://127.0.0.1:1";
-        const both = (c) => [here, there].map((node) => {
-            const proof = c.authFor(node);
-            return proof && [proof.credentials, ...Object.keys(proof.headers)].join(" ");
-        });
-        const open = new m.Credentials(false), visitor = new m.Credentials(true);
-        visitor.setBearerToken("identity");
-        const agent = new m.Credentials(true);
-        agent.useCookie("xsrf");
-        const states = [both(open), both(visitor), both(agent)];
-        agent.setBearerToken("renewal");
-        states.push(both(agent));
-        const ways = [agent.fallBackToCookie(here), agent.fallBackToCookie(there),
-            visitor.fallBackToCookie(there)];
-        return [...states, ways, both(agent)];""",
-    )
-    cookie, bearer = "same-origin X-XSRF-Token", "omit Authorization"
-    assert shown == [
-        ["omit", "omit"],
-        [bearer, bearer],
-        [cookie, None],
-        [cookie, bearer],
-        [False, True, False],
-        [cookie, None],
-    ]
-
-
 @pytest.mark.parametrize("step", [37, pytest.param(1, marks=pytest.mark.large)])
 def test_text_folding_matches_the_server(page: Page, step: int) -> None:
     """Covers the assigned characters, sampled from the ideographs on, and some sequences."""

@@ -1,0 +1,237 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { ChangeSync } from "../../zmqchat/pages/desk/state/changes.js";
+import { Presence } from "../../zmqchat/pages/desk/state/presence.js";
+import {
+  isUnanswered,
+  SKIP_MS,
+  SkippedCustomers,
+  sortSnoozed,
+} from "../../zmqchat/pages/desk/state/queue.js";
+import { Roster } from "../../zmqchat/pages/desk/state/roster.js";
+
+function skipDelays(context) {
+  context.mock.method(globalThis, "setTimeout", (callback) => {
+    setImmediate(callback);
+  });
+}
+
+// Each request starts at the time of the previous reply.
+test("desk requests only changes after reconnect", () => {
+  const log = [];
+  const changes = new ChangeSync({
+    send: ({ data }) => {
+      log.push(["asked", data.since]);
+      return true;
+    },
+    onHeads: (heads) => log.push(["changed", heads.length]),
+    onReload: () => log.push(["read all"]),
+  });
+  changes.connected(10);
+  changes.disconnected();
+  changes.connected(20);
+  changes.onResponse({ heads: [{}, {}], time: 30, complete: true });
+  changes.onResponse({ heads: [{}], time: 99, complete: true });
+  changes.disconnected();
+  changes.connected(40);
+  changes.onResponse({ heads: [], time: 50, complete: false });
+  changes.disconnected();
+  assert.deepEqual(log, [["read all"], ["asked", 10], ["changed", 2], ["asked", 30], ["read all"]]);
+});
+
+// Changes during a load are applied after it, stale ones are ignored, and a gap reloads.
+test("presence applies changes in version order", async (context) => {
+  skipDelays(context);
+  const lists = [
+    { names: ["ann", "bob"], unknown: ["ann"], listVersion: 7, sources: ["n1"] },
+    { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20, sources: ["n1"] },
+  ];
+  let reads = 0;
+  const names = { update: () => {} };
+  const presence = new Presence(
+    async () => lists[reads++],
+    names,
+    () => {},
+  );
+  const change = (listVersion, opened, closed = [], unknown = []) =>
+    presence.onChange({ listVersion, opened, closed, unknown });
+  const following = presence.follow("http://n1", "n1");
+  change(7, ["eve"]);
+  change(8, ["cid"], ["ann"]);
+  await following;
+  const states = [[...presence.people.keys()].sort()];
+  await change(9, [], ["bob"]);
+  await change(8, ["bob"]);
+  await change(10, [], [], ["cid"]);
+  states.push([...presence.people]);
+  await change(20, ["zoe"]);
+  states.push([...presence.people]);
+  const actual = [states, reads];
+  assert.deepEqual(actual, [
+    [
+      ["bob", "cid"],
+      [["cid", "unknown"]],
+      [
+        ["dan", "online"],
+        ["fay", "unknown"],
+      ],
+    ],
+    2,
+  ]);
+});
+
+// That node's first list lacks Bob, who came online just before the page connected.
+test("presence ignores the list version of another node", async (context) => {
+  skipDelays(context);
+  const lists = [["ann"], ["ann", "bob"]];
+  const rest = { unknown: [], listVersion: 90, sources: ["n2"] };
+  const read = async () => ({ names: lists.shift(), ...rest });
+  const presence = new Presence(read, { update: () => {} }, () => {});
+  const following = presence.follow("http://balancer", "n1");
+  presence.onChange({ listVersion: 7, opened: [], closed: ["ann"], unknown: [] });
+  await following;
+  await presence.onChange({ listVersion: 8, opened: ["cid"], closed: [], unknown: [] });
+  const actual = [...presence.people.keys()];
+  assert.deepEqual(actual, ["bob", "cid"]);
+});
+
+test("order of snoozed conversations", () => {
+  const cases = {
+    recent: { waitingSince: "2030-01-02", reminder: null },
+    oldest: { waitingSince: "2030-01-01" },
+    urgent: { waitingSince: "2030-01-03", urgent: true },
+    back: { waitingSince: "2030-01-04", reminder: "" },
+    untimed: { snoozed: true, snoozedUntil: null, reminder: "" },
+    later: { snoozed: true, snoozedUntil: "2030-01-06" },
+    sooner: { snoozed: true, snoozedUntil: "2030-01-05" },
+    unknown: null,
+  };
+  const actual = sortSnoozed(Object.keys(cases), (name) => cases[name]);
+  assert.deepEqual(actual, ["sooner", "later", "untimed"]);
+});
+
+test("unanswered and skipped customers", () => {
+  const message = (receiver, createTime, withdrawn) => ({
+    conversation: "ann",
+    receiver,
+    createTime,
+    withdrawn,
+  });
+  const unanswered = [
+    [{ waitingSince: "2" }, message("desk", "2")],
+    [{ waitingSince: "2" }, message("ann", "3", true)],
+    [{ waitingSince: "2" }, message("ann", "1")],
+    [{ waitingSince: "2" }, null],
+    [{ snoozed: true }, message("desk", "2")],
+    [{ waitingSince: "2" }, message("ann", "3")],
+    [{ waitingSince: "2", reminder: "" }, message("ann", "1")],
+    [{ snoozed: true }, message("ann", "2")],
+    [{ status: "done" }, message("desk", "2")],
+  ].map(([state, newest]) => isUnanswered({ case: state, newest }));
+  const summary = { lastSeq: 1, case: { waitingSince: "2", urgent: false } };
+  const skipped = new SkippedCustomers(() => summary);
+  skipped.add("ann", 0);
+  const skips = [skipped.has("ann", 1), skipped.has("ann", SKIP_MS)];
+  summary.case.urgent = true;
+  const actual = [unanswered, [...skips, skipped.has("ann", 1), skipped.has("bob", 1)]];
+  assert.deepEqual(actual, [
+    [true, true, true, true, true, false, false, false, false],
+    [true, false, false, false],
+  ]);
+});
+
+test("unread state ignores stale and duplicate updates", () => {
+  const roster = new Roster();
+  const head = (lastSeq, deskReadSeq) => ({
+    conversation: "ann",
+    lastSeq,
+    deskReadSeq,
+    lastMessage: null,
+    updatedAt: "2025",
+  });
+  const states = [];
+  const note = () => states.push(roster.unreadCount("ann") > 0);
+  note();
+  roster.merge(head(3, 3));
+  note();
+  roster.onMessage({ conversation: "ann", seq: 4, createTime: "2026" });
+  note();
+  roster.merge(head(3, 3));
+  note();
+  roster.markReadByDesk("ann", 4);
+  note();
+  roster.onMessage({ conversation: "ann", seq: 4, createTime: "2026" });
+  note();
+  roster.markReadByDesk("ann", 2);
+  note();
+  const actual = [states, roster.names];
+  assert.deepEqual(actual, [[false, false, true, true, false, false, false], ["ann"]]);
+});
+
+// Holds for replies by any agent, whether they arrive as events or with the list.
+test("desk replies do not count as unread", () => {
+  const roster = new Roster();
+  const message = (seq, sender, receiver) => ({
+    conversation: "ann",
+    seq,
+    sender,
+    receiver,
+    createTime: "2026",
+  });
+  const [asks, answers] = [
+    ["ann", "desk"],
+    ["desk", "ann"],
+  ];
+  const counts = [];
+  for (const [at, names] of [asks, answers, answers, asks, asks].entries()) {
+    roster.onMessage(message(at + 1, ...names));
+    counts.push(roster.unreadCount("ann"));
+  }
+  roster.merge({
+    conversation: "ann",
+    lastSeq: 7,
+    deskReadSeq: 3,
+    updatedAt: "2027",
+    lastMessage: message(7, ...answers),
+  });
+  const actual = [...counts, roster.unreadCount("ann")];
+  assert.deepEqual(actual, [1, 0, 0, 1, 2, 0]);
+});
+
+// Conversations active during the reload stay, and an aborted reload drops none.
+test("full reload drops missing conversations", () => {
+  const roster = new Roster();
+  const head = (conversation) => ({
+    conversation,
+    lastSeq: 1,
+    deskReadSeq: 0,
+    lastMessage: null,
+    updatedAt: "2025",
+  });
+  for (const name of ["ann", "bob", "cid"]) roster.merge(head(name));
+  roster.startFullLoad();
+  roster.merge(head("ann"));
+  const states = [roster.names];
+  roster.startFullLoad();
+  roster.onMessage({ conversation: "dan", seq: 1, createTime: "2026" });
+  roster.merge(head("cid"));
+  roster.finishFullLoad();
+  const actual = [...states, roster.names];
+  assert.deepEqual(actual, [
+    ["ann", "bob", "cid"],
+    ["dan", "cid"],
+  ]);
+});
+
+test("an expired message leaves the roster", () => {
+  const roster = new Roster();
+  const head = { conversation: "ann", lastSeq: 1, deskReadSeq: 0, updatedAt: "1" };
+  roster.merge({ ...head, lastMessage: { seq: 1, version: 1, msg: "edited" } });
+  const before = roster.hasExpired("ann");
+  roster.startFullLoad();
+  roster.merge({ ...head, lastMessage: null });
+  roster.finishFullLoad();
+  const actual = [before, roster.hasExpired("ann"), roster.summary("ann").newest];
+  assert.deepEqual(actual, [false, true, null]);
+});

@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { fillPlaceholders } from "../../zmqchat/pages/desk/writing/placeholders.js";
+
+// Covers spelling variants, special characters in names, and unnamed customers.
+test("saved reply placeholders are filled", () => {
+  const replies = {
+    "Hi {Name}, I am { agent }.": ["Hi $& $1, I am Anna.", "Hi, I am Anna."],
+    "{name}, thanks for waiting": ["$& $1, thanks for waiting", "Thanks for waiting"],
+    "Dear {NAME},\n\nthank you.": ["Dear $& $1,\n\nthank you.", "Thank you."],
+    "Hello, {name}!": ["Hello, $& $1!", "Hello!"],
+    "｛name｝，您好！": ["$& $1，您好！", "您好！"],
+    "尊敬的{name}：您好": ["尊敬的$& $1：您好", "您好"],
+    "See {size} for {agent}'s {name}": ["See {size} for Anna's $& $1", "See {size} for Anna's"],
+  };
+  const names = ["$& $1", "Visitor 4693", "访客 4693", ""];
+  for (const [text, [known, unknown]] of Object.entries(replies)) {
+    const filled = names.map((name) => fillPlaceholders(text, { name, agent: "Anna" }));
+    assert.deepEqual(filled, [known, unknown, unknown, unknown]);
+  }
+});
+
+test("greetings are correct without a name", () => {
+  const greetings = [
+    ["ja", "{name}様、こんにちは。", "お客様、こんにちは。"],
+    ["ja", "こちらが{name}さんのご注文です。", "こちらがお客様のご注文です。"],
+    ["ko", "{name}님, 안녕하세요.", "고객님, 안녕하세요."],
+    ["ko", "안녕하세요, {name} 고객님!", "안녕하세요, 고객님!"],
+    ["th", "สวัสดีค่ะ คุณ{name}", "สวัสดีค่ะ คุณลูกค้า"],
+    ["zh-tw", "親愛的{name}先生/女士，您好", "您好"],
+    ["tr", "{name}, iyi günler.", "İyi günler."],
+    ["tr", "Sayın {name} Bey, ılık bir gün.", "Ilık bir gün."],
+    ["tr", "Merhaba {name} Hanım, beyaz mı?", "Merhaba, beyaz mı?"],
+    ["en", "{name}, it has shipped.", "It has shipped."],
+    ["en", "Hello Mr/Ms {name}, items {name}!", "Hello, items!"],
+    ["de", "Sehr geehrte(r) Frau {name},\n\nvielen Dank.", "Vielen Dank."],
+    ["es", "Estimado/a {first name}: ¿cómo está?", "¿Cómo está?"],
+    ["fr", "Bonjour {name} !", "Bonjour !"],
+    ["ru", "Уважаемый {name}, спасибо.", "Спасибо."],
+    ["ar", "عزيزي {name}، شكرا لك", "شكرا لك"],
+    ["hi", "नमस्ते {name} जी, धन्यवाद", "नमस्ते, धन्यवाद"],
+    ["ka", "{name}, გამარჯობა", "გამარჯობა"],
+  ];
+  for (const [language, text, expected] of greetings) {
+    assert.equal(fillPlaceholders(text, { name: "", agent: "Anna" }, language), expected);
+  }
+});
+
+test("first names and fallbacks are filled", () => {
+  const greetings = {
+    "Emma Schmidt": "Hi Emma! Bye, Emma.",
+    "🌻 Anne-Marie Roy": "Hi Anne-Marie! Bye, Anne-Marie.",
+    "Dr. Lee": "Hi Dr. Lee! Bye, Dr. Lee.",
+    "李 娜": "Hi 李 娜! Bye, 李 娜.",
+    "Visitor 4693": "Hi there! Bye.",
+    "": "Hi there! Bye.",
+  };
+  for (const [name, expected] of Object.entries(greetings)) {
+    assert.equal(
+      fillPlaceholders("Hi {first name | there}! Bye, {First_Name}.", { name }),
+      expected,
+    );
+  }
+});
