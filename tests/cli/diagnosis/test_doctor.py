@@ -76,6 +76,8 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
     code, found = findings(run, cluster)
     assert (code, found["wrong"]) == (0, [])
     assert "links: 2 of 2 links between nodes are up" in found["fine"]
+    for url in cluster.urls:
+        assert f"websocket: {url} accepts WebSockets" in found["fine"]
     assert "clock: n1: matches the database's clock" in found["fine"]
 
     (tmp_path / "shop.secret").chmod(0o644)

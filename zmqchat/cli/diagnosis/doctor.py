@@ -133,12 +133,21 @@ def _check_nodes(
         )
     if not running:  # otherwise the nodes have reported on the forwarders
         yield from checks.check_forwarders(cfg)
+    for url in sorted({node.url for node in cluster.nodes if node.status}):
+        yield from _check_url(url, cfg.tls)
     if cfg.acme.enabled:  # its certificate has been checked in its folder
         return
-    if cfg.url and any(node.url == cfg.url and node.status for node in cluster.nodes):
-        yield checks.check_public_url(cfg.url, cfg.tls)
     for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
+
+
+def _check_url(url: str, tls: config.Tls) -> Iterator[Finding]:
+    from zmqchat.cli.diagnosis.websocket_check import check_websocket
+
+    by_http = checks.check_public_url(url, tls)
+    yield by_http
+    if by_http.verdict is Verdict.OK:
+        yield check_websocket(url, tls)
 
 
 # These strings and the keys of `_ADVICE` are `ProblemKind` values. "silent" means that a node does
