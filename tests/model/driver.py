@@ -43,7 +43,14 @@ from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.settings import editing
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.accounts import teams as memberships
-from zmqchat.store.cases import case_entries, case_events, cases, duplicates, topics
+from zmqchat.store.cases import (
+    case_entries,
+    case_events,
+    cases,
+    duplicates,
+    topics,
+    visitor_sign_in,
+)
 from zmqchat.store.channels import handovers, routes
 from zmqchat.store.database import Store
 from zmqchat.store.db import threads
@@ -178,6 +185,9 @@ class Driver:
     def ask_for_person(self, customer: str) -> int:
         request = Send("A person", customer, DESK, route=Route(team="sales"), wants_person=True)
         return self._run(self._node.scheduled.send(request, self._identity(customer))).message.seq
+
+    def report_sign_in(self, customer: str) -> None:
+        self._write(visitor_sign_in.record, customer)
 
     def offer_article(self, customer: str) -> None:
         if asked := self._read(self_service.read_questions, customer):

@@ -172,6 +172,10 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         record.person_asked_ms = self.now_ms
 
     @event(1, customer=customers)
+    def visitor_signs_in(self, customer):
+        self.product.report_sign_in(customer)
+
+    @event(1, customer=customers)
     def article_is_offered(self, customer):
         self.product.offer_article(customer)
 

@@ -98,7 +98,11 @@ DUPLICATE = step("close_as_duplicate", by="anna", customer="yan")
 CONTINUED = step("chat_continues_by_mail")
 MARK = step("mark", by="anna", action="MarkUnanswered")
 LONG_SNOOZE = [step("snooze", by="anna", delay_ms=30 * MINUTE_MS, is_stale=False), *[LATER] * 3]
+SIGN_IN = step("visitor_signs_in")
 STORIES = {
+    "a visitor signs in during a snooze": [SNOOZE, SIGN_IN, LATER, ANSWER, LATER, LATER],
+    "a visitor signs in after the reminder": [ANSWER, LATER, SIGN_IN, LATER, LATER],
+    "a visitor signs in before a retry": [MAIL, REPLY, BOUNCE, SIGN_IN, RETRY],
     "an article helps": [step("article_is_offered"), HELPED, THANKS, LATER, PERSON, HELPED],
     "an answer before the article is withdrawn": [ANSWER, MAIL, HELPED, WITHDRAW, HELPED],
     "an article helps before a scheduled answer": [SCHEDULE, CLOSE, MAIL, HELPED, LATER],

@@ -126,6 +126,12 @@ class ArticleReason(enum.StrEnum):
     HELPED = "helped"  # set on a ``done`` entry, or on a note if the case stays open
 
 
+class VisitorReason(enum.StrEnum):
+    """Used as `Entry.reason` on an empty note about a visitor."""
+
+    SIGNED_IN = "signed_in"  # to the website, whose chat no longer shows this conversation
+
+
 # After a closing for one of these reasons, the customer is not asked for a rating.
 UNRATED_REASONS = (
     ArticleReason.HELPED,

@@ -86,6 +86,7 @@ def test_every_entry_has_a_text():
         *cases.RequeueReason,
         *cases.HoldReason,
         *cases.ArticleReason,
+        *cases.VisitorReason,
     )
     used = {
         "entry." + entry_key_suffix(cases.Entry(1, kind, "", "", to, "", LATE, team, reason))

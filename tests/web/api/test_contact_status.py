@@ -30,7 +30,7 @@ async def test_an_answer_is_owed_for_a_question_but_not_for_thanks(tmp_path):
         case = f"{here.url}/api/conversations/{ann.user}/case"
         data_of(await post(case, anna, {"act": "done", "seq": 2}))
         data_of(await post(messages, ann, {"msg": "Thank you!"}))
-        assert await status(here) == nothing
+        assert await status(here) == nothing | {"done": True}
 
 
 async def test_only_the_customers_own_address_is_shown_and_only_if_mail_goes_there(tmp_path):

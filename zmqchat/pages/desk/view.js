@@ -61,6 +61,6 @@ function showSelected(name) {
   showCustomer(isLoading ? null : name, presence.people.has(name ?? ""));
   reportErrors(delivery.follow(name, presence.people.has(name ?? "")));
   if (name !== null && !isLoading && presence.isLoaded) {
-    delivery.showOutlook(names.get(name), details, chat.replyBar.seq);
+    delivery.showOutlook(names.get(name), details, entries.hasSignedIn(chat.messages), chat.replyBar.seq);
   }
 }

@@ -19,6 +19,7 @@ from zmqchat.protocol.cases import (
     HoldReason,
     ReferenceReason,
     RequeueReason,
+    VisitorReason,
 )
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import topics
@@ -63,6 +64,7 @@ ADDED_REASONS = (
     *ReferenceReason,
     *ArticleReason,
     *HoldReason,
+    *VisitorReason,
 )
 
 MAX_ENTRIES = 500  # a query returns at most this many entries, the newest ones

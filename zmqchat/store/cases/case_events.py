@@ -93,6 +93,10 @@ class Rated(Event, frozen=True):
     replaces: int | None  # the id of the customer's earlier rating of this topic
 
 
+class VisitorSignedIn(Event, frozen=True):
+    """The visitor signed in to the website, and now has another conversation."""
+
+
 # Help articles.
 
 

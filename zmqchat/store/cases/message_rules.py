@@ -14,6 +14,7 @@ from zmqchat.protocol.cases import (
     HoldReason,
     Rating,
     RequeueReason,
+    VisitorReason,
 )
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases import rule_steps as steps
@@ -120,6 +121,10 @@ def _rated(case: CaseState, event: events.Rated, _now_ms: int) -> Change:
 # Help articles.
 
 
+def _visitor_signed_in(case: CaseState, _event: events.VisitorSignedIn, _now_ms: int) -> Change:
+    return Change(case, NewEntry(NOTE, SYSTEM_AUTHOR, reason=VisitorReason.SIGNED_IN))
+
+
 def _articles_offered(case: CaseState, event: events.ArticlesOffered, _now_ms: int) -> Change:
     entry = NewEntry(NOTE, SYSTEM_AUTHOR, msg=event.titles, reason=ArticleReason.OFFERED)
     return Change(case, entry)
@@ -209,6 +214,7 @@ RULES: Final[Rules] = {
     events.AnswerNotChanged: _answer_not_changed,
     events.AnswerResent: _answer_resent,
     events.Rated: _rated,
+    events.VisitorSignedIn: _visitor_signed_in,
     events.ArticlesOffered: _articles_offered,
     events.ArticleHelped: _article_helped,
     events.ScheduledAnswerSent: _scheduled_answer_sent,

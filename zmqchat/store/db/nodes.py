@@ -29,7 +29,7 @@ REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and blocke
 REUSE_AFTER_MS = 10_000  # time for a node that was wrongly marked as stopped to register again
 # Incremented by each release whose features need all nodes to be upgraded. Never lower it: the
 # nodes of the previous release read it too.
-FEATURE_LEVEL = 9
+FEATURE_LEVEL = 10
 # The oldest release whose nodes can run beside this one, and its `FEATURE_LEVEL`.
 PREVIOUS_RELEASE = "0.5"
 PREVIOUS_LEVEL = 9

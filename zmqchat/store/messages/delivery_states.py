@@ -11,7 +11,14 @@ from typing import Any, NamedTuple
 import msgspec
 from peewee import fn
 
-from zmqchat.protocol.cases import NOTE, ArticleReason, CaseAction, HoldReason, RequeueReason
+from zmqchat.protocol.cases import (
+    NOTE,
+    ArticleReason,
+    CaseAction,
+    HoldReason,
+    RequeueReason,
+    VisitorReason,
+)
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryReport, DeliveryState
 from zmqchat.store.cases import case_history, cases, references, topics
@@ -220,7 +227,9 @@ def _find_last_decision(database: Database, row: ConversationTable) -> str | Non
     is_assignment = kind.in_([str(CaseAction.TAKE), str(CaseAction.UNASSIGN)]) | (
         (kind == str(CaseAction.ASSIGN)) & (entry.author == SYSTEM_AUTHOR[0])
     )
-    is_remark = added_reason.in_([*map(str, ArticleReason), *map(str, HoldReason)])
+    is_remark = added_reason.in_(
+        [str(one) for one in (*ArticleReason, *HoldReason, *VisitorReason)]
+    )
     is_remark |= added_reason == str(RequeueReason.COPY_FAILED)
     query = entry.select(entry.added_reason).where(
         entry.conversation == row.id, ~(is_plain_note | is_assignment | is_remark)

@@ -21,10 +21,16 @@ from zmqchat.protocol.customer_profile import (
     list_addresses,
 )
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
-from zmqchat.protocol.names import get_customer_channel, get_customer_site, name_key, parse_name
+from zmqchat.protocol.names import (
+    VISITOR_PREFIX,
+    get_customer_channel,
+    get_customer_site,
+    name_key,
+    parse_name,
+)
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.cases import cases
+from zmqchat.store.cases import cases, topics, visitor_sign_in
 from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
@@ -82,6 +88,11 @@ class ContactStatus(msgspec.Struct, rename="camel", omit_defaults=True):
     unsubscribed: bool
     bounced: bool = False
     mailed_seq: int = 0
+    done: bool = False
+
+
+class SignedInReport(msgspec.Struct, forbid_unknown_fields=True):
+    """An empty object: the visitor's new account is not named."""
 
 
 async def _is_unsubscribed(
@@ -104,6 +115,7 @@ class ContactStatusHandler(ApiHandler):
         "Get how an answer can reach a customer who leaves",
         only=Only.OWNER_OR_AGENT,
         response=ContactStatus,
+        for_sites=True,
     )
     async def get(self, user: str) -> None:
         """The response is the customer's view, also for an agent.
@@ -114,6 +126,7 @@ class ContactStatusHandler(ApiHandler):
 
         `bounced` is present if the last e-mail found no such address. `mailedSeq` is the last
         unread answer that was e-mailed from a mailbox; it does not say whether anyone replied.
+        `done` is present while the conversation is closed.
         """
         name, store = await self.checked_conversation(user), self.services.store
         details, edits = await store.read(customer_profile.find_with_edits, name)
@@ -123,6 +136,7 @@ class ContactStatusHandler(ApiHandler):
         has_bounced = await store.read(answer_mails.has_bounced_since, name, edits.links_revoked_at)
         sent = await self.services.outbound.channels.read_sent(name)
         mailed = (seq for one in sent if not one.is_reply for seq in one.seqs)
+        conversation = await store.read(topics.find_conversation, name)
         self.respond(
             ContactStatus(
                 await store.read(cases.needs_answer, name),
@@ -131,6 +145,7 @@ class ContactStatusHandler(ApiHandler):
                 await _is_unsubscribed(self.services, name, email, edits),
                 bounced=bool(email) and has_bounced,
                 mailed_seq=0 if has_bounced else max(mailed, default=0),
+                done=conversation is not None and conversation.is_done,
             )
         )
 
@@ -141,6 +156,36 @@ class ContactStatusHandler(ApiHandler):
             or await self.services.store.read(restore_hold.is_held)
             or await outbound.mailer.gateway.is_failing()
         )
+
+
+class VisitorSignedInHandler(ApiHandler):
+    """The last request that a chat makes as a visitor."""
+
+    @operation(
+        "/api/conversations/{user}/signed-in",
+        Right.SIGNED_IN,
+        "Report that a visitor has signed in and no longer sees this conversation",
+        only=Only.OWNER,
+        request=SignedInReport,
+        response=None,
+        accounts_only=True,
+        for_sites=True,
+    )
+    async def post(self, user: str) -> None:
+        """Send `{}` with the visitor's token, before you discard it. Other customers get 403.
+
+        Agents see a `note` with the reason `signed_in`. No accounts are linked, no wait starts or
+        ends, and the token stays valid. Nothing is added if there is no conversation, or if the
+        visitor has not written since the last report. After the error `old_nodes`, repeat it later.
+        """
+        name = await self.checked_conversation(user)
+        if self.caller.user != name or not name.startswith(VISITOR_PREFIX):
+            raise Refused(ErrorCode.FORBIDDEN, "only this conversation's visitor can do this")
+        self.parse_body(SignedInReport)
+        self.services.limiter.requests.check_customer_update(name)
+        if update := await self.services.store.write(visitor_sign_in.record, name):
+            self.services.chat.cases.publish(name, *update)
+        self.respond(None)
 
 
 class CustomerHandler(ApiHandler):
@@ -203,6 +248,7 @@ class CustomerHandler(ApiHandler):
         only=Only.OWNER_OR_AGENT,
         request=ProfileUpdate,
         response=ProfileUpdateResult,
+        for_sites=True,
     )
     async def post(self, user: str) -> None:
         """Send any of the fields; the response has the customer's current e-mail address.

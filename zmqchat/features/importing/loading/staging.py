@@ -38,6 +38,7 @@ _REASON_TYPES: tuple[type[enum.StrEnum], ...] = (
     cases.RequeueReason,
     cases.HoldReason,
     cases.ArticleReason,
+    cases.VisitorReason,
 )
 _REASONS = {None, *(reason.value for reasons in _REASON_TYPES for reason in reasons)}
 _CLOCK_TOLERANCE_MS = 1000

@@ -245,12 +245,13 @@ export class DeliveryStatus {
   /**
    * @param {string} name the customer's display name
    * @param {CustomerDetails} details
+   * @param {boolean} hasSignedIn whether the visitor has lost this chat by signing in
    * @param {number} [quotedSeq]
    */
-  showOutlook(name, details, quotedSeq) {
+  showOutlook(name, details, hasSignedIn, quotedSeq) {
     const channel = this.getChannel(this.#conversation, quotedSeq);
     this.#editAddress = () => details.editEmail();
-    const line = make("span", "", ...(channel?.active ? describeChannel(channel, name) : this.#describeOutlook(name, details)));
+    const line = make("span", "", ...(channel?.active ? describeChannel(channel, name) : this.#describeOutlook(name, details, hasSignedIn)));
     if (!line.isEqualNode(this.#line.firstChild)) this.#line.replaceChildren(line);
   }
 
@@ -281,9 +282,10 @@ export class DeliveryStatus {
   /**
    * @param {string} name
    * @param {CustomerDetails} details
+   * @param {boolean} hasSignedIn
    * @returns {(string | Node)[]}
    */
-  #describeOutlook(name, details) {
+  #describeOutlook(name, details, hasSignedIn) {
     if (getCustomerChannel(this.#conversation) !== "") return [];
     if (this.#isOnline) return [t("delivery.here", { name })];
     if (this.#mail === null) return [];
@@ -303,7 +305,8 @@ export class DeliveryStatus {
     }
     const obstacle = make("strong", "", t(OBSTACLES[status] ?? "delivery.failing"));
     const withoutMail = imported ? "delivery.imported" : "delivery.next_visit";
-    const outcome = t(status === "failing" ? "delivery.delayed" : withoutMail);
+    const usualOutcome = status === "failing" ? "delivery.delayed" : withoutMail;
+    const outcome = t(hasSignedIn ? "delivery.signed_in" : usualOutcome);
     return [obstacle, " ", outcome, ...(status === "off" ? [" ", makeMailLink(address)] : [])];
   }
 

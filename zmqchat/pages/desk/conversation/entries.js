@@ -63,6 +63,7 @@ const REASON_LABELS = Object.freeze({
   thanks: "entry.thanks",
   offered: "entry.offered",
   helped: "entry.helped",
+  signed_in: "entry.signed_in",
   spam: "entry.spam",
   duplicate: "entry.duplicate",
   has_duplicate: "entry.has_duplicate",
@@ -193,6 +194,16 @@ export class CaseEntries {
     const kinds = ["done", "block", "reopen", "wait", "urgent"];
     const last = this.#entries.filter(({ kind }) => kinds.includes(kind)).pop();
     return last?.kind === "done" ? last.createTime : "";
+  }
+
+  /**
+   * Whether the visitor has lost this chat by signing in, and has not written in it since.
+   * @param {readonly import("../../client/protocol.js").Message[]} messages
+   */
+  hasSignedIn(messages) {
+    const entry = this.#entries.filter(({ reason }) => reason === "signed_in").pop();
+    if (entry === undefined) return false;
+    return !messages.some(({ sender, createTime }) => sender === this.#name && createTime > entry.createTime);
   }
 
   /** @returns {ExtraRow[]} the entries as thread rows, oldest first */
