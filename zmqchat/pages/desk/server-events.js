@@ -5,6 +5,7 @@ import { KEY } from "../client/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
 import { showForRole } from "../shell/app-header.js";
 import { onConnectedChange } from "../shell/connected.js";
+import { byId } from "../ui/dom.js";
 import { reloadEditorQuestions } from "./writing/reply-dialog.js";
 import {
   alerts,
@@ -123,9 +124,17 @@ const handlers = {
 
 export function handleServerEvents() {
   observers.push({ onEvent: (/** @type {any} */ { data }) => renderPace.countEvent(data?.conversation === chat.name) });
-  observers.push({ onEvent: (event) => handlers[event.key]?.(event) }, person);
+  observers.push({ onEvent: (event) => handlers[event.key]?.(event), onState: showConnection }, person);
+  showConnection({ name: "connecting" });
   onConnectedChange(render);
   setInterval(() => reportErrors(inbox.reload()), RETENTION_RELOAD_MS);
+}
+
+/** @param {import("../client/connection.js").State} state */
+function showConnection(state) {
+  byId("no-websocket", HTMLElement).hidden = !("isBlocked" in state && state.isBlocked);
+  // Without a connection, the agent is not available to customers.
+  if (away) byId("away", HTMLElement).hidden = state.name !== "online";
 }
 
 /**

@@ -26,6 +26,7 @@ const MAX_UNREAD = 100; // as in store/notifications/bell.py
 export class Bell {
   /** @type {BellItem[]} newest first */
   items = [];
+  isLoaded = false;
   since = Infinity; // only notifications from this database time onwards are announced
   #button = byId("bell", HTMLButtonElement);
   #source;
@@ -101,6 +102,7 @@ export class Bell {
     const items = await this.#source.listNotifications();
     const known = new Set(this.items.map(({ entry }) => entry));
     const added = items.filter(({ entry, read }) => !read && !known.has(entry)).reverse();
+    this.isLoaded = true;
     this.#setItems(items);
     const news = added.filter(({ time }) => Date.parse(time) >= this.since);
     for (const item of news) this.#callbacks.onNew?.(item);
@@ -192,7 +194,8 @@ class BellView {
   }
 
   update() {
-    const { items } = this.#bell;
+    const { items, isLoaded } = this.#bell;
+    this.#emptyNotice.hidden = !isLoaded || items.length > 0;
     if (this.#panel === null || this.#renderedJson === JSON.stringify(items)) return;
     const focused = this.#list.querySelector(":focus");
     this.#fillPanel();
@@ -203,7 +206,6 @@ class BellView {
     const { items, unread } = this.#bell;
     this.#renderedJson = JSON.stringify(items);
     this.#list.replaceChildren(...items.map((item) => this.#makeRow(item)));
-    this.#emptyNotice.hidden = items.length > 0;
     this.#readAllButton.hidden = unread.length === 0;
   }
 

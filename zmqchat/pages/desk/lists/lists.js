@@ -170,7 +170,9 @@ export class Lists {
       const firstGroup = list === "waiting" ? shown.filter((name) => presence.isHere(name)) : [];
       this.#lists[list].show(shown, { selected, footer, moreLabel, firstGroup, isHeld: this.selection.isActive });
       const counted = list === "mine" ? shown.filter((name) => !this.#getCase(name)?.snoozed) : shown;
-      setText(byId(`${list}-count`, HTMLElement), formatCount(counted.length) + (hasMore ? "+" : ""));
+      const isCounted = list === "online" ? isLoaded : inbox.isLoaded;
+      const countText = formatCount(counted.length) + (hasMore ? "+" : "");
+      setText(byId(`${list}-count`, HTMLElement), isCounted ? countText : "");
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";
