@@ -41,6 +41,7 @@ def bodies_for(operation, user):
     bodies = {
         "postArticleHelped": [{"slug": "returns", "seq": 1}],
         "postArticleOffer": [{}],
+        "postPoll": [{}],
         "postAnswerDraft": [{"language": "en"}],
         "postAnswerTranslation": [{"text": "hi", "agentLanguage": "en"}],
         "postMessageTranslation": [{"seq": 1, "language": "en"}],
