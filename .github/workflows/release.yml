@@ -27,6 +27,7 @@ jobs:
         with:
           persist-credentials: false
       - run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update && apt-get install --yes --no-install-recommends nodejs npm
       - run: scripts/release --build-only "${GITHUB_REF_NAME#v}" && mv dist/* packages
       - uses: actions/upload-artifact@v7
         with:
@@ -69,7 +70,7 @@ jobs:
         with:
           pattern: packages-*
           merge-multiple: true
-      - run: mkdir dist && mv zmqchat-* dist
+      - run: mkdir dist && mv zmqchat-[0-9]* dist # not the npm package, zmqchat-client
       - uses: pypa/gh-action-pypi-publish@release/v1
 
   publish-release:
