@@ -49,7 +49,7 @@ export class Api extends ChatApi {
   /**
    * @param {string} user
    * @returns {Promise<{email: string, unsubscribed: boolean, mailWorks: boolean,
-   *   needsAnswer: boolean, bounced?: boolean, mailedSeq?: number}>}
+   *   needsAnswer: boolean, bounced?: boolean, mailedSeq?: number, done?: boolean}>}
    */
   async getContactStatus(user) {
     return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;
