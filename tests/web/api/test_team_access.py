@@ -42,6 +42,7 @@ def bodies_for(operation, user):
         "postArticleHelped": [{"slug": "returns", "seq": 1}],
         "postArticleOffer": [{}],
         "postPoll": [{}],
+        "postVisitorSignedIn": [{}],
         "postAnswerDraft": [{"language": "en"}],
         "postAnswerTranslation": [{"text": "hi", "agentLanguage": "en"}],
         "postMessageTranslation": [{"seq": 1, "language": "en"}],
