@@ -15,9 +15,8 @@ const REASON_TEXTS = {
   invalid_email: "refused.bad_argument.email",
   invalid_first_date: "refused.bad_argument.from",
   invalid_last_date: "refused.bad_argument.to",
-  own_address: "letter.own_address",
+  own_address: "refused.bad_argument.own_address",
   time_out_of_range: "refused.bad_argument.until",
-  weak_password: "first_password.bad",
 };
 
 /**

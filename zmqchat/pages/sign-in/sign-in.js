@@ -201,7 +201,7 @@ function askForFirstPassword(account, destination) {
     browserStorage.set(GREETED_KEY, "");
     await redirect(destination);
   };
-  onSubmit(firstPasswordForm, save);
+  onSubmit(firstPasswordForm, save, describePasswordError);
 }
 
 /**
@@ -322,7 +322,13 @@ function describeLinkError(error) {
 
 /** @param {unknown} error */
 function describeResetError(error) {
-  return hasCode(error, "sign_in_failed") ? t("reset.expired") : describeError(error);
+  return hasCode(error, "sign_in_failed") ? t("reset.expired") : describePasswordError(error);
+}
+
+/** @param {unknown} error */
+function describePasswordError(error) {
+  const isWeak = error instanceof Refused && error.reason === "weak_password";
+  return isWeak ? t("first_password.bad") : describeError(error);
 }
 
 /**
