@@ -27,7 +27,9 @@ WIDGET = [*PAGES.glob("widget/*.js")]  # has its own catalogue
 SAMPLES = PAGES / "settings/website/code-samples.js"  # source code, the same in every language
 GRAMMAR = PAGES / "desk/writing/nameless.js"  # honorifics in the language of a saved reply
 EMOJI = PAGES / "desk/writing/emoji.js"  # names to type after a colon, English in every language
-SCRIPTS = sorted(set(PAGES.rglob("*.js")) - {*WIDGET, SAMPLES, GRAMMAR, EMOJI})
+# No page loads the JavaScript client's public class, and its messages are for developers.
+LIBRARY = [PAGES / "client/client.js", *PAGES.glob("client/public/*.js")]
+SCRIPTS = sorted(set(PAGES.rglob("*.js")) - {*WIDGET, *LIBRARY, SAMPLES, GRAMMAR, EMOJI})
 COMMENT = re.compile(r"/\*.*?\*/|(?<![:\"'])//[^\n]*", re.DOTALL)
 TECHNICAL = {
     *("{first name}", "{first name|…}"),  # placeholders in saved replies
