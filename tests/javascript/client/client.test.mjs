@@ -92,6 +92,19 @@ for (const next of ["ben", null]) {
   });
 }
 
+test("a stored message that a closed tab has left behind is not shown twice", async () => {
+  const { world, tab, cluster } = await chatting();
+  const other = await world.openTab();
+  await world.run(1000);
+  await other.send("unconfirmed");
+  other.close();
+  await world.run(1000);
+  tab.afterEachStep = ({ unsent }) => assert.deepEqual(unsent, []);
+  cluster.closeSockets(1001);
+  await world.run(MINUTE);
+  assert.deepEqual(tab.texts, ["first", "unconfirmed"]);
+});
+
 test("a site user's token is never stored", async () => {
   const { world } = await chatting({ getToken: () => "ada" });
   assert.deepEqual([...world.storage.values.values()], ["shop:ada"]);

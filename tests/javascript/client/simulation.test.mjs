@@ -34,6 +34,11 @@ class Story {
       const answers = cluster.conversation(this.user).messages.filter(({ agent }) => agent);
       if (answers.length > 0) cluster.edit(this.world.pick(answers), `edit ${this.steps.length}`);
     },
+    correctAnswerAtOnce: () => {
+      const { cluster } = this.world;
+      this.actions.answer();
+      cluster.edit(cluster.conversation(this.user).messages.at(-1), `edit ${this.steps.length}`);
+    },
     reload: (window) => this.load(window),
     remount: async ({ tab }) => {
       await tab.act((client) => client.stop());
