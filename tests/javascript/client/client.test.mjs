@@ -12,6 +12,7 @@ const MINUTE = 60_000;
 async function chatting(options) {
   const world = new World();
   const tab = await world.openTab(options);
+  await world.run(1000);
   await tab.send("first");
   await world.run(1000);
   assert.deepEqual(tab.texts, ["first"]);
@@ -105,6 +106,43 @@ test("a stored message that a closed tab has left behind is not shown twice", as
   assert.deepEqual(tab.texts, ["first", "unconfirmed"]);
 });
 
+for (const options of [{}, { storage: null }]) {
+  test(`a tab notices a missed sign-out when it wakes: ${JSON.stringify(options)}`, async () => {
+    let token = "ada";
+    const { world, tab } = await chatting({ getToken: () => token, ...options });
+    token = null;
+    world.storage.values.clear();
+    await tab.act((client) => client.start());
+    await world.run(1000);
+    assert.deepEqual(tab.texts, []);
+  });
+}
+
+test("a late token does not open the chat of a user who has been replaced", async () => {
+  const world = new World();
+  let getToken = () => new Promise((resolve) => setTimeout(() => resolve("ada"), 5000));
+  const tab = await world.openTab({ getToken: () => getToken() });
+  getToken = () => "ben";
+  await world.openTab({ getToken });
+  await world.run(MINUTE);
+  assert.equal(tab.state.user, "shop:ben");
+});
+
+test("nodes that reject every token cause no stream of new guests", async () => {
+  const world = new World();
+  world.cluster.usersByToken.set = () => {};
+  const tab = await world.openTab();
+  await world.run(MINUTE);
+  assert.deepEqual([world.cluster.guestCount, tab.state.error.code], [1, "token_failed"]);
+});
+
+test("the desk learns that a guest has signed in", async () => {
+  const { world, user } = await chatting();
+  await world.openTab({ getToken: () => "ada" });
+  await world.run(1000);
+  assert.ok(world.network.requests.includes(`/api/conversations/${user}/signed-in`));
+});
+
 test("a site user's token is never stored", async () => {
   const { world } = await chatting({ getToken: () => "ada" });
   assert.deepEqual([...world.storage.values.values()], ["shop:ada"]);
@@ -115,12 +153,12 @@ test("an expired, missing or late token is a passing condition", async () => {
   for (let getToken of failures) {
     const world = new World();
     const tab = await world.openTab({ getToken: () => getToken() });
-    await tab.send("question");
     await world.run(MINUTE);
+    assert.throws(() => tab.client.send("by whom?"), { code: "no_user" });
     assert.equal(tab.state.error.code, "token_failed");
     getToken = () => "ada";
     await world.run(MINUTE);
-    assert.deepEqual(world.cluster.texts("shop:ada"), ["question"]);
+    assert.equal(tab.state.user, "shop:ada");
     assert.equal(tab.state.error, null);
   }
 });
@@ -165,6 +203,7 @@ test("a returning guest's identity is renewed", async () => {
 
 test("a guest whose identity has ended continues with the unsent messages", async () => {
   const { world, tab, cluster } = await chatting();
+  await world.run(10 * MINUTE);
   await writeOffline(world, tab, "still there?");
   cluster.usersByToken.clear();
   await world.run(MINUTE);

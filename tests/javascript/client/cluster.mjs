@@ -88,6 +88,7 @@ export class Cluster {
         return this.#post(user, JSON.parse(body));
       case `/api/conversations/${user}/poll`:
         return this.#poll(url.origin, user, JSON.parse(body));
+      case `/api/conversations/${user}/signed-in`:
       case "/api/offered-teams":
         return success([]);
       case `/chatMsg/getWebSocketAddress/${user}`:

@@ -13,6 +13,7 @@ async function polling(options, fault = "refusesUpgrades") {
   const world = new World();
   world.network[fault] = true;
   const tab = await world.openTab(options);
+  await world.run(200);
   await tab.send("first", { team: "sales" });
   await world.run(20_000);
   assert.deepEqual(tab.texts, ["first"]);

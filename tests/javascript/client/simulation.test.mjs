@@ -91,7 +91,7 @@ class Story {
   }
 
   async write({ name, tab, written }, count) {
-    if (!tab.state.user) return; // a message without an author is not stored for a reload
+    if (!tab.state.user) return; // a site user cannot write yet
     for (let index = 0; index < count; index += 1) {
       written.push(`${name} ${written.length}`);
       await tab.send(written.at(-1));

@@ -13,7 +13,7 @@ import { Identities } from "./public/identities.js";
 import { checkOptions, checkRating, toNewMessage } from "./public/input.js";
 import { EMPTY_STATE, reuseUnchanged, toPublicUnsent } from "./public/state.js";
 import { ClientStorage } from "./public/storage.js";
-import { RateLimited, Refused, Unreachable } from "./rest.js";
+import { RateLimited, Refused, rethrowUnexpected, Unreachable } from "./rest.js";
 import { checkOnWake } from "./wake.js";
 
 /** @typedef {import("./public/input.js").Options} Options */
@@ -32,8 +32,9 @@ export class Client {
   #chat = null;
   /** @type {Pick<State, "status" | "error">} applies while there is no chat */
   #standing = { status: "closed", error: null };
-  /** @type {import("./public/input.js").NewMessage[]} written before the user was known */
+  /** @type {import("./public/input.js").NewMessage[]} written before the guest was created */
   #earlyMessages = [];
+  #announcedUser = ""; // the stored user's name, as this tab last saw it
   #attempt = 0; // responses to earlier sign-in attempts are ignored
   /** @type {number | undefined} */
   #retryTimer;
@@ -89,6 +90,7 @@ export class Client {
   start = () => {
     if (this.getState().status !== "closed") return this.#checkNow();
     this.#close(null);
+    this.#announcedUser = this.#storage.readAnnouncedUser();
     this.#stopWatching = [
       checkOnWake({ checkNow: () => this.#checkNow() }),
       this.#storage.watch((change) => this.#onStorage(change)),
@@ -98,8 +100,6 @@ export class Client {
 
   /** Disconnect and empty the state. A guest's identity and unsent messages stay in storage. */
   stop = () => {
-    // These have no author yet, and the next token may name another person.
-    if (this.#hasSiteUsers) this.#earlyMessages = [];
     this.#close(null);
   };
 
@@ -119,6 +119,8 @@ export class Client {
     const message = toNewMessage(text, options, this.#site);
     if (this.getState().status === "closed") throw notStarted();
     if (this.#chat) this.#chat.send(message);
+    // A text without an author could later be sent in the name of another person.
+    else if (this.#hasSiteUsers) throw new ClientError("no_user", "wait until state.user is set");
     else this.#earlyMessages.push(message);
     this.#onChanged();
     return message.clientId;
@@ -183,8 +185,14 @@ export class Client {
   };
 
   #checkNow() {
-    if (this.#chat) this.#chat.checkNow();
-    else if (this.#standing.status === "waiting") this.#signIn();
+    // A page in the back/forward cache misses storage events.
+    const user = this.#storage.readAnnouncedUser();
+    if (user !== this.#announcedUser) this.#onUserAnnounced(user);
+    const chat = this.#chat;
+    if (!chat && this.#standing.status === "waiting") this.#signIn();
+    // Without working storage, only the site knows of a sign-out in another tab.
+    if (chat && !user && this.#hasSiteUsers) this.#renew(chat, "").catch(rethrowUnexpected);
+    chat?.checkNow();
   }
 
   /**
@@ -199,6 +207,7 @@ export class Client {
       if (attempt !== this.#attempt) return;
       // Tabs with different users would otherwise make each other sign in for ever.
       if (!followsOtherTab) this.#storage.announceUser(identity.user);
+      this.#announcedUser = this.#storage.readAnnouncedUser();
       this.#openChat(identity);
     } catch (cause) {
       if (attempt !== this.#attempt) return;
@@ -247,10 +256,16 @@ export class Client {
   #onStorage(change) {
     this.#chat?.outbox.onStorage(change);
     const user = this.#storage.findAnnouncedUser(change);
+    if (user !== null) this.#onUserAnnounced(user);
+  }
+
+  /** @param {string} user "" after a sign-out */
+  #onUserAnnounced(user) {
+    this.#announcedUser = user;
     if (user === "") {
       this.#forgetUser(new ClientError("signed_out", "the user has signed out in another tab"));
       this.#storage.clearThisTab();
-    } else if (user !== null && this.#chat && user !== this.#chat.user) {
+    } else if (user !== this.#chat?.user) {
       this.#signIn({ followsOtherTab: true });
     }
   }

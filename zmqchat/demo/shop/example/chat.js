@@ -8,6 +8,7 @@ const chat = new Client({ url: "https://chat.example.com", site: "shop", getToke
 // An error's `message` is for developers, so customers get a text for its `code`.
 const ERRORS = {
   disabled: "You can no longer use this chat.",
+  no_user: "The chat is still connecting.",
   empty_message: "Write a message first.",
   erased: "This conversation was deleted.",
   file_too_large: "This file is too large.",

@@ -5,7 +5,7 @@
  * @typedef {import("./storage.js").Guest} Guest
  */
 
-import { ChatApi } from "../chat-api.js";
+import { ChatApi, conversationPath } from "../chat-api.js";
 import { Credentials } from "../credentials.js";
 import { rethrowUnexpected, Unreachable } from "../rest.js";
 import { TokenFailed } from "./errors.js";
@@ -13,6 +13,8 @@ import { isUnauthenticated } from "./renewing-api.js";
 
 const TOKEN_TIMEOUT_MS = 15_000;
 const RENEW_AFTER_MS = 24 * 3600 * 1000;
+// If a guest is rejected sooner, the next one would be too, as when a proxy drops the token.
+const MIN_GUEST_AGE_MS = 600_000;
 
 export class Identities {
   #api;
@@ -20,6 +22,7 @@ export class Identities {
   #options;
   /** @type {Promise<Identity> | null} shared, so that starting twice creates one guest */
   #newGuest = null;
+  #guestCreatedAt = -Infinity;
   #signOutCount = 0; // a response from before a sign-out is not stored
 
   /**
@@ -46,6 +49,9 @@ export class Identities {
     if (guest && guest.token !== rejectedToken) {
       this.#renewIfDue(guest);
       return guest;
+    }
+    if (guest && Date.now() - this.#guestCreatedAt < MIN_GUEST_AGE_MS) {
+      throw new TokenFailed("a node rejects a new guest; does a proxy drop Authorization?");
     }
     this.#newGuest ??= this.#createGuest(guest).finally(() => {
       this.#newGuest = null;
@@ -87,10 +93,21 @@ export class Identities {
   /** @param {string} siteToken */
   async #exchange(siteToken) {
     try {
-      return await this.#api.exchangeSiteToken(siteToken.trim());
+      const identity = await this.#api.exchangeSiteToken(siteToken.trim());
+      this.#reportSignIn();
+      return identity;
     } catch (error) {
       throw isUnauthenticated(error) ? new TokenFailed(error.message) : error;
     }
+  }
+
+  /** Let the desk know that a guest no longer sees the chat. A node notes it only once. */
+  #reportSignIn() {
+    const guest = this.#storage.loadGuest();
+    if (!guest) return;
+    this.#api.credentials.setBearerToken(guest.token);
+    const path = `${conversationPath(guest.user)}/signed-in`;
+    this.#api.request({ path, body: {} }).catch(rethrowUnexpected); // the next start tries again
   }
 
   /** @param {Guest | null} rejected the stored guest, whom the new one replaces */
@@ -106,6 +123,7 @@ export class Identities {
     const stored = this.#storage.loadGuest();
     if (stored && stored.token !== rejected?.token) return stored; // another tab was faster
     this.#saveGuest(identity);
+    this.#guestCreatedAt = Date.now();
     if (rejected) this.#moveUnsent(rejected.user, identity.user);
     return identity;
   }

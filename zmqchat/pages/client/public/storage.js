@@ -56,6 +56,11 @@ export class ClientStorage {
     this.#browser.set(`${this.#prefix}user`, user);
   }
 
+  /** Return the name that other tabs see, not one that only this tab's memory holds. */
+  readAnnouncedUser() {
+    return new SafeStorage(this.#getShared).get(`${this.#prefix}user`);
+  }
+
   /**
    * @param {StorageEvent} change
    * @returns {string | null} "" after a sign-out; null if the change is about something else
