@@ -40,6 +40,10 @@ test("bad input is refused with a code", async () => {
   assert.throws(() => send(" "), { code: "empty_message" });
   assert.throws(() => send("é".repeat(32_769)), { code: "message_too_large" });
   assert.throws(() => send("a", { file: "a.png" }), { code: "bad_argument" });
+  assert.throws(() => send("a", new Blob([])), { code: "bad_argument" });
+  const misspelt = { url: NODE_URLS, token: "ada" };
+  assert.throws(() => new exported.Client(misspelt), { code: "bad_argument" });
+  await assert.rejects(tab.client.download(), { code: "bad_argument" });
   assert.throws(() => rate("great"), { code: "bad_argument" });
   assert.throws(() => rate("good"), { code: "forbidden" });
   stop();

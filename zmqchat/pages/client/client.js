@@ -10,7 +10,7 @@ import { NodeList } from "./nodes.js";
 import { CustomerChat } from "./public/customer-chat.js";
 import { ClientError, toClientError } from "./public/errors.js";
 import { Identities } from "./public/identities.js";
-import { checkOptions, checkRating, toNewMessage } from "./public/input.js";
+import { checkFile, checkOptions, checkRating, toNewMessage } from "./public/input.js";
 import { EMPTY_STATE, reuseUnchanged, toPublicUnsent } from "./public/state.js";
 import { ClientStorage } from "./public/storage.js";
 import { RateLimited, Refused, rethrowUnexpected, Unreachable } from "./rest.js";
@@ -176,6 +176,7 @@ export class Client {
    * @returns {Promise<Blob>}
    */
   download = async (file) => {
+    checkFile(file);
     if (!this.#chat) throw notStarted();
     try {
       return await this.#chat.api.downloadFile(this.#chat.user, file.id);

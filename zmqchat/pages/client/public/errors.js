@@ -8,8 +8,9 @@ export class ClientError extends Error {
    * @param {string} message for developers; it may change
    */
   constructor(code, message) {
-    super(message);
+    super();
     this.code = code;
+    this.message = message; // assigned, so that JSON.stringify includes it
   }
 }
 

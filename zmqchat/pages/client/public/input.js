@@ -39,6 +39,7 @@ export function checkOptions(options) {
   const areUrls = urls.length > 0 && urls.every((url) => /^https?:\/\/[^/\s?#]+\/?$/i.test(url));
   expect(areUrls, "url", "an address without a path, such as https://chat.example.com");
   expect(["function", "undefined"].includes(typeof options.getToken), "getToken", "a function");
+  checkNames(options, ["url", "site", "name", "getToken", "storage"]);
   return urls;
 }
 
@@ -47,7 +48,9 @@ export function checkOptions(options) {
  * @param {SendOptions} options
  * @param {string | undefined} site
  */
-export function toNewMessage(text, { file, replyTo, team, wantsPerson }, site) {
+export function toNewMessage(text, options, site) {
+  checkNames(options, ["file", "replyTo", "team", "wantsPerson"]);
+  const { file, replyTo, team, wantsPerson } = options;
   expect(typeof text === "string", "text", "a string");
   expect(!file || typeof file.name === "string", "file", "a File");
   expect(!replyTo || Number.isSafeInteger(replyTo), "replyTo", "the seq of a message");
@@ -76,6 +79,22 @@ export function checkRating(rating, comment) {
   expect(rating === "good" || rating === "bad", "rating", '"good" or "bad"');
   expect(typeof comment === "string", "comment", "a string");
   checkSize(comment, MAX_COMMENT_BYTES);
+}
+
+/** @param {{id: string}} file */
+export function checkFile(file) {
+  expect(Boolean(file?.id), "file", "the file of a stored message");
+}
+
+/**
+ * Refuse options that would be ignored, such as `token`, or a file without its braces.
+ * @param {object} options
+ * @param {string[]} names
+ */
+function checkNames(options, names) {
+  const isObject = String(options) === "[object Object]";
+  const isValid = isObject && Object.keys(options).every((name) => names.includes(name));
+  expect(isValid, "options", `{${names.join(", ")}}`);
 }
 
 /**
