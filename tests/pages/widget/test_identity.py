@@ -7,6 +7,7 @@ import json
 import pytest
 from playwright.sync_api import Route, expect
 
+from tests.pages.widget.site_users import END_IDENTITY
 from tests.support.browser.pages import Windows
 from tests.support.browser.sites import (
     DENY_FRAMES,
@@ -83,6 +84,7 @@ def test_a_user_is_identified_while_the_chat_is_loading(windows: Windows, shop: 
 def test_page_without_identify_hides_the_previous_users_conversation(
     windows: Windows, shop: Website
 ) -> None:
+    """It is deleted only once the page says that a visitor is there, whose chat continues."""
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("9", "Xia")})'))
     widget.launcher.click()
     widget.say("only for me")
@@ -91,15 +93,12 @@ def test_page_without_identify_hides_the_previous_users_conversation(
     expect(widget.iframe).to_have_count(0)
     widget.launcher.click()
     widget.is_new()
+    widget.say("from a visitor")
+    assert "shop:9" in "".join(widget.page.evaluate("Object.values(localStorage)"))
+    widget.call("identify", None)
+    widget.sees("from a visitor")
     assert not any("person" in key for key in widget.kept())
     assert "shop:9" not in "".join(widget.page.evaluate("Object.values(localStorage)"))
-
-
-END_IDENTITY = """() => {
-    const key = Object.keys(localStorage).find((key) => key.endsWith("zmqchat-identity"));
-    const identity = JSON.parse(localStorage[key]);
-    localStorage[key] = JSON.stringify({ ...identity, token: "ended" });
-}"""
 
 
 def test_an_expired_identity_is_renewed_without_losing_data(
@@ -107,7 +106,7 @@ def test_an_expired_identity_is_renewed_without_losing_data(
 ) -> None:
     """The site token is exchanged again.
 
-    If it has expired too, the page is notified and no data is lost.
+    If it has expired too, the page is notified, the user becomes a guest, and no data is lost.
     """
     windows.expect_outage()
     widget = open_page(windows, shop.origin + shop.page(f'zmqchat("identify", {who("6", "Vic")})'))
@@ -132,9 +131,9 @@ def test_an_expired_identity_is_renewed_without_losing_data(
     ended = who("6", "Vic", secret="x" * 32)
     widget.page.goto(shop.origin + shop.page(f'zmqchat("identify", {ended})'))
     assert widget.wait_for("error")[0]["code"] == "unauthenticated"
-    expect(widget.status).to_have_text("Disconnected: signed out")
+    expect(widget.status).to_have_text("Connected")
     expect(widget.frame.locator("#who")).to_have_text("Vic")
-    expect(widget.box).to_have_value("a draft")
+    assert widget.user.startswith("v-")
     widget.page.evaluate(f'zmqchat("identify", {who("6", "Vic")})')
     widget.sees("still me")
     expect(widget.box).to_have_value("a draft")
@@ -200,7 +199,7 @@ def test_shutdown_or_another_user_ends_the_chat_in_other_tabs(
     expect(first.launcher).to_have_attribute("aria-expanded", "false")
 
 
-def test_a_tab_without_identify_ends_the_site_users_chat(windows: Windows, shop: Website) -> None:
+def test_only_a_sign_out_ends_the_chat_of_another_tab(windows: Windows, shop: Website) -> None:
     """The chat returns on a page that identifies the user."""
     known = f'zmqchat("identify", {who("2", "Ria")})'
     first = open_page(windows, shop.origin + shop.page(known))
@@ -212,6 +211,8 @@ def test_a_tab_without_identify_ends_the_site_users_chat(windows: Windows, shop:
     second = Widget(page)
     second.launcher.click()
     second.is_new()
+    first.say("it is still me")
+    second.call("identify", None)
     expect(first.iframe).to_have_count(0)
     assert first.said("error") == []  # a reaction would end the second tab's chat
     first.launcher.click()

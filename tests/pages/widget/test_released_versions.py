@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import urllib.request
+import uuid
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ from playwright.sync_api import Page, expect
 
 from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, by_release, released, unpack
 from tests.support.browser.pages import Windows
-from tests.support.browser.sites import AGENT, Website, Widget, shop_and_cluster, who
+from tests.support.browser.sites import AGENT, Website, Widget, shop_and_cluster, token_of, who
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
 
@@ -72,6 +73,38 @@ def test_a_visitor_chats_by_a_released_widget(
         widget.frame.locator(".close").click()
         expect(widget.launcher).to_have_attribute("aria-expanded", "false")
         widget.page.close()
+    check_users_without_id(
+        Widget(windows.page(shop.origin + shop.page(), prepare=prepare)), prepare
+    )
+
+
+def check_users_without_id(first: Widget, prepare) -> None:
+    """Only the token tells these users apart, which released widgets and frames ignore."""
+    ada, ben = ({"token": token_of(uuid.uuid4().hex, name)} for name in ("Ada", "Ben"))
+    first.call("identify", ada)
+    first.call("open")
+    first.say("only for Ada")
+    first.box.fill("Ada's draft")
+    first.page.wait_for_function("() => Object.values(localStorage).join().includes('s draft')")
+    first.page.reload()
+    first.call("open")
+    expect(first.frame.locator("#who")).to_contain_text("Visitor")
+    expect(first.box).to_have_value("")
+    first.call("identify", ada)
+    first.sees("only for Ada")
+    expect(first.box).to_have_value("Ada's draft")
+
+    second = Widget(first.page.context.new_page())
+    prepare(second.page)
+    second.page.goto(first.page.url)
+    second.call("identify", ben)
+    second.call("open")
+    expect(second.frame.locator("#who")).to_have_text("Ben")
+    expect(first.launcher).to_have_attribute("aria-expanded", "false")
+    first.call("open")
+    expect(first.frame.locator("#who")).to_contain_text("Visitor")
+    second.say("only for Ben")
+    assert "Ada" not in "".join(first.page.evaluate("Object.values(localStorage)"))
 
 
 def test_this_widget_shows_the_chat_of_a_released_node(windows: Windows, tmp_path: Path):
@@ -88,4 +121,5 @@ def test_this_widget_shows_the_chat_of_a_released_node(windows: Windows, tmp_pat
         widget = Widget(windows.page(shop.origin + shop.page(), prepare=prepare))
         widget.launcher.click()
         widget.say("hello")
+        check_users_without_id(widget, prepare)
         windows.close()

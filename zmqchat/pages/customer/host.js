@@ -20,6 +20,7 @@
  * @property {string} id "" for a visitor without an account on the site
  * @property {string} name "" if not provided
  * @property {string} token signed by the site; "" if unverified
+ * @property {boolean} [canRenew] whether the host answers "token" messages, using `getToken`
  * @property {string} [email]
  * @property {Record<string, unknown>} [fields] details for agents, such as an order number
  */
@@ -37,6 +38,7 @@ export function isInWidget() {
 
 export class Host {
   #origin;
+  #isConnected = true;
   /** @type {Record<string, (data: any) => void>} */
   #handlers = { moved: () => hostPage.onChanged() }; // sent when the host page navigates
 
@@ -91,6 +93,13 @@ export class Host {
    * @param {object} [fields]
    */
   post(type, fields = {}) {
+    if (!this.#isConnected) return;
     parent.postMessage({ zmqchat: PROTOCOL_VERSION, type, ...fields }, this.#origin);
+  }
+
+  /** Stop exchanging messages. */
+  disconnect() {
+    this.#isConnected = false;
+    this.#handlers = {};
   }
 }

@@ -3,8 +3,6 @@
  * visitor, shows and hides the frame, and receives events.
  *
  * When opened directly or in a plain iframe, this page behaves like the normal customer page.
- *
- * @typedef {import("../customer/host.js").HostUser} HostUser
  */
 
 // The static imports below must not import i18n.js, which reads the saved language on load. The
@@ -15,7 +13,7 @@ import { Host, isInWidget } from "../customer/host.js";
 import { watchComposition } from "../ui/ime.js";
 import { languageSettings } from "../ui/language-choice.js";
 import { setFrameVisible } from "../ui/browser/visibility.js";
-import { browserStorage, tabStorage } from "../ui/browser/storage.js";
+import { HostedStorage } from "./host-storage.js";
 
 const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
 const FIELD_IDS = ["text", "name", "reach-name", "reach-email"];
@@ -35,11 +33,21 @@ async function runHosted(host) {
   // The fields `kept`, `who` and `look` are named by the widget protocol. Version 0.1 of the
   // widget, which browsers may have cached, sends neither `look` nor `hasFocus`.
   const start = await host.start();
-  const { lang, isOpen, hasFocus = true, kept: stored, who: hostUser, look: appearance } = start;
+  const { lang, isOpen, hasFocus = true, look: appearance } = start;
   if (!new URLSearchParams(location.search).has("lang")) languageSettings.requested.push(lang);
-  useHostStorage(host, stored);
-  hostPage.user = hostUser;
-  host.on("identify", ({ who: user }) => (hostPage.user = user)); // until the modules have loaded
+  const storage = new HostedStorage(host, start);
+  /** @type {import("./site-sign-in.js").SiteSignIn | undefined} set once the modules have loaded */
+  let signIn;
+  host.on("identify", ({ who, isUpdate }) => {
+    if (!storage.identify(who)) return;
+    if (!isUpdate) signIn?.refresh();
+    hostPage.onChanged();
+  });
+  if (storage.wasEnded && !isOpen) {
+    // A new guest in this tab would compete with the user who is signing in in the other one.
+    for (const type of ["open", "restore"]) host.on(type, () => storage.restart());
+    return;
+  }
   const closeButton = addCloseButton(host);
   const { classList } = document.documentElement;
   classList.add("hosted");
@@ -50,6 +58,7 @@ async function runHosted(host) {
     shouldFocus = true;
     document.body.inert = false;
     requestAnimationFrame(() => focusInput(closeButton, isReply));
+    signIn?.retry();
     hostPage.onChanged();
   });
   host.on("restore", () => setFrameVisible(true));
@@ -57,9 +66,9 @@ async function runHosted(host) {
   (await import("../customer/appearance.js")).applySiteSettings(appearance ?? {});
   host.post("filled"); // tell the host that the frame has rendered its content
   // Imported late, because these modules read storage when they load.
-  const { usesAccounts, api, desk, observers } = await import("../chat/session.js");
+  const { api, desk, observers } = await import("../chat/session.js");
   const { HostEvents } = await import("../customer/host-events.js");
-  const { hasSiteIdentity, identifyWithSite } = await import("../customer/site-identity.js");
+  const { SiteSignIn } = await import("./site-sign-in.js");
   hostPage.reportError = ({ code, message }) => {
     if (code === "unauthenticated") hostPage.onExpired();
     else host.post("error", { code, message });
@@ -77,48 +86,15 @@ async function runHosted(host) {
       });
     };
   }
-  const identify = (/** @type {HostUser} */ user) =>
-    identifyWithSite(user, { usesAccounts, api, host });
-  let [isExpired, isRenewing] = [false, false];
-  hostPage.onExpired = async () => {
-    if (isRenewing) return;
-    isExpired = isRenewing = true;
-    if (hostPage.user && (await identify(hostPage.user))) return location.reload();
-    isRenewing = false; // the host has received the error, and the user can retry
-  };
-  host.on("identify", async ({ who: user }) => {
-    if ((isExpired || !hasSiteIdentity()) && (await identify(user))) return location.reload();
-    hostPage.user = user;
-    hostPage.onChanged();
-  });
-  const { user: knownUser } = hostPage;
-  if (knownUser && !hasSiteIdentity()) await identify(knownUser);
-  classList.toggle("vouched", Boolean(knownUser?.token)); // CSS class for a site-verified user
+  signIn = new SiteSignIn(host);
+  hostPage.onExpired = () => signIn?.onExpired();
+  await signIn.start();
+  classList.toggle("vouched", Boolean(hostPage.user?.token)); // CSS class for a site-verified user
   observers.push(new HostEvents(host, api, desk));
   document.body.inert = isOpen && !shouldFocus; // do not steal the focus from the host page
   await import("../customer/customer.js");
   document.body.inert = false;
   if (shouldFocus) focusInput(closeButton);
-}
-
-/**
- * @param {Host} host
- * @param {Record<"browser" | "tab", Record<string, string>>} storedValues from the host page
- */
-function useHostStorage(host, storedValues) {
-  const areas = { browser: browserStorage, tab: tabStorage };
-  for (const [area, storage] of Object.entries(areas)) {
-    const stored = storedValues[/** @type {keyof typeof areas} */ (area)];
-    // Ask the host to store each change (message type "keep").
-    storage.delegateTo(stored, (key, text) => host.post("keep", { area, key, text }));
-  }
-  // The host notifies this frame when another tab stores a value (message type "elsewhere").
-  host.on("elsewhere", ({ key, text }) => {
-    const oldValue = browserStorage.get(key) || null;
-    browserStorage.cache(key, text);
-    // Emulate the event that native storage would fire.
-    dispatchEvent(new StorageEvent("storage", { key, oldValue, newValue: text || null }));
-  });
 }
 
 /** @param {Host} host */

@@ -27,9 +27,17 @@ class BackButton {
     }
   }
 
-  /** Remove the history entry if the chat was closed by some means other than the Back button. */
+  /** Remove the history entry if the visitor closes the chat without the Back button. */
   leave() {
     if (this.hasEntry && this.isOnTop()) history.back();
+    this.hasEntry = false;
+  }
+
+  /**
+   * Leave the entry for `enter` to reuse. A site that closes the chat may navigate next, and going
+   * back, which is asynchronous, would undo that.
+   */
+  abandon() {
     this.hasEntry = false;
   }
 }

@@ -31,10 +31,6 @@ class HostStorage {
     if (text) this.memory[key] = text;
   }
 
-  clear() {
-    for (const key of Object.keys(this.all())) this.put(key, "");
-  }
-
   /** @param {(storage: Storage) => void} action @returns {boolean} whether it succeeded */
   access(action) {
     try {

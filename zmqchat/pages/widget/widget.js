@@ -6,6 +6,18 @@
  *
  * Served as one classic script, with its helpers and styles; see web/assets/widget_bundle.py.
  */
+
+import {
+  accountOf,
+  belongsTo,
+  ID_KEY,
+  IDENTITY_KEY,
+  OWNER_KEY,
+  SIGNED_IN_PREFIX,
+  UserStorage,
+} from "../customer/ownership.js";
+import { PageUser } from "./page-user.js";
+
 (() => {
   const script = /** @type {HTMLScriptElement} */ (document.currentScript);
   const { boot, ...args } = script.dataset;
@@ -16,8 +28,6 @@
   const NODES = ["{{nodes}}"]; // filled in by the server
   const ORIGINS = [...new Set([ORIGIN, ...NODES.map((url) => new URL(url, ORIGIN).origin)])];
   const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
-  const IDENTITY_KEY = "zmqchat-identity"; // storage key of the frame's identity
-  const USER_KEY = "person"; // storage key of the site's user id; unset for anonymous visitors
   const OPEN_KEY = "open"; // storage key; set while the chat is open in this tab
   const LANGUAGE_KEY = "zmqchat-language"; // storage key of the visitor's own choice
   const POLL_MS = 3000; // polling interval for URL and title changes
@@ -26,14 +36,12 @@
 
   const localData = new HostStorage(() => localStorage, PREFIX);
   const tabData = new HostStorage(() => sessionStorage, PREFIX);
+  const storage = new UserStorage({ browser: localData, tab: tabData });
+  const pageUser = new PageUser((code, message) => emit("error", { code, message }));
   /** @type {Record<string, any>} */
   const settings = { site: "", lang: "" };
   /** @type {Record<string, any[]>} */
   const listeners = {};
-  /** @type {any} */
-  let hostUser = null; // the user passed to `identify`
-  /** @type {any} a user who signed out in another tab; restored if they sign in again */
-  let formerUser = null;
   /** @type {HTMLIFrameElement | null} */
   let frame = null;
   /** @type {any} */
@@ -45,6 +53,7 @@
   let isReady = false; // whether the frame has responded
   let isBlank = false; // whether the frame has yet to render its content
   let isOpen = false;
+  let isHidden = false; // whether the site has called `hide`
   let unread = 0;
   let attempts = 0;
   let nodeIndex = 0; // selects the frame's origin from ORIGINS
@@ -57,8 +66,8 @@
 
   const backButton = new BackButton(() => methods.close());
   const view = createView({
-    toggle: () => methods.toggle(),
-    close: () => methods.close(),
+    toggle: () => (isOpen ? closeByVisitor() : methods.open()),
+    close: closeByVisitor,
     onRemount: () => (isReady = false), // the frame loads again
     retry() {
       if (frame) nodeIndex += 1; // the current node has not responded
@@ -71,7 +80,7 @@
   const { root, panel, launcher, closeButton } = view;
 
   const getAppearance = () => mergeAppearance(LOOKS[settings.site], settings);
-  const savedLanguage = () => localData.all()[LANGUAGE_KEY];
+  const savedLanguage = () => storage.all("browser")[LANGUAGE_KEY] || localData.all()[LANGUAGE_KEY];
   const languages = () => [savedLanguage(), settings.lang, document.documentElement.lang];
   const siteQuery = () => new URLSearchParams({ site: settings.site, lang: languages().join() });
 
@@ -112,7 +121,7 @@
   /** @param {import("../customer/answer-preview.js").Answer | null} answer */
   function setAnswer(answer) {
     preview = answer;
-    if (card) return card.show(answer);
+    if (card) return card.show(isHidden ? null : answer);
     if (!answer) return;
     loadScript(script, "/widget-card.js", (tag) => {
       card = card || new tag.AnswerCard(launcher, localData, () => open(true));
@@ -127,22 +136,86 @@
     if (event === "error" && !list.length) console.error("zmqchat:", detail);
   }
 
-  /** Whether the stored data belongs to an anonymous visitor or the current user. */
-  function ownsStorage() {
-    const userId = localData.all()[USER_KEY];
-    return !userId || (hostUser && hostUser.id === userId);
+  /** @param {boolean} value */
+  function setHidden(value) {
+    isHidden = value;
+    root.toggleAttribute("concealed", value);
+    setAnswer(preview);
+  }
+
+  /** @param {string} call one that shows nothing unless `boot` precedes it or follows at once */
+  function expectBoot(call) {
+    const message = `${call} shows nothing until the page calls boot`;
+    if (root.isConnected) return;
+    setTimeout(() => root.isConnected || emit("error", { code: "not_booted", message }));
+  }
+
+  /** Show the chat of the page's user. Before `boot`, nothing is stored or requested. */
+  function applyUser() {
+    if (!root.isConnected) return;
+    if (pageUser.isPending) {
+      unload();
+      render();
+      fetchToken();
+      return;
+    }
+    if (storage.claim(pageUser.current, settings.site)) unload();
+    if (isOpen) rememberOpen();
+    post("identify", { who: pageUser.toMessage() });
+    restore();
+    load();
+  }
+
+  /** Sign out a stored user who is not the page's, without storing the new one. */
+  function identifyBeforeBoot() {
+    const { current, isPending } = pageUser;
+    if (!current) return;
+    if (!isPending && !belongsTo(localData.all(), current, "")) storage.claim(toUser({}), "");
+    // With manual boot, it is normal to identify a user who has not consented.
+    if (boot !== "manual" && (current.id || current.token || isPending)) expectBoot("identify");
+  }
+
+  const fetchToken = () => pageUser.fetchToken().then((hasChanged) => hasChanged && applyUser());
+
+  /** End this tab's chat if another tab has changed the user. Return whether it continues. */
+  function checkUser() {
+    if (!root.isConnected || pageUser.isPending || storage.isCurrent()) return true;
+    pageUser.suspend();
+    endChat();
+    return false;
+  }
+
+  function endChat() {
+    methods.close();
+    unload();
+    if (root.isConnected && !pageUser.isPending) storage.claim(pageUser.current, settings.site);
+  }
+
+  /** @param {string} name the id or account that another tab has stored; "" if it removed one */
+  function onUserStored(name) {
+    const { current, former } = pageUser;
+    if (former && name && belongsTo(localData.all(), former, settings.site)) {
+      pageUser.set(former);
+      endChat();
+    } else if (current && !root.isConnected && !pageUser.isPending) {
+      // A later `boot` must not bring back a user who has left.
+      if (!name || ![current.id, accountOf(current)].includes(name)) pageUser.suspend();
+    }
   }
 
   const origin = () => ORIGINS[nodeIndex % ORIGINS.length];
   const hasFocus = () => document.activeElement === root;
 
-  /** Load the frame if the chat is open or a known user may have unread messages. */
+  /** Whether there may be unread messages, or a guest's sign-in to report. */
+  function needsFrame() {
+    if (pageUser.current && pageUser.current.token) return true;
+    const keys = Object.keys(storage.all("browser"));
+    return keys.some((key) => key === IDENTITY_KEY || key.startsWith(SIGNED_IN_PREFIX));
+  }
+
   function load() {
-    const isKnown =
-      (hostUser && hostUser.token) || (localData.all()[IDENTITY_KEY] && ownsStorage());
-    if (frame || !root.isConnected || !(isOpen || isKnown)) return;
+    if (frame || !root.isConnected || pageUser.isPending || !(isOpen || needsFrame())) return;
     if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
-    if (!ownsStorage()) reset(); // the previous user left without `shutdown`
     frame = make("iframe");
     frame.allow = "fullscreen"; // for videos
     const query = siteQuery();
@@ -164,17 +237,12 @@
     setAnswer(null);
   }
 
-  function reset() {
-    unload();
-    localData.clear();
-    tabData.clear();
-    rememberOpen();
-  }
-
   const rememberOpen = () => tabData.put(OPEN_KEY, isOpen && !isPhone() ? "yes" : "");
 
   /** @param {boolean} isReply whether to focus the message field even on a touch screen */
   function open(isReply) {
+    expectBoot("open");
+    checkUser();
     if (!root.isConnected || isOpen) return;
     lastFocused = document.activeElement;
     if (isPhone()) backButton.enter();
@@ -183,14 +251,20 @@
     else closeButton.focus();
     post("open", { isReply });
     // Report this only now: the site's error handler might otherwise end the other tab's chat.
-    if (formerUser) emit("error", { code: "unauthenticated", message: "ended in another tab" });
-    formerUser = null;
+    if (pageUser.former) emit("error", { code: "unauthenticated", message: "ended in another tab" });
+    pageUser.former = null;
+  }
+
+  function closeByVisitor() {
+    backButton.leave();
+    methods.close();
   }
 
   /** Reopen the chat if it was open on the last page. Signed-in users must be identified first. */
   function restore() {
     const wasOpen = tabData.all()[OPEN_KEY];
-    if (!root.isConnected || isOpen || !wasOpen || isPhone() || !ownsStorage()) return;
+    if (!root.isConnected || isOpen || !wasOpen || isPhone() || isHidden) return;
+    if (pageUser.isPending || (storage.hidesUser() && !needsFrame())) return;
     lastFocused = launcher;
     root.toggleAttribute("restored", true);
     show();
@@ -253,10 +327,10 @@
       render();
       setUnread(0);
       setAnswer(null);
-      const storedValues = { browser: localData.all(), tab: tabData.all() };
+      const storedValues = { browser: storage.all("browser"), tab: storage.all("tab") };
       // The protocol dictates the field names below.
-      const state = { isOpen, hasFocus: hasFocus() };
-      post("start", { look: getAppearance(), kept: storedValues, who: hostUser, ...state });
+      const state = { who: pageUser.toMessage(), isOpen, hasFocus: hasFocus() };
+      post("start", { look: getAppearance(), kept: storedValues, ...state });
     },
     filled() { // the frame has rendered its content
       isBlank = false;
@@ -267,12 +341,16 @@
       fail("not_listed", `no site "${settings.site}" lists ${location.origin}`);
     },
     keep({ area, key, text }) { // the frame asks this page to store a value
-      (area === "tab" ? tabData : localData).put(key, text);
+      storage.put(area === "tab" ? "tab" : "browser", key, text);
       if (key === LANGUAGE_KEY) loadAppearance();
+    },
+    token() { // a node has rejected the user's token
+      const sender = frame;
+      fetchToken().then(() => frame === sender && post("token", { who: pageUser.toMessage() }));
     },
     unread: ({ count }) => setUnread(count),
     answer: ({ answer }) => setAnswer(isOpen ? null : answer),
-    close: () => methods.close(),
+    close: closeByVisitor,
     message: ({ message }) => emit("message", message),
     status: ({ status }) => emit("status", { status }),
     error: ({ code, message }) => emit("error", { code, message }),
@@ -285,26 +363,26 @@
 
   addEventListener("message", ({ source, origin: from, data }) => {
     if (!frame || source !== frame.contentWindow || from !== origin()) return;
-    if (data && data.zmqchat === 1 && handlers[data.type]) handlers[data.type](data);
+    if (data && data.zmqchat === 1 && handlers[data.type] && checkUser()) handlers[data.type](data);
   });
 
   // Another tab changed the user, or stored a value. Values are forwarded in "elsewhere" messages.
   addEventListener("storage", ({ key, newValue }) => {
-    if (key === null || key === PREFIX + USER_KEY) {
-      if (hostUser && hostUser.id === newValue) return;
-      formerUser = hostUser || formerUser;
-      hostUser = null;
-      if (formerUser && formerUser.id === newValue) [hostUser, formerUser] = [formerUser, null];
-      methods.close();
-      unload();
-    } else if (key.startsWith(PREFIX)) {
-      post("elsewhere", { key: key.slice(PREFIX.length), text: newValue || "" });
-    }
+    if (key !== null && !key.startsWith(PREFIX)) return;
+    checkUser();
+    if (key === null) return endChat(); // the site has cleared its storage
+    const storedKey = key.slice(PREFIX.length);
+    const text = newValue || "";
+    if (storedKey === ID_KEY || storedKey === OWNER_KEY) onUserStored(text);
+    const chatKey = storage.toChatKey(storedKey);
+    const hasGuestLeft = chatKey === IDENTITY_KEY && !text && storage.hidesUser();
+    if (hasGuestLeft && frame) endChat();
+    else if (chatKey) post("elsewhere", { key: chatKey, text });
   });
 
-  // A page restored from the back/forward cache may have an outdated open state.
+  // A page restored from the back/forward cache may have an outdated user or open state.
   addEventListener("pageshow", ({ persisted }) => {
-    if (!persisted || isPhone()) return;
+    if (!persisted || !checkUser() || isPhone()) return;
     if (tabData.all()[OPEN_KEY]) restore();
     else methods.close();
   });
@@ -322,26 +400,38 @@
   /** @type {Record<string, (...args: any[]) => void>} */
   const methods = {
     boot(args) {
+      const { site } = settings;
       lastQuery = "";
       configure(args);
+      if (site !== settings.site) pageUser.leaveSite(site);
       if (!root.hasAttribute("restored")) methods.close(); // a page may boot twice as it loads
       unload();
       view.mount();
       render();
       emit("ready");
-      restore();
-      load();
+      applyUser();
     },
 
     identify(user) {
-      formerUser = null;
-      hostUser = toUser(user || {});
-      const { [USER_KEY]: userId = "", [IDENTITY_KEY]: identity } = localData.all();
-      if (hostUser.id !== userId && (userId || identity)) reset();
-      localData.put(USER_KEY, hostUser.id);
-      post("identify", { who: hostUser });
-      restore();
-      load();
+      pageUser.identify(user || {});
+      if (!root.isConnected) identifyBeforeBoot();
+      applyUser();
+    },
+
+    update(details) {
+      pageUser.update(details || {});
+      const who = pageUser.toMessage();
+      if (who) post("identify", { who, isUpdate: true });
+    },
+
+    hide() {
+      methods.close();
+      setHidden(true);
+    },
+
+    show() {
+      expectBoot("show");
+      setHidden(false);
     },
 
     open: () => open(false),
@@ -352,7 +442,7 @@
       isOpen = false;
       rememberOpen();
       root.removeAttribute("restored");
-      backButton.leave();
+      backButton.abandon();
       render();
       if (hadFocus) for (const el of [launcher, lastFocused]) el.focus();
       post("close");
@@ -363,8 +453,9 @@
 
     shutdown() {
       methods.close();
-      reset();
-      hostUser = formerUser = null;
+      unload();
+      storage.clear();
+      pageUser.set(null);
       root.remove();
     },
 
@@ -378,15 +469,26 @@
     },
   };
 
-  /** @type {(call: any) => void} */
-  const run = ([name, ...args]) => methods[name](...args);
+  /** @param {any} call */
+  function run([name, ...args]) {
+    const names = Object.keys(methods);
+    if (names.includes(name)) return methods[name](...args);
+    emit("error", { code: "unknown_call", message: `no call "${name}"; expected one of ${names}` });
+  }
 
   function start() {
     const queued = (page.zmqchat && page.zmqchat.q) || [];
     page.zmqchat = (/** @type {any} */ ...call) => run(call);
     page.zmqchat.q = { push: run }; // for callers that still hold the stub function
     if (boot !== "manual") methods.boot();
-    for (const call of queued) run(call);
+    for (const call of queued) {
+      try {
+        run(call);
+      } catch (error) {
+        // The caller cannot catch it, and the remaining calls must still run.
+        emit("error", { code: "bad_argument", message: `${call[0]}: ${error}` });
+      }
+    }
   }
 
   /** Client-side navigation can run the script tag again, even after `shutdown`. */

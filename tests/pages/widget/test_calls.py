@@ -1,0 +1,60 @@
+"""The widget's calls in single-page apps."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.browser.sites import open_page, who
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+# Returns how often the widget went back. That is asynchronous, and would undo the route change.
+CALL_AND_NAVIGATE = """async (call) => {
+    let count = 0;
+    history.back = () => (count += 1);
+    zmqchat("open");
+    zmqchat(call);
+    history.pushState(history.state, "", `/after-${call}`);
+    await new Promise((resolve) => setTimeout(resolve));
+    return count;
+}"""
+
+
+def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
+    calls = f"""zmqchat("no-such-call"); zmqchat("update", {{ fields: {{ big: 1n }} }});
+        zmqchat("identify", {who("kim", "Kim")}); zmqchat("open");"""
+    widget = open_page(windows, shop.origin + shop.page(calls))
+    widget.say("from Kim")
+    assert [error["code"] for error in widget.said("error")] == ["unknown_call", "bad_argument"]
+    widget.box.fill("a draft")
+    with widget.page.expect_response(lambda one: "kim@" in (one.request.post_data or "")):
+        widget.call("update", {"email": "kim@example.com"})
+    with widget.page.expect_response(lambda one: "Plan" in (one.request.post_data or "")):
+        widget.call("update", {"fields": {"Plan": "pro"}})
+    said = agent.request("/api/customers/shop:kim")["said"]
+    assert (said["email"], said["fields"]) == ("kim@example.com", {"Plan": "pro"})
+
+    widget.close()
+    agent.say("for Kim", to="shop:kim")
+    expect(widget.card).to_be_visible()
+    widget.call("hide")
+    expect(widget.card).to_be_hidden()
+    expect(widget.launcher).to_be_hidden()
+    widget.call("show")
+    expect(widget.card).to_be_visible()
+    widget.launcher.click()
+    expect(widget.box).to_have_value("a draft")
+
+    widget.call("shutdown")
+    widget.call("identify", {"id": "kim"})
+    widget.call("open")
+    assert [error["code"] for error in widget.wait_for("error", 4)[2:]] == ["not_booted"] * 2
+    assert widget.kept() == []
+
+
+def test_closing_on_a_phone_does_not_undo_a_route_change(windows, shop):
+    page = open_page(windows, shop.origin + shop.page()).page
+    page.set_viewport_size({"width": 390, "height": 800})
+    for call in ("close", "hide", "shutdown"):
+        assert page.evaluate(CALL_AND_NAVIGATE, call) == 0, call

@@ -1,0 +1,115 @@
+"""Expired site tokens, `getToken`, and the end of a guest's chat."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.widget.site_users import END_IDENTITY, make_token
+from tests.support.browser.sites import SECRET, open_page, shop_server
+from tests.support.browser.traffic import wait_for
+from tests.support.cluster_processes import ClusterProcesses
+from zmqchat.protocol.client_events import Key
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def page_of(shop, token, get_token="undefined"):
+    call = f'zmqchat("identify", {{ token: "{token}", getToken: {get_token} }})'
+    return shop.origin + shop.page(call)
+
+
+def test_get_token_replaces_an_expired_token_and_identity(windows, shop):
+    windows.expect_outage()
+    expired = make_token("shop:gil", is_expired=True)
+    address = page_of(shop, expired, f'async () => "{make_token("shop:gil")}"')
+    widget = open_page(windows, address)
+    widget.call("open")
+    widget.say("from Gil")
+    assert widget.user == "shop:gil"
+    widget.page.evaluate(END_IDENTITY)
+    widget.page.reload()
+    widget.sees("from Gil")
+    assert widget.said("error") == []
+
+    widget.page.evaluate(END_IDENTITY)
+    widget.page.goto(page_of(shop, expired, f'() => "{make_token("shop:hal")}"'))
+    expect(widget.frame.locator("#who")).to_have_text("hal")
+    assert "shop:gil" not in widget.page.evaluate("JSON.stringify(localStorage)")
+
+
+def test_a_guest_chat_lasts_until_it_is_done_and_read(windows, shop, agent):
+    windows.expect_outage()
+    expired = make_token("shop:ivy", is_expired=True)
+    widget = open_page(windows, page_of(shop, expired, "() => Promise.reject(new Error('down'))"))
+    widget.call("open")
+    widget.say("Ivy's question")
+    assert [error["code"] for error in widget.said("error")] == ["token_failed", "unauthenticated"]
+    guest = widget.user
+
+    def read(text):
+        widget.sees(text)
+        mark = {"reader": guest, "seq": agent.sees(text)["seq"]}.items()
+        wait_for(
+            widget.page, 1, lambda: [1 for one in agent.received(Key.READ) if mark <= one.items()]
+        )
+
+    agent.say("which order?", to=guest)
+    read("which order?")
+    widget.page.goto(page_of(shop, make_token("shop:ivy")))
+    widget.sees("which order?")  # read, but not done
+    widget.close()
+    agent.say("found it", to=guest)
+    agent.mark_done(guest, "found it")
+    widget.page.reload()
+    widget.is_labelled("Open chat, 1 unread")  # done, but not read
+    widget.call("open")
+    read("found it")
+    widget.page.reload()
+    expect(widget.frame.locator("#who")).to_have_text("ivy")
+    assert widget.user == "shop:ivy"
+
+
+def test_a_guests_sign_in_is_reported_without_opening_the_chat(windows, shop):
+    """The first report fails, so the next page repeats it."""
+    windows.expect_outage()
+    widget = open_page(windows, shop.origin + shop.page())
+    page = widget.page
+    widget.call("open")
+    widget.say("I cannot sign in")
+    guest = widget.user
+    widget.close()
+    held = []
+    page.route("**/signed-in", held.append)
+    page.goto(page_of(shop, make_token("shop:jon")))
+    wait_for(page, 1, held)
+    page.goto(shop.origin + shop.page())
+    held[0].abort()
+    page.unroute("**/signed-in")
+    with page.expect_response("**/signed-in") as report:
+        widget.call("identify", {"token": make_token("shop:jon")})
+    assert report.value.ok
+    assert guest.split("@")[0] in report.value.url
+    page.wait_for_function(f"() => !JSON.stringify(localStorage).includes({json.dumps(guest)})")
+    expect(widget.launcher).to_have_attribute("aria-expanded", "false")
+
+
+def test_without_guests_the_chat_waits_for_a_token(windows, tmp_path):
+    windows.expect_outage()
+    (tmp_path / "shop.secret").write_text(SECRET)
+    with (
+        shop_server(tmp_path) as shop,
+        ClusterProcesses(tmp_path, nodes=1, auth=shop.settings(identity="required")) as cluster,
+    ):
+        shop.nodes = cluster.urls
+        shop.chat = cluster.urls[0]
+        expired = make_token("shop:lou", is_expired=True)
+        widget = open_page(windows, page_of(shop, expired, "() => window.token"))
+        widget.wait_for("error", 2)
+        widget.page.evaluate("(token) => { window.token = token; }", make_token("shop:lou"))
+        widget.call("open")
+        widget.say("from Lou")
+        assert widget.user == "shop:lou"
+        windows.close()

@@ -1,0 +1,142 @@
+"""Runs the manual's recipes, with the real React and Turbo."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.widget.site_users import make_token
+from tests.support.browser.sites import STUB, Widget
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+ROOT = Path(__file__).parents[3]
+LIBRARIES = ROOT / ".venv/javascript/node_modules"
+MANUAL = (ROOT / "docs/developers/embed.md").read_text(encoding="utf-8")
+# Only development builds run effects twice in StrictMode.
+REACT = ("react/umd/react.development.js", "react-dom/umd/react-dom.development.js")
+TURBO = ("@hotwired/turbo/dist/turbo.es2017-umd.js",)
+RENDER = """(props) => ReactDOM.flushSync(() => {
+    window.app ??= ReactDOM.createRoot(document.querySelector("main"));
+    const chat = props && React.createElement(SupportChat, props);
+    app.render(React.createElement(React.StrictMode, null, chat));
+})"""
+
+
+def find_code(function):
+    blocks = re.findall(r"```js\n(.*?)```", MANUAL, re.DOTALL)
+    (code,) = (block for block in blocks if f"function {function}(" in block)
+    return code
+
+
+class App:
+    """A site that uses a recipe, and its session."""
+
+    def __init__(self, shop, function, libraries=(), boot="manual"):
+        if not all((LIBRARIES / name).is_file() for name in libraries):
+            pytest.skip("needs the npm packages that scripts/javascript installs")
+        self.shop = shop
+        self.user = None
+        self.head = "".join(f'<script src="/npm/{name}"></script>' for name in libraries)
+        self.head += f"""<title>App</title><link rel="icon" href="data:,">
+            <script>{STUB}{find_code("getToken")}{find_code(function)}</script>
+            <script async src="{shop.chat}/widget.js" data-site="shop"
+                data-boot="{boot}"></script>"""
+
+    def page(self):
+        user = f'data-user-id="{self.user}"' if self.user else ""
+        html = f"<!doctype html><head>{self.head}</head><body {user}><main></main></body>"
+        return self.shop.origin + self.shop.put(html)
+
+    def open(self, windows):
+        def prepare(page):
+            page.route("**/chat-token", self.send_token)
+            page.route("**/npm/**", self.send_library)
+
+        return Widget(windows.page(self.page(), prepare=prepare))
+
+    def send_token(self, route):
+        if self.user:
+            route.fulfill(body=make_token(f"shop:{self.user}"))
+        else:
+            route.fulfill(status=401)
+
+    def send_library(self, route):
+        path = LIBRARIES / route.request.url.split("/npm/")[1]
+        route.fulfill(body=path.read_bytes(), content_type="text/javascript; charset=utf-8")
+
+
+def test_react(windows, shop):
+    app = App(shop, "SupportChat", REACT)
+    widget = app.open(windows)
+    page = widget.page
+    page.evaluate(RENDER, {"userId": None})
+    widget.launcher.click()
+    widget.say("from a guest")
+    page.evaluate(RENDER, None)
+    expect(widget.launcher).to_be_hidden()
+    expect(widget.iframe).to_be_hidden()
+    page.reload()
+    page.evaluate(RENDER, {"userId": None})
+    widget.launcher.click()
+    widget.sees("from a guest")
+
+    app.user = "rea"
+    page.evaluate(RENDER, {"userId": "rea"})
+    widget.launcher.click()
+    widget.say("from Rea")
+    page.reload()
+    page.evaluate(RENDER, {})  # the session is loading
+    assert widget.user == "shop:rea"
+    page.evaluate(RENDER, {"userId": None})
+    widget.launcher.click()
+    expect(widget.frame.locator("#who")).to_contain_text("Visitor")
+
+
+def test_turbo(windows, shop):
+    windows.expect_outage()  # the browser logs the 401
+
+    def visit():
+        script = """(url) => new Promise((resolve) => {
+            addEventListener("turbo:load", () => resolve());
+            Turbo.visit(url);
+        })"""
+        widget.page.evaluate(script, app.page())
+
+    app = App(shop, "identifyUser", TURBO, boot="")
+    app.user = "tom"
+    widget = app.open(windows)
+    widget.launcher.click()
+    widget.say("from Tom")
+    assert widget.user == "shop:tom"
+    frame = widget.iframe.element_handle()
+    visit()
+    assert frame.evaluate("(frame) => frame.isConnected")
+
+    app.user = None  # the session has timed out
+    visit()
+    widget.say("from the next person")
+    with widget.page.expect_response("**/chat-token"):
+        widget.page.go_back()  # to Tom's page, from Turbo's cache
+    widget.sees("from the next person")
+    expect(widget.bubble("from Tom")).to_have_count(0)
+
+
+def test_cookie_consent(windows, shop):
+    app = App(shop, "onConsent")
+    app.user = "cora"
+    widget = app.open(windows)
+    page = widget.page
+    page.evaluate('zmqchat("identify", { id: "cora", getToken: () => (window.wasAsked = true) })')
+    assert widget.kept() == []
+    assert page.evaluate("window.wasAsked") is None
+    page.evaluate("onConsent(true, 'cora')")
+    widget.launcher.click()
+    widget.say("from Cora")
+    assert widget.user == "shop:cora"
+    page.evaluate("onConsent(false, 'cora')")
+    expect(widget.launcher).to_have_count(0)
+    assert widget.kept() == []

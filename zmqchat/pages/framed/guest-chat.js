@@ -1,0 +1,55 @@
+/** The end of a guest's chat when the guest signs in to the site. */
+
+import { desk, nodes } from "../chat/session.js";
+import { conversationPath } from "../client/chat-api.js";
+import { Credentials } from "../client/credentials.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
+import { hasLocalData } from "../compose/clear-local-data.js";
+import { readAccount, SIGNED_IN_PREFIX } from "../customer/ownership.js";
+import { Api } from "../net/api.js";
+import { browserStorage } from "../ui/browser/storage.js";
+
+/**
+ * Whether a guest loses nothing by leaving: the chat is empty, or it is done and has been read.
+ * @param {{user: string, token: string}} guest
+ * @param {boolean} isOnScreen whether the guest may still be reading
+ */
+export async function canLeave({ user, token }, isOnScreen) {
+  const api = makeApi(token);
+  try {
+    const { lastSeq, customerReadSeq } = await api.getReadState(user);
+    if (lastSeq > 0) {
+      if (isOnScreen || !(await api.getContactStatus(user)).done) return false;
+      const { messages, hasMore } = await api.history(user, { after: customerReadSeq });
+      if (hasMore || messages.some((one) => one.sender === desk && !one.withdrawn)) return false;
+    }
+    return !hasLocalData(user);
+  } catch (error) {
+    rethrowUnexpected(error);
+    return false;
+  }
+}
+
+/** Notify the desk of guests who have signed in. After a failure, the next page tries again. */
+export async function reportSignIns() {
+  for (const key of browserStorage.keys(SIGNED_IN_PREFIX)) {
+    const identity = browserStorage.get(key);
+    const guest = readAccount(identity);
+    const request = { path: `${conversationPath(guest)}/signed-in`, body: {}, keepalive: true };
+    try {
+      if (guest) await makeApi(JSON.parse(identity).token).request(request);
+    } catch (error) {
+      rethrowUnexpected(error);
+      if (!(error instanceof Refused)) return;
+      if (error.code === "not_found") continue; // Upgrade from 0.5: its nodes lack the route.
+    }
+    browserStorage.set(key, "");
+  }
+}
+
+/** @param {string} token */
+function makeApi(token) {
+  const credentials = new Credentials(true);
+  credentials.setBearerToken(token);
+  return new Api(nodes, credentials);
+}
