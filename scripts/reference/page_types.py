@@ -9,3 +9,4 @@ if __name__ == "__main__":
     keys = (repr(key) for name in PAGE_CATALOGUES for key in read_catalogue("en", name))
     print(f"type CatalogueKey = {' | '.join(keys)};")
     print('type ApiSchemas = import("./openapi.js").components["schemas"];')
+    print('type ApiPaths = import("./openapi.js").paths;')

@@ -141,6 +141,25 @@ export class ChatApi {
     return this.withCredentials((node, auth) => sendOnce(node, request, auth), request.signal);
   }
 
+  /**
+   * Send a request to one node. If it fails, the next request goes to another.
+   * @param {RestRequest} request one that may have taken effect although no response arrived
+   */
+  requestOnce(request) {
+    const failure = new AbortController();
+    return this.withCredentials(async (node, auth) => {
+      try {
+        return await sendOnce(node, request, auth);
+      } catch (error) {
+        if (error instanceof Unreachable) {
+          failure.abort();
+          if (!request.signal?.aborted) this.#nodes.markFailed(node);
+        }
+        throw error;
+      }
+    }, failure.signal);
+  }
+
   /** @param {RestRequest} request one that must carry no credentials */
   requestPublic(request) {
     return this.#withFailover(

@@ -24,10 +24,16 @@
 
 import { estimateServerTime } from "./clock.js";
 
+// The short timeout finds a dead node quickly. After it has expired, requests get the long one for a
+// while, or nothing would ever load on a slow network.
 const RESPONSE_TIMEOUT_MS = 4000;
+const SLOW_RESPONSE_TIMEOUT_MS = 12_000;
+const SLOW_PERIOD_MS = 60_000;
 const TOO_MANY_REQUESTS = 429;
 const GATEWAY_STATUSES = [502, 503];
 export const MAX_BALANCER_RETRIES = 4;
+
+let lastSlowTime = -Infinity;
 
 export class Refused extends Error {
   /**
@@ -129,7 +135,9 @@ export function checkResponse(node, status, result, headers) {
  * @returns {Promise<[Response, any]>} the response and its parsed body
  */
 async function fetchJson(url, request, { credentials, headers }) {
-  const { body, keepalive, signal, timeoutMs = RESPONSE_TIMEOUT_MS, timeoutCode } = request;
+  const startTime = performance.now();
+  const usualMs = startTime - lastSlowTime < SLOW_PERIOD_MS ? SLOW_RESPONSE_TIMEOUT_MS : RESPONSE_TIMEOUT_MS;
+  const { body, keepalive, signal, timeoutMs = usualMs, timeoutCode } = request;
   const controller = new AbortController();
   const abort = () => controller.abort();
   const timer = setTimeout(abort, timeoutMs);
@@ -156,6 +164,8 @@ async function fetchJson(url, request, { credentials, headers }) {
     throw new Unreachable(`${url.origin}: ${error}`);
   } finally {
     clearTimeout(timer);
+    const isSlow = performance.now() - startTime > RESPONSE_TIMEOUT_MS * 0.9; // timers are not exact
+    if (isSlow && !request.timeoutMs) lastSlowTime = performance.now();
     signal?.removeEventListener("abort", abort);
   }
 }

@@ -26,6 +26,9 @@
  */
 
 import { storeAddressProof } from "./address-proof.js";
+import { Changes } from "./changes.js";
+import { refreshAll } from "./resource.js";
+import { fillRoute } from "./routes.js";
 import { ChatApi, conversationPath } from "../client/chat-api.js";
 import { Unreachable, sendRequest } from "../client/rest.js";
 
@@ -35,6 +38,19 @@ const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 const REPLIES_TIMEOUT_MS = 15_000; // they can have megabytes
 
 export class Api extends ChatApi {
+  changes = new Changes((request) => this.requestOnce(request), refreshAll);
+
+  /**
+   * @template {import("./routes.js").Route<"get">} R
+   * @param {R} route
+   * @param {import("./routes.js").Params<ApiPaths[R]["get"]>
+   *   & Omit<import("../client/rest.js").RestRequest, "path" | "body">} [options]
+   * @returns {Promise<import("./routes.js").Result<ApiPaths[R]["get"]>>}
+   */
+  get(route, options) {
+    return this.request({ ...options, path: fillRoute(route, options?.params) });
+  }
+
   /**
    * Set, read or delete the identity cookie on the node that served the page.
    * @param {"keep" | "use" | "drop"} action set, read or delete, respectively

@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setImmediate as drainPromises } from "node:timers/promises";
+
+import { RateLimited, Refused, Unreachable } from "../../zmqchat/pages/client/rest.js";
+import { Changes, OutcomeUnknown } from "../../zmqchat/pages/net/changes.js";
+import { refreshAll, Resource } from "../../zmqchat/pages/net/resource.js";
+
+const lost = (count) => Array.from({ length: count }, () => new Unreachable("timeout"));
+
+/** Each request fails with the next error, and each pause lasts 20 s. */
+function openChanges(errors) {
+  const seen = { sent: [], reloads: 0 };
+  let time = 0;
+  const sleep = async () => {
+    time += 20_000;
+  };
+  const sendOnce = async ({ path, body }) => {
+    seen.sent.push(`${path} ${body.act}`);
+    if (errors.length > 0) throw errors.shift();
+    return body.act;
+  };
+  const changes = new Changes(sendOnce, () => seen.reloads++, { now: () => time, sleep });
+  const send = (repeat, act = "add") =>
+    changes.send("/{user}", { params: { user: "a/b" }, body: { act }, repeat });
+  return { changes, send, seen };
+}
+
+for (const [repeat, isUpgraded, attempts] of [
+  ["never", true, 1],
+  ["if-upgraded", false, 1],
+  ["if-upgraded", true, 3],
+  ["safe", false, 3],
+]) {
+  test(`"${repeat}" (upgraded: ${isUpgraded}) is unknown after ${attempts} attempts`, async () => {
+    const { changes, send, seen } = openChanges(lost(9));
+    changes.isUpgraded = isUpgraded;
+    await assert.rejects(send(repeat), OutcomeUnknown);
+    assert.deepEqual([seen.sent.length, seen.reloads], [attempts, 1]);
+  });
+}
+
+test("a note is repeated beyond a minute, and the page knows that it is still trying", async () => {
+  const { changes, send } = openChanges(lost(9));
+  const counts = [];
+  changes.watchers.add(() => counts.push(`${changes.pendingCount}/${changes.retryingCount}`));
+  assert.equal(await send("until-done"), "add");
+  assert.deepEqual(counts, ["1/0", "1/1", "0/0"]);
+});
+
+test("a rate limit is a refusal only if no earlier attempt may have worked", async () => {
+  const limited = new RateLimited("slow down", 1);
+  await assert.rejects(openChanges([limited]).send("safe"), RateLimited);
+  assert.equal(await openChanges([...lost(1), limited]).send("safe"), "add");
+});
+
+test("a second press joins the first, and a later change waits for its repeats", async () => {
+  const { send, seen } = openChanges(lost(1));
+  await Promise.all([send("safe"), send("safe"), send("safe", "remove")]);
+  assert.deepEqual(seen.sent, ["/a%2Fb add", "/a%2Fb add", "/a%2Fb remove"]);
+});
+
+function openResource(context) {
+  const requests = [];
+  const load = () => new Promise((resolve, reject) => requests.push({ resolve, reject }));
+  const resource = new Resource(load, () => {});
+  const respond = (index, result) => {
+    if (result instanceof Error) requests[index].reject(result);
+    else requests[index].resolve(result);
+    return drainPromises();
+  };
+  context.after(() => resource.close());
+  resource.open("ann");
+  return { resource, respond, shown: () => [resource.state, resource.data] };
+}
+
+test("a response belongs to the key that asked for it", async (context) => {
+  const { resource, respond, shown } = openResource(context);
+  resource.open("bob");
+  await respond(0, "Ann's");
+  assert.deepEqual(shown(), ["loading", undefined]);
+  await respond(1, "Bob's");
+  assert.deepEqual(shown(), ["loaded", "Bob's"]);
+});
+
+test("a failed load has no data, and recovers by itself", async (context) => {
+  const timer = context.mock.method(globalThis, "setTimeout", () => 0);
+  const { respond, shown } = openResource(context);
+  await respond(0, new Unreachable("timeout"));
+  assert.deepEqual(shown(), ["failed", undefined]);
+  timer.mock.calls[0].arguments[0]();
+  await drainPromises();
+  await respond(1, []);
+  assert.deepEqual(shown(), ["loaded", []]);
+});
+
+test("a refusal stands until a refresh", async (context) => {
+  const { resource, respond, shown } = openResource(context);
+  await respond(0, new Refused("no", "forbidden"));
+  assert.equal(resource.error.code, "forbidden");
+  refreshAll();
+  await respond(1, 0);
+  assert.deepEqual(shown(), ["loaded", 0]);
+});
+
+test("a slow load does not undo a newer change", async (context) => {
+  const { resource, respond } = openResource(context);
+  resource.set("ann", "saved");
+  await respond(0, "stale");
+  assert.equal(resource.data, "saved");
+  await respond(1, "fresh");
+  assert.equal(resource.data, "fresh");
+});

@@ -1,0 +1,122 @@
+/**
+ * The one way in which a page loads something. A resource is loading, loaded or failed, and has
+ * data only for its current key, so a late response never shows up under another one.
+ *
+ * If no node responds, it retries by itself. A refusal stands until the next `refresh`.
+ */
+
+import { CoalescedLoad } from "../client/coalesced-load.js";
+import { rethrowUnexpected } from "../client/rest.js";
+
+/** @type {Set<{refresh: () => unknown}>} */
+const openResources = new Set();
+
+/** Reload everything on the page, after a reconnect or a change with an unknown outcome. */
+export function refreshAll() {
+  for (const resource of openResources) resource.refresh();
+}
+
+/**
+ * @template Data
+ * @template [Key=string]
+ */
+export class Resource {
+  /** @type {Key | null} null while closed */
+  key = null;
+  /** @type {Data | undefined} undefined until loaded; it stays while a refresh runs or fails */
+  data = undefined;
+  /** @type {Error | null} why the last load failed */
+  error = null;
+  #load;
+  #onChanged;
+  /** @type {CoalescedLoad | null} one per key, so that a slow load delays no other key */
+  #loader = null;
+  #setCount = 0;
+
+  /**
+   * @param {(key: Key) => Promise<Data>} load must change nothing, since its result may be dropped
+   * @param {() => void} onChanged called after a response, a failure and `set`
+   */
+  constructor(load, onChanged) {
+    this.#load = load;
+    this.#onChanged = onChanged;
+  }
+
+  /** @returns {"loading" | "loaded" | "failed"} */
+  get state() {
+    if (this.data !== undefined) return "loaded";
+    return this.error ? "failed" : "loading";
+  }
+
+  /**
+   * Load the data of a key, and drop that of another one at once.
+   * @param {Key | null} key compared by identity; use "" if there is only one, and null to close
+   */
+  open(key) {
+    if (key === this.key) return this.refresh();
+    this.close();
+    if (key === null) return Promise.resolve();
+    /** @type {CoalescedLoad} */
+    const loader = new CoalescedLoad(() => this.#loadOnce(key, loader));
+    this.key = key;
+    this.#loader = loader;
+    openResources.add(this);
+    return this.refresh();
+  }
+
+  close() {
+    this.#loader?.stop();
+    this.#loader = null;
+    this.key = null;
+    this.data = undefined;
+    this.error = null;
+    openResources.delete(this);
+  }
+
+  /** Load again. Resolves once the data is newer than this call, is refused, or is closed. */
+  async refresh() {
+    this.#loader?.request().catch(rethrowUnexpected);
+    await this.#loader?.whenIdle();
+  }
+
+  /**
+   * Take newer data from a change's response or an event. A running load is repeated, since its
+   * response may be older.
+   * @param {Key} key nothing happens unless it is the current one
+   * @param {Data} data
+   */
+  set(key, data) {
+    if (key !== this.key) return;
+    this.#setCount += 1;
+    this.#show(data, null);
+  }
+
+  /**
+   * @param {Key} key
+   * @param {CoalescedLoad} loader
+   */
+  async #loadOnce(key, loader) {
+    const setCount = this.#setCount;
+    let data;
+    try {
+      data = await this.#load(key);
+    } catch (error) {
+      rethrowUnexpected(error);
+      if (loader === this.#loader) this.#show(this.data, error);
+      throw error;
+    }
+    if (loader !== this.#loader) return;
+    if (setCount === this.#setCount) this.#show(data, null);
+    else loader.request();
+  }
+
+  /**
+   * @param {Data | undefined} data
+   * @param {Error | null} error
+   */
+  #show(data, error) {
+    this.data = data;
+    this.error = error;
+    this.#onChanged();
+  }
+}
