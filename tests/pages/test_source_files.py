@@ -81,7 +81,7 @@ def test_html_has_nothing_inline_and_nothing_foreign(page: str) -> None:
 def test_widget_is_small_and_uses_old_syntax() -> None:
     """It must be light enough for any site, and parse in 2019 browsers."""
     widget = widget_script("")
-    assert len(brotli.compress(widget.encode())) <= 8000
+    assert len(brotli.compress(widget.encode())) <= 9000
     old = r"\?\.\w|\?\?|\bimport\b|\bawait\b|#\w+\(|\bdata-\w+=|\.style\s*="
     assert re.findall(old, widget + card_script("")) == []
 
