@@ -13,6 +13,8 @@ import { setServerTime } from "../client/clock.js";
 import { DisplayNames } from "./display-names.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
+import { showPendingChanges } from "../net/load-state.js";
+import { refreshAll } from "../net/resource.js";
 import { NodeList } from "../client/nodes.js";
 import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { StatusLine } from "../net/status.js";
@@ -138,6 +140,7 @@ export function startSession(user, options = {}) {
       setServerTime(data.time);
       if (data.renewal) credentials.setBearerToken(data.renewal);
       chat.connected();
+      refreshAll(); // also the first time: no event reports a change made before this connection
     },
     [KEY.STORAGE]: ({ data }) => status.showDelayed(!data.available),
     [KEY.ANNOUNCEMENT]: ({ data }) => showAnnouncement(data),
@@ -152,6 +155,7 @@ export function startSession(user, options = {}) {
     [KEY.READ]: ({ data }) => chat.onRead(data),
     [KEY.RESUME]: ({ data }) => chat.onResumed(data),
   };
+  showPendingChanges(api.changes);
   checkOnWake(connection);
   fitVisibleArea();
   connection.start();

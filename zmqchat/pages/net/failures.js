@@ -2,6 +2,7 @@
  * User-facing error messages. The server's texts are meant for operators and are only a fallback.
  */
 
+import { OutcomeUnknown } from "./changes.js";
 import { RateLimited, Refused, QueryTimeout, Unreachable } from "../client/rest.js";
 import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i18n.js";
 
@@ -29,6 +30,7 @@ export function describeError(error) {
     return count > 0 ? t("failed.retry_in", { count }) : t("failed.retry_later");
   }
   if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
+  if (error instanceof OutcomeUnknown) return t("failed.unknown");
   if (error instanceof Unreachable) return t("failed.unreachable");
   if (!(error instanceof Refused)) throw error;
   const key = error.reason && REASON_TEXTS[error.reason];
