@@ -28,6 +28,7 @@ from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import cookie_name
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
+from zmqchat.web.rest.upgrade import is_upgraded
 
 RECORD_USE_TIMEOUT_S = scaled(2.0)  # pages must load even while the database rejects writes
 
@@ -71,6 +72,7 @@ class SignedIn(msgspec.Struct, rename="camel"):
     teams: list[str]  # team ids
     leads: list[str]  # the teams that this account leads
     sso: bool  # the account is linked to the identity provider
+    upgraded: bool  # for staff: whether no running node has an older release
 
 
 class NewIdentity(msgspec.Struct, rename="camel"):
@@ -127,7 +129,7 @@ class AuthHandler(ApiHandler):
             self.set_auth_cookie(Purpose.COOKIE, renewed, lifetime_s)
 
     async def complete_sign_in(self, identity: Identity, sign_in: UserToken | None = None) -> None:
-        self.respond_with_account(identity, await self.set_sign_in_cookies(identity, sign_in))
+        await self.respond_with_account(identity, await self.set_sign_in_cookies(identity, sign_in))
 
     async def set_sign_in_cookies(
         self, identity: Identity, sign_in: UserToken | None = None
@@ -145,7 +147,7 @@ class AuthHandler(ApiHandler):
         )
         return authenticator.xsrf_token(sign_in)
 
-    def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
+    async def respond_with_account(self, identity: Identity, xsrf: str | None) -> None:
         fields = (identity.user, identity.role, identity.display_name, identity.has_password)
         viewer = self.services.teams.viewer(identity)
         teams, leads = sorted(viewer.teams), sorted(viewer.led_teams)
@@ -158,6 +160,7 @@ class AuthHandler(ApiHandler):
                 teams,
                 leads,
                 identity.is_sso_linked,
+                upgraded=identity.is_agent and await is_upgraded(self.services.store),
             )
         )
 
@@ -219,7 +222,7 @@ class MeHandler(AuthHandler):
             with contextlib.suppress(StoreUnavailable, TimeoutError):
                 async with asyncio.timeout(RECORD_USE_TIMEOUT_S):
                     await self.record_device_use(identity, DeviceUpdate())
-        self.respond_with_account(
+        await self.respond_with_account(
             identity, None if cookie is None else authenticator.xsrf_token(cookie)
         )
 
