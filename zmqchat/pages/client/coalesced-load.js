@@ -5,22 +5,29 @@
  * stale. A load is retried until a node responds.
  */
 
-import { QueryTimeout, Unreachable } from "./rest.js";
+import { QueryTimeout, rethrowUnexpected, Unreachable } from "./rest.js";
 
 const RETRY_MS = 2000;
 const SLOW_RETRY_MS = 20_000; // back off while the database is overloaded
 
 export class CoalescedLoad {
+  /** @type {Error | null} why the last load failed */
+  error = null;
   #load;
+  #onFailed;
   #isRunning = false;
   #isRequested = false;
   #isStopped = false;
   /** @type {(() => void)[]} */
   #idleWaiters = [];
 
-  /** @param {() => Promise<void>} load */
-  constructor(load) {
+  /**
+   * @param {() => Promise<void>} load
+   * @param {() => void} [onFailed] called after each failed attempt
+   */
+  constructor(load, onFailed) {
     this.#load = load;
+    this.#onFailed = onFailed;
   }
 
   /**
@@ -45,6 +52,15 @@ export class CoalescedLoad {
     if (this.#isRunning) return new Promise((resolve) => this.#idleWaiters.push(resolve));
   }
 
+  /**
+   * @param {boolean} hasData
+   * @returns {{state: "loading" | "loaded" | "failed", error: Error | null}}
+   */
+  getState(hasData) {
+    if (hasData) return { state: "loaded", error: this.error };
+    return { state: this.error ? "failed" : "loading", error: this.error };
+  }
+
   /** Prevent further loads and retries. */
   stop() {
     this.#isStopped = true;
@@ -54,7 +70,11 @@ export class CoalescedLoad {
     this.#isRequested = false;
     try {
       await this.#load();
+      this.error = null;
     } catch (error) {
+      rethrowUnexpected(error);
+      this.error = error;
+      this.#onFailed?.();
       if (!(error instanceof Unreachable)) throw error;
       this.#isRequested = true;
       const delayMs = error instanceof QueryTimeout ? SLOW_RETRY_MS : RETRY_MS;

@@ -32,8 +32,8 @@ import {
   mayReconnect,
 } from "./protocol.js";
 
-const WELCOME_TIMEOUT_MS = 5000;
-const RESPONSE_TIMEOUT_MS = 5000;
+const MIN_TIMEOUT_MS = 5000; // for a WELCOME or a pong
+const MAX_TIMEOUT_MS = 20_000;
 const STABLE_MS = 5000; // a connection that lasts this long resets the backoff
 const MAX_TICKET_RETRIES = 2; // consecutive retries after a rejected ticket
 const NO_CLOSE_FRAME = 1006;
@@ -62,6 +62,8 @@ export class Connection {
   #onlineSince = 0;
   #isAwaitingPong = false;
   #pingIntervalMs = 0;
+  #timeoutMs = MIN_TIMEOUT_MS;
+  #stepStartTime = 0; // of the address lookup, and then of the handshake
   #isDraining = false; // true between a DRAIN event and the reconnect
   /** @type {string | null} */
   #continueToken = null; // proves that the next connection continues the same login
@@ -138,6 +140,7 @@ export class Connection {
     this.#disconnect();
     const attempt = this.#attempt;
     if (!this.#polling) this.#setState({ name: "connecting", isBlocked: this.#isBlocked });
+    this.#stepStartTime = performance.now();
     try {
       const address = await this.#api.getSocketAddress(this.#user);
       if (attempt === this.#attempt) this.#open(address);
@@ -161,7 +164,16 @@ export class Connection {
       else this.#onClose(code, reason);
     };
     this.#socket = socket;
-    this.#schedule(() => this.#onUpgradeFailed(address), WELCOME_TIMEOUT_MS);
+    this.#adaptTimeout();
+    this.#schedule(() => this.#onUpgradeFailed(address), this.#timeoutMs);
+  }
+
+  /** Allow for the duration of the last step, or a slow network could never connect. */
+  #adaptTimeout() {
+    const now = performance.now();
+    const wantedMs = 3 * (now - this.#stepStartTime); // TCP, TLS and the upgrade
+    this.#timeoutMs = Math.min(Math.max(wantedMs, MIN_TIMEOUT_MS), MAX_TIMEOUT_MS);
+    this.#stepStartTime = now;
   }
 
   /** @param {string} address */
@@ -214,6 +226,7 @@ export class Connection {
 
   /** @param {import("./protocol.js").Welcome} welcome */
   #onWelcome(welcome) {
+    this.#adaptTimeout();
     this.#unblock();
     this.#rejectedTicketCount = 0;
     this.#continueToken = welcome.continue;
@@ -249,7 +262,7 @@ export class Connection {
   #ping() {
     this.#isAwaitingPong = true;
     this.send({ key: KEY.PING, data: {} });
-    this.#schedule(() => this.#onPingTimeout(), RESPONSE_TIMEOUT_MS);
+    this.#schedule(() => this.#onPingTimeout(), this.#timeoutMs);
   }
 
   #onPingTimeout() {

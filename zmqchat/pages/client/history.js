@@ -16,7 +16,7 @@ export class History {
   #onPage;
   #startSeq;
   #isClosed = false;
-  #newerLoader = new CoalescedLoad(() => this.#loadToEnd());
+  #newerLoader;
   #isLoadingOlder = false;
   #pendingReloads = 0;
 
@@ -25,12 +25,18 @@ export class History {
    * @param {Conversation} conversation
    * @param {(messages: Message[]) => void} onPage called after each page that was merged
    * @param {number} [startSeq] seq of the message to start at instead of the newest
+   * @param {() => void} [onFailed]
    */
-  constructor(api, conversation, onPage, startSeq = 0) {
+  constructor(api, conversation, onPage, startSeq = 0, onFailed = undefined) {
+    this.#newerLoader = new CoalescedLoad(() => this.#loadToEnd(), onFailed);
     this.#api = api;
     this.#conversation = conversation;
     this.#onPage = onPage;
     this.#startSeq = startSeq;
+  }
+
+  get loadState() {
+    return this.#newerLoader.getState(this.#conversation.isLoaded);
   }
 
   /** Stop loading because the conversation is no longer shown. */
@@ -81,9 +87,8 @@ export class History {
   async #loadToEnd() {
     const { isLoaded, oldestSeq } = this.#conversation;
     const reloads = this.#pendingReloads; // reloads requested after this point need another load
-    const startSeq = this.#startSeq;
-    this.#startSeq = 0;
-    if (startSeq && !isLoaded) await this.#loadAround(startSeq);
+    if (this.#startSeq && !isLoaded) await this.#loadAround(this.#startSeq);
+    this.#startSeq = 0; // only now, so that a retry still starts there
     /** @type {number | null} */
     let afterSeq = this.#conversation.contiguousSeq;
     if (isLoaded && oldestSeq > 0 && reloads > 0) afterSeq = Math.min(afterSeq, oldestSeq - 1);

@@ -39,7 +39,7 @@ export class OpenConversation {
    */
   constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, startSeq = 0) {
     this.#conversation = new Conversation(name);
-    this.#history = new History(api, this.#conversation, onPage, startSeq);
+    this.#history = new History(api, this.#conversation, onPage, startSeq, onChanged);
     this.#pendingResume = new PendingResume(send, () => this.#reload());
     this.#onChanged = onChanged;
     this.#onRefused = onRefused;
@@ -54,6 +54,10 @@ export class OpenConversation {
   /** The loaded messages and their paging state. */
   get state() {
     return this.#conversation;
+  }
+
+  get loadState() {
+    return this.#history.loadState;
   }
 
   /** Stop loading and resuming. */
