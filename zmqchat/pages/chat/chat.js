@@ -33,6 +33,7 @@ import { Composer } from "../compose/composer.js";
 import { watchMidnight } from "./days.js";
 import { byId, coalesce } from "../ui/dom.js";
 import { describeErrorCode } from "../net/failures.js";
+import { LOADED, showLoadState } from "../net/load-state.js";
 import { OpenConversation } from "../client/open-conversation.js";
 import { toStoredMessage } from "../client/outbox.js";
 import { Outgoing } from "../compose/outgoing.js";
@@ -244,6 +245,7 @@ export class Chat {
     this.#hasReplied = false;
     this.#targetRowKey = "";
     this.#thread.clear();
+    this.#showLoadState();
     this.#attachments.open(null);
     this.composer.text = "";
     this.replyBar.render();
@@ -453,7 +455,12 @@ export class Chat {
     this.#attachments.add([...moreFiles, ...files]);
   }
 
+  #showLoadState() {
+    showLoadState(byId("log", HTMLElement), this.#current?.loadState ?? LOADED, t("chat.log"));
+  }
+
   #renderNow() {
+    this.#showLoadState();
     this.replyBar.render();
     if (this.#current === null) return;
     const { name, messages, isLoaded, hasOlder, newestSeq } = this.#current.state;

@@ -139,6 +139,7 @@ export function startSession(user, options = {}) {
       reloadIfDatabaseReplaced(data.databaseEpoch);
       setServerTime(data.time);
       if (data.renewal) credentials.setBearerToken(data.renewal);
+      api.changes.isUpgraded = data.upgraded === true;
       chat.connected();
       refreshAll(); // also the first time: no event reports a change made before this connection
     },

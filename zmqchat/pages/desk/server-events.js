@@ -54,11 +54,7 @@ const handlers = {
     attention.connected(data);
     setup?.refresh();
     mentions?.connected(data.time);
-    reportErrors(directory?.reload());
-    reportErrors(entries.open(chat.name)); // notes and actions may have been missed
-    reportErrors(ownMessages.open(chat.name));
-    reportErrors(delivery.reload(chat.name));
-    if (chat.name !== null) reportErrors(details.onProfileChanged(chat.name));
+    directory?.start();
   },
   [KEY.OPEN]: (event) => reportErrors(presence.onChange(event)),
   [KEY.CLOSE]: (event) => reportErrors(presence.onChange(event)),

@@ -3,6 +3,7 @@
 import { watchTime } from "../shell/relative-time.js";
 import { closeStaleNotifications } from "./status/handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
+import { LOADED, showLoadState } from "../net/load-state.js";
 import { showEmptyPane } from "./empty-pane.js";
 import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation/conversation-head.js";
@@ -32,12 +33,15 @@ export function startRendering() {
   watchLanguage(render);
   watchTime(render);
   for (const type of ["focus", "blur"]) addEventListener(type, render);
+  render(); // the lists show progress before the first event
 }
 
 function renderNow() {
   lists.show(chat.name, inbox);
   byId("all-panel", HTMLElement).setAttribute("aria-busy", String(!inbox.isLoaded));
   showSelected(chat.name);
+  const logFrame = /** @type {HTMLElement} */ (byId("log", HTMLElement).parentElement);
+  showLoadState(logFrame, entries.state === "failed" ? entries : LOADED, t("search.notes"));
   const { isLoaded, people } = presence;
   const total = isLoaded ? t("desk.total", { count: people.size }) : "";
   setText(byId("online-total", HTMLElement), total);

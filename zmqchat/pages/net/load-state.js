@@ -9,6 +9,9 @@ import { Refused } from "../client/rest.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 
+/** @type {LoadState} */
+export const LOADED = { state: "loaded" };
+
 const SLOW_CHANGE_MS = 2000;
 const ANNOUNCEMENT_MS = 5000;
 

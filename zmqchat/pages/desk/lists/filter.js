@@ -69,6 +69,7 @@ function setFilter(filter) {
 }
 
 function dropDeletedLabel() {
+  if (labels.error) return;
   const { label, ...rest } = lists.filter;
   if (label && labels.all.every(({ id }) => String(id) !== label)) setFilter(rest);
 }

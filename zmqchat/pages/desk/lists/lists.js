@@ -22,6 +22,7 @@
  */
 
 import { serverNow } from "../../client/clock.js";
+import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";
@@ -142,7 +143,7 @@ export class Lists {
    */
   show(selected, inbox) {
     const { roster, presence } = this.#sources;
-    const { people, isLoaded } = presence;
+    const { people } = presence;
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#findWaiting();
@@ -152,7 +153,7 @@ export class Lists {
     const empty = {
       waiting: `${t("desk.nobody_waiting")} ${othersText}`,
       mine: t("desk.mine_empty"),
-      online: isLoaded ? t("desk.nobody_online") : "",
+      online: t("desk.nobody_online"),
       all: t("desk.all_empty"),
     };
     const unfiltered = this.#buildLists(this.#showsReserved ? [...this.waits.keys()] : waiting);
@@ -164,15 +165,18 @@ export class Lists {
       const isFiltered = (list === "all" ? roster.names : unfiltered[list]).length > 0;
       const emptyText = isFiltered ? t("people.no_match") : empty[list];
       const reservedNote = list === "waiting" ? othersText : "";
-      const footer = shown.length > 0 || !inbox.isLoaded ? reservedNote : emptyText;
+      const { isLoaded, loadState } = list === "online" ? presence : inbox;
+      // A line of progress would move the rows that have already arrived.
+      const isFilling = inbox.hasQueue && shown.length > 0 && loadState.state === "loading";
+      showLoadState(byId(`${list}-panel`, HTMLElement), isFilling ? LOADED : loadState, t(`desk.${list}`));
+      const footer = shown.length > 0 || !isLoaded ? reservedNote : emptyText;
       const toggleLabel = list === "waiting" && others.length > 0 ? toggleText : "";
       const moreLabel = hasMore ? t("people.more") : toggleLabel;
       const firstGroup = list === "waiting" ? shown.filter((name) => presence.isHere(name)) : [];
       this.#lists[list].show(shown, { selected, footer, moreLabel, firstGroup, isHeld: this.selection.isActive });
       const counted = list === "mine" ? shown.filter((name) => !this.#getCase(name)?.snoozed) : shown;
-      const isCounted = list === "online" ? isLoaded : inbox.isLoaded;
       const countText = formatCount(counted.length) + (hasMore ? "+" : "");
-      setText(byId(`${list}-count`, HTMLElement), isCounted ? countText : "");
+      setText(byId(`${list}-count`, HTMLElement), isLoaded ? countText : "");
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";

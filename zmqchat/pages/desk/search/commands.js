@@ -27,14 +27,12 @@
 import { staffName } from "../../shell/staff-name.js";
 import { names } from "../../chat/session.js";
 import { hasLeadAccess } from "../../net/account.js";
-import { describeError } from "../../net/failures.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { currentTheme } from "../../ui/theme.js";
-import { showError } from "../../ui/toasts.js";
 import { BULK_ACTIONS } from "../actions/bulk-actions.js";
 import { runBulkAction } from "../actions/bulk-bar.js";
-import { submitAction } from "../actions/case-actions.js";
+import { showFailure, submitAction } from "../actions/case-actions.js";
 import { DUPLICATE_COMMAND } from "../actions/duplicates.js";
 import { commonTimes, isTooLate } from "../actions/time-picker.js";
 import { ASSIST_COMMANDS } from "../assist/menu.js";
@@ -377,7 +375,7 @@ function listLabelChanges() {
       text: () => t("palette.choice", { command, choice: label.name }),
       argument: label.name,
       icon: "tag",
-      run: () => changeLabel(conversation, change, label).catch((error) => showError(describeError(error))),
+      run: () => showFailure(changeLabel(conversation, change, label)),
     });
   });
 }

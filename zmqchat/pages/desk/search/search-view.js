@@ -8,6 +8,7 @@
  * @typedef {ReturnType<typeof buildGroups>} SearchGroups
  */
 
+import { QueryTimeout, RateLimited, Unreachable } from "../../client/rest.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { describeError } from "../../net/failures.js";
@@ -15,6 +16,7 @@ import { buildGroups } from "./search-groups.js";
 import { SearchRequest } from "./search-request.js";
 
 const DEBOUNCE_MS = 250;
+const RETRY_MS = 5000;
 
 export class SearchView {
   request = new SearchRequest("");
@@ -123,7 +125,17 @@ export class SearchView {
       this.#isLoading = false;
     }
     this.#render();
+    this.#retryIfLost();
     this.#onLoaded?.();
+  }
+
+  #retryIfLost() {
+    const { error } = this.request;
+    const isOverloaded = error instanceof QueryTimeout || error instanceof RateLimited;
+    if (!(error instanceof Unreachable) || isOverloaded) return;
+    setTimeout(() => {
+      if (this.request.error === error) this.loadMore();
+    }, RETRY_MS);
   }
 }
 

@@ -18,6 +18,7 @@ const PAGE_SIZE = 500;
 const CATCH_UP_ROWS = 50; // the most conversations that a request may name
 
 export class Inbox {
+  hasQueue = false; // before that, only events add rows
   #api;
   #roster;
   #names;
@@ -36,7 +37,7 @@ export class Inbox {
   #discardOld = false;
   /** @type {Set<string>} the rows that `catchUp` has yet to request */
   #wanted = new Set();
-  #loader = new CoalescedLoad(() => this.#load());
+  #loader = new CoalescedLoad(() => this.#load(), () => this.#onChanged());
   #catchUpLoader = new CoalescedLoad(() => this.#catchUp());
 
   /**
@@ -77,6 +78,11 @@ export class Inbox {
     return this.#count > 0 || this.#isAtEnd;
   }
 
+  /** @returns {import("../../net/load-state.js").LoadState} */
+  get loadState() {
+    return this.#loader.getState(this.isLoaded);
+  }
+
   /** Load older conversations. */
   loadMore() {
     this.#targetCount = this.#count + BATCH_SIZE;
@@ -92,8 +98,9 @@ export class Inbox {
   /**
    * @param {number} label a label id; the newest page of conversations with this label is loaded
    */
-  async loadLabelled(label) {
-    this.#merge(await this.#api.conversations(undefined, PAGE_SIZE, undefined, label));
+  loadLabelled(label) {
+    const load = async () => this.#merge(await this.#api.conversations(undefined, PAGE_SIZE, undefined, label));
+    return new CoalescedLoad(load).request();
   }
 
   async #load() {
@@ -127,6 +134,7 @@ export class Inbox {
       // The top of the queue comes first. The rest is paged by time, because a row that rises in
       // the queue between two pages would be missed.
       const top = await this.#api.queue(PAGE_SIZE);
+      this.hasQueue = true;
       this.#onQueue?.(top);
       this.#merge(top);
       if (!top.hasMore) return;

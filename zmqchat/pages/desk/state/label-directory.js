@@ -6,28 +6,56 @@
  * @typedef {import("../../ui/label-chip.js").Label} Label
  */
 
-import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { Resource } from "../../net/resource.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { api } from "../../chat/session.js";
-import { render, reportErrors } from "../components.js";
+import { render } from "../components.js";
 
 const MAX_AGE_MS = 60_000;
 
 class LabelDirectory {
-  /** @type {Label[]} sorted by name */
-  all = [];
-  asksOnClose = false;
-  isInstalled = true; // until a node without labels says otherwise
-  /** @type {Set<() => void>} called after each load */
+  /** @type {Set<() => void>} called after each load, even a failed one */
   watchers = new Set([render]);
   /** @type {Set<number>} ids already looked up; a deleted label must cause only one reload */
   #requested = new Set();
   #requestedAt = performance.now();
-  #loader = new CoalescedLoad(() => this.#load());
+  #resource = new Resource(
+    () => nullIfNotFound(api.get("/api/labels")),
+    () => {
+      for (const watcher of this.watchers) watcher();
+    },
+  );
+
+  /** @returns {Label[]} sorted by name */
+  get all() {
+    return this.#resource.data?.data ?? [];
+  }
+
+  get asksOnClose() {
+    return this.#resource.data?.askLabel ?? false;
+  }
+
+  /** True until a node without labels says otherwise. */
+  get isInstalled() {
+    return this.#resource.data !== null;
+  }
+
+  get state() {
+    return this.#resource.state;
+  }
+
+  get error() {
+    return this.#resource.error;
+  }
+
+  /** Load for the first time. `refreshAll` covers later connections. */
+  start() {
+    if (this.#resource.key === null) this.reload();
+  }
 
   reload() {
     this.#requestedAt = performance.now();
-    reportErrors(this.#loader.request());
+    this.#resource.open("");
   }
 
   reloadIfStale() {
@@ -42,15 +70,6 @@ class LabelDirectory {
       this.#requested.add(id);
       return hits;
     });
-  }
-
-  async #load() {
-    const result = await nullIfNotFound(api.request({ path: "/api/labels" }));
-    this.isInstalled = result !== null;
-    if (result === null) return;
-    this.all = result.data;
-    this.asksOnClose = result.askLabel;
-    for (const watcher of this.watchers) watcher();
   }
 }
 

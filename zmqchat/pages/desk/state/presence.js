@@ -33,7 +33,7 @@ export class Presence {
   #fetchList;
   #names;
   #onChanged;
-  #loader = new CoalescedLoad(() => this.#load());
+  #loader = new CoalescedLoad(() => this.#load(), () => this.#onChanged());
 
   /**
    * @param {(node: string) => Promise<OnlineList>} fetchList
@@ -57,6 +57,11 @@ export class Presence {
     this.#node = { url, name };
     this.#lastReceivedVersion = 0;
     return this.#reload([]);
+  }
+
+  /** @returns {import("../../net/load-state.js").LoadState} */
+  get loadState() {
+    return this.#loader.getState(this.isLoaded);
   }
 
   /** Reload the list. Call when a user may have been removed without an event. */

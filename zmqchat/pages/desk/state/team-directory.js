@@ -5,16 +5,14 @@
  * @typedef {import("../../client/protocol.js").TeamInfo} TeamInfo
  */
 
-import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { Resource } from "../../net/resource.js";
 import { conversationOpened } from "./signals.js";
 
 const MAX_AGE_MS = 30_000;
 
 export class TeamDirectory {
-  /** @type {TeamInfo[]} */
-  all = [];
   #user;
-  #loader;
+  #resource;
   #requestedAt = -Infinity;
   /** @type {Set<string>} unknown ids that already caused a reload; they may be deleted teams */
   #requestedIds = new Set();
@@ -26,16 +24,31 @@ export class TeamDirectory {
    */
   constructor(user, api, onChanged) {
     this.#user = user;
-    this.#loader = new CoalescedLoad(async () => {
-      this.all = await api.teams();
-      onChanged();
-    });
+    this.#resource = new Resource(() => api.teams(), onChanged);
     conversationOpened.subscribe(() => this.reloadIfStale());
+  }
+
+  /** @returns {TeamInfo[]} */
+  get all() {
+    return this.#resource.data ?? [];
+  }
+
+  get state() {
+    return this.#resource.state;
+  }
+
+  get error() {
+    return this.#resource.error;
+  }
+
+  /** Load for the first time. `refreshAll` covers later connections. */
+  start() {
+    if (this.#resource.key === null) this.reload();
   }
 
   reload() {
     this.#requestedAt = performance.now();
-    return this.#loader.request();
+    return this.#resource.open("");
   }
 
   async reloadIfStale() {

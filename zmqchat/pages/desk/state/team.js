@@ -8,6 +8,7 @@
  * @typedef {import("../../client/protocol.js").Case} Case
  */
 
+import { Resource } from "../../net/resource.js";
 import { staffName } from "../../shell/staff-name.js";
 import { t } from "../../ui/i18n.js";
 
@@ -20,7 +21,7 @@ export class Team {
   #recentlyActive = new Set();
   #currentUser;
   #names;
-  #fetchTeam;
+  #resource;
   #onChanged;
 
   /**
@@ -33,8 +34,16 @@ export class Team {
   constructor(currentUser, names, fetchTeam, onChanged) {
     this.#currentUser = currentUser;
     this.#names = names;
-    this.#fetchTeam = fetchTeam;
+    this.#resource = new Resource(fetchTeam, () => this.#merge());
     this.#onChanged = onChanged;
+  }
+
+  get state() {
+    return this.#resource.state;
+  }
+
+  get error() {
+    return this.#resource.error;
   }
 
   /**
@@ -63,9 +72,14 @@ export class Team {
 
   /** @param {boolean} [discardOld] whether to forget colleagues who are no longer listed */
   async reload(discardOld = false) {
-    const colleagues = await this.#fetchTeam();
-    if (discardOld) this.#colleagues.clear();
-    for (const colleague of colleagues) this.#colleagues.set(colleague.user, colleague);
+    await this.#resource.open("");
+    if (!discardOld) return;
+    this.#colleagues.clear();
+    this.#merge();
+  }
+
+  #merge() {
+    for (const colleague of this.#resource.data ?? []) this.#colleagues.set(colleague.user, colleague);
     this.#names.setTeam([...this.#colleagues.values()]);
     this.#onChanged();
   }
