@@ -224,7 +224,8 @@ const session = startSession(account?.user ?? desk, {
   onEnded: (closeKind, cause) => {
     if (!account || cause === "signed_out") return; // the sign-out button handles the redirect
     if (closeKind === "banned") onDisabled(account.user);
-    if (closeKind === "signed-out" || closeKind === "unknown") leaveIfSignedOut();
+    // With another user's cookie, a new connection is forbidden.
+    if (closeKind === "signed-out" || closeKind === "unknown" || cause === "forbidden") leaveIfSignedOut();
   },
   onSignIn: account ? () => goToSignIn() : undefined,
 });

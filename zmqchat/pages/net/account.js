@@ -3,21 +3,38 @@
  * receives the cookie.
  *
  * @typedef {import("../client/protocol.js").Account} Account
+ * @typedef {"ended" | "disabled" | ""} SignOutReason "" needs no explanation
  */
 
-import { sendRequest } from "../client/rest.js";
+import { Refused, sendRequest } from "../client/rest.js";
+import { tabStorage } from "../ui/browser/storage.js";
 
 // Password hashing is deliberately slow, and other sign-ins may be queued.
 export const SIGN_IN_TIMEOUT_MS = 20_000;
 
 const SIGN_IN_PATH = "/sign-in";
+const REASON_KEY = "zmqchat-sign-out-reason";
+
+/** @type {string | undefined} */
+let pageUser;
+
+/**
+ * From now on, count another user's cookie as being signed out. The page then never learns that
+ * cookie's XSRF token, so it cannot change anything as that user.
+ * @param {string} user
+ */
+export function bindPageTo(user) {
+  pageUser = user;
+}
 
 /**
  * @returns {Promise<Account>} the signed-in account
  * @throws {import("../client/rest.js").Refused} if not signed in
  */
 export async function currentAccount() {
-  return (await requestOwnNode({ path: "/api/me" })).data;
+  const { data: account } = await requestOwnNode({ path: "/api/me" });
+  if (pageUser && account.user !== pageUser) throw new Refused("another user has signed in", "unauthenticated");
+  return account;
 }
 
 /**
@@ -54,8 +71,7 @@ export async function signOut(xsrf) {
 }
 
 /**
- * Send a POST request as the account that is signed in now. Another tab may have changed the
- * account since this page loaded.
+ * Send a POST request with the current cookie, which may be newer than the page.
  * @param {string} path
  * @param {object} body
  * @returns {Promise<string>} the account that made the request
@@ -69,15 +85,23 @@ export async function postSignedIn(path, body) {
 /**
  * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that the
  * Back button cannot reveal this page.
- * @param {boolean} [isDisabled] whether the account is disabled
+ * @param {SignOutReason} [reason]
  * @param {string} [path] the page to return to. The default omits the open conversation, because a
  *   different agent may sign in next.
  */
-export function goToSignIn(isDisabled = false, path = location.pathname.split("/c/")[0]) {
+export function goToSignIn(reason = "ended", path = location.pathname.split("/c/")[0]) {
   const next = `?next=${encodeURIComponent(path)}`;
   // The browser could still restore the desk from its back/forward cache, so reload in that case.
   addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
-  location.replace(`${SIGN_IN_PATH}${next}${isDisabled ? "&disabled" : ""}`);
+  tabStorage.set(REASON_KEY, reason);
+  location.replace(`${SIGN_IN_PATH}${next}`);
+}
+
+/** Return why this tab was sent to the sign-in page, only once. */
+export function takeSignOutReason() {
+  const reason = tabStorage.get(REASON_KEY);
+  tabStorage.set(REASON_KEY, "");
+  return reason;
 }
 
 /**

@@ -9,7 +9,9 @@
  * @property {() => number} countWaiting counts the agent's waiting customers
  */
 
-import { goToSignIn, signOut, currentAccount } from "../net/account.js";
+import { bindPageTo, goToSignIn, signOut, currentAccount } from "../net/account.js";
+import { LOADED, showLoadState } from "../net/load-state.js";
+import { allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData, hasLocalData } from "../compose/clear-local-data.js";
 import { confirmDialog } from "../ui/dialog.js";
@@ -24,6 +26,8 @@ const RENEW_MS = 3600_000;
 const SIGNED_IN = "zmqchat-signed-in";
 const SIGNED_OUT = "zmqchat-signed-out";
 
+let isSignOutWanted = false;
+
 /**
  * @param {string} name
  * @returns {BroadcastChannel | null} null if unsupported, as in Safari before 15.4
@@ -37,22 +41,38 @@ export function openBroadcast(name) {
  * @returns {Promise<Account>}
  */
 export async function requireSignIn() {
+  showLoadState(document.body, { state: "loading" }, document.title);
   for (;;) {
     try {
       const account = await currentAccount();
-      const tabs = openBroadcast(SIGNED_IN); // other tabs may not know the new cookie
-      tabs?.postMessage({ user: account.user, xsrf: account.xsrf });
-      tabs?.close();
+      showLoadState(document.body, LOADED, document.title);
+      bindPageTo(account.user);
+      announceSignIn(account);
       return account;
     } catch (error) {
       if (error instanceof Refused) {
-        goToSignIn(false, location.pathname);
+        goToSignIn("", location.pathname);
         return new Promise(() => {});
       }
       if (!(error instanceof Unreachable)) throw error;
+      showLoadState(document.body, { state: "failed", error }, document.title);
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
   }
+}
+
+/**
+ * Send the new cookie's token to the other tabs, and leave when one of them has another user.
+ * @param {Account} account
+ */
+function announceSignIn({ user, xsrf }) {
+  const tabs = openBroadcast(SIGNED_IN);
+  tabs?.postMessage({ user, xsrf });
+  tabs?.addEventListener("message", ({ data }) => {
+    if (data.user === user) return;
+    allowUnload(); // the other user must not be asked whether to stay on this page
+    leaveIfSignedOut();
+  });
 }
 
 /**
@@ -68,11 +88,10 @@ export function staySignedIn({ user }, credentials) {
   setInterval(async () => {
     try {
       const current = await currentAccount();
-      if (current.user !== user) location.reload(); // another tab signed in as a different user
       credentials.useCookie(current.xsrf);
     } catch (error) {
-      // If the session has expired, the next request reports it.
       rethrowUnexpected(error);
+      if (error instanceof Refused) await leavePage();
     }
   }, RENEW_MS);
 }
@@ -88,6 +107,7 @@ export function watchSignOut({ user }, connection, session) {
   const problem = byId("sign-out-problem", HTMLElement);
   const tabs = openBroadcast(SIGNED_OUT);
   const leave = () => {
+    isSignOutWanted = true;
     connection.stop("signed_out");
     clearLocalData(user);
     leavePage();
@@ -101,7 +121,7 @@ export function watchSignOut({ user }, connection, session) {
     button.disabled = true;
     try {
       const current = await currentAccount(); // another tab may have replaced the cookie
-      if (current.user === user) await signOut(current.xsrf);
+      await signOut(current.xsrf);
     } catch (error) {
       if (error instanceof Unreachable) {
         button.disabled = false;
@@ -109,7 +129,7 @@ export function watchSignOut({ user }, connection, session) {
         problem.textContent = t("desk.still_signed_in");
         return;
       }
-      if (!(error instanceof Refused)) throw error; // Refused: the cookie is already invalid
+      if (!(error instanceof Refused)) throw error; // Refused: the cookie is invalid, or another user's
     }
     tabs?.postMessage(user);
     leave();
@@ -134,15 +154,15 @@ export async function leaveIfSignedOut() {
  */
 export function onDisabled(user) {
   clearLocalData(user);
-  leavePage(true);
+  leavePage("disabled");
 }
 
 /**
  * Close the system notifications, which quote customers, and go to the sign-in page.
- * @param {boolean} [isDisabled]
+ * @param {import("../net/account.js").SignOutReason} [reason]
  */
-export function leavePage(isDisabled = false) {
-  return closeNotifications().finally(() => goToSignIn(isDisabled));
+export function leavePage(reason = "ended") {
+  return closeNotifications().finally(() => goToSignIn(isSignOutWanted ? "" : reason));
 }
 
 /**

@@ -9,7 +9,7 @@
 import { describeFactorError } from "../shell/factors/dialogs.js";
 import { SUPPORTS_PASSKEYS } from "../shell/factors/passkeys.js";
 import { runSecondStep, signInWithPasskey } from "../shell/factors/sign-in.js";
-import { currentAccount, requestOwnNode, setFirstPassword, signIn } from "../net/account.js";
+import { currentAccount, requestOwnNode, setFirstPassword, signIn, takeSignOutReason } from "../net/account.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import {
@@ -60,7 +60,9 @@ byId("back", HTMLElement).addEventListener("click", () => showForm(signInForm));
 addEventListener("hashchange", () => {
   if (LINK_PATTERN.test(location.hash)) location.reload(); // a link was pasted into this tab
 });
-if (query.has("disabled")) {
+const signOutReason = takeSignOutReason();
+if (signOutReason === "ended") showError(signInForm, t("sign_in.ended"));
+if (signOutReason === "disabled") {
   showError(signInForm, t("status.closed", { reason: t("refused.disabled") }));
 }
 nameField.value ||= new URLSearchParams(location.hash.slice(1)).get("name") ?? ""; // from a QR code
