@@ -6,11 +6,14 @@ The driver holds no rules and no expectations. A call that the product refuses r
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import datetime
 import selectors
 import zoneinfo
 from typing import NamedTuple
 from unittest import mock
+
+from msgspec.structs import replace
 
 from tests.chat.two_nodes import Node
 from tests.features.importing.afterwards.old_tool import history, move_in
@@ -48,6 +51,7 @@ from zmqchat.store.cases import (
     case_events,
     cases,
     duplicates,
+    repeats,
     topics,
     visitor_sign_in,
 )
@@ -101,6 +105,7 @@ class Driver:
         self._loop.time = lambda: (self.now_ms - self._start_ms) / 1000 + selector.slept_s
         self._run = self._loop.run_until_complete
         self._sessions = {}
+        self.actions: list[tuple[str, case_events.Action]] = []  # accepted ones, with customers
         # On a busy machine, thousands of reads at low priority would take many minutes.
         self._priority = mock.patch.object(threads, "NICE", 0)
         self._priority.start()
@@ -278,8 +283,22 @@ class Driver:
         event = getattr(case_events, action)
         if "seen" in event.__struct_fields__:
             fields["seen"] = self.views()[customer].assignee
-        by = self._identity(agent)
-        self._run(self._node.cases.act(by, customer, event((agent, agent), **fields)))
+        fields["request_id"] = f"a{len(self.actions)}"
+        row = self._read(topics.find_conversation, customer)
+        fields["seen_version"] = row.case_version if row else None
+        request = event((agent, agent), **fields)
+        self._run(self._node.cases.act(self._identity(agent), customer, request))
+        self.actions.append((customer, request))
+
+    def repeat(self, customer: str, action: case_events.Action, *, is_late: bool) -> None:
+        """Send an action again. A late one is another request, made at the same version."""
+        if is_late:
+            action = replace(action, request_id="late")
+        with contextlib.suppress(repeats.AlreadyApplied):
+            self._run(self._node.cases.act(self._identity(action.by[0]), customer, action))
+
+    def case(self, customer: str):
+        return self._read(case_entries.read_case, customer)
 
     def close_duplicate(self, agent: str, customer: str, target: str, seq: int) -> None:
         action, viewer = (

@@ -463,6 +463,20 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         else:
             record.block(self.now_ms, by)
 
+    @event(4, age=st.integers(0, 3), is_late=seldom)
+    def repeat_action(self, age, is_late):
+        if age >= len(self.product.actions):
+            raise NothingToDo
+        customer, action = self.product.actions[-1 - age]
+        if self.now_ms - action.seen_version > DAY_MS:  # retention may have deleted its entry
+            raise NothingToDo
+        before = self.product.case(customer)
+        try:
+            self.product.repeat(customer, action, is_late=is_late)
+        except Refused as refused:
+            require(is_late or refused.code == "not_found", "a repeat was refused", refused)
+        require(self.product.case(customer) == before, "a repeat changed a case", before)
+
     @event(1, by=people, customer=customers)
     def note(self, by, customer):
         self.product.note(by, customer)

@@ -99,6 +99,8 @@ CONTINUED = step("chat_continues_by_mail")
 MARK = step("mark", by="anna", action="MarkUnanswered")
 LONG_SNOOZE = [step("snooze", by="anna", delay_ms=30 * MINUTE_MS, is_stale=False), *[LATER] * 3]
 SIGN_IN = step("visitor_signs_in")
+TAKE = step("reopen_or_take", by="anna", action="Take")
+REPEATS = [Step("repeat_action", {"age": 1, "is_late": is_late}) for is_late in (False, True)]
 STORIES = {
     "a visitor signs in during a snooze": [SNOOZE, SIGN_IN, LATER, ANSWER, LATER, LATER],
     "a visitor signs in after the reminder": [ANSWER, LATER, SIGN_IN, LATER, LATER],
@@ -221,6 +223,8 @@ STORIES = {
     "a mail crosses a letter": [MAIL, LETTER, MAIL, LATER],
     "snoozed during the hold": [MAIL, LETTER, UNTIL_REPLY, EXPIRY],
     "a forward is answered": [step("forward"), UNTIL_REPLY, step("forward_is_answered"), ANSWER],
+    "Take is repeated after Done": [TAKE, CLOSE, *REPEATS],
+    "Done is repeated after Take": [CLOSE, TAKE, *REPEATS],
     "filtered by agent": [CLOSE, Step("filter_statistics", {"agent": "anna"})],
 }
 

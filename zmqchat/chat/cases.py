@@ -46,6 +46,7 @@ from zmqchat.store.cases.case_events import (
     Take,
     Unblock,
 )
+from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.channels import blocking
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import ConversationState
@@ -87,7 +88,10 @@ class Cases:
         self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
 
     async def act(self, agent: Identity, conversation: str, action: Action) -> tuple[Case, Entry]:
-        """Apply an agent's action; raise `Refused` if another agent changed the case first."""
+        """Apply an agent's action; raise `Refused` if another agent changed the case first.
+
+        Raises `AlreadyApplied` for a repeat that leaves nothing to do.
+        """
         viewer = self._hub.get_viewer(agent)
         if isinstance(action, Block | Unblock):
             changes = await self._store.write(blocking.act, conversation, action, viewer)
@@ -97,7 +101,12 @@ class Cases:
             action = msgspec.structs.replace(action, note=self._store.mask(action.note))
         elif isinstance(action, Snooze):
             action = msgspec.structs.replace(action, reminder=self._store.mask(action.reminder))
-        change = await self._store.write(cases.act, conversation, action, viewer)
+        try:
+            change = await self._store.write(cases.act, conversation, action, viewer)
+        except AlreadyApplied as repeat:
+            if not repeat.is_newest:
+                raise
+            change = repeat.case, repeat.entry  # its node may have died before the steps below
         self.publish(conversation, *change)
         if isinstance(action, Reopen):
             self.publish_all(await self._store.write(duplicates.undo, conversation, action.by))

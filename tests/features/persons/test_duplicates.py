@@ -26,7 +26,9 @@ async def test_duplicate_is_shown_only_to_agents_who_may_see_it(tmp_path):
         await call(here, "root", f"{target}/case", {"act": "give", "team": "sales"})
         assert error_of(await refusal("anna", seq=0))[1] == "unread"
 
-        result = await call(here, "anna", f"{duplicate}/duplicate", {"of": ben, "seq": 1})
+        body = {"of": ben, "seq": 1, "clientId": "first"}
+        result = await call(here, "anna", f"{duplicate}/duplicate", body)
+        assert await call(here, "anna", f"{duplicate}/duplicate", body) == result
         assert (result["case"]["status"], result["entry"]["reason"]) == ("done", "duplicate")
         (shown,) = await call(here, "anna", f"{target}/references")
         assert (shown["conversation"], [one["msg"] for one in shown["messages"]]) == (

@@ -13,7 +13,9 @@ ANNA, NOW_MS = ("anna", "Anna"), 1_000_000
 
 
 def test_every_event_has_a_rule():
-    declared = {*events.Event.__subclasses__(), *events.Action.__subclasses__()} - {events.Action}
+    declared = {*events.Event.__subclasses__(), *events.Action.__subclasses__()} - {
+        events.Repeatable
+    }
     assert declared == case_rules._RULES.keys()
 
 

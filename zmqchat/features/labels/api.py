@@ -8,7 +8,7 @@ import msgspec
 
 from zmqchat.features.labels import queries
 from zmqchat.protocol.cases import Case
-from zmqchat.protocol.client_events import Number
+from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import topics
 from zmqchat.web.auth.rights import Right
@@ -63,13 +63,21 @@ class TopicLabelsHandler(ApiHandler):
         "/api/conversations/{user}/labels",
         Right.AGENT,
         "Add or remove labels of the current topic",
+        query={"version": Number},  # not in the body, where older nodes refuse unknown fields
         request=TopicLabelChange,
         response=Case,
     )
     async def post(self, user: str) -> None:
+        """If the case is newer than `version`, nothing changes.
+
+        Unless the labels are already as requested, that fails with the reason `case_changed`.
+        """
         conversation, store = await self.checked_conversation(user), self.services.store
         body = self.parse_body(TopicLabelChange)
-        case = await store.write(queries.apply, conversation, body.add, body.remove, self.viewer)
+        version = self.int_argument("version", 0, MAX_NUMBER)
+        case = await store.write(
+            queries.apply, conversation, body.add, body.remove, self.viewer, version
+        )
         self.services.chat.cases.publish(conversation, case)
         self.respond(await self.services.chat.queue.with_deadline(conversation, case))
 

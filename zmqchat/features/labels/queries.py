@@ -10,7 +10,7 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.names import is_blank, name_key, one_line
-from zmqchat.store.cases import case_entries, topics
+from zmqchat.store.cases import case_entries, cases, repeats, topics
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -78,11 +78,17 @@ def apply(
     add: Sequence[int],
     remove: Sequence[int] = (),
     viewer: Viewer = UNRESTRICTED,
+    version: int | None = None,
 ) -> Case:
     """Change the labels of a conversation's current topic."""
     database, where = transactions.database, ConversationTable.customer == customer
     with transactions.write() as now_ms:
         case_entries.check_access(database, viewer, customer)
+        if version is not None and cases.lock(database, customer).case_version > version:
+            case = case_entries.read_case(database, customer)
+            if set(add).issubset(case.labels) and set(remove).isdisjoint(case.labels):
+                return case
+            raise repeats.CaseChanged(case)
         case_entries.update_case(database, now_ms, where, {}, new_entries=0)
         conversation = topics.find_conversation(database, customer)
         topic_id = None if conversation is None else topics.sync(database, conversation)

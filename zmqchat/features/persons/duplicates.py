@@ -10,13 +10,13 @@ from zmqchat.protocol.cases import ReferenceReason
 from zmqchat.protocol.client_events import Message, Number
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.cases import cases, duplicates, references
+from zmqchat.store.cases import cases, duplicates, references, repeats
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations
-from zmqchat.web.api.desk import CaseResult, ZonedTime, to_ms
+from zmqchat.web.api.desk import CaseResult, RepeatableRequest, ZonedTime, to_ms
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -25,7 +25,7 @@ MAX_MESSAGES = 20  # of one duplicate
 MAX_TOTAL_CHARS = 1_000_000  # beyond this, older duplicates are listed without their messages
 
 
-class DuplicateRequest(msgspec.Struct, rename="camel"):
+class DuplicateRequest(RepeatableRequest, rename="camel"):
     """Closes a conversation as a duplicate."""
 
     of: str  # the conversation that stays open
@@ -59,7 +59,7 @@ class DuplicateHandler(ApiHandler):
         """Both must be open, and belong to one contact or to linked conversations.
 
         If the duplicate is unanswered, the other conversation waits from the earlier of both times.
-        `seq` and `seenTime` work as for `done`. The action `reopen` undoes it.
+        The other fields work as for `done`. The action `reopen` undoes it.
         """
         name, body = await self.checked_conversation(user), self.parse_body(DuplicateRequest)
         target = await self.checked_conversation(body.of)
@@ -72,10 +72,14 @@ class DuplicateHandler(ApiHandler):
             (self.caller.user, self.caller.display_name),
             self.services.teams.restricted,
         )
-        action = Close(by, body.seq, seen_at=to_ms(body.seen_time))
-        updates = await store.write(
-            duplicates.close, name, target, action, self.viewer, has_restricted_teams=restricted
-        )
+        action = body.make_repeatable(Close(by, body.seq, seen_at=to_ms(body.seen_time)))
+        try:
+            updates = await store.write(
+                duplicates.close, name, target, action, self.viewer, has_restricted_teams=restricted
+            )
+        except repeats.AlreadyApplied as repeat:
+            self.respond(CaseResult(repeat.case, repeat.entry))
+            return
         chat.cases.publish_all(updates)
         self.respond(CaseResult(*cases.with_entry(updates[0][1])))
 

@@ -159,7 +159,14 @@ class ScheduledAnswerCancelled(Event, frozen=True):
 # ``seen_at`` the time of the newest message or edit.
 
 
-class Action(Event, frozen=True):
+class Repeatable(Event, frozen=True, kw_only=True):
+    """An event whose request may arrive twice, or late; see `repeats`."""
+
+    request_id: str | None = None
+    seen_version: int | None = None
+
+
+class Action(Repeatable, frozen=True):
     """An agent's decision, which always adds an entry to the history."""
 
     by: Author

@@ -15,7 +15,7 @@ from zmqchat.protocol.cases import UNRATED_REASONS, Case, CaseAction, ClosingRea
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases import case_history, case_rules, topics
+from zmqchat.store.cases import case_history, case_rules, repeats, topics
 from zmqchat.store.cases.case_entries import (
     add_entry,
     check_access,
@@ -80,6 +80,10 @@ def apply(
     database, events, customer = transactions.database, transactions.events, row.customer
     before = read_state(transactions, row)
     change = case_rules.decide(before, event, now_ms)
+    if isinstance(event, Action):
+        repeats.check_version(database, customer, event)  # the rules' refusals say more
+        if change.entry is not None and event.request_id is not None:
+            change = replace(change, entry=replace(change.entry, client_id=event.request_id))
     _save_waits(database, row, before.waits, change.case.waits)
     columns, is_row = _to_columns(change.case), ConversationTable.id == row.id
     changed = {name: value for name, value in columns.items() if value != getattr(row, name)}
@@ -150,6 +154,7 @@ def act(
     # Blocking takes the exclusive lock, so no message from the customer is stored afterwards.
     with transactions.exclusive() if is_block else transactions.write() as now_ms:
         row = lock(transactions.database, conversation, viewer)
+        repeats.check_is_new(transactions.database, conversation, action)
         check_bot_action(transactions.database, row, action)
         if isinstance(action, Block | Unblock):
             accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=is_block)

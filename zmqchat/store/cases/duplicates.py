@@ -7,7 +7,15 @@ from peewee import fn
 
 from zmqchat.errors import InvalidField, NotApplicable
 from zmqchat.protocol.cases import ClosingReason, ReferenceReason
-from zmqchat.store.cases import case_history, case_rules, cases, references, topics, wait_rules
+from zmqchat.store.cases import (
+    case_history,
+    case_rules,
+    cases,
+    references,
+    repeats,
+    topics,
+    wait_rules,
+)
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import Close, DuplicateAdded, DuplicateRemoved, TargetMoved
 from zmqchat.store.cases.case_state import Author
@@ -35,6 +43,7 @@ def close(
     with transactions.write() as now_ms:
         rows = {name: cases.lock(database, name, viewer) for name in sorted((duplicate, target))}
         row, other = rows[duplicate], rows[target]
+        repeats.check_is_new(database, duplicate, action)
         if row.is_done:
             raise NotApplicable("case_done", "the conversation is already done")
         cases.check_bot_action(database, row, action)

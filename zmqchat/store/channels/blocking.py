@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from msgspec.structs import replace
 from peewee import fn
 
 from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases import cases
+from zmqchat.store.cases import cases, repeats
 from zmqchat.store.cases.case_events import Block, Unblock
 from zmqchat.store.cases.case_state import WaitEnd
 from zmqchat.store.channels import contacts
@@ -29,6 +30,9 @@ def act(
     changes = {}
     with transactions.exclusive() as now_ms:
         cases.lock(database, conversation, viewer)
+        repeats.check_is_new(database, conversation, action)
+        repeats.check_version(database, conversation, action)
+        action = replace(action, seen_version=None)  # the other threads have their own versions
         accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=is_block)
         _set_all(transactions, now_ms, address, is_block=is_block)
         for name in dict.fromkeys((conversation, *_list_affected(database, address, action))):

@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import datetime
-from typing import Annotated
+from typing import Annotated, TypeVar
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, NotApplicable, Refused
 from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.cases import case_entries, cases
+from zmqchat.store.cases import case_entries, cases, repeats
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.visibility import visible
@@ -25,13 +25,26 @@ from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
 
 ZonedTime = Annotated[datetime.datetime, msgspec.Meta(tz=True)]
+_Action = TypeVar("_Action", bound=events.Action)
 
 
 def to_ms(time: datetime.datetime | None) -> int | None:
     return None if time is None else round(time.timestamp() * 1000)
 
 
-class CaseActionRequest(msgspec.Struct, rename="camel"):
+class RepeatableRequest(msgspec.Struct, rename="camel", kw_only=True):
+    """The fields that make a case action safe to repeat."""
+
+    client_id: str | None = None
+    version: Number | None = None  # of the case that the agent saw
+
+    def make_repeatable(self, action: _Action) -> _Action:
+        if self.client_id is not None:
+            check_name(self.client_id, "clientId")
+        return msgspec.structs.replace(action, request_id=self.client_id, seen_version=self.version)
+
+
+class CaseActionRequest(RepeatableRequest, rename="camel"):
     """An agent's action on a case."""
 
     act: CaseAction
@@ -118,8 +131,13 @@ class CaseActsHandler(ApiHandler):
         `snooze` takes the case out of the queue until the customer writes, or until the time in
         `until`, at most a year ahead. Its `msg` is the reminder, and `seq` works as for `done`.
         Without `until`, an unanswered customer is snoozed for 24 hours.
+
+        A repeat with the same `clientId` changes nothing, and returns the current case with the
+        first entry. If the caller has lost access, it fails with the reason `already_applied`.
+        With `version`, the request fails with the reason `case_changed` if the case was closed or
+        acted on after that version. Messages, notes and labels do not count.
         """
-        conversation = await self.checked_conversation(user)
+        conversation = await self._check_access(user)
         body = self.parse_body(CaseActionRequest)
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
@@ -127,11 +145,33 @@ class CaseActsHandler(ApiHandler):
         bell, note = self.services.chat.bell, body.msg if body.act is CaseAction.ASSIGN else ""
         mentions = await bell.find_mentions(self.caller.user, note)
         action = body.to_event((self.caller.user, self.caller.display_name), mentions.recipients)
-        case, entry = await self.services.chat.cases.act(self.caller, conversation, action)
+        action = body.make_repeatable(action)
+        try:
+            case, entry = await self.services.chat.cases.act(self.caller, conversation, action)
+        except repeats.AlreadyApplied as repeat:
+            case = repeat.case
+            entry = repeat.entry
         if body.act is CaseAction.BLOCK:
             self.services.chat.revocation.recheck.run_soon()  # other nodes poll for the block
         case = await self.services.chat.queue.with_deadline(conversation, case)
         self.respond(CaseResult(case, entry, bell.build_mention_report(mentions, case)))
+
+    async def _check_access(self, user: str) -> str:
+        """A handover can end the caller's access, but its repeat must still learn the result."""
+        try:
+            return await self.checked_conversation(user)
+        except Refused as refused:
+            if refused.code is ErrorCode.NOT_FOUND and await self._is_repeat(user):
+                detail = "clientId: the action was applied, and you no longer have access"
+                raise NotApplicable("already_applied", detail, field="clientId") from None
+            raise
+
+    async def _is_repeat(self, user: str) -> bool:
+        client_id = self.parse_body(RepeatableRequest).client_id
+        if client_id is None:
+            return False
+        store = self.services.store
+        return await store.read(repeats.find_entry, user, self.caller.user, client_id) is not None
 
 
 class CaseEntriesHandler(ApiHandler):

@@ -14,10 +14,12 @@ from zmqchat.features.email.corrections import spam
 from zmqchat.features.email.intake import sender_rules
 from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.protocol.cases import Case, ClosingReason, Entry, Status
-from zmqchat.protocol.client_events import Number
+from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.store.cases.case_events import Close, Reopen
+from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.messages import conversations
+from zmqchat.web.api.desk import RepeatableRequest
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -37,7 +39,7 @@ class SenderRuleChange(msgspec.Struct):
     action: SenderAction | None
 
 
-class SpamRequest(msgspec.Struct, rename="camel"):
+class SpamRequest(RepeatableRequest, rename="camel"):
     """The newest message and edit that the agent has seen, as for the action `done`."""
 
     seq: Number | None = None
@@ -103,12 +105,18 @@ class SpamHandler(ApiHandler):
 
         A rule sets the sender's further e-mail aside. None is added for a form, for mail that came
         via another sender, for your own domains, or in place of a rule that a person chose.
+        `clientId` and `version` work as for `done`.
         """
         name, body = await self.checked_conversation(user), self.parse_body(SpamRequest)
         services, by = self.services, (self.caller.user, self.caller.display_name)
         seen_ms = round(body.seen_time.timestamp() * 1000) if body.seen_time else None
         close = Close(by, seq=body.seq, seen_at=seen_ms, reason=ClosingReason.SPAM)
-        case, entry = await services.chat.cases.act(self.caller, name, close)
+        close = body.make_repeatable(close)
+        try:
+            case, entry = await services.chat.cases.act(self.caller, name, close)
+        except AlreadyApplied as repeat:
+            self.respond(SpamResult(repeat.case, repeat.entry))
+            return
         own = get_own_addresses(services, services.config.mail.sender or "")
         self.respond(SpamResult(case, entry, await services.store.write(spam.add_rule, name, own)))
 
@@ -120,18 +128,27 @@ class NotSpamHandler(ApiHandler):
         "/api/conversations/{user}/not-spam",
         Right.AGENT,
         "Reopen a conversation, and remove its sender's spam rule",
+        query={"clientId": str, "version": Number},
         response=SpamResult,
         accounts_only=True,
     )
     async def post(self, user: str) -> None:
-        """`entry` is null if it was open already."""
+        """`entry` is null if it was open already. The parameters work as for `reopen`."""
         name = await self.checked_conversation(user)
         chat, store = self.services.chat, self.services.store
         if not (states := await store.read(conversations.get_states, [name])):
             raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {name!r}")
         case, entry = states[0].case, None
         if case.status is Status.DONE:
-            reopen = Reopen((self.caller.user, self.caller.display_name))
-            case, entry = await chat.cases.act(self.caller, name, reopen)
+            request = RepeatableRequest(
+                client_id=self.get_query_argument("clientId", None),
+                version=self.int_argument("version", 0, MAX_NUMBER),
+            )
+            reopen = request.make_repeatable(Reopen((self.caller.user, self.caller.display_name)))
+            try:
+                case, entry = await chat.cases.act(self.caller, name, reopen)
+            except AlreadyApplied as repeat:
+                self.respond(SpamResult(repeat.case, repeat.entry))
+                return
         await store.write(spam.delete_rule, name)
         self.respond(SpamResult(await chat.queue.with_deadline(name, case), entry))
