@@ -124,6 +124,11 @@ class Record:
     def wants_person(self) -> bool:
         return (self.since_ms or math.inf) <= self.person_asked_ms
 
+    def was_dormant(self, at_ms: int) -> bool:
+        """Whether it had only its imported message. A wait that began then is not measured."""
+        is_before_news = any(m.seq == 2 and at_ms < m.sent_ms for m in self.messages)
+        return at_ms == self.imported_ms or (self.imported_ms > 0 and is_before_news)
+
     # Waits.
 
     def start_wait(self, since_ms: int) -> None:

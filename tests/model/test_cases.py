@@ -265,6 +265,11 @@ def test_an_imported_wait_stays_uncounted_after_retention(new_sqlite):
     tell(new_sqlite(), story, is_imported=True)
 
 
+@pytest.mark.long
+def test_an_imported_wait_stays_uncounted_past_a_scheduled_answer(new_sqlite):
+    tell(new_sqlite(), [SCHEDULE, CLOSE, MARK, LATER, ANSWER], is_imported=True)
+
+
 def test_model_notices_a_withdrawal_that_has_no_effect(new_sqlite, monkeypatch):
     monkeypatch.setattr(Driver, "edit", lambda *_: None)
     with pytest.raises(Violation, match="a customer is forgotten"):
