@@ -9,7 +9,8 @@
 import { currentLanguage } from "../ui/i18n.js";
 import { findWorker, ignoreBrowserRefusal, startWorker } from "../ui/browser/service-worker.js";
 import { browserStorage } from "../ui/browser/storage.js";
-import { currentAccount, postSignedIn, requestOwnNode } from "./account.js";
+import { currentAccount } from "./account.js";
+import { ownNode } from "./own-node.js";
 
 // This storage key records which account subscribed. The browser's subscription outlives a sign-in,
 // and the next user must not inherit it.
@@ -31,7 +32,7 @@ export async function enable() {
 }
 
 export async function disable() {
-  await postSignedIn("/api/push/unsubscribe", {});
+  await ownNode.changes.send("/api/push/unsubscribe", { repeat: "never" });
   browserStorage.set(SUBSCRIBER_KEY, "");
   await unsubscribeBrowser();
 }
@@ -75,11 +76,17 @@ async function unsubscribeBrowser() {
 
 /** @returns {Promise<"on" | "failed">} */
 async function subscribe() {
-  const { key } = (await requestOwnNode({ path: "/api/push/key" })).data;
+  const { user } = await currentAccount();
+  const { key } = (await ownNode.get("/api/push/key")).data;
   const subscription = await subscribeBrowser(key).catch(ignoreBrowserRefusal);
   if (!subscription) return "failed";
-  const body = { ...subscription.toJSON(), language: currentLanguage() };
-  browserStorage.set(SUBSCRIBER_KEY, await postSignedIn("/api/push/subscribe", body));
+  const json = /** @type {{endpoint: string, keys: {p256dh: string, auth: string}}} */ (
+    subscription.toJSON()
+  );
+  const body = { ...json, language: currentLanguage() };
+  // A repeat could turn push on again after the agent has turned it off.
+  await ownNode.changes.send("/api/push/subscribe", { body, repeat: "never" });
+  browserStorage.set(SUBSCRIBER_KEY, user);
   return "on";
 }
 

@@ -3,7 +3,7 @@
  * any input on one of the agent's pages clears it. A manual status holds on all pages in this
  * browser.
  *
- * @typedef {Pick<import("../net/api.js").Api, "setAway" | "reportIdle">} Api
+ * @typedef {import("../net/own-node.js").PageApi} Api
  *
  * @typedef {object} AlertPause
  * @property {() => boolean} isPaused
@@ -165,7 +165,13 @@ export class AwayStatus {
     const timer = this.#idleTimer;
     let isAway = false;
     try {
-      isAway = await this.#api.reportIdle();
+      // A repeat could follow new input. The idle timer tries again instead.
+      const { data } = await this.#api.changes.send("/api/team", {
+        body: { away: true, idle: true },
+        repeat: "never",
+        isBackground: true,
+      });
+      isAway = data.away;
     } catch (error) {
       rethrowUnexpected(error);
     }
@@ -187,7 +193,11 @@ export class AwayStatus {
     this.#saveManual();
     this.#render();
     try {
-      await this.#api.setAway(isAway);
+      await this.#api.changes.send("/api/team", {
+        body: { away: isAway },
+        repeat: "safe",
+        isBackground: !isManual,
+      });
       return true;
     } catch (error) {
       rethrowUnexpected(error);

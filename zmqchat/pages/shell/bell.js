@@ -4,34 +4,34 @@
  *
  * @typedef {import("../client/protocol.js").BellItem} BellItem
  * @typedef {(item: BellItem, isReply: boolean) => void} OpenHandler
- *
- * @typedef {object} BellSource
- * @property {() => Promise<BellItem[]>} listNotifications
- * @property {(entries: number[]) => Promise<unknown>} markNotificationsRead
+ * @typedef {import("../net/own-node.js").PageApi} Api
  */
 
 import { staffName } from "./staff-name.js";
 import { deskPath } from "./address.js";
-import { requestOwnNode } from "../net/account.js";
-import { CoalescedLoad } from "../client/coalesced-load.js";
-import { Refused } from "../client/rest.js";
+import { rethrowUnexpected, Refused } from "../client/rest.js";
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { showTime } from "./relative-time.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { Popover } from "../ui/popover.js";
+import { Resource } from "../net/resource.js";
+import { showLoadState } from "../net/load-state.js";
 
 const MAX_UNREAD = 100; // as in store/notifications/bell.py
 
 export class Bell {
   /** @type {BellItem[]} newest first */
   items = [];
-  isLoaded = false;
+  /** @type {Resource<BellItem[]>} */
+  stored = new Resource(
+    async () => /** @type {BellItem[]} */ ((await this.#api.get("/api/notifications")).data),
+    () => this.#onLoad(),
+  );
   since = Infinity; // only notifications from this database time onwards are announced
   #button = byId("bell", HTMLButtonElement);
-  #source;
+  #api;
   #callbacks;
-  #loader = new CoalescedLoad(() => this.#sync());
   /** @type {Set<number>} ids of notifications marked as read here, but not yet on the server */
   #pendingReadIds = new Set();
   #view;
@@ -40,7 +40,7 @@ export class Bell {
   #announced = [];
 
   /**
-   * @param {BellSource} source
+   * @param {Api} api
    * @param {object} callbacks
    * @param {OpenHandler} callbacks.onOpen
    * @param {() => void} [callbacks.onChanged]
@@ -48,8 +48,8 @@ export class Bell {
    * @param {(item: BellItem) => boolean} [callbacks.isShownElsewhere] true if the page has another
    *   signal for a notification, so that the bell must not count it
    */
-  constructor(source, callbacks) {
-    this.#source = source;
+  constructor(api, callbacks) {
+    this.#api = api;
     this.#callbacks = callbacks;
     this.#view = new BellView(this, callbacks.onOpen);
     this.#news.id = "bell-news";
@@ -68,20 +68,29 @@ export class Bell {
     return this.items.filter(({ read }) => !read);
   }
 
-  async reload() {
-    try {
-      await this.#loader.request();
-    } catch (error) {
-      if (!(error instanceof Refused)) throw error; // the agent has signed out
-    }
+  reload() {
+    return this.stored.open("");
   }
 
   /** @param {BellItem[]} items */
   async markRead(items) {
     const unread = items.filter(({ read }) => !read);
-    if (unread.length === 0) return;
-    for (const { entry } of unread) this.#pendingReadIds.add(entry);
+    const entries = unread.map(({ entry }) => entry).slice(0, MAX_UNREAD);
+    if (entries.length === 0) return;
+    for (const entry of entries) this.#pendingReadIds.add(entry);
     this.#setItems(this.items);
+    try {
+      await this.#api.changes.send("/api/notifications/read", {
+        body: { entries },
+        repeat: "safe",
+        isBackground: true,
+      });
+    } catch (error) {
+      if (error instanceof Refused) return; // the agent has signed out
+      rethrowUnexpected(error);
+    }
+    this.stored.set("", this.items); // a running load may predate the change
+    for (const entry of entries) this.#pendingReadIds.delete(entry);
     await this.reload();
   }
 
@@ -92,17 +101,14 @@ export class Bell {
 
   /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
-    this.#setItems(this.items.filter((item) => item.conversation !== conversation));
+    const others = this.items.filter((item) => item.conversation !== conversation);
+    if (this.stored.data) this.stored.set("", others);
   }
 
-  async #sync() {
-    const entries = [...this.#pendingReadIds].slice(0, MAX_UNREAD);
-    if (entries.length > 0) await this.#source.markNotificationsRead(entries);
-    for (const entry of entries) this.#pendingReadIds.delete(entry);
-    const items = await this.#source.listNotifications();
+  #onLoad() {
+    const items = this.stored.data ?? [];
     const known = new Set(this.items.map(({ entry }) => entry));
     const added = items.filter(({ entry, read }) => !read && !known.has(entry)).reverse();
-    this.isLoaded = true;
     this.#setItems(items);
     const news = added.filter(({ time }) => Date.parse(time) >= this.since);
     for (const item of news) this.#callbacks.onNew?.(item);
@@ -138,16 +144,10 @@ export class Bell {
 
 /**
  * Start the bell of a page other than the desk. Clicking a notification opens the desk.
- * @param {(path: string, body: object) => Promise<unknown>} post
+ * @param {Api} api
  */
-export function startLinkedBell(post) {
-  const path = "/api/notifications";
-  /** @type {BellSource} */
-  const source = {
-    listNotifications: async () => (await requestOwnNode({ path })).data,
-    markNotificationsRead: (entries) => post(`${path}/read`, { entries }),
-  };
-  const bell = new Bell(source, {
+export function startLinkedBell(api) {
+  const bell = new Bell(api, {
     onOpen: ({ conversation, entry }, isReply) =>
       location.assign(`${deskPath(conversation)}#${isReply ? "reply" : "entry"}-${entry}`),
   });
@@ -161,6 +161,7 @@ class BellView {
   #onOpen;
   #list = make("ul", "bell-list");
   #emptyNotice = make("p", "bell-empty");
+  #loadState = make("div");
   #readAllButton = makeButton("quiet", () => this.#markAllRead());
   #renderedJson = ""; // the items in the panel, as JSON
   /** @type {Popover | null} */
@@ -186,7 +187,7 @@ class BellView {
       id: "bell-panel",
       title: t("bell.title"),
       anchor: byId("bell", HTMLElement),
-      content: [this.#list, this.#emptyNotice],
+      content: [this.#list, this.#emptyNotice, this.#loadState],
       actions: [this.#readAllButton],
       focus: firstRow?.querySelector("button") ?? undefined,
       onClose: () => (this.#panel = null),
@@ -194,8 +195,9 @@ class BellView {
   }
 
   update() {
-    const { items, isLoaded } = this.#bell;
-    this.#emptyNotice.hidden = !isLoaded || items.length > 0;
+    const { items, stored } = this.#bell;
+    showLoadState(this.#loadState, stored, t("bell.title"));
+    this.#emptyNotice.hidden = stored.state !== "loaded" || items.length > 0;
     if (this.#panel === null || this.#renderedJson === JSON.stringify(items)) return;
     const focused = this.#list.querySelector(":focus");
     this.#fillPanel();

@@ -8,17 +8,20 @@
  */
 
 import { describeError } from "../net/failures.js";
-import { NO_AUTH, rethrowUnexpected, sendRequest } from "../client/rest.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { setConnected } from "./connected.js";
+import { ownNodeWith } from "../net/own-node.js";
+import { Resource } from "../net/resource.js";
 
 const POLL_MS = 5000;
 
 export class SetupStatus {
   #banner = byId("restore-banner", HTMLElement);
-  #credentials;
+  #api;
+  /** @type {Resource<import("../net/routes.js").Result<ApiPaths["/api/setup"]["get"]>>} */
+  #status = new Resource(() => this.#api.get("/api/setup"), () => this.#show());
   #view;
 
   /**
@@ -27,7 +30,7 @@ export class SetupStatus {
    *   The status is polled only while that view or the banner is visible.
    */
   constructor(credentials, view) {
-    this.#credentials = credentials;
+    this.#api = ownNodeWith(credentials);
     this.#view = view;
     const poll = () => {
       if (!document.hidden && (!this.#banner.hidden || view?.isVisible)) this.refresh();
@@ -38,28 +41,23 @@ export class SetupStatus {
   }
 
   /** Load the status. On failure, keep showing the previous status. */
-  async refresh() {
-    try {
-      await this.#request({ path: "/api/setup" });
-    } catch (error) {
-      rethrowUnexpected(error);
-    }
+  refresh() {
+    return this.#status.open("");
   }
 
   async #confirmRestore() {
     const answers = { yes: t("restore.confirm"), no: t("message.cancel") };
     if (!(await confirmDialog(t("restore.question"), answers))) return;
     try {
-      await this.#request({ path: "/api/restore/confirm", body: {} });
+      this.#status.set("", await this.#api.changes.send("/api/restore/confirm", { repeat: "never" }));
     } catch (error) {
       setText(byId("restore-problem", HTMLElement), describeError(error));
     }
   }
 
-  /** @param {import("../client/rest.js").RestRequest} request a request that returns the status */
-  async #request(request) {
-    const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
-    const { data } = await sendRequest(location.origin, request, auth);
+  #show() {
+    const data = this.#status.data?.data;
+    if (!data) return;
     this.#banner.hidden = !data.restoreHold;
     setConnected(data.connected);
     this.#view?.show(data);

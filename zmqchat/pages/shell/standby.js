@@ -23,6 +23,8 @@ import { leavePage, onDisabled } from "./agent.js";
 import { AwayStatus } from "./away.js";
 import { watchTime } from "./relative-time.js";
 import { WaitingBadge } from "./waiting-badge.js";
+import { ownNode } from "../net/own-node.js";
+import { refreshAll } from "../net/resource.js";
 
 // Changing one's own password closes the connection before the new cookie arrives.
 const NEW_COOKIE_MS = 3000;
@@ -79,8 +81,7 @@ export class Standby {
   /** @param {import("../client/connection.js").State} state */
   #onState(state) {
     if (state.name === "connecting") return;
-    // Removals may have been missed.
-    if (this.#isLost && state.name === "online") for (const watcher of removalWatchers) watcher();
+    if (this.#isLost && state.name === "online") refreshAll();
     this.#isLost = state.name !== "online";
     this.#render();
     if (this.#isLost) this.#agent?.away.disconnected();
@@ -115,27 +116,9 @@ export class Standby {
 
 /** @param {Account} account */
 function startAgentControls({ user }) {
-  /** @param {{away: boolean, idle?: boolean}} body */
-  const postStatus = async (body) => (await postAsUser(user, "/api/team", body)).data.away;
-  const api = {
-    setAway: (/** @type {boolean} */ isAway) => postStatus({ away: isAway }),
-    reportIdle: () => postStatus({ away: true, idle: true }),
-  };
-  const away = new AwayStatus(api, user, false);
+  const away = new AwayStatus(ownNode, user, false);
   const badge = new WaitingBadge(user, (isAway) => away.adoptInitial(isAway));
-  return { away, badge, bell: startLinkedBell((path, body) => postAsUser(user, path, body)) };
-}
-
-/**
- * Send a POST request with the current cookie, which may be newer than the page.
- * @param {string} user
- * @param {string} path
- * @param {object} body
- */
-async function postAsUser(user, path, body) {
-  const current = await currentAccount();
-  if (current.user !== user) throw new Refused("another user has signed in", "unauthenticated");
-  return requestOwnNode({ path, body }, { "X-XSRF-Token": current.xsrf });
+  return { away, badge, bell: startLinkedBell(ownNode) };
 }
 
 /** @param {string} user */

@@ -6,11 +6,11 @@
  */
 
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
-import { requestOwnNode } from "../net/account.js";
 import { CoalescedLoad } from "../client/coalesced-load.js";
 import { Refused } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { chimeOnce } from "../chat/notices.js";
+import { ownNode } from "../net/own-node.js";
 
 const MIN_INTERVAL_MS = 2000; // a busy desk has many changes per second
 
@@ -49,8 +49,7 @@ export class WaitingBadge {
   }
 
   async #load() {
-    /** @type {Workload} */
-    const workload = (await requestOwnNode({ path: "/api/workload" })).data;
+    const workload = /** @type {Workload} */ ((await ownNode.get("/api/workload")).data);
     const previous = this.#workload ? this.#count : Infinity;
     this.#workload = workload;
     this.#render();

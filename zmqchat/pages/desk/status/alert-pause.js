@@ -3,56 +3,44 @@
  */
 
 import { t, watchLanguage } from "../../ui/i18n.js";
-import { postSignedIn, requestOwnNode } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
-import { rethrowUnexpected } from "../../client/rest.js";
 import { serverNow } from "../../client/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { formatDueTime, watchTime } from "../../shell/relative-time.js";
+import { Resource } from "../../net/resource.js";
+import { ownNode } from "../../net/own-node.js";
 
-const PATH = "/api/me/alerts";
-
-let endMs = 0; // end of the pause, in milliseconds since 1970
-let changeCount = 0; // lets `load` ignore a response that predates a change
+/** The end of the pause, in milliseconds since 1970. */
+const end = new Resource(
+  async () => (await ownNode.get("/api/me/alerts")).data.pausedUntil ?? 0,
+  render,
+);
 
 export function activatePause() {
   byId("pause-end", HTMLElement).addEventListener("click", () => setPause(null));
-  document.addEventListener("visibilitychange", () => document.hidden || load());
+  document.addEventListener("visibilitychange", () => document.hidden || end.refresh());
   watchLanguage(render);
   watchTime(render);
-  load();
+  end.open("");
 }
 
 export function isPaused() {
-  return endMs > serverNow();
+  return (end.data ?? 0) > serverNow();
 }
 
 /** @param {number | null} pausedUntil milliseconds since 1970; null resumes alerts */
 export async function setPause(pausedUntil) {
   try {
-    await postSignedIn(PATH, { pausedUntil });
-    changeCount += 1;
-    endMs = pausedUntil ?? 0;
-    render();
+    await ownNode.changes.send("/api/me/alerts", { body: { pausedUntil }, repeat: "never" });
+    end.set("", pausedUntil ?? 0);
   } catch (error) {
     showError(describeError(error));
   }
 }
 
-async function load() {
-  const oldCount = changeCount;
-  try {
-    const { data } = await requestOwnNode({ path: PATH });
-    if (oldCount === changeCount) endMs = data.pausedUntil ?? 0;
-    render();
-  } catch (error) {
-    rethrowUnexpected(error);
-  }
-}
-
 function render() {
-  const text = isPaused() ? t("pause.until", { time: formatDueTime(new Date(endMs)) }) : "";
+  const text = isPaused() ? t("pause.until", { time: formatDueTime(new Date(end.data ?? 0)) }) : "";
   byId("pause-strip", HTMLElement).hidden = text === "";
   setText(byId("pause-text", HTMLElement), text);
 }

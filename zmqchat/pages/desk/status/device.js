@@ -4,7 +4,6 @@
  */
 
 import { currentLanguage, t, watchLanguage } from "../../ui/i18n.js";
-import { postSignedIn } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
 import { enable, refresh } from "../../net/push.js";
 import { rethrowUnexpected } from "../../client/rest.js";
@@ -14,6 +13,7 @@ import { Switch } from "../../ui/switches.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { activatePause } from "./alert-pause.js";
 import { saveOfflinePage } from "./offline-page.js";
+import { ownNode } from "../../net/own-node.js";
 
 /** @type {Partial<Record<string, import("../../ui/i18n.js").Key>>} by push state */
 const OFFER_TEXTS = {
@@ -35,7 +35,11 @@ export function activateDevice(account) {
     if (account === null) return;
     try {
       const device = { installed: standalone.matches, language: currentLanguage() };
-      await postSignedIn("/api/me/device", device);
+      await ownNode.changes.send("/api/me/device", {
+        body: device,
+        repeat: "never",
+        isBackground: true,
+      });
       const state = await refresh();
       activeNote.hidden = state !== "on";
       if (!account.auditor && (wantsOffer.isOn || state === "failed")) showOffer(state);
