@@ -65,3 +65,20 @@ def test_placeholders_and_plural_categories_match(language):
 )
 def test_a_language_tag_selects_a_language(tag, language):
     assert choose_language([tag]) == language
+
+
+def find_texts(language, pattern):
+    return {
+        key
+        for phrases in tables(language).values()
+        for key, phrase in phrases.items()
+        if any(re.search(pattern, text, re.ASCII) for text in forms(phrase).values())
+    }
+
+
+@pytest.mark.parametrize("language", LANGUAGE_FILES)
+def test_no_hint_ends_at_a_file_that_its_reader_cannot_open(language):
+    assert find_texts(language, r"\w\.(md|py|toml)\b|README") == set()
+    labels = {"look.site"}
+    with_contact = find_texts("en", "Ask the person who installed the chat")
+    assert find_texts(language, r"\.ya?ml\b") - labels <= with_contact

@@ -38,7 +38,7 @@ def test_input_survives_errors_outages_and_leaving(windows, start):
     page.get_by_text("Advanced").click()
     click(page, "Create the key")
     click(page, "Copy the key")
-    key = page.locator(".form-panel pre").inner_text()
+    key = page.locator(".advanced .form-panel pre").inner_text()
     page.get_by_role("main").get_by_role("link", name="Channels").click()
     add_channel(page, "Website")
     box(page, "Name of the other website").press("ControlOrMeta+V")

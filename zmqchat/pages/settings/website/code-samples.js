@@ -1,5 +1,13 @@
 /** Source code that site owners copy; see docs/developers/embed.md. It is not translated. */
 
+// As in docs/operators/deploy.md.
+export const COPY_TO_SERVER = `git archive --prefix zmqchat/ -o zmqchat.tar.gz HEAD
+scp zmqchat.tar.gz root@chat.shop.example:
+ssh root@chat.shop.example`;
+export const INSTALL_ON_SERVER = `tar xf zmqchat.tar.gz
+zmqchat/scripts/install
+zmqchat server setup chat.shop.example`;
+
 export const IDENTIFY_CALL = `zmqchat("identify", { id: "42", name: "Zoé", token: "…" });`;
 
 /**

@@ -1,10 +1,10 @@
 /** The script tag that embeds the chat, and a link that e-mails the tag to a developer. */
 
 import { IS_LOCALHOST } from "../../shell/forms/local-address.js";
-import { codeBlock, link, panel } from "../../shell/forms/parts.js";
+import { disclosure, codeBlock, link, panel } from "../../shell/forms/parts.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { buildWidgetTag } from "./code-samples.js";
+import { COPY_TO_SERVER, INSTALL_ON_SERVER, buildWidgetTag } from "./code-samples.js";
 
 /** @param {import("../cards.js").Card} site */
 export function makeEmbedCode(site) {
@@ -22,5 +22,18 @@ export function makeDeveloperLink(code) {
 
 /** @returns {Node[]} a warning if customers cannot reach the address in the code */
 export function makeLocalhostWarning() {
-  return IS_LOCALHOST ? [panel(t("code.local_title"), make("p", "", t("code.local")))] : [];
+  if (!IS_LOCALHOST) return [];
+  const preparation = disclosure(
+    t("code.prepare"),
+    make("p", "", t("code.prepare_hint")),
+    codeBlock(COPY_TO_SERVER),
+  );
+  return [
+    panel(
+      t("code.local_title"),
+      make("p", "", t("code.local")),
+      preparation,
+      codeBlock(INSTALL_ON_SERVER),
+    ),
+  ];
 }
