@@ -53,14 +53,14 @@
  * @property {number | null} longestMs
  */
 
-import { sendRequest, NO_AUTH } from "../client/rest.js";
+import { ownNodeWith, sendFormRequest } from "./own-node.js";
 
 export class ClusterApi {
-  #credentials;
+  #api;
 
   /** @param {Credentials} credentials */
   constructor(credentials) {
-    this.#credentials = credentials;
+    this.#api = ownNodeWith(credentials);
   }
 
   /** @returns {Promise<ClusterStatus>} */
@@ -102,7 +102,6 @@ export class ClusterApi {
 
   /** @param {RestRequest} request */
   async #request(request) {
-    const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
-    return (await sendRequest(location.origin, request, auth)).data;
+    return (await sendFormRequest(this.#api, request)).data;
   }
 }

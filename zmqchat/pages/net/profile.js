@@ -17,8 +17,8 @@
  * @property {string} [currentPassword] required with `email`
  */
 
-import { currentAccount, requestOwnNode, SIGN_IN_TIMEOUT_MS } from "./account.js";
-import { Refused } from "../client/rest.js";
+import { requestOwnNode, SIGN_IN_TIMEOUT_MS } from "./account.js";
+import { ownNode, sendFormRequest } from "./own-node.js";
 
 const PROFILE_PATH = "/api/profile";
 const RESET_PATH = "/api/password-reset";
@@ -29,21 +29,19 @@ export function fetchProfile() {
 }
 
 /**
- * @param {string} user
  * @param {ProfileChange} changes
  * @returns {Promise<Profile>}
  */
-export function updateProfile(user, changes) {
-  return postAsUser(user, PROFILE_PATH, changes);
+export function updateProfile(changes) {
+  return post(PROFILE_PATH, changes);
 }
 
 /**
- * @param {string} user
  * @param {string} currentPassword
  * @param {string} password
  */
-export async function changePassword(user, currentPassword, password) {
-  await postAsUser(user, `${PROFILE_PATH}/password`, { currentPassword, password });
+export async function changePassword(currentPassword, password) {
+  await post(`${PROFILE_PATH}/password`, { currentPassword, password });
 }
 
 /** @returns {Promise<boolean>} */
@@ -80,21 +78,18 @@ export function resetPassword(token, password, factor) {
 }
 
 /**
- * @param {string} user
  * @param {string} path
  * @param {object} body
  */
-async function postAsUser(user, path, body) {
-  const account = await currentAccount(); // another tab may have replaced the cookie
-  if (account.user !== user) throw new Refused("signed in as another user", "unauthenticated");
-  return fetchData(path, body, { "X-XSRF-Token": account.xsrf });
+async function post(path, body) {
+  const request = { path, body, timeoutMs: SIGN_IN_TIMEOUT_MS };
+  return (await sendFormRequest(ownNode, request)).data;
 }
 
 /**
  * @param {string} path
  * @param {object} [body]
- * @param {Record<string, string>} [headers]
  */
-async function fetchData(path, body, headers) {
-  return (await requestOwnNode({ path, body, timeoutMs: SIGN_IN_TIMEOUT_MS }, headers)).data;
+async function fetchData(path, body) {
+  return (await requestOwnNode({ path, body, timeoutMs: SIGN_IN_TIMEOUT_MS })).data;
 }

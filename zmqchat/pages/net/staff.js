@@ -42,17 +42,17 @@
  * @property {string | null} detail the search text or file name
  */
 
-import { sendRequest, NO_AUTH } from "../client/rest.js";
+import { ownNodeWith, sendFormRequest } from "./own-node.js";
 
 const ACCOUNTS_PATH = "/api/team/accounts";
 const LOG_PAGE_SIZE = 30;
 
 export class StaffApi {
-  #credentials;
+  #api;
 
   /** @param {Credentials} credentials */
   constructor(credentials) {
-    this.#credentials = credentials;
+    this.#api = ownNodeWith(credentials);
   }
 
   /** @returns {Promise<Colleague[]>} sorted by display name */
@@ -123,8 +123,7 @@ export class StaffApi {
 
   /** @param {RestRequest} request */
   #send(request) {
-    const auth = this.#credentials.authFor(location.origin) ?? NO_AUTH;
-    return sendRequest(location.origin, request, auth);
+    return sendFormRequest(this.#api, request);
   }
 }
 

@@ -23,6 +23,7 @@ import { makeMatcher } from "../ui/search-text.js";
 import { activateAppHeader } from "../shell/app-header.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput } from "../ui/readiness.js";
+import { whenLoaded } from "../shell/forms/loading.js";
 
 const POLL_MS = 1000;
 const FULL_POLL_EVERY = 5; // sessions and queue statistics are loaded on every fifth poll
@@ -87,8 +88,8 @@ const sessionTable = new KeyedList(byId("sessions", HTMLElement), {
 let status = null;
 /** @type {OpenSession[]} */
 let openSessions = [];
-/** @type {import("../net/cluster.js").QueueStats} */
-let queueStats = { waiting: 0, longestMs: null };
+/** @type {import("../net/cluster.js").QueueStats | null} null until it and the sessions are loaded */
+let queueStats = null;
 
 const account = await requireSignIn();
 acceptInput();
@@ -103,6 +104,7 @@ async function start() {
   staySignedIn(account, credentials);
   renderLocalized(render);
   filter.addEventListener("input", showSessions);
+  status = await whenLoaded(() => cluster.status());
   for (let polls = 0; ; polls += 1) {
     if (!document.hidden) await refresh(polls % FULL_POLL_EVERY === 0);
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
@@ -121,7 +123,7 @@ async function refresh(isFullPoll) {
     status = await cluster.status();
     recordSamples(status);
     render();
-    if (isFullPoll) {
+    if (isFullPoll || !queueStats) {
       [openSessions, queueStats] = await Promise.all([cluster.sessions(), cluster.queueStats()]);
       render();
     }
@@ -158,7 +160,7 @@ function render() {
     makeCard("ops.nodes", `${statuses.length}/${reports.length}`),
     makeCard("ops.customers", String(customers)),
     makeCard("ops.agents", countAgents()),
-    makeCard("stats.waiting", String(queueStats.waiting), formatLongestWait()),
+    makeCard("stats.waiting", String(queueStats?.waiting ?? "–"), formatLongestWait()),
   );
   showCharts(reports);
   showTableHeaders();
@@ -177,7 +179,7 @@ function makeCard(name, value, detail = "") {
 }
 
 function formatLongestWait() {
-  if (queueStats.longestMs === null) return "";
+  if (!queueStats || queueStats.longestMs === null) return "";
   const minutes = Math.round(queueStats.longestMs / 60_000);
   const inHours = t("ago.hours", { count: Math.round(minutes / 60) });
   const time = minutes < 120 ? t("ago.minutes", { count: minutes }) : inHours;
@@ -272,11 +274,13 @@ function updateNode(row, { name, since, status }) {
  * @param {string} [node] by default, all nodes
  */
 function countAgents(node) {
+  if (!queueStats) return "–";
   const sessions = openSessions.filter((one) => one.role !== "customer" && one.node === (node ?? one.node));
   return String(new Set(sessions.map(({ user }) => user)).size);
 }
 
 function showSessions() {
+  if (!queueStats) return;
   const matches = makeMatcher(filter.value);
   const matching = openSessions.filter(({ user }) => matches(user));
   /** @type {Map<string, number>} */

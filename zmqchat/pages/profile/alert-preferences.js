@@ -11,14 +11,15 @@
 
 import { input, switchControl } from "../shell/forms/controls.js";
 import { Field } from "../shell/forms/field.js";
-import { formCard, hint, link, liveRegion, row } from "../shell/forms/parts.js";
+import { formCard, hint, link, row } from "../shell/forms/parts.js";
 import { describeError } from "../net/failures.js";
 import { fetchProfile } from "../net/profile.js";
 import { serverNow } from "../client/clock.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
-import { attempt, enqueue, repeatWhileVisible, request, RETRY_MS } from "../shell/forms/api.js";
+import { sendRepeatable, enqueue, repeatWhileVisible, request } from "../shell/forms/api.js";
 import { formatSeconds, formatUpcoming } from "../shell/forms/formats.js";
+import { whenLoaded } from "../shell/forms/loading.js";
 
 const PATH = "/api/me/alerts";
 const PAUSE_DURATIONS_S = [0.5, 1, 2, 4, 8, 24, 72, 168, 336].map((hours) => hours * 3600);
@@ -29,14 +30,13 @@ const DEFAULT_QUIET_HOURS = Object.freeze({
 });
 
 export class PreferencesCard {
-  #errorLabel = liveRegion("problem", "alert");
   #mailHint = make("span");
   #onChange;
 
   /** @param {() => unknown} [onChange] */
   constructor(onChange) {
     this.#onChange = onChange;
-    this.element = formCard(t("my_alerts.title"), this.#errorLabel);
+    this.element = formCard(t("my_alerts.title"));
     this.#load();
   }
 
@@ -48,17 +48,14 @@ export class PreferencesCard {
   }
 
   async #load() {
-    const isLoaded = await attempt(this.#errorLabel, async () => {
-      const [stored] = await Promise.all([request(PATH), this.updateMailHint()]);
-      const fields = [
-        this.#makePauseField(stored),
-        this.#makeQuietHoursField(stored),
-        this.#makeEmailField(stored),
-      ];
-      this.element.append(...fields);
-      if (stored.singleSession) this.element.append(hint(t("my_alerts.single_session")));
-    });
-    if (!isLoaded) setTimeout(() => this.#load(), RETRY_MS);
+    const [stored] = await whenLoaded(() => Promise.all([request(PATH), this.updateMailHint()]));
+    const fields = [
+      this.#makePauseField(stored),
+      this.#makeQuietHoursField(stored),
+      this.#makeEmailField(stored),
+    ];
+    this.element.append(...fields);
+    if (stored.singleSession) this.element.append(hint(t("my_alerts.single_session")));
   }
 
   /** @param {Preferences} stored */
@@ -136,7 +133,7 @@ export class PreferencesCard {
     return enqueue(async () => {
       field.clear();
       try {
-        await request(PATH, changes);
+        await sendRepeatable(PATH, changes);
       } catch (error) {
         field.showError(describeError(error));
         return false;

@@ -18,6 +18,7 @@ import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { account, attempt, request } from "../shell/forms/api.js";
 import { formatTimeAgo } from "../shell/forms/formats.js";
+import { keepLoaded } from "../shell/forms/loading.js";
 
 const FACTORS_PATH = "/api/me/factors";
 
@@ -29,16 +30,16 @@ export class FactorsCard {
   #renewButton = button(t("factor.new_codes"), () => this.#run(renewCodes), "quiet");
   /** @type {Factor[]} */
   #factors = [];
+  #stored = keepLoaded(() => request(FACTORS_PATH), (stored) => this.#show(stored));
 
   constructor() {
     const actions = row(this.#addButton, this.#renewButton);
     this.#renewButton.hidden = true;
     this.element = formCard(t("factor.title"), this.#status, this.#list, this.#errorLabel, actions);
-    attempt(this.#errorLabel, () => this.#load());
   }
 
-  async #load() {
-    const { factors, recoveryCodesLeft: remaining, required } = await request(FACTORS_PATH);
+  /** @param {{factors: Factor[], recoveryCodesLeft: number, required: boolean}} stored */
+  #show({ factors, recoveryCodesLeft: remaining, required }) {
     const hasFactors = factors.length > 0;
     const offText = t(required ? "factor.required" : "factor.off");
     this.#factors = factors;
@@ -63,7 +64,7 @@ export class FactorsCard {
 
   /** @param {() => Promise<unknown>} action */
   async #run(action) {
-    await attempt(this.#errorLabel, () => action().then(() => this.#load()));
+    await attempt(this.#errorLabel, () => action().then(() => this.#stored.refresh()));
     if (document.activeElement === document.body) this.#addButton.focus(); // a button was removed
   }
 
@@ -100,7 +101,7 @@ async function requestWithReauth(action) {
     if (!(error instanceof Refused && error.code === "forbidden")) throw error;
   }
   if (account.hasPassword) return askForPassword(send);
-  if (await confirmAction(t("factor.sign_in_again"), t("sign_in.title"))) goToSignIn();
+  if (await confirmAction(t("factor.sign_in_again"), t("sign_in.title"))) goToSignIn("");
   return null;
 }
 

@@ -20,6 +20,9 @@ import { byId, make, metaContent } from "../ui/dom.js";
 import { uploadPicture } from "../shell/picture-upload.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput, whileSaving } from "../ui/readiness.js";
+import { keepLoaded, whenLoaded } from "../shell/forms/loading.js";
+import { refuseIfStale } from "../shell/forms/stale.js";
+import { OutcomeUnknown } from "../net/changes.js";
 
 const cards = byId("cards", HTMLElement);
 const sso = readSsoSettings();
@@ -28,20 +31,27 @@ const avatar = makeAvatar();
 const alerts = new PreferencesCard();
 /** @type {import("../net/profile.js").Profile} */
 let profile;
-let canSendMail = false;
+let seen = { displayName: "", email: "" }; // the stored values that the fields are based on
 
 acceptInput();
 activateAppHeader(account);
 byId("profile-frame", HTMLElement).hidden = false;
-try {
-  [profile, canSendMail] = await Promise.all([fetchProfile(), canResetPassword()]);
-  watchLanguage(() => location.reload());
-  render();
-} catch (error) {
-  cards.append(make("p", "problem", describeError(error)));
+const [canSendMail] = await Promise.all([whenLoaded(canResetPassword), loadProfile()]);
+watchLanguage(() => location.reload());
+render();
+
+function loadProfile() {
+  return new Promise((resolve) => {
+    keepLoaded(fetchProfile, (loaded) => {
+      profile = loaded;
+      showProfile();
+      resolve(loaded);
+    });
+  });
 }
 
 function render() {
+  seen = { ...profile };
   const userName = signsInByEmail() ? [] : [hint(`${t("sign_in.account")}: ${account.user}`)];
   const consent = account.auditor ? [] : [makeConsentField()];
   cards.replaceChildren(
@@ -74,7 +84,13 @@ function showProfile() {
 
 /** @param {import("../net/profile.js").ProfileChange} changes */
 async function update(changes) {
-  profile = await enqueue(() => updateProfile(account.user, changes));
+  const { displayName, email } = changes;
+  await enqueue(async () => {
+    refuseIfStale({ displayName, email }, seen, await fetchProfile());
+    profile = await updateProfile(changes);
+    if (displayName !== undefined) seen.displayName = profile.displayName;
+    if (email !== undefined) seen.email = profile.email;
+  });
   showProfile();
 }
 
@@ -144,7 +160,7 @@ function makePasswordCard() {
   const confirmation = new Field(t("profile.current_password"), current);
   const field = new Field(t("first_password.password"), password, t("profile.password_hint"));
   const send = async () => {
-    await changePassword(account.user, current.value, password.value);
+    await changePassword(current.value, password.value);
     // `requireSignIn` also sends the new XSRF token to other tabs.
     credentials.useCookie((await requireSignIn()).xsrf);
     current.value = password.value = "";
@@ -222,6 +238,7 @@ async function save(field, send, errorHandlers = {}) {
     const code = error instanceof Refused ? error.code : "";
     if (code === "unauthenticated") goToSignIn();
     else if (code in errorHandlers) errorHandlers[code]();
+    else if (error instanceof OutcomeUnknown) field.showPending(describeError(error));
     else field.showError(describeError(error));
   }
 }

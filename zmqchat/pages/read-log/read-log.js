@@ -9,7 +9,7 @@ import { formatFullTime } from "../shell/relative-time.js";
 import { menuControl, switchControl } from "../shell/forms/controls.js";
 import { button, formCard, hint, liveRegion, row, setAriaLabel } from "../shell/forms/parts.js";
 import { StaffApi } from "../net/staff.js";
-import { account, attempt, credentials } from "../shell/forms/api.js";
+import { account, credentials } from "../shell/forms/api.js";
 import { getCard, loadCards } from "../settings/cards.js";
 import { formatDuration } from "../shell/forms/formats.js";
 import { reloadPage, settingField } from "../settings/setting.js";
@@ -19,6 +19,8 @@ import { confirmDialog } from "../ui/dialog.js";
 import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { isolate, t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput } from "../ui/readiness.js";
+import { reportLoad, whenLoaded } from "../shell/forms/loading.js";
+import { Resource } from "../net/resource.js";
 
 const PERIODS_DAYS = [7, 14, 30, 90, 180, 365, 730];
 const BUILT_IN_ACCOUNT = metaContent("zmqchat-desk"); // its name means nothing to its owner
@@ -36,7 +38,8 @@ const list = make("ul", "entries");
 const moreButton = button(t("read_log.more"), () => load(oldestId));
 /** @type {number | undefined} */
 let oldestId;
-let requestCount = 0;
+/** @type {Resource<Awaited<ReturnType<StaffApi["readLog"]>>, {agent: string, beforeId?: number}>} */
+const page = new Resource(({ agent, beforeId }) => staff.readLog(agent, beforeId), showPage);
 
 acceptInput();
 activateAppHeader(account);
@@ -58,14 +61,16 @@ async function start() {
   moreButton.hidden = true;
   agentMenu.addEventListener("change", () => {
     list.replaceChildren();
+    setText(status, "");
     moreButton.hidden = true;
     load();
   });
-  if (await load()) await attempt(errorLabel, fillAgentMenu);
+  await load();
+  await fillAgentMenu();
 }
 
 async function fillAgentMenu() {
-  const colleagues = await staff.list();
+  const colleagues = await whenLoaded(() => staff.list());
   for (const { user, displayName, role } of colleagues) {
     const name = user === BUILT_IN_ACCOUNT ? displayName : `${displayName} (${user})`;
     if (role !== "bot") agentMenu.add(new Option(name, user));
@@ -93,26 +98,29 @@ function makeSettingsCard() {
 
 /** @param {number} [beforeId] if set, append entries older than this ID; otherwise reload */
 function load(beforeId) {
-  const requestId = ++requestCount;
-  return attempt(errorLabel, async () => {
-    const { data, hasMore, displayNames, enabled, days } = await staff.readLog(
-      agentMenu.value,
-      beforeId,
-    );
-    if (requestId !== requestCount) return;
-    const names = new Map(Object.entries(displayNames));
-    const rows = data.map((entry) => makeEntry(entry, names));
-    if (beforeId === undefined) list.replaceChildren();
-    list.append(...rows);
-    if (beforeId !== undefined) rows[0]?.focus();
-    oldestId = data[data.length - 1]?.id;
-    moreButton.hidden = !hasMore;
-    const state = t(enabled ? "read_log.on" : "read_log.off", {
-      period: formatDuration(days, "day"),
-    });
-    const notes = [isAdmin ? "" : state, list.firstChild ? "" : t("read_log.empty")];
-    setText(status, notes.join(" ").trim());
+  const loaded = page.open({ agent: agentMenu.value, beforeId });
+  reportLoad(page);
+  return loaded;
+}
+
+function showPage() {
+  reportLoad(page);
+  if (!page.data) return;
+  const { data, hasMore, displayNames, enabled, days } = page.data;
+  const beforeId = page.key?.beforeId;
+  page.close(); // a refresh would append these entries again
+  const names = new Map(Object.entries(displayNames));
+  const rows = data.map((entry) => makeEntry(entry, names));
+  if (beforeId === undefined) list.replaceChildren();
+  list.append(...rows);
+  if (beforeId !== undefined) rows[0]?.focus();
+  oldestId = data[data.length - 1]?.id;
+  moreButton.hidden = !hasMore;
+  const state = t(enabled ? "read_log.on" : "read_log.off", {
+    period: formatDuration(days, "day"),
   });
+  const notes = [isAdmin ? "" : state, list.firstChild ? "" : t("read_log.empty")];
+  setText(status, notes.join(" ").trim());
 }
 
 /**

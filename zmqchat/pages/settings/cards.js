@@ -8,7 +8,10 @@
 import { Refused } from "../client/rest.js";
 import { setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
-import { account, attempt, request, RETRY_MS } from "../shell/forms/api.js";
+import { sendRepeatable, account, request } from "../shell/forms/api.js";
+import { keepLoaded } from "../shell/forms/loading.js";
+import { tabStorage } from "../ui/browser/storage.js";
+import { saveValues } from "./saving.js";
 
 /** @type {Card[]} */
 let cards = [];
@@ -39,6 +42,11 @@ export class Card {
     return `/api/settings/${this.section}/${encodeURIComponent(this.item)}`;
   }
 
+  /** @param {string} path a setting, whose input the tab stores under this key */
+  draftKey(path) {
+    return `zmqchat-setting:${account.user}:${this.section}:${this.item}:${path}`;
+  }
+
   /** @param {() => void} listener called now and after each change */
   watch(listener) {
     this.#watchers.push(listener);
@@ -54,9 +62,20 @@ export class Card {
   /**
    * @param {Values} changes
    * @param {Values} [expected] the save is rejected if the stored values differ from these
+   * @param {boolean} mayRepeat false if the caller retries by itself
    */
-  async save(changes, expected) {
-    this.update(await request(this.url, { changes, expected }));
+  async save(changes, expected, mayRepeat = expected !== undefined) {
+    const send = mayRepeat ? sendRepeatable : request;
+    /** @type {import("./saving.js").Unconfirmed} */
+    const unconfirmed = {
+      get: (path) => JSON.parse(tabStorage.get(`${this.draftKey(path)}:sent`) || "[]"),
+      set: (path, values) =>
+        tabStorage.set(
+          `${this.draftKey(path)}:sent`,
+          values.length > 0 ? JSON.stringify(values) : "",
+        ),
+    };
+    this.update(await saveValues((body) => send(this.url, body), unconfirmed, changes, expected));
   }
 
   /**
@@ -82,7 +101,7 @@ export class Card {
   }
 
   async delete() {
-    await request(`${this.url}/delete`, {});
+    await sendRepeatable(`${this.url}/delete`, {});
     this.update({ isDeleted: true });
   }
 }
@@ -97,27 +116,23 @@ export async function loadCards(errorLabel) {
     setText(errorLabel, t("pages.admins_only"));
     return false;
   }
-  cards = (await loadWithRetries(errorLabel, fetchCards)).map((card) => new Card(card));
+  await new Promise((resolve) => keepLoaded(fetchCards, (loaded) => resolve(updateCards(loaded))));
   return true;
+}
+
+/** @param {Partial<Card>[]} loaded */
+function updateCards(loaded) {
+  if (cards.length === 0) cards = loaded.map((data) => new Card(data));
+  for (const card of cards) {
+    const data = loaded.find(({ section, item }) => section === card.section && item === card.item);
+    // The response to a save may have overtaken this one.
+    if ((data?.version ?? 0) > card.version) card.update(data);
+  }
 }
 
 /** @returns {Promise<Partial<Card>[]>} */
 async function fetchCards() {
   return (await request("/api/settings")).cards;
-}
-
-/**
- * @template T
- * @param {HTMLElement} errorLabel shows why the last attempt failed
- * @param {() => Promise<T>} load
- */
-export async function loadWithRetries(errorLabel, load) {
-  /** @type {T | undefined} */
-  let result;
-  while (!(await attempt(errorLabel, async () => (result = await load())))) {
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
-  }
-  return /** @type {T} */ (result);
 }
 
 /** @param {Card} card a card that was created on this page */

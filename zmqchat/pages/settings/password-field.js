@@ -5,9 +5,10 @@ import { input } from "../shell/forms/controls.js";
 import { Field } from "../shell/forms/field.js";
 import { Unreachable } from "../client/rest.js";
 import { t } from "../ui/i18n.js";
-import { enqueue, RETRY_MS } from "../shell/forms/api.js";
+import { enqueue } from "../shell/forms/api.js";
 import { describeProblem } from "./problems.js";
 import { saveAll } from "./setting.js";
+import { button, row } from "../shell/forms/parts.js";
 
 /**
  * Unlike other input, the password is never written to the browser's storage.
@@ -44,9 +45,9 @@ export function makePasswordField(card, serverPath, label, help) {
       } catch (error) {
         if (!card.values[serverPath]) pendingPassword = password;
         if (!(error instanceof Unreachable)) return field.showError(describeProblem(error));
-        field.showPending(t("form.offline"));
-        // Save the server address first, because changing the address deletes the password.
-        setTimeout(() => saveAll().then(() => save(password)), RETRY_MS);
+        // Only the user repeats a secret. The server address goes first: changing it deletes the password.
+        const saveAgain = () => saveAll().then(() => save(passwordInput.value));
+        field.showPending(row(describeProblem(error), button(t("channels.save"), saveAgain)));
       }
     });
   }

@@ -21,8 +21,9 @@ import { button, disclosure } from "../shell/forms/parts.js";
 import { Refused, Unreachable } from "../client/rest.js";
 import { tabStorage } from "../ui/browser/storage.js";
 import { t } from "../ui/i18n.js";
-import { account, enqueue, RETRY_MS } from "../shell/forms/api.js";
+import { enqueue, RETRY_MS } from "../shell/forms/api.js";
 import { describeProblem, makeConflictPanel } from "./problems.js";
+import { isEqual } from "./saving.js";
 
 /** @type {Set<Setting>} */
 const unsaved = new Set();
@@ -89,7 +90,7 @@ export class Setting {
     this.#path = path;
     this.#control = control;
     this.#options = options;
-    this.#draftKey = `zmqchat-setting:${account.user}:${card.section}:${card.item}:${path}`;
+    this.#draftKey = card.draftKey(path);
     this.#field = new Field(label, control.element, options.help);
     this.element = this.#field.element;
     this.isLocked = card.locked.includes(path);
@@ -184,7 +185,7 @@ export class Setting {
     const isOutdated = () => !isEqual(value, this.#control.get());
     try {
       const changes = { ...relatedChanges?.(value), [path]: value };
-      await this.#card.save(changes, { [path]: this.#baseValue });
+      await this.#card.save(changes, { [path]: this.#baseValue }, false);
     } catch (error) {
       if (error instanceof Refused && isOutdated()) return; // the newer input is saved separately
       throw error;
@@ -252,12 +253,4 @@ export class Setting {
   #describe(value) {
     return (this.#control.describe?.(value) ?? [value].flat().join(", ")) || t("form.empty");
   }
-}
-
-/**
- * @param {unknown} left
- * @param {unknown} right
- */
-function isEqual(left, right) {
-  return JSON.stringify(left) === JSON.stringify(right);
 }

@@ -1,11 +1,11 @@
 /** Distributes waiting customers among agents, after the user has confirmed a preview. */
 
-import { currentAccount, requestOwnNode } from "../net/account.js";
 import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { byId, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { setError, TIMEOUT_MS } from "./requests.js";
+import { ownNode, sendFormRequest } from "../net/own-node.js";
 
 const resultLabel = byId("shared", HTMLElement);
 let isBusy = false;
@@ -52,7 +52,7 @@ async function confirmAndDistribute(assignee, names) {
 /** @param {{assignee: string | null, dryRun?: boolean}} body */
 async function post(body) {
   const request = { path: "/api/workload/share-out", body, timeoutMs: TIMEOUT_MS };
-  const { data } = await requestOwnNode(request, { "X-XSRF-Token": (await currentAccount()).xsrf });
+  const { data } = await sendFormRequest(ownNode, request);
   /** @type {[string, number][]} */
   const shares = Object.entries(data.shares);
   return { shares, count: shares.reduce((sum, [, count]) => sum + count, 0), skipped: data.skipped };

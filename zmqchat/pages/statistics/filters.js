@@ -2,12 +2,12 @@
  * The filters of the "Over time" view. They are stored in the URL.
  */
 
-import { describeError } from "../net/failures.js";
 import { kindName, listUsedKinds } from "../shell/channel-kinds.js";
 import { byId, setText } from "../ui/dom.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { lastDays, getNamedPeriod, parseDate } from "./periods.js";
 import { fetchData, setError } from "./requests.js";
+import { whenLoaded } from "../shell/forms/loading.js";
 
 const form = byId("filters", HTMLFormElement);
 const periodMenu = byId("periods", HTMLSelectElement);
@@ -33,7 +33,7 @@ export async function activateFilters(account, params, onChanged) {
     filterButton.classList.toggle("active", hasActiveFilter());
     onChanged();
   };
-  await loadMenus(account, params).catch((error) => setError(menus, () => describeError(error)));
+  await loadMenus(account, params);
   form.addEventListener("submit", (event) => event.preventDefault());
   form.addEventListener("change", apply);
   periodMenu.addEventListener("change", () => {
@@ -132,7 +132,9 @@ async function loadMenus({ role, auditor, leads }, params) {
   for (const kind of ["", ...listUsedKinds()]) add(channelMenu, kind || "chat", kindName(kind));
   channelMenu.hidden = listUsedKinds().length === 0 && channelMenu.value === "";
   const paths = ["/api/teams", "/api/labels", "/api/team"];
-  const [{ teams }, labels, agents] = await Promise.all(paths.map((path) => fetchData(path)));
+  const [{ teams }, labels, agents] = await whenLoaded(() =>
+    Promise.all(paths.map((path) => fetchData(path))),
+  );
   for (const { id, name } of teams) if (canSeeAll || leads?.includes(id)) add(teamMenu, id, name);
   for (const { id, name } of labels) add(labelMenu, String(id), name);
   for (const { user, displayName } of agents) add(agentMenu, user, displayName);

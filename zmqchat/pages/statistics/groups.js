@@ -72,7 +72,7 @@ function select(chosen) {
   grouping = /** @type {Grouping} */ (chosen.value);
   history.replaceState({ ...history.state, grouping }, "");
   for (const button of buttons) button.setAttribute("aria-pressed", String(button === chosen));
-  view.refresh();
+  view.applyFilters();
 }
 
 /** @returns {Promise<Table>} */

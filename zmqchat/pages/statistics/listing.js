@@ -92,6 +92,7 @@ export function openOnClick(button, getSelection) {
 }
 
 export function closeListing() {
+  view.close();
   remember(null);
   setOpener(null);
   panel.close();

@@ -39,7 +39,7 @@ export async function showOverTime(account, params) {
   await activateFilters(account, params, () => {
     if (!content.hidden) closeListing(); // it belongs to the previous filters
     Object.assign(byId("save", HTMLElement), { href: csvUrl(currentFilters()), hidden: false });
-    view.refresh();
+    view.applyFilters();
   });
   controls.hidden = content.hidden = false;
 }

@@ -28,13 +28,16 @@
 
 import { requestOwnNode } from "../net/account.js";
 import { describeError } from "../net/failures.js";
-import { Refused } from "../client/rest.js";
+import { QueryTimeout, Refused } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { watchLanguage } from "../ui/i18n.js";
 import { countDays } from "./periods.js";
+import { Resource } from "../net/resource.js";
+import { reportLoad } from "../shell/forms/loading.js";
 
 export const TIMEOUT_MS = 30_000; // queries that span years are slow
 const MAX_SINGLE_DAYS = 14; // longer periods are reported by week
+const OLD_FIGURES_MS = 1000; // a quicker response replaces them without flicker
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Map<unknown, () => string>} */
@@ -84,21 +87,20 @@ export function csvUrl(filters) {
  * @template T
  */
 export class ReportView {
-  #load;
+  /** @type {Resource<T, symbol>} */
+  #resource;
   #show;
   #clear;
   /** @type {T | null} */
   #data = null;
-  /** @type {Promise<T> | null} */
-  #pending = null;
 
   /**
    * @param {() => Promise<T>} load
    * @param {(data: T) => void} show
-   * @param {() => void} clear removes the data from the page, when a node refuses to provide it
+   * @param {() => void} clear removes the data from the page if it is refused, or belongs to other filters
    */
   constructor(load, show, clear) {
-    this.#load = load;
+    this.#resource = new Resource(load, () => this.#onChanged());
     this.#show = show;
     this.#clear = clear;
     watchLanguage(() => this.render());
@@ -108,26 +110,48 @@ export class ReportView {
     if (this.#data !== null) this.#show(this.#data);
   }
 
-  async refresh() {
-    const request = (this.#pending = this.#load());
-    const [result] = await Promise.allSettled([request]);
-    if (request !== this.#pending) return;
-    this.#pending = null;
-    setError(this, result.status === "rejected" ? () => describeError(result.reason) : null);
-    if (result.status === "fulfilled") {
-      this.#data = result.value;
-      this.render();
-    } else if (result.reason instanceof Refused) {
-      this.#data = null;
-      this.#clear();
-    }
+  /** Load the current selection, and drop the responses to earlier requests. */
+  refresh() {
+    const loaded = this.#resource.open(Symbol());
+    reportLoad(this.#resource);
+    return loaded;
+  }
+
+  /** Like `refresh`, but the old figures must not stay under the new filters. */
+  applyFilters() {
+    this.refresh();
+    const { key } = this.#resource;
+    setTimeout(() => {
+      if (key === this.#resource.key && this.#resource.state !== "loaded") this.#drop();
+    }, OLD_FIGURES_MS);
+  }
+
+  close() {
+    this.#resource.close();
+    reportLoad(this.#resource);
+  }
+
+  #onChanged() {
+    const { data = null, error } = this.#resource;
+    const hasReason = error instanceof Refused || error instanceof QueryTimeout;
+    setError(this, hasReason ? () => describeError(error) : null);
+    reportLoad(this.#resource, !hasReason);
+    if (error instanceof Refused) this.#drop();
+    if (error) return;
+    this.#data = data;
+    this.render();
+  }
+
+  #drop() {
+    this.#data = null;
+    this.#clear();
   }
 
   /** @param {number} intervalMs refreshes now, then at this interval while the page is visible */
   poll(intervalMs) {
-    const refreshIfIdle = () => document.hidden || this.#pending || this.refresh();
-    setInterval(refreshIfIdle, intervalMs);
-    document.addEventListener("visibilitychange", refreshIfIdle);
+    const refreshIfVisible = () => document.hidden || this.#resource.refresh();
+    setInterval(refreshIfVisible, intervalMs);
+    document.addEventListener("visibilitychange", refreshIfVisible);
     this.refresh();
   }
 }

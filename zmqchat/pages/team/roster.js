@@ -5,6 +5,9 @@
  * @typedef {import("../net/staff.js").TeamList} TeamList
  */
 
+import { Resource } from "../net/resource.js";
+import { reportLoad } from "../shell/forms/loading.js";
+
 export class Roster {
   /** @type {Colleague[]} */
   colleagues = [];
@@ -12,7 +15,11 @@ export class Roster {
   teams = [];
   isRestricted = false; // whether a team's conversations are hidden from agents outside the team
   #staff;
-  #writeCount = 0;
+  /** @type {Resource<[Colleague[], TeamList]>} */
+  #stored = new Resource(
+    () => Promise.all([this.#staff.list(), this.#staff.teams()]),
+    () => this.#update(),
+  );
   /** @type {(() => void)[]} */
   #watchers = [];
 
@@ -26,12 +33,10 @@ export class Roster {
     this.#watchers.push(listener);
   }
 
-  async load() {
-    const writeCount = this.#writeCount;
-    const [colleagues, list] = await Promise.all([this.#staff.list(), this.#staff.teams()]);
-    this.colleagues = colleagues;
-    // Ignore the list if a membership was changed while it was loading.
-    if (writeCount === this.#writeCount) this.#update(list);
+  load() {
+    const loaded = this.#stored.open("");
+    reportLoad(this.#stored);
+    return loaded;
   }
 
   /**
@@ -40,8 +45,7 @@ export class Roster {
    */
   async setMember(team, change) {
     const list = await this.#staff.setMember(team, change);
-    this.#writeCount++;
-    this.#update(list);
+    this.#stored.set("", [this.colleagues, list]);
   }
 
   /**
@@ -73,8 +77,11 @@ export class Roster {
     });
   }
 
-  /** @param {TeamList} list */
-  #update({ teams, restricted }) {
+  #update() {
+    reportLoad(this.#stored);
+    if (!this.#stored.data) return;
+    const [colleagues, { teams, restricted }] = this.#stored.data;
+    this.colleagues = colleagues;
     this.teams = teams;
     this.isRestricted = restricted;
     for (const listener of this.#watchers) listener();

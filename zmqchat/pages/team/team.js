@@ -12,7 +12,7 @@ import { formatFullTime } from "../shell/relative-time.js";
 import { IS_LOCALHOST } from "../shell/forms/local-address.js";
 import { Credentials } from "../client/credentials.js";
 import { describeError } from "../net/failures.js";
-import { Refused, Unreachable } from "../client/rest.js";
+import { Refused } from "../client/rest.js";
 import { StaffApi } from "../net/staff.js";
 import { showLedTeams } from "./led-teams.js";
 import { Roster } from "./roster.js";
@@ -25,6 +25,7 @@ import { activateAppHeader } from "../shell/app-header.js";
 import { loadProblems, showMenu } from "../shell/settings-menu.js";
 import { currentLanguage, formatList, t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput, whileSaving } from "../ui/readiness.js";
+import { refuseIfStale } from "../shell/forms/stale.js";
 
 const POLL_MS = 5000;
 const BUILT_IN_ACCOUNT = metaContent("zmqchat-desk"); // its name means nothing to its owner
@@ -49,6 +50,8 @@ const disabledList = new KeyedList(byId("disabled-list", HTMLElement), rowOption
 let rowCount = 0;
 /** @type {Colleague | null} the colleague being edited, null for a new one */
 let editTarget = null;
+/** @type {Record<string, unknown>} the stored values that the admin knows of */
+let seenValues = {};
 let suggestedAccount = "";
 
 const account = await requireSignIn();
@@ -81,22 +84,9 @@ async function start() {
   }
   roster.watch(render);
   watchLanguage(render);
-  await attempt(reload);
-  byId("team", HTMLElement).hidden = false;
-  setInterval(poll, POLL_MS); // refreshes presence
-}
-
-function reload() {
-  return roster.load();
-}
-
-async function poll() {
-  if (document.hidden) return;
-  try {
-    await reload();
-  } catch (error) {
-    if (!(error instanceof Unreachable)) handleError(error); // the next poll retries
-  }
+  roster.watch(() => (byId("team", HTMLElement).hidden = false));
+  await roster.load();
+  setInterval(() => document.hidden || roster.load(), POLL_MS); // refreshes presence
 }
 
 function render() {
@@ -202,6 +192,7 @@ function findColleague(user) {
 /** @param {Colleague | null} colleague null for a new one; an imported one is invited too */
 function edit(colleague) {
   editTarget = colleague;
+  seenValues = { ...colleague };
   fields.user.value = colleague?.user ?? "";
   fields.displayName.value = colleague?.displayName ?? "";
   fields.email.value = colleague?.email ?? "";
@@ -247,7 +238,7 @@ async function onSubmit(event) {
   const link = await whileSaving(dialog, () => attempt(save, byId("colleague-problem", HTMLElement)));
   if (link === undefined) return;
   dialog.close();
-  await attempt(reload);
+  await roster.load();
   if (link) showLink(link);
 }
 
@@ -256,12 +247,15 @@ async function onSubmit(event) {
  * @param {import("../net/staff.js").AccountDetails} values
  */
 async function saveChanges({ user, displayName, email, role, auditor }, values) {
-  await staff.update(user, {
+  const changes = {
     displayName: values.displayName === displayName ? undefined : values.displayName,
     email: values.email === email ? undefined : values.email,
     role: values.role === role ? undefined : values.role,
     auditor: values.auditor === auditor ? undefined : values.auditor,
-  });
+  };
+  const stored = (await staff.list()).find((colleague) => colleague.user === user);
+  refuseIfStale(changes, seenValues, stored);
+  await staff.update(user, changes);
   return null;
 }
 
@@ -276,7 +270,7 @@ async function createLink(colleague) {
   if (hasPassword && !(await confirmDialog(question, answers))) return;
   const link = await attempt(() => staff.createLink(user));
   if (link === undefined) return;
-  await attempt(reload);
+  await roster.load();
   showLink(link);
 }
 
@@ -287,7 +281,7 @@ async function resetFactors(colleague) {
   if (!(await confirmDialog(t("factor.reset_question", { name }), answers))) return;
   await attempt(async () => {
     await staff.resetFactors(user);
-    await reload();
+    await roster.load();
     setText(resultLabel, t("factor.is_reset", { name }));
     (activeList.child(user) ?? disabledList.child(user))?.querySelector("button")?.focus();
   });
@@ -302,7 +296,7 @@ async function toggleDisabled(colleague) {
   const answers = { yes: t("team.disable"), no: t("message.cancel") };
   if (!isDisabled && !(await confirmDialog(question, answers))) return;
   if (!(await attempt(() => staff.update(user, { disabled: !isDisabled })))) return;
-  await attempt(reload);
+  await roster.load();
   setText(
     resultLabel,
     t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }),

@@ -15,7 +15,7 @@ import { textControl } from "../shell/forms/controls.js";
 import { link, liveRegion, row } from "../shell/forms/parts.js";
 import { copyButton } from "../shell/forms/copy-button.js";
 import { addressesControl, showLastSeen } from "../settings/website/addresses.js";
-import { attempt, poll, request } from "../shell/forms/api.js";
+import { sendRepeatable, attempt, poll } from "../shell/forms/api.js";
 import { getCard, loadCards } from "../settings/cards.js";
 import { colourControl } from "../settings/website/colour.js";
 import { makeDeveloperLink, makeEmbedCode, makeLocalhostWarning } from "../settings/website/embed-code.js";
@@ -51,7 +51,7 @@ function start(site) {
     if (!isLast) return chat.remove();
     chat.src = site.version > 0 || site.inFile ? `/chat?site=${site.item}` : "/chat";
     preview.after(chat);
-    attempt(errorLabel, () => request("/api/setup/finish", {}));
+    attempt(errorLabel, () => sendRepeatable("/api/setup/finish", {}));
   };
   const advance = () => {
     history.pushState({ step: currentStep() + 1 }, "");

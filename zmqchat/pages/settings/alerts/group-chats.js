@@ -78,6 +78,7 @@ function makeGroupChatChip(card, errorLabel, nextFocus) {
 }
 
 class GroupChatDialog {
+  #seen; // the stored values that the form shows
   #card;
   #controls;
   #dialog = make("dialog", "settings-dialog");
@@ -90,6 +91,7 @@ class GroupChatDialog {
   /** @param {Card} card */
   constructor(card) {
     this.#card = card;
+    this.#seen = card.values;
     const teams = teamOptions(card.values["teams"]);
     this.#controls = {
       name: textControl({ maxLength: 60, placeholder: t("channels.name_example") }),
@@ -151,8 +153,12 @@ class GroupChatDialog {
     const changes = Object.entries(this.#controls)
       .map(([path, control]) => [path, control.get()])
       .filter(([path]) => !this.#card.locked.includes(path))
-      .filter(([path, value]) => JSON.stringify(value) !== JSON.stringify(this.#card.values[path]));
-    const saveValues = () => this.#card.save(Object.fromEntries(changes));
+      .filter(([path, value]) => JSON.stringify(value) !== JSON.stringify(this.#seen[path]));
+    const saveValues = async () => {
+      await this.#card.save(Object.fromEntries(changes), this.#seen);
+      this.#seen = this.#card.values;
+      for (const [path, control] of Object.entries(this.#controls)) control.set(this.#seen[path]);
+    };
     this.#result.replaceChildren();
     const save = async () => (await this.#saveSecret()) && attempt(this.#errorLabel, saveValues);
     return whileSaving(this.#dialog, () => enqueue(save)).then(Boolean);

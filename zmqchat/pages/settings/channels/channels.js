@@ -21,9 +21,8 @@ import { assessMailbox, assessServices, makeStatus } from "./channel-health.js";
 
 const SERVICES_WITH_ROWS = ["mail", "mailbox", "messenger", "messenger_out", "webhook"];
 
-/** @param {HTMLElement} errorLabel */
-export async function makeChannelsPage(errorLabel) {
-  const kinds = await loadKinds(errorLabel);
+export async function makeChannelsPage() {
+  const kinds = await loadKinds();
   const sites = getCards("site");
   const siteRows = (sites.length > 0 ? sites : [currentSite()]).map(makeSiteRow);
   const mailRows = getCards("mailbox").map(makeMailboxRow);

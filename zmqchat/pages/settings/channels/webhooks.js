@@ -15,12 +15,13 @@ import { confirmDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
-import { Card, getCards } from "../cards.js";
+import { addCard, Card, getCards } from "../cards.js";
 import { makeHealthLine, reloadHealth } from "../health.js";
 import { describeProblem, makeDeliveryResult } from "../problems.js";
 import { makeSecretSection } from "../secret.js";
 import { saveAll, settingField } from "../setting.js";
 import { teamOptions } from "../teams/teams.js";
+import { whileSaving } from "../../ui/readiness.js";
 
 /** @type {Record<string, import("../../ui/i18n.js").Key>} */
 const EVENT_LABELS = {
@@ -47,6 +48,7 @@ export function makeWebhooksPage() {
   const form = formCard(t("webhooks.new"), intro, field.element, row(add));
   url.addEventListener("keydown", ({ key }) => key === "Enter" && add.click());
   url.addEventListener("input", () => field.clear());
+  let newId = ""; // the same for each attempt, so that only one webhook is created
   guardUnload(() => url.value !== "");
   return {
     cards: [...getCards("webhook").map((card) => makeWebhookCard(card, url).element), form],
@@ -54,12 +56,15 @@ export function makeWebhooksPage() {
 
   async function create() {
     if (!url.value.trim()) return field.showError(t("webhooks.no_url"));
-    const card = new Card({ section: "webhook", item: Date.now().toString(36) });
+    newId ||= Date.now().toString(36);
+    const card = new Card({ section: "webhook", item: newId });
     try {
-      await card.save({ url: url.value });
+      await whileSaving(form, () => card.save({ url: url.value }, { url: null }));
     } catch (error) {
       return field.showError(describeProblem(error));
     }
+    newId = "";
+    addCard(card);
     url.value = "";
     const { element, secret } = makeWebhookCard(card, url);
     form.before(element);

@@ -33,6 +33,7 @@ export function makeQuickHours(card) {
   const controls = make("div", "form-stack", days.element, shift.element, note);
   const field = new Field(t("pages.hours"), controls, t("welcome.hours_hint"));
   if (DAYS.some((day) => card.locked.includes(day))) field.lock(t("form.locked"));
+  let seen = card.values;
   let isEdited = false;
   controls.addEventListener("input", () => {
     isEdited = true;
@@ -46,7 +47,8 @@ export function makeQuickHours(card) {
     const { hours } = parseDay(shift.get() || "-"); // an empty text would mean "closed"
     const week = DAYS.map((day) => [day, days.get().includes(day) ? hours : CLOSED]);
     try {
-      await card.save({ ...initialZone(card), ...Object.fromEntries(week) });
+      await card.save({ ...initialZone(card), ...Object.fromEntries(week) }, seen);
+      seen = card.values;
       if (!hours.includes(",")) shift.set(hours);
       return true;
     } catch (error) {

@@ -29,6 +29,7 @@ const SERVER_NAMES = { microsoft: "Microsoft", "messagingengine.com": "Fastmail"
 
 export class ConnectPage {
   #card;
+  #seen; // the stored values that the form shows
   #form;
   #title = Object.assign(make("h2"), { tabIndex: -1 });
   #result = make("div", "form-stack");
@@ -44,6 +45,7 @@ export class ConnectPage {
   /** @param {Card} card by default, a new mailbox */
   constructor(card = makeNewCard()) {
     this.#card = card;
+    this.#seen = { ...card.values };
     this.#form = new MailboxForm(card);
     const { providerCard, fieldsCard } = this.#form;
     this.#fieldset = make("fieldset", "form-stack", providerCard, fieldsCard);
@@ -125,6 +127,7 @@ export class ConnectPage {
     // The first attempt had a mistyped address, unless it has passed the test.
     if (this.#card.item && !this.#card.values["enabled"]) await this.#card.delete();
     this.#card.update(card);
+    this.#seen = { ...card.values };
   }
 
   /** @param {Values} values only those that differ are sent, so that other admins' changes stay */
@@ -133,10 +136,13 @@ export class ConnectPage {
     const hasMoved = "imap_server" in values && getHost(values["imap_server"]) !== getHost(stored["imap_server"]);
     const findings = hasMoved ? { trusted_server: null, plus_addressing: false } : {};
     const fixed = inFile ? [...locked, "provider"] : locked;
+    const expected = { ...stored };
+    for (const path of Object.keys(values)) expected[path] = this.#seen[path];
     const changes = Object.entries({ ...values, ...findings }).filter(([path, value]) => {
-      return value !== stored[path] && !fixed.includes(path);
+      return value !== expected[path] && !fixed.includes(path);
     });
-    if (changes.length > 0) await this.#card.save(Object.fromEntries(changes));
+    if (changes.length > 0) await this.#card.save(Object.fromEntries(changes), expected);
+    for (const [path] of changes) this.#seen[path] = this.#card.values[path];
   }
 
   async #runTest() {

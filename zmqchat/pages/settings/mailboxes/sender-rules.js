@@ -13,6 +13,7 @@ import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { AddressList } from "./address-list.js";
+import { keepLoaded } from "../../shell/forms/loading.js";
 
 /** @type {Record<string, import("../../ui/i18n.js").Key>} */
 const ACTIONS = {
@@ -42,17 +43,26 @@ export function makeSenderRulesCard(mailbox) {
   editor.element.append(spamFold, hint(setAsideLink));
   spamFold.addEventListener("toggle", render);
   render();
-  editor.run(async () => {
-    await send();
-    const count = (await request("/api/set-aside/counts")).mailboxes[mailbox] ?? 0;
-    setText(setAsideLink, t("sender_rules.set_aside_count", { count }));
-  });
+  const rules = keepLoaded(
+    () => request(path),
+    (loaded) => {
+      stored = loaded;
+      render();
+    },
+  );
+  keepLoaded(
+    () => request("/api/set-aside/counts"),
+    ({ mailboxes }) => {
+      const count = mailboxes[mailbox] ?? 0;
+      setText(setAsideLink, t("sender_rules.set_aside_count", { count }));
+    },
+  );
   return editor.element;
 
-  /** @param {{sender: string, action: string | null}} [change] */
+  /** @param {{sender: string, action: string | null}} change */
   async function send(change) {
     try {
-      stored = await request(path, change);
+      rules.set("", await request(path, change));
     } finally {
       render(); // after a failure, a menu shows the stored action again
     }

@@ -44,16 +44,17 @@
 import { nullIfNotFound } from "../../client/rest.js";
 import { enqueue, request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
 import { translateIfKnown } from "../../ui/i18n.js";
-import { Card, getCards, loadWithRetries } from "../cards.js";
+import { Card, getCards } from "../cards.js";
+import { whenLoaded } from "../../shell/forms/loading.js";
+import { OutcomeUnknown } from "../../net/changes.js";
 
 export const MESSENGERS_API = "/api/messengers";
 
 /**
- * @param {HTMLElement} errorLabel
  * @returns {Promise<Kind[]>}
  */
-export async function loadKinds(errorLabel) {
-  return (await loadWithRetries(errorLabel, () => nullIfNotFound(request("/api/messenger-kinds")))) ?? [];
+export async function loadKinds() {
+  return (await whenLoaded(() => nullIfNotFound(request("/api/messenger-kinds")))) ?? [];
 }
 
 /** @param {{id: string} | {kind: string}} query an account, or the kind of a new one */
@@ -143,11 +144,30 @@ export class Account {
   /** @param {object} changes */
   async save(changes) {
     const { account, generated } = await enqueue(() => {
-      return this.isNew ? request(MESSENGERS_API, { ...changes, kind: this.kind.name }) : request(this.#url, changes);
+      return this.isNew ? this.#create(changes) : request(this.#url, changes);
     });
     this.#status = account;
     Object.assign(this.generated, generated);
     this.card.update({ item: account.id });
+  }
+
+  /**
+   * The node chooses the id. If its response is lost, the list shows whether the account was added.
+   * @param {object} changes
+   */
+  async #create(changes) {
+    /** @type {() => Promise<Status[]>} */
+    const list = async () => (await request(MESSENGERS_API)).accounts;
+    const oldIds = (await list()).map(({ id }) => id);
+    try {
+      return await request(MESSENGERS_API, { ...changes, kind: this.kind.name });
+    } catch (error) {
+      if (!(error instanceof OutcomeUnknown)) throw error;
+      const accounts = await whenLoaded(list);
+      const account = accounts.find(({ id, kind }) => kind === this.kind.name && !oldIds.includes(id));
+      if (!account) throw error;
+      return { account, generated: {} };
+    }
   }
 
   /** @returns {Promise<TestResult>} */

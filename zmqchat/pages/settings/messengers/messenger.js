@@ -9,20 +9,20 @@ import { textControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
 import { hint } from "../../shell/forms/parts.js";
 import { make, pathIcon, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { getCard, loadWithRetries } from "../cards.js";
+import { getCard } from "../cards.js";
 import { makeHealthCell } from "../channels/channel-health.js";
 import { saveAll, settingField } from "../setting.js";
 import { Account, loadKinds, MESSENGERS_API } from "./account.js";
 import { Connection } from "./connection.js";
 import { assessMessenger } from "./messenger-health.js";
 import { makeOptionsCard } from "./options.js";
+import { whenLoaded } from "../../shell/forms/loading.js";
 
 /**
- * @param {HTMLElement} errorLabel
  * @returns {Promise<import("../settings.js").Page>}
  */
-export async function makeMessengerPage(errorLabel) {
-  const account = await loadAccount(errorLabel);
+export async function makeMessengerPage() {
+  const account = await loadAccount();
   if (!account) return { cards: [make("p", "form-card", t("messenger.missing"))] };
   const connection = new Connection(account);
   const aside = Object.assign(make("div", "form-stack", connection.testCard), { id: "messenger-aside" });
@@ -36,13 +36,12 @@ export async function makeMessengerPage(errorLabel) {
   return { title: account.kind.title, cards: [makeSummary(account), columns] };
 }
 
-/** @param {HTMLElement} errorLabel */
-async function loadAccount(errorLabel) {
+async function loadAccount() {
   const query = new URLSearchParams(location.search);
-  const kinds = await loadKinds(errorLabel);
+  const kinds = await loadKinds();
   if (kinds.length === 0) return undefined;
   /** @type {Overview} */
-  const { accounts, publicUrl } = await loadWithRetries(errorLabel, () => request(MESSENGERS_API));
+  const { accounts, publicUrl } = await whenLoaded(() => request(MESSENGERS_API));
   const status = accounts.find(({ id }) => id === query.get("id"));
   const kind = kinds.find(({ name }) => name === (status?.kind ?? query.get("kind")));
   return kind && new Account(kind, publicUrl, status);

@@ -11,6 +11,9 @@ import { make, setText } from "../../ui/dom.js";
 import { MAX_LABEL_CHARS, labelChip } from "../../ui/label-chip.js";
 import { t } from "../../ui/i18n.js";
 import { attempt, enqueue, request } from "../../shell/forms/api.js";
+import { keepLoaded } from "../../shell/forms/loading.js";
+import { refuseIfStale } from "../../shell/forms/stale.js";
+import { KeyedList } from "../../ui/keyed-list.js";
 
 const PATH = "/api/labels";
 /** @type {readonly import("../../ui/i18n.js").Key[]} --label-1 to --label-6 in tokens.css */
@@ -33,21 +36,29 @@ export function makeLabelsCard() {
     nameInput,
     make("button", "light", t("label_settings.add")),
   );
-  const load = async () => {
-    /** @type {Label[]} */
-    const labels = await request(PATH);
-    list.replaceChildren(...labels.map((label) => makeRow(label, () => nameInput.focus())));
-  };
+  /** @type {Map<number, (label: Label) => void>} */
+  const updaters = new Map();
+  /** @type {KeyedList<Label>} */
+  const rows = new KeyedList(list, {
+    getKey: ({ id }) => String(id),
+    make(label) {
+      const { element, update } = makeRow({ ...label }, labels, () => nameInput.focus());
+      updaters.set(label.id, update);
+      return element;
+    },
+    update: (_element, label) => updaters.get(label.id)?.(label),
+  });
+  const labels = keepLoaded(fetchLabels, (loaded) => rows.show(loaded));
   setAriaLabel(nameInput, (nameInput.placeholder = t("label_settings.new")));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     const { value } = nameInput;
     attempt(errorLabel, async () => {
-      await enqueue(() => request(PATH, { name: value }).then(load));
+      await enqueue(() => request(PATH, { name: value }));
       if (nameInput.value === value) nameInput.value = "";
+      labels.refresh();
     });
   });
-  attempt(errorLabel, () => enqueue(load));
   return formCard(
     t("label_settings.title"),
     hint(t("label_settings.hint")),
@@ -57,11 +68,17 @@ export function makeLabelsCard() {
   );
 }
 
+/** @returns {Promise<Label[]>} */
+function fetchLabels() {
+  return request(PATH);
+}
+
 /**
  * @param {Label} label
+ * @param {import("../../net/resource.js").Resource<Label[]>} labels
  * @param {() => void} onDeleted
  */
-function makeRow(label, onDeleted) {
+function makeRow(label, labels, onDeleted) {
   const path = `${PATH}/${label.id}`;
   const [status, errorLabel] = [liveRegion("form-hint"), liveRegion("field-problem", "alert")];
   const dot = labelChip({ colour: label.colour });
@@ -80,15 +97,31 @@ function makeRow(label, onDeleted) {
   colour.set(label.colour);
   nameInput.addEventListener("change", () => save({ name: nameInput.value }));
   colour.element.addEventListener("change", () => save({ colour: colour.get() }));
-  return element;
+  return { element, update };
+
+  /** @param {Label} stored */
+  function update(stored) {
+    const isEdited = ![label.name, stored.name].includes(nameInput.value);
+    if (!isEdited) {
+      label.name = stored.name;
+      nameInput.value = stored.name;
+    }
+    colour.set(stored.colour);
+    dot.dataset["color"] = String(stored.colour);
+    setAriaLabel(element, stored.name);
+  }
 
   /** @param {Partial<Label>} change */
   function save(change) {
     setText(status, "");
     attempt(errorLabel, async () => {
-      label = await enqueue(() => request(path, change));
-      dot.dataset["color"] = String(label.colour);
-      setAriaLabel(element, label.name);
+      await enqueue(async () => {
+        const stored = await fetchLabels();
+        refuseIfStale(change, label, stored.find(({ id }) => id === label.id));
+        const saved = await request(path, change);
+        if (change.name) label.name = saved.name;
+        labels.set("", stored.map((one) => (one.id === saved.id ? saved : one)));
+      });
       setText(status, t("form.saved"));
     });
   }
@@ -97,7 +130,7 @@ function makeRow(label, onDeleted) {
     const answers = { yes: t("form.delete"), no: t("form.cancel") };
     if (!(await confirmDialog(t("label_settings.delete", { name: label.name }), answers))) return;
     if (!(await attempt(errorLabel, () => enqueue(() => request(`${path}/delete`, {}))))) return;
-    element.remove();
+    labels.set("", labels.data?.filter(({ id }) => id !== label.id) ?? []);
     onDeleted();
   }
 }

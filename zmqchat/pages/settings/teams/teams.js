@@ -2,7 +2,7 @@
 
 import { input, segmentedControl } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
-import { button, formCard, hint, link, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
+import { button, formCard, hint, link, row, setAriaLabel } from "../../shell/forms/parts.js";
 import { StaffApi } from "../../net/staff.js";
 import { Roster } from "../../team/roster.js";
 import { make, setText } from "../../ui/dom.js";
@@ -15,21 +15,21 @@ import { navigate, settingField } from "../setting.js";
 import { makeTeamCards } from "./team-details.js";
 import { describeRules } from "./team-rules.js";
 import { whileSaving } from "../../ui/readiness.js";
+import { OutcomeUnknown } from "../../net/changes.js";
 
 const MAX_SLUG_CHARS = 24;
 
 export function makeTeamsPage() {
   const teams = getCards("team");
   const roster = new Roster(new StaffApi(credentials));
-  const errorLabel = liveRegion("problem", "alert");
-  repeatWhileVisible(() => attempt(errorLabel, () => roster.load()));
+  repeatWhileVisible(() => roster.load());
   const requestedId = new URLSearchParams(location.search).get("team");
   const team = teams.find(({ item }) => item === requestedId);
-  if (team) return { cards: [errorLabel, ...makeTeamCards(team, roster)] };
+  if (team) return { cards: makeTeamCards(team, roster) };
   const list = make("ul", "entries", ...teams.map((card) => makeTeamEntry(card, roster)));
   const overview = make("div", "form-card", hint(t("routing.intro")), list, makeNewTeamField());
   const options = teams.length > 0 ? [makeVisibilityCard()] : [];
-  return { cards: [errorLabel, overview, ...options] };
+  return { cards: [overview, ...options] };
 }
 
 /** @param {string} id */
@@ -77,6 +77,7 @@ function makeNewTeamField() {
   // and webhook filters of a deleted one.
   const makeSuffix = () => Date.now().toString(36).slice(-5);
   let suffix = makeSuffix();
+  let unconfirmedId = ""; // this team may exist, so another attempt must not create a second one
   return field.element;
 
   async function create() {
@@ -84,12 +85,16 @@ function makeNewTeamField() {
     const usedNames = getCards("team").map(({ values }) => values["name"].toLowerCase());
     if (!name) return field.showError(t("sites.no_name"));
     if (usedNames.includes(name.toLowerCase())) return field.showError(t("invalid.duplicate"));
-    const item = [slugify(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
+    const item = unconfirmedId || [slugify(name, MAX_SLUG_CHARS) ?? "team", suffix].join("-");
     try {
-      await whileSaving(field.element, () => new Card({ section: "team", item }).save({ name }));
+      await whileSaving(field.element, () =>
+        new Card({ section: "team", item }).save({ name }, { name: null }),
+      );
+      unconfirmedId = "";
       suffix = makeSuffix(); // the Back button can restore this page without reloading it
       await navigate(`?team=${item}`);
     } catch (error) {
+      if (error instanceof OutcomeUnknown) unconfirmedId = item;
       field.showError(describeProblem(error));
     }
   }

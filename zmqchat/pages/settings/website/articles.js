@@ -5,7 +5,6 @@
  * @typedef {import("../../net/api.js").Reply} Reply
  */
 
-import { rethrowUnexpected } from "../../client/rest.js";
 import { request } from "../../shell/forms/api.js";
 import { switchControl } from "../../shell/forms/controls.js";
 import { setAriaLabel } from "../../shell/forms/parts.js";
@@ -13,11 +12,12 @@ import { titleOf } from "../../shell/replies/library.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { settingField } from "../setting.js";
+import { whenLoaded } from "../../shell/forms/loading.js";
 
 /** @param {Card} site */
 export function makeArticleFields(site) {
   const element = make("div", "form-stack");
-  request("/api/replies").then(show, rethrowUnexpected);
+  whenLoaded(() => request("/api/replies")).then(show);
   return element;
 
   /** @param {Reply[]} replies */

@@ -13,6 +13,7 @@ import { slugify } from "../../shell/forms/formats.js";
 import { describeProblem } from "../problems.js";
 import { navigate } from "../setting.js";
 import { whileSaving } from "../../ui/readiness.js";
+import { OutcomeUnknown } from "../../net/changes.js";
 
 const STORAGE_KEY = "zmqchat-settings-site";
 const DEFAULT_SITE_ID = "shop";
@@ -47,11 +48,12 @@ class NewSite extends Card {
    * @override
    * @param {import("../cards.js").Values} changes
    * @param {import("../cards.js").Values} [expected]
+   * @param {boolean} [mayRepeat]
    */
-  save(changes, expected) {
-    if (this.version > 0) return super.save(changes, expected);
+  save(changes, expected, mayRepeat) {
+    if (this.version > 0) return super.save(changes, expected, mayRepeat);
     const language = this.values["language"];
-    return super.save({ language, ...changes }, { ...expected, language: null });
+    return super.save({ language, ...changes }, { ...expected, language: null }, mayRepeat);
   }
 }
 
@@ -95,14 +97,16 @@ export function askForSite() {
   const answers = make("div", "answers", cancel, make("button", "", t("texts.add")));
   const form = make("form", "form-stack", field.element, answers);
   const dialog = setAriaLabel(make("dialog", "settings-dialog", form), t("sites.add"));
+  let unconfirmedId = ""; // this site may exist, so another attempt must not create a second one
   form.addEventListener("submit", async (event) => {
     event.preventDefault();
     if (!name.value.trim()) return field.showError(t("sites.no_name"));
-    const newSite = new NewSite(generateSiteId(name.value));
+    const newSite = new NewSite(unconfirmedId || generateSiteId(name.value));
     try {
       await whileSaving(form, () => newSite.save({ "look.name": name.value }, { "look.name": null }));
       await navigate(`/settings/website?site=${newSite.item}`);
     } catch (error) {
+      if (error instanceof OutcomeUnknown) unconfirmedId = newSite.item;
       field.showError(describeProblem(error));
     }
   });

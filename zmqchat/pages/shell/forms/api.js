@@ -5,8 +5,12 @@
 import { requireSignIn, staySignedIn } from "../agent.js";
 import { Credentials } from "../../client/credentials.js";
 import { describeError } from "../../net/failures.js";
-import { NO_AUTH, rethrowUnexpected, sendRequest } from "../../client/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { setText } from "../../ui/dom.js";
+import { ownNodeWith, sendFormRequest } from "../../net/own-node.js";
+import { Resource } from "../../net/resource.js";
+import { reportLoad } from "./loading.js";
+import { showPendingChanges } from "../../net/load-state.js";
 
 export const RETRY_MS = 3000;
 export const TEST_TIMEOUT_MS = 60_000; // "Test" buttons wait for a third-party server
@@ -17,6 +21,8 @@ export const account = await requireSignIn();
 export const credentials = new Credentials(true);
 credentials.useCookie(account.xsrf);
 staySignedIn(account, credentials);
+const api = ownNodeWith(credentials);
+showPendingChanges(api.changes);
 
 /** @type {Promise<unknown>} */
 let lastWrite = Promise.resolve();
@@ -48,8 +54,19 @@ export function getLeavingUrl({ target, defaultPrevented, ctrlKey, metaKey, shif
  * @returns {Promise<any>} the response's data
  */
 export async function request(path, body, timeoutMs = TIMEOUT_MS, signal = undefined) {
-  const auth = credentials.authFor(location.origin) ?? NO_AUTH;
-  return (await sendRequest(location.origin, { path, body, timeoutMs, signal }, auth)).data;
+  // A request with a long timeout, such as a test, shows its own progress.
+  const isBackground = timeoutMs > TIMEOUT_MS;
+  return (await sendFormRequest(api, { path, body, timeoutMs, signal, isBackground })).data;
+}
+
+/**
+ * Send a change that cannot act twice, and repeat it if no response arrives.
+ * @param {string} path
+ * @param {object} body
+ * @returns {Promise<any>} the response's data
+ */
+export async function sendRepeatable(path, body) {
+  return (await sendFormRequest(api, { path, body, timeoutMs: TIMEOUT_MS, repeat: "safe" })).data;
 }
 
 /**
@@ -89,21 +106,35 @@ export async function attempt(errorLabel, action, describe = describeError) {
  * @returns {() => Promise<void>} a function that reloads it immediately
  */
 export function poll(path, show) {
+  /** @type {unknown} */
+  let shown;
+  const resource = new Resource(
+    () => request(path),
+    () => {
+      // A site or service has no status until it is set up.
+      reportLoad(resource, !(resource.error instanceof Refused));
+      if (!resource.error) shown = Promise.resolve(show(resource.data)).catch(rethrowUnexpected);
+    },
+  );
   const load = async () => {
-    try {
-      await show(await request(path));
-    } catch (error) {
-      rethrowUnexpected(error);
-    }
+    await resource.open("");
+    await shown;
   };
   repeatWhileVisible(load);
+  reportLoad(resource);
   return load;
 }
 
 /** @param {() => unknown} load called now, and periodically while the page is visible */
 export function repeatWhileVisible(load) {
-  const loadIfVisible = () => document.hidden || load();
+  let isRunning = false;
+  const run = async () => {
+    isRunning = true;
+    await load();
+    isRunning = false;
+  };
+  const loadIfVisible = () => document.hidden || isRunning || run();
   setInterval(loadIfVisible, POLL_MS);
   document.addEventListener("visibilitychange", loadIfVisible);
-  load();
+  run();
 }
