@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -10,7 +11,7 @@ from contextlib import contextmanager
 import pytest
 
 from tests.support.processes import PATIENCE_S, wait_until
-from tests.tools.faults.links import GREETING_BYTES, Frames, Link, Network, Way
+from tests.tools.faults.links import GREETING_BYTES, Frames, Link, Network, RequestFault, Way
 
 SILENCE_S = 0.1  # how long to check that no data arrives
 
@@ -146,3 +147,31 @@ def test_only_selected_frames_are_dropped(size: int) -> None:
     )
     assert passed == GREETING + READY + OTHER + OTHER
     assert [len(frame) for frame in asked] == [5, 5, 300, 5]
+
+
+def test_a_lost_request_never_arrives() -> None:
+    with linked() as (link, server), connected(link, server) as (client, accepted):
+        link.choose_fault = lambda _: RequestFault(Way.OUT)
+        client.sendall(b"ask")
+        assert accepted.recv(9) == b""
+        assert client.recv(9) == b""
+
+
+def test_a_lost_response_breaks_off_after_the_request_has_arrived() -> None:
+    with linked() as (link, server), connected(link, server) as (client, accepted):
+        link.choose_fault = lambda _: RequestFault(Way.IN)
+        client.sendall(b"ask")
+        assert accepted.recv(9) == b"ask"
+        accepted.sendall(b"done")
+        assert client.recv(9) == b"don"
+        assert client.recv(9) == b""
+
+
+def test_a_delayed_request_arrives_even_if_its_client_has_left() -> None:
+    with linked() as (link, server), connected(link, server) as (client, accepted):
+        link.choose_fault = lambda _: RequestFault(Way.OUT, SILENCE_S)
+        began = time.monotonic()
+        client.sendall(b"ask")
+        client.close()
+        assert accepted.recv(9) == b"ask"
+        assert time.monotonic() - began >= SILENCE_S

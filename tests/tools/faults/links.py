@@ -2,7 +2,8 @@
 
 A link can be cut (connections close, new ones are refused) or held in one or both directions
 (connections stay open, and data waits until the link is healed). A link to a ZeroMQ socket can also
-drop single frames sent to the connecting side.
+drop single frames sent to the connecting side. Any link can delay or lose a single request or its
+response.
 
 The proxies run in a separate thread and event loop, so that they work while the main thread waits
 for processes to start. All methods are thread-safe and blocking.
@@ -15,7 +16,7 @@ import collections
 import contextlib
 import enum
 from collections.abc import Callable, Coroutine, Iterator
-from typing import Any, TypeVar, cast
+from typing import Any, NamedTuple, TypeVar, cast
 
 from tests.support.loop_thread import LoopThread
 from tests.support.ports import free_ports
@@ -37,6 +38,13 @@ class Way(enum.Flag):
     OUT = enum.auto()
     IN = enum.auto()
     BOTH = OUT | IN
+
+
+class RequestFault(NamedTuple):
+    """Affects one request (`Way.OUT`) or its response (`Way.IN`)."""
+
+    way: Way
+    delay_s: float | None = None  # None: it is lost, and its connection ends
 
 
 class Network(Resource):
@@ -75,6 +83,8 @@ class Link:
         self.lost = 0  # frames dropped on request
         self.carried: collections.Counter[bytes] = collections.Counter()  # others, by topic
         self.on_request: Callable[[bytes], None] | None = None  # see `tap`
+        # Called in the links' thread with each piece of data from the connecting side.
+        self.choose_fault: Callable[[bytes], RequestFault | None] = lambda _data: None
         self._network = network
         self._to_lose: list[tuple[bytes, bytes]] = []  # the arguments of `lose`
         to_host, _, to_port = target.rpartition(":")
@@ -168,6 +178,7 @@ class _Pipe:
         self._link = link
         self._closed: set[_End] = set()
         self._connecting: asyncio.Task[None] | None = None
+        self._faults: dict[_End, RequestFault] = {}  # for the next data from an end
         self.hold(held)
 
     def connect(self, target: tuple[str, int]) -> None:
@@ -194,6 +205,28 @@ class _Pipe:
     def received(self, end: _End, data: bytes) -> None:
         if end is self.near and (on_request := self._link.on_request) is not None:
             on_request(data)
+        if end is self.near and (fault := self._link.choose_fault(data)) is not None:
+            self._faults[self.near if fault.way is Way.OUT else self.far] = fault
+
+    def forward(self, end: _End, data: bytes) -> None:
+        other = self.other(end).transport
+        if other is None:
+            return
+        fault = self._faults.pop(end, None)
+        if fault is None:
+            other.write(data)
+        elif fault.delay_s is not None:
+            end.pause_for(_End.DELAYED)
+            asyncio.get_running_loop().call_later(fault.delay_s, self._forward_late, end, data)
+        else:
+            if end is self.far:
+                # Without any byte of a response, a browser may repeat the request unnoticed.
+                other.write(data[:-1])
+            self.abort()
+
+    def _forward_late(self, end: _End, data: bytes) -> None:
+        end.resume_for(_End.DELAYED)
+        self.forward(end, data)
 
     def other(self, end: _End) -> _End:
         return self.far if end is self.near else self.near
@@ -226,6 +259,7 @@ class _End(asyncio.Protocol):
     """One end of a pipe, which forwards its input unless it is paused."""
 
     CONNECTING, HELD, FULL = "connecting", "held", "full"
+    DELAYED = "delayed"
 
     def __init__(self, pipe: _Pipe, frames: Frames | None = None) -> None:
         self.transport: asyncio.Transport | None = None
@@ -255,9 +289,7 @@ class _End(asyncio.Protocol):
 
     def data_received(self, data: bytes) -> None:
         self._pipe.received(self, data)
-        other = self._pipe.other(self).transport
-        if other is not None:
-            other.write(data if self._frames is None else self._frames.passed(data))
+        self._pipe.forward(self, data if self._frames is None else self._frames.passed(data))
 
     def pause_writing(self) -> None:
         self._pipe.other(self).pause_for(self.FULL)
