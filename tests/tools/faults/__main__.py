@@ -11,11 +11,15 @@ from pathlib import Path
 from typing import Any
 
 import click
+from click.core import ParameterSource
 from rich.console import Console
 
 from tests.support import mail_servers, mysql
+from tests.support.browser import chromium
 from tests.support.database_clusters import Galera, GroupReplication
 from tests.support.databases import MariaServer, MysqlServer
+from tests.tools.faults.browsers.faults import BROWSER_FAULTS
+from tests.tools.faults.browsers.run import BrowserPlan, run_browsers
 from tests.tools.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
 from tests.tools.faults.faults import FAULTS, possible
 from tests.tools.faults.mail.faults import MAIL_FAULTS
@@ -34,13 +38,16 @@ DATABASES: dict[str, Callable[[Path], Database]] = {
     "group-replication": lambda folder: ClusterDatabase(folder, GroupReplication),
 }
 MYSQL = ("mysql", "group-replication")  # MySQL is downloaded on first use
+BROWSER_OPTIONS = ("browsers", "minutes", "seed", "only", "file")
 
 
 def parse_faults(
     context: click.Context, _option: click.Parameter, text: str | None
 ) -> Sequence[str]:
     """Parse a comma-separated list of faults; the default is all of them."""
-    known = MAIL_FAULTS if context.params["mails"] else FAULTS
+    known = list(MAIL_FAULTS if context.params["mails"] else FAULTS)
+    if context.params["browsers"]:
+        known = list(BROWSER_FAULTS)
     names = list(known) if text is None else [name.strip() for name in text.split(",")]
     for name in names:
         if name not in known:
@@ -75,7 +82,29 @@ def run_with_mail(
     return figures
 
 
+def refuse_other_options(context: click.Context) -> None:
+    for option in context.command.params:
+        is_given = context.get_parameter_source(option.name or "") is ParameterSource.COMMANDLINE
+        if is_given and option.name not in BROWSER_OPTIONS:
+            raise click.UsageError(f"{option.opts[0]} cannot be combined with --browsers")
+
+
+def run_with_browsers(folder: Path, plan: BrowserPlan) -> dict[str, Any]:
+    with chromium() as browser:
+        if browser is None:
+            raise click.ClickException("Chromium is missing; scripts/test installs it")
+        outcome = run_browsers(plan, browser, folder)
+    click.echo(outcome.report)
+    return outcome.figures
+
+
 @click.command()
+@click.option(
+    "--browsers",
+    is_flag=True,
+    is_eager=True,
+    help=f"Test the pages instead, in Chromium. Its faults: {', '.join(BROWSER_FAULTS)}.",
+)
 @click.option("--minutes", default=1.0, show_default=True, type=click.FloatRange(min=0.0))
 @click.option("--seed", type=int, help="Seed for the faults; random by default.")
 @click.option("--database", default="sqlite", show_default=True, type=click.Choice(list(DATABASES)))
@@ -110,6 +139,8 @@ def run_with_mail(
     "--json", "file", type=click.Path(path_type=Path), help="Write the results to this file."
 )
 def main(
+    *,
+    browsers: bool,
     minutes: float,
     seed: int | None,
     database: str,
@@ -135,7 +166,13 @@ def main(
     bounce or are undone. Every text and file must be in the right conversation, once and in the
     mailbox's order, and no old mail may appear. Every answer must arrive, or show as unknown or
     failed. It may arrive twice only with the same Message-ID.
+
+    With --browsers, customers and agents use the pages of two nodes. Every text shown as sent must
+    be stored once, for the recipient shown, and no other text may be. No typed text may vanish.
+    Afterwards, each screen must equal a freshly loaded one.
     """
+    if browsers:
+        refuse_other_options(click.get_current_context())
     console = Console()
     if database in MYSQL:
         try:
@@ -146,7 +183,9 @@ def main(
     console.print(f"seed {seed}")
     with tempfile.TemporaryDirectory(prefix="faults-") as folder:
         place = DATABASES[database](Path(folder))
-        if mails:
+        if browsers:
+            figures = run_with_browsers(Path(folder), BrowserPlan(seed, minutes * 60, only))
+        elif mails:
             mail_plan = MailPlan(
                 seed, mails, minutes * 60, every, only, nodes, forwarders, conversation_per
             )

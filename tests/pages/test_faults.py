@@ -1,0 +1,68 @@
+"""A short run of ``scripts/faults --browsers``, and proof that it finds defects in the pages."""
+
+from typing import NamedTuple
+
+import pytest
+
+from tests.tools.faults.browsers.run import BrowserPlan, run_browsers
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
+
+SEED = 7
+
+
+class Defect(NamedTuple):
+    """A change to the minified scripts, and a run that provokes it."""
+
+    correct: str
+    broken: str
+    plan: BrowserPlan
+
+
+# By the violation that each must cause.
+DEFECTS = {
+    "duplicated": Defect(  # a request with an unknown outcome is repeated as a new one
+        "this.#sendOnce({...request,",
+        "this.#sendOnce({...request,"
+        "...request.body.clientId&&{body:{...request.body,clientId:crypto.randomUUID()}},",
+        BrowserPlan(SEED, 0, ["lose-response"], ["note"], rounds=16),
+    ),
+    "vanished": Defect(  # drafts are not stored
+        "draft.text&&JSON.stringify(draft)",
+        '""',
+        BrowserPlan(SEED, 0, ["reload"], ["draft"], rounds=2),
+    ),
+    "false empty": Defect(  # lists are counted while they load
+        'isLoaded?countText:""',
+        "formatCount(counted.length)",
+        BrowserPlan(SEED, 0, ["reload", "delay-response"], ["note"], rounds=8),
+    ),
+    "read unseen": Defect(  # a hidden tab sends read marks
+        "!isPageVisible()||!this.#isAtEnd()",
+        "!this.#isAtEnd()",
+        BrowserPlan(SEED, 0, [], ["look-away", "answer"], rounds=6),
+    ),
+}
+
+
+def test_the_pages_tell_the_truth_whatever_breaks(browser, tmp_path):
+    outcome = run_browsers(BrowserPlan(SEED, 30), browser, tmp_path)
+    assert not outcome.violations, outcome.report
+
+
+@pytest.mark.large
+@pytest.mark.parametrize("violation", DEFECTS)
+def test_a_planted_defect_is_found(browser, tmp_path, violation):
+    defect = DEFECTS[violation]
+    changed = []
+
+    def plant(route):
+        response = route.fetch()
+        script = response.text()
+        changed.append(defect.correct in script)
+        route.fulfill(response=response, body=script.replace(defect.correct, defect.broken))
+
+    plan = defect.plan._replace(prepare=lambda context: context.route("**/*.js*", plant))
+    outcome = run_browsers(plan, browser, tmp_path)
+    assert any(changed), f"no script contains {defect.correct}"
+    assert violation in {one.kind for one in outcome.violations}, outcome.report

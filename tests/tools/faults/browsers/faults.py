@@ -1,0 +1,93 @@
+"""Two nodes that browsers reach through proxies, and the faults of both."""
+
+from __future__ import annotations
+
+import random
+import re
+import time
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+
+from tests.support.cluster_processes import ClusterProcesses, Config
+from tests.tools.faults.links import Link, Network, RequestFault, Way
+
+REQUEST_FAULTS = ("delay-request", "delay-response", "lose-request", "lose-response")
+BROWSER_FAULTS = (*REQUEST_FAULTS, "reload", "kill-node")
+DELAYS_S = (0.7, 1.5, 5.0)  # the last exceeds the pages' timeout
+# Pages and scripts are spared: without them, there is only the browser's error page to test.
+CHANCES = {
+    re.compile(rb"POST [^ ?]+"): 0.4,
+    re.compile(rb"GET /(api|chatMsg)/[^ ?]+"): 0.1,
+    re.compile(rb"(?=[\x81\xc1])"): 0.05,  # a WebSocket text frame, plain or compressed
+}
+
+
+class Journal:
+    """The steps and faults of a run, in order."""
+
+    def __init__(self) -> None:
+        self.lines: list[str] = []
+        self.faults: Counter[str] = Counter()
+        self._began = time.monotonic()
+
+    def add(self, text: str) -> None:
+        self.lines.append(f"{time.monotonic() - self._began:6.1f} {text}")
+
+    def add_fault(self, name: str, target: str) -> None:
+        self.faults[name] += 1
+        self.add(f"    {name}: {target}")
+
+
+class FaultyCluster:
+    """Each node's public URL is that of its proxy, so a failover bypasses no fault."""
+
+    def __init__(self, folder: Path, network: Network, journal: Journal, seed: int) -> None:
+        self.processes = ClusterProcesses(
+            folder, keep_ports=True, own_config=self._behind_proxies, auth={"mode": "accounts"}
+        )
+        self.dead_node: str | None = None
+        self._network = network
+        self._journal = journal
+        self._links: dict[str, Link] = {}
+        self._faults: Sequence[str] = ()
+        self._chance = random.Random(f"requests {seed}")
+
+    def disturb(self, faults: Sequence[str]) -> None:
+        """From now on, requests suffer these faults."""
+        self._faults = [name for name in faults if name in REQUEST_FAULTS]
+
+    def kill(self, node: str) -> None:
+        self.processes.kill(node)
+        self.dead_node = node
+        self._journal.add_fault("kill-node", node)
+
+    def restart(self) -> None:
+        if self.dead_node is not None:
+            self.processes.start(self.dead_node)
+            self._journal.add(f"    {self.dead_node} is back")
+            self.dead_node = None
+
+    def serves(self, url: str) -> bool:
+        return self.dead_node is None or self._links[self.dead_node].address not in url
+
+    def _behind_proxies(self, _name: str, config: Config) -> Config:
+        for node in config["nodes"]:
+            name = node["name"]
+            if name not in self._links:
+                self._links[name] = self._network.link(node["http"])
+                self._links[name].choose_fault = self._choose_fault
+            node["url"] = f"http://{self._links[name].address}"
+        return config
+
+    def _choose_fault(self, data: bytes) -> RequestFault | None:
+        faults = self._faults  # the main thread may replace them
+        for pattern, chance in CHANCES.items():
+            request = pattern.match(data)
+            if faults and request and self._chance.random() < chance:
+                name = self._chance.choice(faults)
+                delay_s = self._chance.choice(DELAYS_S) if name.startswith("delay") else None
+                target = request[0].decode() or "WebSocket frame"
+                self._journal.add_fault(name, f"{target}, {delay_s} s" if delay_s else target)
+                return RequestFault(Way.OUT if name.endswith("request") else Way.IN, delay_s)
+        return None

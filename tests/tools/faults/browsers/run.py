@@ -1,0 +1,246 @@
+"""One run: people use the pages while faults happen, then everything is repaired and checked.
+
+The seed decides the steps. Which requests the faults hit also depends on timing.
+"""
+
+from __future__ import annotations
+
+import itertools
+import random
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from playwright.sync_api import Browser, BrowserContext, Error
+from playwright.sync_api import TimeoutError as BrowserTimeout
+
+from tests.support.browser.contexts import new_context
+from tests.support.browser.pages import CustomerPage
+from tests.support.browser.staff import Staff
+from tests.support.processes import PATIENCE_S
+from tests.tools.faults.browsers import database, screens
+from tests.tools.faults.browsers.actions import ACTIONS, Step, add_reply, chat
+from tests.tools.faults.browsers.checker import FinalState, Observation, Violation, check
+from tests.tools.faults.browsers.faults import BROWSER_FAULTS, DELAYS_S, FaultyCluster, Journal
+from tests.tools.faults.browsers.tabs import AGENTS, CUSTOMERS, BrowserUser, Tab
+from tests.tools.faults.links import Network
+from zmqchat.protocol.client_events import Role
+
+STEP_TIMEOUT_S = 4  # then a person gives up on a control, and does something else
+OVERTIME_STEP_TIMEOUT_S = 15
+PAUSE_MS = 200
+RELOAD_CHANCE = 0.15
+KILL_EVERY_STEPS = 20
+DEAD_STEPS = range(8, 12)  # of these
+SECONDS_PER_REQUIRED_ROUND = 120
+MIN_STORED_SHARE = 1 / 3  # the others may be refused, replaced or cancelled
+
+
+class BrowserPlan(NamedTuple):
+    """The settings of a run. ``prepare`` gets each context before it loads a page."""
+
+    seed: int
+    seconds: float
+    faults: Sequence[str] = BROWSER_FAULTS
+    actions: Sequence[str] = tuple(ACTIONS)
+    rounds: int = 1  # each action and fault must happen this often, and more often in a long run
+    prepare: Callable[[BrowserContext], None] = lambda _context: None
+
+
+class BrowserOutcome(NamedTuple):
+    """The results of a run. Its report includes the steps only after a failure."""
+
+    figures: dict[str, Any]
+    violations: list[Violation]
+    steps: list[str]
+
+    @property
+    def report(self) -> str:
+        lines = list(self.steps) if self.violations else []
+        lines += [f"{name}: {value}" for name, value in self.figures.items()]
+        lines += [f"{kind}: {description}" for kind, description in self.violations]
+        return "\n".join(lines)
+
+
+def run_browsers(plan: BrowserPlan, browser: Browser, folder: Path) -> BrowserOutcome:
+    journal = Journal()
+    with ExitStack() as stack:
+        cluster = FaultyCluster(folder, stack.enter_context(Network()), journal, plan.seed)
+        stack.enter_context(cluster.processes)
+        contexts = {}
+        for name in (*CUSTOMERS, *AGENTS):
+            context = new_context(browser, locale="en-US", reduced_motion="reduce")
+            contexts[name] = stack.enter_context(context)
+            plan.prepare(context)
+        return BrowserRun(plan, cluster, journal, contexts).outcome()
+
+
+class BrowserRun:
+    """A run on a cluster that has started."""
+
+    def __init__(
+        self,
+        plan: BrowserPlan,
+        cluster: FaultyCluster,
+        journal: Journal,
+        contexts: dict[str, BrowserContext],
+    ) -> None:
+        self._plan = plan
+        self._cluster = cluster
+        self._journal = journal
+        self._chance = random.Random(f"steps {plan.seed}")
+        self._numbers = itertools.count(1)
+        self._observations: list[Observation] = []
+        self._users = {
+            name: BrowserUser(name, context, self._observations.append)
+            for name, context in contexts.items()
+        }
+        self._tabs: list[Tab] = []
+        self._names: dict[str, str] = {}  # of the customers, by account
+        self._completed: Counter[str] = Counter()
+        self._abandoned: Counter[str] = Counter()
+        self._state = FinalState()
+
+    def outcome(self) -> BrowserOutcome:
+        violations: list[Violation] = []
+        try:
+            self._open_chats()
+            self._open_desks()
+            # Until now, "empty" was true.
+            self._observations[:] = [one for one in self._observations if one.event != "empty"]
+            self._play()
+            self._repair()
+            violations.extend(self._check())
+        except Error as error:
+            violations.append(Violation("stuck", error.message))
+        for name, user in self._users.items():
+            stacks = set(user.script_errors)
+            violations.extend(Violation("script error", f"{name}: {stack}") for stack in stacks)
+        figures = {
+            "seed": self._plan.seed,
+            "completed": dict(sorted(self._completed.items())),
+            "abandoned": dict(self._abandoned),
+            "faults": dict(sorted(self._journal.faults.items())),
+            "observed": dict(Counter(one.event for one in self._observations)),
+            "stored": dict(Counter(text.kind for text in self._state.texts)),
+            "case_actions": dict(Counter(action for _, action in self._state.case_actions)),
+            "good": not violations,
+        }
+        return BrowserOutcome(figures, violations, self._journal.lines)
+
+    def _open(self, person: str, kind: str, url: str) -> Tab:
+        tab = Tab(self._users[person], kind, url)
+        tab.bring_to_front()
+        tab.page.locator("html:not(.starting)").wait_for(state="attached")
+        self._tabs.append(tab)
+        return tab
+
+    def _open_chats(self) -> None:
+        for name, url in zip(CUSTOMERS, self._cluster.processes.urls, strict=True):
+            tab = self._open(name, "chat", url)
+            customer = CustomerPage(tab.page)
+            customer.enter(name)
+            chat(Step(tab, next(self._numbers)))
+            tab.page.locator(".message.own[data-state=stored]").wait_for()
+            self._names[customer.identity["user"]] = name
+
+    def _open_desks(self) -> None:
+        staff = Staff(self._cluster.processes)
+        for name, url in zip(AGENTS, staff.urls, strict=True):
+            link = staff.link(staff.hire(name, role=Role.ADMIN))
+            request = self._users[name].context.request
+            request.post(f"{url}/api/sign-in", data={"link": link}, fail_on_status_code=True)
+        self._open("Anna", "desk", f"{staff.urls[0]}/desk")
+        self._open("Anna", "desk", f"{staff.urls[0]}/desk")
+        self._open("Ben", "desk", f"{staff.urls[1]}/desk")
+        kinds = {kind for name in self._plan.actions for kind in ACTIONS[name][1]}
+        if "settings" in kinds:
+            self._open("Ben", "settings", f"{staff.urls[1]}/settings/appearance")
+        if "replies" in kinds:
+            tab = self._open("Ben", "replies", f"{staff.urls[1]}/settings/replies")
+            add_reply(Step(tab, next(self._numbers)))
+            tab.page.locator(".reply-status", has_text="Saved.").wait_for()
+
+    def _set_timeout(self, seconds: float) -> None:
+        for user in self._users.values():
+            user.context.set_default_timeout(seconds * 1000)
+
+    def _list_missing(self) -> list[str]:
+        """The actions and faults that have not happened often enough."""
+        plan = self._plan
+        required = max(plan.rounds, plan.seconds // SECONDS_PER_REQUIRED_ROUND)
+        actions = [name for name in plan.actions if self._completed[name] < required]
+        return actions + [name for name in plan.faults if self._journal.faults[name] < required]
+
+    def _choose_actions(self) -> Iterator[str]:
+        """Shuffle the actions again and again. A slow machine gets overtime for missing ones."""
+        actions = self._plan.actions
+        end = time.monotonic() + self._plan.seconds
+        self._set_timeout(STEP_TIMEOUT_S)
+        while time.monotonic() < end:
+            shuffled = self._chance.sample(actions, len(actions))
+            yield from itertools.takewhile(lambda _: time.monotonic() < end, shuffled)
+        self._set_timeout(OVERTIME_STEP_TIMEOUT_S)
+        while (missing := self._list_missing()) and time.monotonic() < end + 3 * PATIENCE_S:
+            yield self._chance.choice([name for name in missing if name in actions] or actions)
+
+    def _play(self) -> None:
+        faults = self._plan.faults
+        nodes = itertools.cycle(self._chance.sample(self._cluster.processes.nodes, 2))
+        self._cluster.disturb(faults)
+        for index, action in enumerate(self._choose_actions()):
+            if index % KILL_EVERY_STEPS not in DEAD_STEPS:
+                self._cluster.restart()
+            elif "kill-node" in faults and self._cluster.dead_node is None:
+                self._cluster.kill(next(nodes))
+            tab = self._chance.choice([one for one in self._tabs if one.kind in ACTIONS[action][1]])
+            self._act(action, tab)
+            tab.page.wait_for_timeout(PAUSE_MS)
+            wants_reload = self._chance.random() < RELOAD_CHANCE and "reload" in faults
+            if wants_reload and self._cluster.serves(tab.url):
+                self._journal.add_fault("reload", tab.name)
+                tab.reload()
+
+    def _act(self, action: str, tab: Tab) -> None:
+        step = Step(tab, next(self._numbers))
+        customer = self._chance.choice(CUSTOMERS) if tab.kind == "desk" else ""
+        self._journal.add(f"{tab.name}: {action} {step.mark} {customer}")
+        tab.bring_to_front()
+        try:
+            if customer:
+                tab.leave_panel()
+                tab.open_conversation(customer)
+            ACTIONS[action][0](step)
+        except BrowserTimeout as error:
+            self._abandoned[action] += 1
+            self._journal.add(f"    abandoned: {' '.join(error.message.split())[:160]}")
+        else:
+            self._completed[action] += 1
+
+    def _repair(self) -> None:
+        self._journal.add("the faults stop")
+        self._cluster.disturb(())
+        self._cluster.restart()
+        self._set_timeout(screens.RECOVERY_S)
+        self._tabs[0].page.wait_for_timeout(max(DELAYS_S) * 1000)  # delayed requests still arrive
+
+    def _check(self) -> Iterator[Violation]:
+        for tab in self._tabs:
+            yield from screens.wait_for_recovery(tab)
+        for tab in self._tabs:
+            yield from screens.compare_with_fresh(tab)
+        # Texts move from the screen to the database, so read them in this order.
+        for tab in self._tabs:
+            screens.collect_drafts(tab, self._state)
+        file = self._cluster.processes.database
+        self._state.texts = database.read_texts(file, self._names)
+        self._state.case_actions = database.read_case_actions(file)
+        yield from check(self._observations, self._state)
+        for name in self._list_missing():
+            yield Violation("too little", f"{name} happened too seldom")
+        submitted = {one.subject for one in self._observations if one.event == "submitted"}
+        if len(self._state.texts) < len(submitted) * MIN_STORED_SHARE:
+            yield Violation("too little", "most submitted texts were not stored")

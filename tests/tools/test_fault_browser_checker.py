@@ -1,0 +1,67 @@
+"""The checker of ``scripts/faults --browsers``."""
+
+import pytest
+
+from tests.tools.faults.browsers.checker import FinalState, Observation, StoredText, check
+
+MARK = "mk10x"
+MESSAGE = StoredText(MARK, "message", "Carla", "carla/1")
+NOTE = StoredText(MARK, "note", "Carla")
+
+
+def observe(events, person="Anna", kind="message", customer="Carla"):
+    return [Observation(person, event, MARK, customer, kind) for event in events.split()]
+
+
+def find(observations, **state):
+    return [violation.kind for violation in check(observations, FinalState(**state))]
+
+
+@pytest.mark.parametrize(
+    ("events", "texts", "expected"),
+    [
+        ("typed submitted shown", [MESSAGE], []),
+        ("typed submitted", [MESSAGE], []),
+        ("typed discarded", [], []),
+        ("typed submitted shown cancelled", [], []),
+        ("typed submitted shown", [], ["lost"]),
+        ("typed submitted shown discarded", [], ["lost"]),
+        ("typed submitted", [], ["vanished"]),
+        ("typed submitted", [MESSAGE, MESSAGE], ["duplicated"]),
+        ("typed", [MESSAGE], ["never sent"]),
+        ("", [MESSAGE], ["never sent"]),
+        ("typed submitted", [MESSAGE._replace(customer="David")], ["wrong recipient"]),
+        ("typed submitted", [NOTE], ["wrong recipient"]),
+        ("empty", [], ["false empty"]),
+    ],
+)
+def test_observations_are_compared_with_the_database(events, texts, expected):
+    assert find(observe(events), texts=texts) == expected
+
+
+def test_a_note_is_shown_only_to_agents_and_in_its_conversation():
+    sent = observe("typed submitted", kind="note")
+    assert find(sent + observe("shown", "Ben"), texts=[NOTE]) == []
+    assert find(sent + observe("shown", "Carla"), texts=[NOTE]) == ["wrong recipient"]
+    assert find(sent + observe("shown", customer="David"), texts=[NOTE]) == ["wrong recipient"]
+
+
+def test_a_draft_must_be_where_its_author_finds_it():
+    assert find(observe("typed"), on_screen={("Anna", MARK)}) == []
+    assert find(observe("typed"), on_screen={("Ben", MARK)}) == ["vanished"]
+    assert find(observe("typed"), in_storage={("Anna", MARK)}) == ["vanished"]
+    assert find(observe("typed", kind="reply"), in_storage={("Anna", MARK)}) == []
+
+
+@pytest.mark.parametrize(("count", "expected"), [(0, []), (1, []), (2, ["acted twice"])])
+def test_a_press_acts_at_most_once(count, expected):
+    presses = [Observation(person, "pressed", "done") for person in ("Anna", "Ben")]
+    assert find(presses, case_actions=[("Anna", "done")] * count) == expected
+
+
+def test_a_side_must_see_a_message_before_its_read_mark():
+    sent = observe("typed submitted seen", "Carla")
+    seen = observe("seen", "Ben")
+    read = [Observation("Anna", "read", MESSAGE.position, "Carla")]
+    assert find(sent + seen + read, texts=[MESSAGE]) == []
+    assert find(sent + read + seen, texts=[MESSAGE]) == ["read unseen"]
