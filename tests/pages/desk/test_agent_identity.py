@@ -242,6 +242,26 @@ def test_a_password_change_signs_the_desk_out(
     if learns_it_by == "a refusal":
         shift.traffic.wires[0].close()
     desk.page.wait_for_url("**/sign-in?next=%2Fdesk")
+    expect(desk.page.locator("#problem")).to_contain_text("You were signed out")
+
+
+def test_another_agents_sign_in_hides_the_desk_and_keeps_its_draft(
+    shift: Shift, windows: Windows, staff: Staff
+) -> None:
+    windows.peers.customer(staff.urls[1], "Ida", "hello")
+    desk = shift.open()
+    desk.select("Ida")
+    desk.box.fill("half an answer")
+    other = DeskPage(desk.page.context.new_page())
+    staff.sign_in(other.page, staff.hire("Bob"))
+    other.page.goto(desk.page.url)
+    expect(desk.page.locator("#problem")).to_contain_text("You were signed out")
+    other.sees("hello")
+    expect(other.box).to_have_value("")
+
+    staff.sign_in(other.page, shift.agent)
+    other.page.reload()
+    expect(other.box).to_have_value("half an answer")
 
 
 @pytest.mark.stable

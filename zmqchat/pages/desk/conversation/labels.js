@@ -14,7 +14,7 @@ const button = byId("case-label", HTMLButtonElement);
 let shownName = null;
 
 export function activateLabels() {
-  observers.push({ onEvent: ({ key }) => key === KEY.WELCOME && labels.reload() });
+  observers.push({ onEvent: ({ key }) => key === KEY.WELCOME && labels.start() });
   // Loads a label that a colleague has just created.
   observers.push({ onEvent: ({ key, data }) => key === KEY.CASE && labels.find(data.case.labels) });
   renderers.push(renderButton, renderTopics);
