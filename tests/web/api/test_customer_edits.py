@@ -67,6 +67,21 @@ async def test_edit_reaches_desks_search_webhooks_and_the_audit_log(tmp_path: Pa
                     await asyncio.sleep(0.05)
 
 
+async def test_repeated_edit_does_not_undo_a_colleagues_edit(tmp_path: Path) -> None:
+    async with world(tmp_path) as here:
+        url = f"{here.url}/api/customers/{here['ann'].user}"
+        for field, condition in (("email", "ifEmail"), ("displayName", "ifDisplayName")):
+            data_of(await post(url, here["root"], {"edit": True, field: "a@example.com"}))
+            edit = {"edit": True, field: "b@example.com", condition: "a@example.com"}
+            for _ in range(2):
+                data_of(await post(url, here["anna"], edit))
+            data_of(await post(url, here["root"], {"edit": True, field: "c@example.com"}))
+            for _ in range(2):  # the second refusal shows that the first one stored nothing
+                refusal = msgspec.json.decode((await post(url, here["anna"], edit)).body)
+                assert refusal["error"] == "setting_conflict"
+                assert refusal["data"] == {"current": "c@example.com"}
+
+
 async def test_visitor_never_learns_an_edited_address_and_can_replace_it(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         ann = here["ann"]

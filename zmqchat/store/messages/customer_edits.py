@@ -31,6 +31,8 @@ class CustomerEdit(NamedTuple):
     viewer: Viewer
     display_name: str | None
     email: str | None
+    seen_name: str | None = None  # the values that the agent saw; None accepts any
+    seen_email: str | None = None
 
 
 def apply(transactions: Transactions, customer: str, edit: CustomerEdit) -> bool:
@@ -44,10 +46,12 @@ def apply(transactions: Transactions, customer: str, edit: CustomerEdit) -> bool
             new_name = transactions.mask(edit.display_name)
             old_name = _rename(transactions, now_ms, customer, new_name)
             if old_name != new_name:
+                _check_seen(edit.seen_name, old_name)  # a refusal rolls the new name back
                 own_name = edits.replaced_name if edits.name == old_name else old_name
                 edits = replace(edits, name=new_name, replaced_name=own_name)
                 changed.append("name")
         if edit.email is not None and edit.email != details.email:
+            _check_seen(edit.seen_email, details.email)
             details, edits = replace(details, email=edit.email), replace(edits, email=edit.email)
             edits = customer_profile.revoke_links(old_details, details, edits, now_ms)
             changed.append("email")
@@ -58,6 +62,13 @@ def apply(transactions: Transactions, customer: str, edit: CustomerEdit) -> bool
             audit_log.add(transactions, now_ms, entry)
             transactions.events.add_customer_edit(database.cursor(), customer, now_ms)
         return bool(changed)
+
+
+def _check_seen(seen: str | None, current: str) -> None:
+    if seen is not None and seen != current:
+        refusal = Refused(ErrorCode.SETTING_CONFLICT, "the customer's name or address has changed")
+        refusal.data = {"current": current}
+        raise refusal
 
 
 def _rename(transactions: Transactions, now_ms: int, customer: str, display_name: str) -> str:

@@ -51,6 +51,8 @@ class ProfileUpdate(msgspec.Struct):
     email: str | None = None  # entered by the customer or an agent, "" to remove it
     display_name: str | None = msgspec.field(default=None, name="displayName")  # only in an edit
     edit: bool = False  # `email` and `displayName` are an agent's edit
+    if_email: str | None = msgspec.field(default=None, name="ifEmail")
+    if_display_name: str | None = msgspec.field(default=None, name="ifDisplayName")
     visit: Visit | None = None
     # Supplied by the page.
     unverified: RawAttributes | None = msgspec.field(default=None, name="said")
@@ -266,6 +268,9 @@ class CustomerHandler(ApiHandler):
         and the response to the customer never has that address. Without it, `email` counts as the
         customer's own, and `displayName` is ignored.
 
+        `ifEmail` and `ifDisplayName` hold the values that an edit replaces. If the stored value is
+        neither that nor the new one, the error is `setting_conflict`, and `data.current` has it.
+
         With `prove: true`, a customer who changes `email` gets an `addressProof`. The address of an
         e-mail conversation cannot be changed.
         """
@@ -331,7 +336,14 @@ class CustomerHandler(ApiHandler):
             display_name = parse_name(display_name, "displayName")
             if name_key(display_name) == name_key(self.caller.desk):
                 raise Refused(ErrorCode.NAME_OF_THE_DESK)
-        return CustomerEdit(self.caller.user, self.viewer, display_name, email)
+        return CustomerEdit(
+            self.caller.user,
+            self.viewer,
+            display_name,
+            email,
+            seen_name=update.if_display_name,
+            seen_email=update.if_email,
+        )
 
     def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
         """Return the valid details and the reasons for ignoring the rest. May raise `Refused`.
