@@ -186,3 +186,31 @@ def test_admin_downloads_and_erases_a_customer(windows: Windows, start_cluster) 
     page.get_by_role("button", name="Erase for good").click()
     expect(desk.person("Erika")).to_have_count(0)
     expect(page.locator("#customer-known")).to_be_hidden()
+
+
+def test_panel_recovers_and_a_stale_field_warns(windows: Windows, staff: Staff) -> None:
+    windows.expect_outage()
+    windows.peers.customer(staff.urls[0], "Stella", "hello")
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page = desk.page
+    page.route("**/api/customers/*", lambda route: route.abort())
+    desk.select("Stella")
+    expect(page.locator("#customer-details")).to_have_attribute("data-load-state", "failed")
+    page.unroute("**/api/customers/*")
+    expect(page.locator("#customer-details")).to_have_attribute("data-load-state", "loaded")
+
+    def let_another_edit_win(route):
+        route.fetch(post_data={"edit": True, "displayName": "Stella Theirs"})
+        route.continue_()
+
+    page.locator("#customer-name-edit").click()
+    field = page.locator(".customer-field input")
+    field.fill("Stella Mine")
+    page.route(
+        "**/api/customers/*",
+        lambda route: let_another_edit_win(route) if route.request.post_data else route.continue_(),
+    )
+    field.press("Enter")
+    expect(page.locator(".customer-field .problem")).to_contain_text("Stella Theirs")
+    field.press("Enter")
+    expect(page.locator("#customer-name")).to_have_text("Stella Mine")

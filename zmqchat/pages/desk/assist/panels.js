@@ -1,11 +1,12 @@
 /** The panels for choosing a language, and for reading a draft's source. */
 
 import { api } from "../../chat/session.js";
-import { describeError } from "../../net/failures.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { button } from "../../shell/forms/parts.js";
 import { toMessage } from "../../shell/replies/reply-text.js";
 import { renderFormatted } from "../../chat/formatting/render.js";
-import { byId, make, setText } from "../../ui/dom.js";
+import { byId, make } from "../../ui/dom.js";
 import { currentLanguage, t } from "../../ui/i18n.js";
 import { knownLanguages } from "../../ui/languages.js";
 import { Popover } from "../../ui/popover.js";
@@ -41,20 +42,34 @@ export function openLanguagePanel(current, onChosen) {
 }
 
 /** @param {import("./changes.js").Source} source */
-export async function openSource({ id, title }) {
+export function openSource({ id, title }) {
   const body = Object.assign(make("div", "assist-source"), { dir: "auto", tabIndex: 0 });
-  new Popover({ id: "assist-source", title, ...atNotice(), content: [body], focus: body });
-  try {
-    const texts = (await api.replies()).find(({ key }) => key === id)?.texts ?? {};
+  const replies = new Resource(() => api.replies(), draw);
+  new Popover({
+    id: "assist-source",
+    title,
+    ...atNotice(() => replies.close()),
+    content: [body],
+    focus: body,
+  });
+  replies.open("");
+  draw();
+
+  function draw() {
+    showLoadState(body, replies, title);
+    if (!replies.data) return;
+    const texts = replies.data.find(({ key }) => key === id)?.texts ?? {};
     const text = texts[chooseLanguage(texts, { message: "", language: currentLanguage() })];
-    body.append(text ? renderFormatted(toMessage(text)) : t("refused.not_found"));
-  } catch (error) {
-    setText(body, describeError(error));
+    body.replaceChildren(text ? renderFormatted(toMessage(text)) : t("refused.not_found"));
   }
 }
 
 /** Open at the notice, so that the answer stays visible. */
-function atNotice() {
+function atNotice(cleanUp = () => {}) {
   const anchor = byId("assist-notice", HTMLElement);
-  return { anchor, onClose: () => anchor.removeAttribute("aria-expanded") };
+  const onClose = () => {
+    anchor.removeAttribute("aria-expanded");
+    cleanUp();
+  };
+  return { anchor, onClose };
 }

@@ -13,6 +13,7 @@
 
 import { api } from "../../chat/session.js";
 import { Refused, rethrowUnexpected } from "../../client/rest.js";
+import { OutcomeUnknown } from "../../net/changes.js";
 import { describeModelError, MODEL_LIMITS } from "../../shell/model-requests.js";
 import { t } from "../../ui/i18n.js";
 import { render } from "../components.js";
@@ -26,12 +27,33 @@ export const getProgress = () => tasks.find(({ notice }) => notice)?.notice;
 /**
  * @param {string} conversation
  * @param {"translation" | "answer" | "draft" | "summary"} action
- * @param {object} body
+ * @param {any} body that of the action
  * @param {AbortSignal} signal
+ * @returns {Promise<any>}
  */
 export async function askModel(conversation, action, body, signal) {
-  const path = `/api/conversations/${encodeURIComponent(conversation)}/assist/${action}`;
-  return (await api.request({ path, body, signal, ...MODEL_LIMITS })).data;
+  // The notice line shows the progress, so the page need not report a slow change.
+  const options = {
+    params: { user: conversation },
+    body,
+    signal,
+    isBackground: true,
+    ...MODEL_LIMITS,
+  };
+  const requests = {
+    translation: () =>
+      api.changes.send("/api/conversations/{user}/assist/translation", {
+        ...options,
+        repeat: "never",
+      }),
+    answer: () =>
+      api.changes.send("/api/conversations/{user}/assist/answer", { ...options, repeat: "never" }),
+    draft: () =>
+      api.changes.send("/api/conversations/{user}/assist/draft", { ...options, repeat: "never" }),
+    summary: () =>
+      api.changes.send("/api/conversations/{user}/assist/summary", { ...options, repeat: "never" }),
+  };
+  return (await requests[action]()).data;
 }
 
 /** Runs one action at a time, and cancels it when the agent leaves the conversation. */
@@ -91,6 +113,8 @@ export class Task {
 
 /** @param {unknown} error */
 function describeFailure(error) {
+  // The result is not stored, so without a response there is none.
+  if (error instanceof OutcomeUnknown) return t("failed.unreachable");
   const cause = describeModelError(error);
   const isSentence = error instanceof Refused && error.code === "service_failed";
   return isSentence ? `${cause} ${t("assist.unchanged")}` : cause;

@@ -11,24 +11,21 @@
  * @property {boolean} verified
  */
 
-import { describeError } from "../../net/failures.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { showError } from "../../ui/toasts.js";
 import { getCustomerChannel } from "./channels.js";
 import { findEmail } from "./customer-email-finder.js";
+import { describeEditError } from "./customer-field.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
 export class CustomerDetails {
   /** Opens the field of the address; the customer panel sets it. */
   editEmail = () => {};
-  /** @type {(Details & {addresses?: Address[], siteName?: string, contact?: string, via?: string}) | null} null until loaded */
-  current = null;
+  /** @type {Resource<(Details & {addresses?: Address[], siteName?: string, contact?: string, via?: string}) | null>} */
+  resource;
   #api;
-  #onChanged;
   #getMessages;
-  #name = "";
-  #loader = new CoalescedLoad(() => this.#load());
 
   /**
    * @param {Api} api
@@ -37,10 +34,19 @@ export class CustomerDetails {
    */
   constructor(api, onChanged, getMessages) {
     this.#api = api;
-    this.#onChanged = onChanged;
+    this.resource = new Resource((name) => this.#load(name), onChanged);
     this.#getMessages = getMessages;
-    conversationOpened.subscribe((name) => this.open(name));
-    conversationClosed.subscribe(() => this.close());
+    conversationOpened.subscribe((name) => this.resource.open(name));
+    conversationClosed.subscribe(() => this.resource.close());
+  }
+
+  /** Null until loaded. */
+  get current() {
+    return this.resource.data ?? null;
+  }
+
+  get #name() {
+    return this.resource.key ?? "";
   }
 
   /** The address of an e-mail conversation; "" if its mail came through another sender. */
@@ -84,41 +90,32 @@ export class CustomerDetails {
   async useOfferedEmail() {
     const email = this.offeredEmail;
     try {
-      if (email) await this.save({ email });
+      if (email) await this.save({ email, ifEmail: this.current?.email ?? "" });
     } catch (error) {
       rethrowUnexpected(error);
-      showError(describeError(error));
+      showError(describeEditError(error));
     }
   }
 
-  /** @param {{displayName?: string, email?: string}} changes */
+  /** @param {{displayName: string, ifDisplayName: string} | {email: string, ifEmail: string}} changes */
   async save(changes) {
     const name = this.#name;
-    await this.#api.updateCustomer(name, { edit: true, ...changes });
+    await this.#api.changes.send("/api/customers/{user}", {
+      params: { user: name },
+      body: { edit: true, ...changes },
+      repeat: "if-upgraded",
+    });
     await this.onProfileChanged(name);
-  }
-
-  /** @param {string} name the open conversation's name */
-  open(name) {
-    [this.#name, this.current] = [name, null];
-    return this.#loader.request();
-  }
-
-  close() {
-    [this.#name, this.current] = ["", null];
   }
 
   /** @param {string} name the customer whose profile changed */
   async onProfileChanged(name) {
-    if (name === this.#name) await this.#loader.request();
+    if (name === this.#name) await this.resource.refresh();
   }
 
-  async #load() {
-    const name = this.#name;
-    if (name === "") return;
-    const details = await nullIfNotFound(this.#api.getCustomer(name));
-    if (name !== this.#name) return;
-    this.current = details;
-    this.#onChanged();
+  /** @param {string} user */
+  async #load(user) {
+    const response = await nullIfNotFound(this.#api.get("/api/customers/{user}", { params: { user } }));
+    return /** @type {Details | null} */ (response?.data ?? null);
   }
 }

@@ -10,6 +10,21 @@ import { showError } from "../../ui/toasts.js";
 import { isSaving, whileSaving } from "../../ui/readiness.js";
 
 /**
+ * @param {unknown} error
+ * @returns {string | undefined} the value that was stored meanwhile, if that is the error
+ */
+function getNewerValue(error) {
+  return error instanceof Refused && error.code === "setting_conflict" ? error.data.current : undefined;
+}
+
+/** @param {unknown} error */
+export function describeEditError(error) {
+  const newer = getNewerValue(error);
+  if (newer === undefined) return describeError(error);
+  return newer ? `${t("replies.conflict")} (${newer})` : t("replies.conflict");
+}
+
+/**
  * Show a form in place of a row. Enter saves, and Escape cancels; touch screens get buttons.
  * @param {object} options
  * @param {HTMLElement} options.row
@@ -18,12 +33,13 @@ import { isSaving, whileSaving } from "../../ui/readiness.js";
  * @param {string} options.hint the tooltip of the input
  * @param {Partial<HTMLInputElement>} options.properties those of the input, with its value
  * @param {boolean} [options.canRemove] adds a button that saves ""
- * @param {(value: string) => Promise<void>} options.save
+ * @param {string} options.seen the stored value that the edit replaces
+ * @param {(value: string, seen: string) => Promise<void>} options.save
  * @returns {() => void} closes the form
  */
-export function openField({ row, button, label, hint, properties, canRemove = false, save }) {
+export function openField({ row, button, label, hint, properties, canRemove = false, seen, save }) {
   const input = Object.assign(make("input"), { autocomplete: "off", spellcheck: false, title: hint }, properties);
-  const original = input.value;
+  let original = input.value;
   const problem = make("p", "problem");
   const [cancel, remove] = [t("message.cancel"), t("customer.remove_email")].map((text) =>
     Object.assign(make("button", "quiet", text), { type: "button" }),
@@ -69,12 +85,18 @@ export function openField({ row, button, label, hint, properties, canRemove = fa
     if (isSaving(form)) return;
     setText(problem, "");
     try {
-      if (value !== original) await whileSaving(form, () => save(value));
+      if (value !== original) await whileSaving(form, () => save(value, seen));
       close();
     } catch (error) {
       rethrowUnexpected(error);
+      const newer = getNewerValue(error);
+      if (newer !== undefined) {
+        // The error shows it, so the next save may replace it.
+        seen = newer;
+        original = newer;
+      }
       const isInvalid = error instanceof Refused && error.code === "bad_argument";
-      const text = isInvalid && input.inputMode === "email" ? t("customer.bad_email") : describeError(error);
+      const text = isInvalid && input.inputMode === "email" ? t("customer.bad_email") : describeEditError(error);
       if (form.isConnected) setText(problem, text);
       else showError(text);
     }

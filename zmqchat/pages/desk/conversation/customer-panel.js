@@ -7,18 +7,21 @@
  */
 
 import { names } from "../../chat/session.js";
+import { showLoadState } from "../../net/load-state.js";
 import { isMessenger, kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { serverDate } from "../../client/clock.js";
 import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
-import { buttons, delivery, details, isReadOnly } from "../components.js";
+import { buttons, delivery, details, isReadOnly, person } from "../components.js";
+import { getEnvelopes } from "../mail/threads.js";
 import { activateOrders, showOrders } from "../orders/orders-panel.js";
 import { showOthers } from "../persons/others-panel.js";
 import { showPerson } from "../persons/person-panel.js";
 import { joinParts } from "./channels.js";
 import { openField } from "./customer-field.js";
 import { activateCustomerMenu } from "./customer-menu.js";
+import { topicList } from "./topic-history.js";
 
 /** @type {Readonly<Record<Address["source"], import("../../ui/i18n.js").Key>>} */
 const UNVERIFIED = Object.freeze({
@@ -68,6 +71,11 @@ export function showCustomer(name, isOnline) {
   showOthers();
   showOrders();
   showFacts(isOnline);
+  // One line stands for the whole panel. Progress of the later parts would only move its content.
+  const failed = [person.resource, topicList].find(({ state }) => state === "failed");
+  showLoadState(element("details"), failed ?? details.resource, t("customer.title"));
+  const envelopes = getEnvelopes();
+  showLoadState(element("facts"), envelopes.error ? envelopes : { state: "loaded" }, t("route.email"));
 }
 
 function editName() {
@@ -79,7 +87,8 @@ function editName() {
     label: t("customer.name"),
     hint: t("customer.name_hint"),
     properties: { value: names.get(customer), dir: "auto" },
-    save: (displayName) => details.save({ displayName }),
+    seen: names.get(customer),
+    save: (displayName, ifDisplayName) => details.save({ displayName, ifDisplayName }),
   });
 }
 
@@ -94,7 +103,8 @@ function editEmail() {
     hint: t("customer.email_hint"),
     properties: { value: details.email, dir: "ltr", inputMode: "email", autocapitalize: "none" },
     canRemove: Boolean(details.current?.email), // the site's addresses cannot be removed here
-    save: (email) => details.save({ email }),
+    seen: details.current?.email ?? "",
+    save: (email, ifEmail) => details.save({ email, ifEmail }),
   });
 }
 

@@ -35,9 +35,9 @@
  */
 
 import { serverNow } from "../../client/clock.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { byId, make, truncate } from "../../ui/dom.js";
-import { conversationPath } from "../../client/chat-api.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { showError } from "../../ui/toasts.js";
@@ -69,11 +69,12 @@ const formatDateTime = dateFormatter({ dateStyle: "medium", timeStyle: "short" }
 /**
  * @param {import("../../net/api.js").Api} api
  * @param {string} conversation
- * @returns {Promise<DeliveryOverview | undefined>}
+ * @returns {Promise<DeliveryOverview | null>}
  */
 export async function loadOverview(api, conversation) {
+  const request = api.get("/api/conversations/{user}/delivery", { params: { user: conversation } });
   // The conversation may just have moved to another team.
-  return (await nullIfNotFound(api.request({ path: deliveryPath(conversation) })))?.data;
+  return /** @type {DeliveryOverview | null} */ ((await nullIfNotFound(request))?.data ?? null);
 }
 
 export class DeliveryStatus {
@@ -81,8 +82,6 @@ export class DeliveryStatus {
   #isReadOnly;
   #onLoaded;
   #line = byId("outlook", HTMLElement);
-  /** @type {string | null} */
-  #conversation = null;
   #isOnline = false;
   /** @type {MailOutlook | null} */
   #mail = null;
@@ -95,14 +94,18 @@ export class DeliveryStatus {
   /** @type {Map<number, number[]>} the answers that each label stands for, by each one's seq */
   #labelled = new Map();
   #routeVersion = 0; // incremented when the channel or its recipients may have changed
-  #loadedVersion = -1;
-  #ownChanges = 0;
   #keptSeq = 0; // of the mail that was just answered, until the node lists that as the current one
   /** @type {Set<string>} the conversations whose answers are e-mailed without the delay */
   #atOnce = new Set();
   #recheckTimer = 0;
   #editAddress = () => {};
-  #loader = new CoalescedLoad(() => this.#load());
+  #resource = new Resource(
+    (/** @type {string} */ conversation) => this.#load(conversation),
+    () => {
+      this.#readOverview();
+      this.#onLoaded();
+    },
+  );
 
   /**
    * @param {import("../../net/api.js").Api} api
@@ -125,6 +128,11 @@ export class DeliveryStatus {
     });
   }
 
+  /** @returns {string | null} */
+  get #conversation() {
+    return this.#resource.key;
+  }
+
   /**
    * Follow the open conversation, and reload when its customer comes or leaves.
    * @param {string | null} conversation
@@ -133,17 +141,18 @@ export class DeliveryStatus {
   async follow(conversation, isOnline) {
     if (conversation === this.#conversation && isOnline === this.#isOnline) return;
     if (conversation !== this.#conversation) {
-      this.#setOverview(undefined, -1);
+      this.#resource.close();
+      this.#readOverview();
       this.#line.replaceChildren(); // the last customer may have been erased
     }
-    [this.#conversation, this.#isOnline] = [conversation, isOnline];
+    this.#isOnline = isOnline;
     if (isOnline) this.#atOnce.delete(conversation ?? "");
-    await this.#loader.request();
+    await this.#resource.open(conversation);
   }
 
   /** @param {string | null} conversation one whose address or delivery states may have changed */
   async reload(conversation) {
-    if (conversation === this.#conversation) await this.#loader.request();
+    if (conversation === this.#conversation) await this.#resource.refresh();
   }
 
   /**
@@ -162,17 +171,17 @@ export class DeliveryStatus {
     if (!this.#channel?.active && getChannelHint(message) === "" && !usesMessenger(message.conversation)) return;
     this.#routeVersion += 1;
     this.#keptSeq = 0;
-    await this.#loader.request();
+    await this.#resource.refresh();
   }
 
   /** @param {string | null} conversation */
   isLoaded(conversation) {
-    return conversation === this.#conversation && this.#loadedVersion >= 0;
+    return conversation === this.#conversation && this.#resource.state === "loaded";
   }
 
   /** @param {string | null} conversation */
   isCurrent(conversation) {
-    return conversation === this.#conversation && this.#loadedVersion === this.#routeVersion;
+    return conversation === this.#conversation && this.#resource.data?.version === this.#routeVersion;
   }
 
   /**
@@ -200,12 +209,14 @@ export class DeliveryStatus {
   async changeChannel(conversation, body) {
     const version = (this.#routeVersion += 1);
     try {
-      const { data } = await this.#api.request({ path: `${conversationPath(conversation)}/channel`, body });
-      this.#ownChanges += 1;
-      if (conversation === this.#conversation) this.#setOverview(data, version);
-      this.#onLoaded();
+      const { data } = await this.#api.changes.send("/api/conversations/{user}/channel", {
+        params: { user: conversation },
+        body,
+        repeat: "never", // it could restore a recipient whom a colleague has removed
+      });
+      this.#resource.set(conversation, { version, overview: /** @type {DeliveryOverview} */ (data) });
     } finally {
-      this.#loader.request().catch(rethrowUnexpected); // even a request that timed out may have succeeded
+      this.#resource.refresh(); // after a refusal too, the route must become current again
     }
   }
 
@@ -253,6 +264,8 @@ export class DeliveryStatus {
     this.#editAddress = () => details.editEmail();
     const line = make("span", "", ...(channel?.active ? describeChannel(channel, name) : this.#describeOutlook(name, details, hasSignedIn)));
     if (!line.isEqualNode(this.#line.firstChild)) this.#line.replaceChildren(line);
+    // Progress here would move the field each time a conversation opens.
+    showLoadState(this.#line, this.#resource.error ? this.#resource : { state: "loaded" }, t("delivery.title"));
   }
 
   /**
@@ -326,7 +339,16 @@ export class DeliveryStatus {
    */
   async #post(conversation, body) {
     try {
-      await this.#api.request({ path: deliveryPath(conversation), body });
+      const { changes } = this.#api;
+      const params = { user: conversation };
+      if (body.again) {
+        // If the new attempt ends unconfirmed too, a repeat would send the e-mail once more.
+        await changes.send("/api/conversations/{user}/delivery", { params, body, repeat: "never" });
+      } else {
+        // With a signal, it does not join the request for an earlier answer, which may miss this one.
+        const { signal } = new AbortController();
+        await changes.send("/api/conversations/{user}/delivery", { params, body, signal, repeat: "safe" });
+      }
       await this.reload(conversation);
     } catch (error) {
       rethrowUnexpected(error);
@@ -395,28 +417,20 @@ export class DeliveryStatus {
     return makeRetry(state);
   }
 
-  async #load() {
-    const conversation = this.#conversation;
-    if (conversation === null) return;
-    const [version, ownChanges] = [this.#routeVersion, this.#ownChanges];
-    const overview = await loadOverview(this.#api, conversation);
-    if (conversation !== this.#conversation || ownChanges !== this.#ownChanges) return;
-    this.#setOverview(overview, version);
-    this.#onLoaded();
+  /** @param {string} conversation */
+  async #load(conversation) {
+    const version = this.#routeVersion;
+    return { version, overview: await loadOverview(this.#api, conversation) };
   }
 
-  /**
-   * @param {DeliveryOverview | undefined} overview
-   * @param {number} version
-   */
-  #setOverview(overview, version) {
-    this.#loadedVersion = version;
+  #readOverview() {
+    const overview = this.#resource.data?.overview;
     this.#mail = overview?.mail ?? null;
     this.#channel = overview?.channel ?? null;
     clearTimeout(this.#recheckTimer);
     if (this.#channel?.threads[0]?.parts[0].seqs.includes(this.#keptSeq) ?? true) this.#keptSeq = 0;
     if ((this.#channel && this.#channel.status !== "ready") || this.#mail?.status === "failing") {
-      this.#recheckTimer = setTimeout(() => this.#loader.request().catch(rethrowUnexpected), RECHECK_MS);
+      this.#recheckTimer = setTimeout(() => this.#resource.refresh(), RECHECK_MS);
     }
     this.#reports = new Map(overview?.states.map((report) => [report.seq, report]));
     this.#sent = new Map(overview?.sent?.flatMap((sent) => sent.seqs.map((seq) => [seq, sent])));
@@ -473,11 +487,6 @@ function describeProgress({ state }) {
 /** @param {string} state */
 function makeRetry(state) {
   return { action: "mail-again", label: t(state === "failed" ? "message.retry" : "delivery.send_again") };
-}
-
-/** @param {string} conversation */
-function deliveryPath(conversation) {
-  return `${conversationPath(conversation)}/delivery`;
 }
 
 /** Call this when a button that is about to disappear is pressed. */

@@ -1,12 +1,11 @@
 /** The panel that lists the earlier texts of an edited or withdrawn message. */
 
-import { messagePath } from "../../chat/actions/message-actions.js";
 import { closestBubble } from "../../chat/actions/message-toolbar.js";
 import { api } from "../../chat/session.js";
-import { describeError } from "../../net/failures.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { byId, make } from "../../ui/dom.js";
 import { Popover } from "../../ui/popover.js";
-import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t } from "../../ui/i18n.js";
 import { chat } from "../components.js";
 
@@ -16,22 +15,30 @@ export function activateEarlierTexts() {
   byId("log", HTMLElement).addEventListener("click", (event) => {
     const button = /** @type {HTMLElement} */ (event.target);
     if (!button.matches("[data-action=edited], [data-action=original]")) return;
-    showEarlierTexts(button).catch((error) => showError(describeError(error)));
+    showEarlierTexts(button);
   });
 }
 
 /** @param {HTMLElement} anchor a button in an edited or withdrawn message */
-async function showEarlierTexts(anchor) {
-  const message = { conversation: chat.name ?? "", seq: Number(closestBubble(anchor)?.dataset.seq) };
-  /** @type {import("../../client/protocol.js").EarlierText[]} */
-  const texts = (await api.request({ path: `${messagePath(message)}/versions` })).data;
-  if (!anchor.isConnected) return;
-  const items = texts.map(({ msg, fileName, replaceTime }) => {
-    const text = fileName && fileName !== msg ? `${fileName}\n${msg}` : msg;
-    const until = t("edit.until", { time: formatTime(new Date(replaceTime)) });
-    return make("li", "", make("span", "", until), make("bdi", "", text));
-  });
-  const list = make("ol", "earlier-texts", ...items);
+function showEarlierTexts(anchor) {
+  const params = { user: chat.name ?? "", seq: Number(closestBubble(anchor)?.dataset.seq) };
+  const list = make("ol", "earlier-texts");
   list.tabIndex = 0; // allows keyboard scrolling
-  new Popover({ id: "earlier-texts", title: t("edit.history"), anchor, content: [list], focus: list });
+  const title = t("edit.history");
+  const texts = new Resource(() => api.get("/api/conversations/{user}/messages/{seq}/versions", { params }), draw);
+  texts.open("");
+  draw();
+  new Popover({ id: "earlier-texts", title, anchor, content: [list], focus: list, onClose: () => texts.close() });
+
+  function draw() {
+    showLoadState(list, texts, title);
+    list.replaceChildren(...(texts.data?.data ?? []).map(makeItem));
+  }
+}
+
+/** @param {{msg: string, fileName?: string | null, replaceTime: string}} earlier */
+function makeItem({ msg, fileName, replaceTime }) {
+  const text = fileName && fileName !== msg ? `${fileName}\n${msg}` : msg;
+  const until = t("edit.until", { time: formatTime(new Date(replaceTime)) });
+  return make("li", "", make("span", "", until), make("bdi", "", text));
 }

@@ -5,21 +5,20 @@
  * @typedef {import("../../client/protocol.js").Message} Message
  */
 
-import { conversationPath } from "../../client/chat-api.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { nullIfNotFound } from "../../client/rest.js";
-import { conversationOpened } from "../state/signals.js";
+import { Resource } from "../../net/resource.js";
+import { conversationClosed, conversationOpened } from "../state/signals.js";
 
 export class OwnMessages {
   #api;
   #onLoaded;
   /** @type {Set<string>} the client ids of messages that were sent from this page */
   #clientIds = new Set();
-  /** @type {string | null} */
-  #conversation = null;
-  /** @type {number[]} the agent's messages in the open conversation */
-  #seqs = [];
-  #loader = new CoalescedLoad(() => this.#load(this.#conversation));
+  /** @type {Resource<number[]>} the agent's messages in the open conversation */
+  #seqs = new Resource(
+    (conversation) => this.#load(conversation),
+    () => this.#seqs.data && this.#onLoaded(this.#seqs.key ?? "", this.#seqs.data),
+  );
 
   /**
    * @param {import("../../net/api.js").Api | null} api null if all agents share one account
@@ -29,6 +28,7 @@ export class OwnMessages {
     this.#api = api;
     this.#onLoaded = onLoaded;
     conversationOpened.subscribe((name) => this.open(name));
+    conversationClosed.subscribe(() => this.#seqs.close());
   }
 
   /** @param {{clientId?: string}} [data] the data of an outgoing event */
@@ -43,28 +43,25 @@ export class OwnMessages {
 
   /** @param {Message} message an answer in the open conversation */
   has(message) {
-    return this.#api === null || this.isFromThisPage(message) || this.#seqs.includes(message.seq);
+    return this.#api === null || this.isFromThisPage(message) || Boolean(this.#seqs.data?.includes(message.seq));
   }
 
   /** @param {string | null} conversation the open conversation */
   open(conversation) {
-    if (conversation !== this.#conversation) this.#seqs = [];
-    this.#conversation = conversation;
-    return this.#loader.request();
+    return this.#seqs.open(this.#api ? conversation : null);
   }
 
   /** @param {string} conversation one with a new answer that was not sent from this page */
-  reload(conversation) {
-    return conversation === this.#conversation ? this.#loader.request() : this.#load(conversation);
+  async reload(conversation) {
+    if (conversation === this.#seqs.key) await this.#seqs.refresh();
+    else if (this.#api) this.#onLoaded(conversation, await this.#load(conversation));
   }
 
-  /** @param {string | null} conversation */
-  async #load(conversation) {
-    if (this.#api === null || conversation === null) return;
-    const path = `${conversationPath(conversation)}/own-messages`;
+  /** @param {string} user */
+  async #load(user) {
+    if (this.#api === null) return [];
+    const request = this.#api.get("/api/conversations/{user}/own-messages", { params: { user } });
     // The conversation may just have moved to another team.
-    const seqs = (await nullIfNotFound(this.#api.request({ path })))?.data ?? [];
-    if (conversation === this.#conversation) this.#seqs = seqs;
-    this.#onLoaded(conversation, seqs);
+    return (await nullIfNotFound(request))?.data ?? [];
   }
 }

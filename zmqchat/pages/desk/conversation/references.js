@@ -7,13 +7,12 @@
  */
 
 import { api, names } from "../../chat/session.js";
-import { conversationPath } from "../../client/chat-api.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { button } from "../../shell/forms/parts.js";
 import { make, replaceElement } from "../../ui/dom.js";
-import { entries, navigation, reportErrors } from "../components.js";
+import { entries, navigation } from "../components.js";
 import { listMailActions } from "../mail/other-customer.js";
 
 const REASONS = [
@@ -30,9 +29,8 @@ const REASONS = [
 ];
 
 export class References {
-  /** @type {Reference[]} only those that the agent may see */
-  all = [];
-  #loader;
+  #conversation;
+  #resource;
   #lastEntry = 0; // when they were requested
 
   /**
@@ -40,13 +38,17 @@ export class References {
    * @param {() => void} onLoaded
    */
   constructor(conversation, onLoaded) {
-    this.#loader = new CoalescedLoad(async () => {
-      const path = `${conversationPath(conversation)}/references`;
-      this.all = (await nullIfNotFound(api.request({ path })))?.data ?? [];
+    this.#conversation = conversation;
+    this.#resource = new Resource(loadReferences, () => {
       for (const one of this.all)
         if (!names.has(one.conversation)) names.update({ [one.conversation]: one.displayName });
       onLoaded();
     });
+  }
+
+  /** Only those that the agent may see. */
+  get all() {
+    return this.#resource.data ?? [];
   }
 
   /** Reload after each new entry, which may add or undo a reference. */
@@ -58,17 +60,16 @@ export class References {
     )
       return;
     this.#lastEntry = last;
-    reportErrors(this.#loader.request());
+    this.#resource.open(this.#conversation);
   }
 
   /** @param {{key: number}} event */
   onEvent({ key }) {
-    const mayHaveChanged = key === KEY.WELCOME || key === KEY.HIDDEN || key === KEY.ERASED;
-    if (this.#lastEntry > 0 && mayHaveChanged) reportErrors(this.#loader.request());
+    if (key === KEY.HIDDEN || key === KEY.ERASED) this.#resource.refresh();
   }
 
   close() {
-    this.#loader.stop();
+    this.#resource.close();
   }
 
   /**
@@ -94,6 +95,12 @@ export class References {
     const action = listMailActions(seq).find(({ name }) => name === "forward");
     return action ? button(action.label, action.run, "quiet") : "";
   }
+}
+
+/** @param {string} user */
+async function loadReferences(user) {
+  const request = api.get("/api/conversations/{user}/references", { params: { user } });
+  return /** @type {Reference[]} */ ((await nullIfNotFound(request))?.data ?? []);
 }
 
 /** @param {Reference} reference */

@@ -9,47 +9,46 @@
  * @property {"good" | "bad" | null} rating
  */
 
-import { conversationPath } from "../../client/chat-api.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { api } from "../../chat/session.js";
+import { Resource } from "../../net/resource.js";
 import { make } from "../../ui/dom.js";
 import { labelChip } from "../../ui/label-chip.js";
 import { dateFormatter, formatList, t } from "../../ui/i18n.js";
-import { chat, entries, render, reportErrors } from "../components.js";
+import { chat, entries, render } from "../components.js";
 import { labels } from "../state/label-directory.js";
 import { joinParts } from "./channels.js";
 
 const MAX_EARLIER_TOPICS = 10;
 const RATINGS = Object.freeze(/** @type {const} */ ({ good: "topics.good", bad: "topics.bad" }));
 const formatDate = dateFormatter({ dateStyle: "short", timeStyle: "short" });
-const loader = new CoalescedLoad(load);
 
-/** @type {{name: string | null, topics: Topic[]}} */
-let loaded = { name: null, topics: [] };
+export const topicList = new Resource(loadTopics, () => render());
 let requestedState = "";
 
 export function renderTopics() {
   const { status, entries: count, labels: ids } = entries.case ?? {};
   const state = JSON.stringify([chat.name, entries.wasClosed, status, count, ids]);
-  if (entries.wasClosed && state !== requestedState) reportErrors(loader.request());
+  if (topicList.key !== chat.name) topicList.close();
+  if (entries.wasClosed && state !== requestedState) topicList.open(chat.name);
   requestedState = state;
-  const topics = loaded.name === chat.name ? loaded.topics : [];
-  showDividers(topics.slice(1));
+  showDividers(listTopics().slice(1));
+}
+
+function listTopics() {
+  return topicList.key === chat.name ? (topicList.data ?? []) : [];
 }
 
 /** @returns {number[]} the labels of the open conversation's earlier topics, latest first */
 export function earlierLabels() {
-  const earlier = loaded.name === chat.name ? loaded.topics.slice(0, -1) : [];
+  const earlier = listTopics().slice(0, -1);
   return earlier.reverse().flatMap((topic) => topic.labels);
 }
 
-async function load() {
-  const { name } = chat;
-  if (name === null) return;
-  const result = await nullIfNotFound(api.request({ path: `${conversationPath(name)}/topics` }));
-  loaded = { name, topics: result?.data ?? [] };
-  render();
+/** @param {string} user */
+async function loadTopics(user) {
+  const response = await nullIfNotFound(api.get("/api/conversations/{user}/topics", { params: { user } }));
+  return /** @type {Topic[]} */ (response?.data ?? []);
 }
 
 /** @param {Topic[]} topics */
@@ -71,7 +70,7 @@ function showDividers(topics) {
 }
 
 export function listEarlierTopics() {
-  const earlier = loaded.name === chat.name ? loaded.topics.slice(-MAX_EARLIER_TOPICS - 1, -1) : [];
+  const earlier = listTopics().slice(-MAX_EARLIER_TOPICS - 1, -1);
   return earlier.map(({ firstSeq, startedAt, agent, rating, labels: ids }) => {
     const chips = labels.find(ids).map(labelChip);
     return {

@@ -1,55 +1,54 @@
 /** The automatic replies to a conversation's answers. Each is a folded line, and changes no state. */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../client/chat-api.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { chat, reportErrors } from "../components.js";
+import { chat } from "../components.js";
 import { usesMessenger } from "../conversation/channels.js";
 import { makeFoldedText } from "./letter-extras.js";
 import { hasMailbox } from "./mail-menu.js";
 
+/** @param {string} user */
+async function loadNotes(user) {
+  const request = api.get("/api/conversations/{user}/set-aside", { params: { user } });
+  return (await nullIfNotFound(request))?.data ?? [];
+}
+
 export class AbsenceNotes {
-  /** @type {{id: number, sender: {address: string} | null, time: string}[]} */
-  #notes = [];
-  #loader;
-  #isNeeded = false;
+  #conversation;
+  #notes;
 
   /**
    * @param {string} conversation
    * @param {() => void} onLoaded
    */
   constructor(conversation, onLoaded) {
-    this.#loader = new CoalescedLoad(async () => {
-      const path = `${conversationPath(conversation)}/set-aside`;
-      this.#notes = (await nullIfNotFound(api.request({ path })))?.data ?? [];
-      onLoaded();
-    });
+    this.#conversation = conversation;
+    this.#notes = new Resource(loadNotes, onLoaded);
   }
 
   /** Load them once the conversation has an answer that may have been e-mailed. */
   follow() {
-    if (this.#isNeeded || !hasMailbox() || usesMessenger(chat.name)) return;
-    this.#isNeeded = chat.messages.some(({ receiver }) => receiver === chat.name);
-    if (this.#isNeeded) reportErrors(this.#loader.request());
+    if (this.#notes.key !== null || !hasMailbox() || usesMessenger(chat.name)) return;
+    const hasAnswer = chat.messages.some(({ receiver }) => receiver === chat.name);
+    if (hasAnswer) this.#notes.open(this.#conversation);
   }
 
   /** @param {{key: number}} event */
   onEvent({ key }) {
-    const mayHaveChanged = key === KEY.SET_ASIDE || key === KEY.WELCOME || key === KEY.ERASED;
-    if (this.#isNeeded && mayHaveChanged) reportErrors(this.#loader.request());
+    if (key === KEY.SET_ASIDE || key === KEY.ERASED) this.#notes.refresh();
   }
 
   close() {
-    this.#loader.stop();
+    this.#notes.close();
   }
 
   /** @returns {import("../../chat/timeline.js").ExtraRow[]} */
   get rows() {
-    return this.#notes.map(({ id, sender, time }) => ({
+    return (this.#notes.data ?? []).map(({ id, sender, time }) => ({
       key: `absence ${id}`,
       kind: "act",
       title: t("email.absence", { address: sender?.address ?? "?" }),

@@ -30,12 +30,15 @@
 import { api } from "../../chat/session.js";
 import { conversationPath } from "../../client/chat-api.js";
 import { CoalescedLoad } from "../../client/coalesced-load.js";
-import { nullIfNotFound } from "../../client/rest.js";
+import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 
 const PAGE_SIZE = 100;
 
 export class Envelopes {
   path;
+  /** @type {Error | null} why the last load failed */
+  error = null;
+  #conversation;
   #onLoaded;
   /** @type {Map<number, MailEnvelope>} by the seq of each message */
   #bySeq = new Map();
@@ -51,11 +54,18 @@ export class Envelopes {
    */
   constructor(conversation, onLoaded) {
     this.path = `${conversationPath(conversation)}/mails`;
+    this.#conversation = conversation;
     this.#onLoaded = onLoaded;
   }
 
   get isEmpty() {
     return this.#bySeq.size === 0;
+  }
+
+  /** @returns {"loading" | "loaded" | "failed"} */
+  get state() {
+    if (!this.isLoading) return "loaded";
+    return this.error ? "failed" : "loading";
   }
 
   get isLoading() {
@@ -80,11 +90,25 @@ export class Envelopes {
     this.#missing.clear();
   }
 
+  /** @param {number} before */
+  async #loadPage(before) {
+    const params = { user: this.#conversation };
+    try {
+      const response = await nullIfNotFound(api.get("/api/conversations/{user}/mails", { params, query: { before } }));
+      this.error = null;
+      return /** @type {MailEnvelope[]} */ (response?.data ?? []);
+    } catch (error) {
+      rethrowUnexpected(error);
+      this.error = error;
+      this.#onLoaded();
+      throw error;
+    }
+  }
+
   async #load() {
     while (this.#missing.size > 0) {
       const before = Math.max(...this.#missing) + 1;
-      /** @type {MailEnvelope[]} */
-      const page = (await nullIfNotFound(api.request({ path: this.path, query: { before } })))?.data ?? [];
+      const page = await this.#loadPage(before);
       for (const mail of page) {
         for (let seq = mail.seq; seq <= mail.lastSeq; seq += 1) this.#bySeq.set(seq, mail);
       }

@@ -9,6 +9,8 @@ import { api } from "../../chat/session.js";
 import { saveBlob } from "../../compose/download.js";
 import { formatSize, isPicture } from "../../compose/file-kinds.js";
 import { describeError, describeErrorCode } from "../../net/failures.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { joinParts } from "../conversation/channels.js";
@@ -84,7 +86,7 @@ function makeRefusedChip({ name, bytes, reason, program }) {
  * @param {string} field of the response
  */
 export function makeFoldedText(label, path, field) {
-  const quote = Object.assign(make("div", "mail-text", "…"), { tabIndex: 0 });
+  const quote = Object.assign(make("div", "mail-text"), { tabIndex: 0 });
   return makeFold(label, quote, () => loadText(quote, path, field));
 }
 
@@ -94,8 +96,17 @@ export function makeFoldedText(label, path, field) {
  * @param {string} field of the response
  */
 export async function loadText(target, path, field) {
-  const text = await api.request({ path }).then(({ data }) => data[field], describeError);
-  target.replaceChildren(text.includes(MARK) ? renderFormatted(text, false) : text);
+  const mail = new Resource(() => api.request({ path }), draw);
+  draw();
+  await mail.open("");
+  mail.close(); // a mail never changes
+
+  function draw() {
+    if (!target.isConnected || target.hidden) return mail.close();
+    showLoadState(target, mail, t("route.email"));
+    const text = mail.data?.data[field] ?? "";
+    target.replaceChildren(text.includes(MARK) ? renderFormatted(text, false) : text);
+  }
 }
 
 /**

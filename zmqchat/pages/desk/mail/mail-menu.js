@@ -1,31 +1,29 @@
 /** Offers "New e-mail" and "Set aside". They exist only for an agent who has a mailbox. */
 
 import { api, observers } from "../../chat/session.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { linkedFilter } from "../../shell/address.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { account, chat, isReadOnly, panes, renderWithThread, reportErrors } from "../components.js";
+import { account, chat, isReadOnly, panes, renderWithThread } from "../components.js";
 import { getChannelHint } from "../conversation/channels.js";
 import { SetAside } from "../set-aside/set-aside.js";
 import { writeMail } from "../writing/letter/open-letter.js";
 
 const opener = byId("mail-new", HTMLButtonElement);
-/** @type {{id: string}[]} */
-let mailboxes = [];
 /** @type {SetAside | null} */
 let setAside = null;
-const loader = new CoalescedLoad(async () => {
-  mailboxes = (await nullIfNotFound(api.request({ path: "/api/mailboxes" })))?.data ?? [];
+const loadMailboxes = async () => (await nullIfNotFound(api.get("/api/mailboxes")))?.data ?? [];
+const mailboxes = new Resource(loadMailboxes, () => {
   opener.hidden = !canWriteMail();
   if (hasMailbox()) setAside ??= new SetAside();
   renderWithThread();
 });
 
-export const hasMailbox = () => mailboxes.length > 0;
-export const listMailboxes = () => mailboxes;
+export const hasMailbox = () => listMailboxes().length > 0;
+export const listMailboxes = () => mailboxes.data ?? [];
 export const canWriteMail = () => hasMailbox() && !isReadOnly;
 export const getSetAside = () => setAside;
 
@@ -44,9 +42,9 @@ export function activateMailMenu() {
     onEvent: ({ key, data }) => {
       const isMail = () => key === KEY.SET_ASIDE || (key === KEY.MESSAGE && getChannelHint(data) === "email");
       const isFirstMail = !usesMail && account !== null && isMail();
-      const mayHaveChanged = key === KEY.WELCOME || (key === KEY.HIDDEN && data.conversation === null);
+      const mayHaveChanged = (key === KEY.WELCOME && mailboxes.key === null) || (key === KEY.HIDDEN && data.conversation === null);
       usesMail ||= isFirstMail;
-      if (isFirstMail || (usesMail && mayHaveChanged)) reportErrors(loader.request());
+      if (isFirstMail || (usesMail && mayHaveChanged)) mailboxes.open("");
     },
   });
 }

@@ -51,11 +51,16 @@ export function listMailActions(seq) {
 
 export async function answerSomebodyElse(mail = getDraftMail()) {
   if (!mail || !canRedirect(mail)) return showError(t("route.no_recipient"));
-  const [source, path] = [chat.name, `${getEnvelopes().path}/${mail.id}/redirect`];
+  const source = chat.name ?? "";
   let restored = /** @type {File[]} */ ([]);
   const dialog = makeDialog(mail, async (body) => {
     restored = await fetchRestored();
-    return dialog.open ? api.request({ path, body }) : null;
+    if (!dialog.open) return null;
+    return api.changes.send("/api/conversations/{user}/mails/{mail}/redirect", {
+      params: { user: source, mail: mail.id },
+      body,
+      repeat: "safe",
+    });
   });
   const conversation = await openDialog(dialog);
   if (!conversation || chat.name !== source) return;
@@ -65,7 +70,7 @@ export async function answerSomebodyElse(mail = getDraftMail()) {
 
 /**
  * @param {MailEnvelope} mail
- * @param {(body: object) => Promise<any>} redirect
+ * @param {(body: ApiSchemas["OtherRecipient"]) => Promise<any>} redirect
  */
 function makeDialog(mail, redirect) {
   const { rows, getBody } = makeFields(mail);

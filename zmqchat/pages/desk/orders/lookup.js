@@ -1,5 +1,5 @@
 /**
- * Loads the orders of the open conversation: once, and again if the customer's addresses change.
+ * Loads the orders of the open conversation: once, and again after a reconnect or a new address.
  *
  * @typedef {object} Order
  * @property {string} title
@@ -17,19 +17,20 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../client/chat-api.js";
+import { OutcomeUnknown } from "../../net/changes.js";
 import { describeError } from "../../net/failures.js";
 import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
 const DELAY_MS = 400; // moving through the list sends no requests
 const TIMEOUT_MS = 15_000; // longer than the node waits for the shop
 
 export class OrderLookup {
-  /** @type {Orders} */
-  current = { state: "off" };
+  /** @type {Resource<Orders, () => Promise<Orders>>} its key is the lookup to run */
+  #orders;
   #onChanged;
-  #controller = new AbortController();
+  #timer = 0;
   #name = "";
   #addresses = "";
   #askedEmail = "";
@@ -37,8 +38,16 @@ export class OrderLookup {
   /** @param {() => void} onChanged */
   constructor(onChanged) {
     this.#onChanged = onChanged;
+    this.#orders = new Resource((lookUp) => lookUp(), onChanged);
     conversationOpened.subscribe(() => this.follow("", []));
     conversationClosed.subscribe(() => this.follow("", []));
+  }
+
+  /** @returns {Orders} */
+  get current() {
+    const { data, error } = this.#orders;
+    if (data) return data;
+    return error ? describeFailure(error) : { state: this.#name ? "loading" : "off" };
   }
 
   /**
@@ -49,35 +58,54 @@ export class OrderLookup {
     const key = JSON.stringify(addresses);
     if (name === this.#name && key === this.#addresses) return;
     [this.#name, this.#addresses, this.#askedEmail] = [name, key, ""];
-    const signal = this.#restart();
-    if (name) setTimeout(() => signal.aborted || this.#load(signal), DELAY_MS);
+    clearTimeout(this.#timer);
+    this.#orders.close();
+    this.#onChanged();
+    if (name) this.#timer = setTimeout(() => this.ask(), DELAY_MS);
   }
 
   /** @param {string} email an unproved address; by default, the last request is repeated */
   ask(email = this.#askedEmail) {
     this.#askedEmail = email;
-    this.#load(this.#restart());
-  }
-
-  #restart() {
-    this.#controller.abort();
-    this.#controller = new AbortController();
-    this.current = { state: this.#name ? "loading" : "off" };
-    this.#onChanged();
-    return this.#controller.signal;
-  }
-
-  /** @param {AbortSignal} signal */
-  async #load(signal) {
-    const path = `${conversationPath(this.#name)}/orders`;
-    const body = this.#askedEmail ? { email: this.#askedEmail } : undefined;
-    const request = api.request({ path, body, signal, timeoutMs: TIMEOUT_MS });
-    try {
-      const response = await nullIfNotFound(request);
-      if (!signal.aborted) this.current = response?.data ?? { state: "off" };
-    } catch (error) {
-      if (!signal.aborted) this.current = { state: "failed", cause: describeError(error) };
-    }
+    const name = this.#name;
+    // Only the agent looks up an unproved address, so a refresh reuses the result.
+    const asked = email ? lookUpUnproved(name, email).catch(describeFailure) : null;
+    this.#orders.open(() => asked ?? loadOrders(name));
     this.#onChanged();
   }
+}
+
+/** @param {string} user */
+function loadOrders(user) {
+  return readOrders(
+    api.get("/api/conversations/{user}/orders", { params: { user }, timeoutMs: TIMEOUT_MS }),
+  );
+}
+
+/**
+ * @param {string} user
+ * @param {string} email
+ */
+function lookUpUnproved(user, email) {
+  const request = api.changes.send("/api/conversations/{user}/orders", {
+    params: { user },
+    body: { email },
+    repeat: "never",
+    isBackground: true, // the panel shows the progress
+    timeoutMs: TIMEOUT_MS,
+  });
+  return readOrders(request);
+}
+
+/** @param {Promise<{data: ApiSchemas["CustomerOrders"]}>} request */
+async function readOrders(request) {
+  return /** @type {Orders} */ ((await nullIfNotFound(request))?.data ?? { state: "off" });
+}
+
+/**
+ * @param {unknown} error
+ * @returns {Orders}
+ */
+function describeFailure(error) {
+  return { state: "failed", cause: error instanceof OutcomeUnknown ? "" : describeError(error) };
 }

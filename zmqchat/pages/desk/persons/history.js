@@ -2,15 +2,14 @@
  * The history of a linked or referenced conversation, for reading only. Nothing in it is marked as read.
  *
  * @typedef {import("../../chat/bubble.js").Entry} Entry
- * @typedef {import("../conversation/delivery.js").DeliveryOverview} DeliveryOverview
  */
 
 import { storedEntry } from "../../chat/bubble.js";
 import { OpenConversation } from "../../client/open-conversation.js";
 import { api } from "../../chat/session.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
 import { rethrowUnexpected } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { usesMail } from "../conversation/channels.js";
 import { describeTrouble } from "../conversation/delivery-failures.js";
 import { loadOverview } from "../conversation/delivery.js";
@@ -22,9 +21,7 @@ const MAX_LOADED_UNASKED = 500; // messages
 export class LinkedHistory {
   #conversation;
   #envelopes;
-  #deliveryLoader;
-  /** @type {DeliveryOverview["states"]} */
-  #states = [];
+  #delivery;
   #isRefused = false;
   #filledFromSeq = 0;
 
@@ -42,11 +39,8 @@ export class LinkedHistory {
       onRefused: () => (this.#isRefused = true),
       onUnreachable: () => {}, // the button for older messages stays
     });
-    this.#deliveryLoader = new CoalescedLoad(async () => {
-      this.#states = (await loadOverview(api, name))?.states ?? [];
-      onChanged();
-    });
-    this.#reloadStates();
+    this.#delivery = new Resource(() => loadOverview(api, name), onChanged);
+    this.#delivery.open(name);
   }
 
   get hasOlder() {
@@ -58,9 +52,7 @@ export class LinkedHistory {
     if (key === KEY.MESSAGE) this.#conversation.merge(data);
     if (key === KEY.EDIT) this.#conversation.onEdit(data);
     if (key === KEY.WELCOME) this.#conversation.connected();
-    if (key === KEY.WELCOME || (key === KEY.DELIVERY && data.conversation === this.#conversation.name)) {
-      this.#reloadStates();
-    }
+    if (key === KEY.DELIVERY && data.conversation === this.#conversation.name) this.#delivery.refresh();
   }
 
   loadOlder() {
@@ -87,7 +79,7 @@ export class LinkedHistory {
     const findQuoted = (/** @type {number} */ seq) => this.#conversation.findQuoted(seq);
     const view = { ...openView, findQuoted, isOwn: () => false, otherReadSeq: 0 };
     const entries = messages.filter(({ seq }) => seqs?.includes(seq) ?? true).map((message) => storedEntry(message, view));
-    const troubles = new Map(this.#states.map((report) => [report.seq, describeTrouble(report)]));
+    const troubles = new Map(this.#delivery.data?.states.map((report) => [report.seq, describeTrouble(report)]));
     this.#envelopes.loadFor(messages).catch(rethrowUnexpected);
     for (const entry of entries) Object.assign(entry, troubles.get(entry.seq));
     return combineLetters(entries, { envelopes: this.#envelopes, isMail: () => usesMail(name) }).map((entry) => ({
@@ -110,10 +102,6 @@ export class LinkedHistory {
   close() {
     this.#conversation.close();
     this.#envelopes.close();
-    this.#deliveryLoader.stop();
-  }
-
-  #reloadStates() {
-    this.#deliveryLoader.request().catch(rethrowUnexpected);
+    this.#delivery.close();
   }
 }

@@ -2,17 +2,16 @@
 
 import { api, names } from "../../chat/session.js";
 import { saveBlob } from "../../compose/download.js";
-import { nullIfNotFound, Refused, rethrowUnexpected } from "../../client/rest.js";
+import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { removal, render } from "../components.js";
 import { getCustomerChannel, usesMessenger } from "../conversation/channels.js";
-import { personPath } from "./person.js";
+import { loadPerson } from "./person.js";
 import { chooseConversations } from "./person-dialogs.js";
 
 const PROGRESS_TOAST_MS = 3_600_000; // it is removed when the erasure ends
-const ERASURE_TIMEOUT_MS = 30_000; // a node answers within seconds, unless it is very busy
 
 const customerPath = (/** @type {string} */ name) => `/api/customers/${encodeURIComponent(name)}`;
 
@@ -21,7 +20,7 @@ const customerPath = (/** @type {string} */ name) => `/api/customers/${encodeURI
  * @returns {Promise<{messages: number, files: number, conversations?: number}>}
  */
 export async function loadErasureSize(customer) {
-  return (await api.request({ path: `${customerPath(customer)}/erasure` })).data;
+  return (await api.get("/api/customers/{user}/erasure", { params: { user: customer } })).data;
 }
 
 /**
@@ -29,7 +28,7 @@ export async function loadErasureSize(customer) {
  * @returns {Promise<import("./person.js").Related[]>}
  */
 async function loadLinked(customer) {
-  return (await nullIfNotFound(api.request({ path: personPath(customer) })))?.data.linked ?? [];
+  return (await loadPerson(api, customer))?.linked ?? [];
 }
 
 /** @param {string} customer */
@@ -85,8 +84,14 @@ async function confirmErasure(customer, name) {
 /** @param {string} customer */
 async function erase(customer) {
   // The node holds each request until the erasure ends, or for a few seconds.
-  const request = { path: `${customerPath(customer)}/erasure`, body: { confirm: "erase" }, timeoutMs: ERASURE_TIMEOUT_MS };
-  for (let isDone = false; !isDone; ) isDone = (await api.request(request)).data.done;
+  for (let isDone = false; !isDone; ) {
+    const { data } = await api.changes.send("/api/customers/{user}/erasure", {
+      params: { user: customer },
+      body: { confirm: "erase" },
+      repeat: "never",
+    });
+    isDone = data.done;
+  }
   removal.onErased(customer);
   render();
 }

@@ -6,15 +6,14 @@
 
 import { formatDay } from "../../chat/days.js";
 import { api, names } from "../../chat/session.js";
-import { describeError } from "../../net/failures.js";
-import { rethrowUnexpected } from "../../client/rest.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { delivery, details, person } from "../components.js";
 import { kindName } from "../../shell/channel-kinds.js";
 import { getCustomerChannel } from "../conversation/channels.js";
-import { personPath } from "./person.js";
 
 const SEARCH_DELAY_MS = 250;
 const MAX_QUERY_CHARS = 254;
@@ -72,14 +71,14 @@ export async function confirmUnlink(other) {
 export async function findCustomer(customer) {
   const input = Object.assign(make("input"), { dir: "auto", autocomplete: "off", maxLength: MAX_QUERY_CHARS });
   const [results, status] = [make("div", "person-results"), make("small")];
-  /** @type {Related[]} */
-  let found = [];
+  const candidates = new Resource(search, draw);
   let timer = 0;
   status.setAttribute("role", "status");
   input.addEventListener("input", () => {
     clearTimeout(timer);
-    show([], "");
-    if (input.value.trim()) timer = window.setTimeout(search, SEARCH_DELAY_MS, input.value);
+    candidates.close();
+    draw();
+    if (input.value.trim()) timer = window.setTimeout(() => candidates.open(input.value), SEARCH_DELAY_MS);
   });
   input.addEventListener("keydown", (event) => {
     if (event.isComposing || !["Enter", "ArrowDown"].includes(event.key)) return;
@@ -88,26 +87,21 @@ export async function findCustomer(customer) {
   });
   const choice = await ask(t("person.link_with"), [make("label", "person-search", t("person.find"), input), status, results]);
   clearTimeout(timer);
-  return found.find(({ conversation }) => conversation === choice);
+  const chosen = candidates.data?.find(({ conversation }) => conversation === choice);
+  candidates.close();
+  return chosen;
 
   /** @param {string} q */
   async function search(q) {
-    try {
-      const { data } = await api.request({ path: `${personPath(customer)}/candidates`, query: { q } });
-      if (q === input.value) show(data, data.length > 0 ? t("search.found", { count: data.length }) : t("search.nothing"));
-    } catch (error) {
-      rethrowUnexpected(error);
-      if (q === input.value) show([], describeError(error));
-    }
+    const options = { params: { user: customer }, query: { q } };
+    return (await api.get("/api/conversations/{user}/person/candidates", options)).data;
   }
 
-  /**
-   * @param {Related[]} list
-   * @param {string} text
-   */
-  function show(list, text) {
-    found = list;
-    setText(status, text);
+  function draw() {
+    const list = candidates.data ?? [];
+    const summary = list.length > 0 ? t("search.found", { count: list.length }) : t("search.nothing");
+    setText(status, candidates.state === "loaded" ? summary : "");
+    showLoadState(results, input.value.trim() ? candidates : { state: "loaded" }, t("customer.title"));
     results.replaceChildren(...list.map((one) => Object.assign(make("button", "quiet", describeRelated(one)), { value: one.conversation })));
   }
 }

@@ -11,7 +11,6 @@ import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError } from "../../ui/toasts.js";
 import { isReadOnly, navigation, person } from "../components.js";
-import { personPath } from "./person.js";
 import { closeOutdatedDialogs, confirmLink, confirmUnlink, describeRelated, findCustomer } from "./person-dialogs.js";
 
 /** @type {Partial<Record<string, import("../../ui/i18n.js").Key>>} */
@@ -97,7 +96,11 @@ async function link(customer, other) {
  */
 async function decide(customer, act, { conversation }) {
   try {
-    await api.request({ path: personPath(customer), body: { act, conversation } });
+    await api.changes.send("/api/conversations/{user}/person", {
+      params: { user: customer },
+      body: { act, conversation },
+      repeat: "never", // it could undo a colleague's later decision
+    });
   } catch (error) {
     rethrowUnexpected(error);
     const key = error instanceof Refused && REFUSALS[error.code];

@@ -22,29 +22,36 @@
  *   contact?: string, threads?: OtherThread[], hasMoreThreads?: boolean}} Overview
  */
 
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { getCustomerChannel } from "../conversation/channels.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
 const RELOAD_DELAY_MS = 1000; // a burst of mail causes one request per second
 const PAGE_SIZE = 50;
 
-/** @param {string} conversation */
-export function personPath(conversation) {
-  return `/api/conversations/${encodeURIComponent(conversation)}/person`;
+/**
+ * @param {import("../../net/api.js").Api | null} api
+ * @param {string} user
+ * @returns {Promise<Overview | null>} null if the nodes have no such feature
+ */
+export async function loadPerson(api, user) {
+  if (api === null) return null;
+  const response = await nullIfNotFound(api.get("/api/conversations/{user}/person", { params: { user } }));
+  return /** @type {Overview | null} */ (response?.data ?? null);
 }
 
 export class Person {
-  /** @type {string | null} the open conversation */
-  name = null;
+  /** @type {Resource<Overview | null>} */
+  resource = new Resource(
+    (name) => loadPerson(this.#api, name),
+    () => this.#notify(),
+  );
   #api;
-  /** @type {Overview | null} */
-  #current = null;
+  #notified = ""; // most reloads change nothing, and need no render
   /** @type {(() => void)[]} */
   #listeners = [];
-  #loader = new CoalescedLoad(() => this.#load());
   #isReloadDue = false;
   /** @type {{heads: import("../../client/protocol.js").Head[], hasMore: boolean}} further threads */
   #paged = { heads: [], hasMore: true };
@@ -54,6 +61,15 @@ export class Person {
     this.#api = api;
     conversationOpened.subscribe((name) => this.open(name));
     conversationClosed.subscribe(() => this.open(null));
+  }
+
+  /** The open conversation. */
+  get name() {
+    return this.resource.key;
+  }
+
+  get #current() {
+    return this.resource.data ?? null;
   }
 
   /** Stays false if the nodes have no such feature. */
@@ -105,22 +121,19 @@ export class Person {
 
   /** @param {string | null} name */
   open(name) {
-    this.name = name;
     this.#paged = { heads: [], hasMore: true };
-    this.#set(null);
-    this.reload();
+    this.resource.open(name);
+    this.#notify();
   }
 
-  /** A refusal is ignored, since the requests for the conversation itself report it. */
   reload() {
-    return this.#loader.request().catch(rethrowUnexpected);
+    return this.resource.refresh();
   }
 
   /** @param {{key: number, data?: any}} event any event from the node */
   onEvent({ key, data }) {
     const name = data?.conversation;
-    if (key === KEY.WELCOME) this.reload();
-    else if (key === KEY.CUSTOMER && this.#includes(name)) this.reload();
+    if (key === KEY.CUSTOMER && this.#includes(name)) this.reload();
     else if (key === KEY.HIDDEN || key === KEY.ERASED) this.#forget(name);
     // A mail can add a link, and a handover can make a linked conversation visible.
     else if (key === KEY.MESSAGE && this.#mayChangeLinks(name, data.seq)) this.#reloadSoon();
@@ -146,7 +159,7 @@ export class Person {
     const remains = (/** @type {{conversation: string}} */ one) => name !== null && one.conversation !== name;
     const [linked, offers] = [this.linked.filter(remains), this.offers.filter(remains)];
     if (!this.#paged.heads.every(remains)) this.#paged = { heads: [], hasMore: true };
-    if (this.#current) this.#set({ ...this.#current, linked, offers, threads: this.#current.threads?.filter(remains) });
+    if (this.#current) this.resource.set(this.name ?? "", { ...this.#current, linked, offers, threads: this.#current.threads?.filter(remains) });
     this.#reloadSoon();
   }
 
@@ -159,17 +172,10 @@ export class Person {
     }, RELOAD_DELAY_MS);
   }
 
-  async #load() {
-    const { name } = this;
-    if (name === null || !this.#api) return;
-    const response = await nullIfNotFound(this.#api.request({ path: personPath(name) }));
-    if (name === this.name) this.#set(response?.data ?? null);
-  }
-
-  /** @param {Overview | null} overview */
-  #set(overview) {
-    if (JSON.stringify(overview) === JSON.stringify(this.#current)) return;
-    this.#current = overview;
+  #notify() {
+    const content = JSON.stringify([this.resource.state, this.#current]);
+    if (content === this.#notified) return;
+    this.#notified = content;
     for (const listener of this.#listeners) listener();
   }
 }

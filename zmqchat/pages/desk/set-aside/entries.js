@@ -7,7 +7,6 @@
 
 import { t } from "../../ui/i18n.js";
 
-export const SET_ASIDE_PATH = "/api/set-aside";
 const MAX_FIRST_ENTRIES = 1000;
 /** @type {Record<string, import("../../ui/i18n.js").Key>} */
 const REASONS = {
@@ -32,7 +31,7 @@ const REASONS = {
  */
 export async function fetchEntries(api, words, before) {
   const query = { q: words || undefined, before };
-  const { data } = await api.request({ path: SET_ASIDE_PATH, query });
+  const { data } = await api.get("/api/set-aside", { query });
   return data;
 }
 
@@ -42,7 +41,7 @@ export async function fetchEntries(api, words, before) {
  */
 export async function fetchNewEntries(api) {
   let page = await fetchEntries(api, "");
-  const count = page.next ? (await api.request({ path: `${SET_ASIDE_PATH}/counts` })).data.new : 0;
+  const count = page.next ? (await api.get("/api/set-aside/counts")).data.new : 0;
   const lacksNew = () => page.mails.filter(({ isNew }) => isNew).length < count;
   while (page.next && page.mails.length < MAX_FIRST_ENTRIES && lacksNew()) {
     const older = await fetchEntries(api, "", page.next);

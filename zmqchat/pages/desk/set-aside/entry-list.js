@@ -2,11 +2,13 @@
  * The rows of set-aside mail, and their search field.
  *
  * @typedef {import("./entries.js").Entry} Entry
+ * @typedef {import("./entries.js").EntryPage} EntryPage
  * @typedef {import("../../ui/listbox.js").ListOption} ListOption
  */
 
 import { api } from "../../chat/session.js";
-import { describeError } from "../../net/failures.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { Listbox } from "../../ui/listbox.js";
@@ -16,15 +18,26 @@ import { fetchEntries, fetchNewEntries } from "./entries.js";
 const DEBOUNCE_MS = 250;
 const MORE = "more";
 
+/**
+ * @param {string} query
+ * @param {number} [before] continues the list
+ */
+async function loadPage(query, before) {
+  const isStart = !query && before === undefined;
+  let page = await (isStart ? fetchNewEntries(api) : fetchEntries(api, query, before));
+  // A request searches only a part of a long list.
+  while (page.mails.length === 0 && page.next) page = await fetchEntries(api, query, page.next);
+  return page;
+}
+
 export class EntryList {
   #field = byId("set-aside-query", HTMLInputElement);
   #status = byId("set-aside-status", HTMLElement);
-  #retryButton = byId("set-aside-retry", HTMLButtonElement);
   #listbox;
   #onSeen;
   /** @type {Entry[]} */
   #entries = [];
-  /** @type {import("./entries.js").EntryPage | null} the page that was loaded last */
+  /** @type {EntryPage | null} the page that was loaded last */
   #page = null;
   /** @type {Set<number>} entries stay under "New" until the agent leaves the list */
   #newIds = new Set();
@@ -32,7 +45,12 @@ export class EntryList {
   #query = "";
   #shown = ""; // unchanged rows stay, so that a click that has begun is not lost
   #timer = 0;
-  #requests = 0; // only the latest one is shown
+  #firstPage = new Resource(loadPage, () => this.#onLoaded(this.#firstPage));
+  /** @type {Resource<EntryPage, number>} by its cursor; open only while it loads */
+  #nextPage = new Resource(
+    (before) => loadPage(this.#query, before),
+    () => this.#onLoaded(this.#nextPage),
+  );
 
   /**
    * @param {object} handlers
@@ -46,7 +64,7 @@ export class EntryList {
       label: "set_aside.title",
       onPick: ({ key }) => {
         this.focus();
-        if (key === MORE) this.#load(this.#page?.next ?? undefined);
+        if (key === MORE) this.#loadMore();
         else onOpen(Number(key));
       },
     });
@@ -60,28 +78,27 @@ export class EntryList {
       event.preventDefault();
       this.focus();
     });
-    this.#retryButton.addEventListener("click", () => {
-      this.focus();
-      this.reload();
-    });
   }
 
   /** @param {string} query */
   find(query) {
     this.#field.value = query;
     this.#showRows();
-    return this.reload();
+    this.reload();
   }
 
   reload() {
     clearTimeout(this.#timer);
     this.#query = this.#field.value.trim();
-    return this.#load();
+    this.#nextPage.close();
+    this.#firstPage.open(this.#query);
+    this.#showState(this.#firstPage);
   }
 
   clear() {
     clearTimeout(this.#timer);
-    this.#requests += 1;
+    this.#firstPage.close();
+    this.#nextPage.close();
     this.#entries = [];
     this.#page = null;
     this.#newIds.clear();
@@ -120,31 +137,32 @@ export class EntryList {
     const time = this.#page.days.toLocaleString(currentLocale(), format);
     setText(byId("set-aside-kept", HTMLElement), t("set_aside.kept", { time }));
     const emptyText = t(this.#query ? "search.nothing" : "set_aside.empty");
-    setText(this.#status, this.#listbox.selected ? "" : emptyText);
+    setText(this.#status, this.#listbox.selected || !this.#firstPage.data ? "" : emptyText);
   }
 
-  /** @param {number} [before] continues the list */
-  async #load(before) {
-    const request = ++this.#requests;
-    this.#retryButton.hidden = true;
-    try {
-      const isStart = !this.#query && before === undefined;
-      let page = await (isStart ? fetchNewEntries(api) : fetchEntries(api, this.#query, before));
-      // A request searches only a part of a long list.
-      while (request === this.#requests && page.mails.length === 0 && page.next) {
-        page = await fetchEntries(api, this.#query, page.next);
-      }
-      if (request === this.#requests) this.#addPage(page, before === undefined);
-    } catch (error) {
-      const text = describeError(error);
-      if (request !== this.#requests) return;
-      setText(this.#status, text);
-      this.#retryButton.hidden = false;
-    }
+  #loadMore() {
+    if (!this.#firstPage.data || !this.#page?.next) return;
+    this.#nextPage.open(this.#page.next);
+    this.#showState(this.#nextPage);
+  }
+
+  /** @param {Resource<EntryPage, any>} resource */
+  #onLoaded(resource) {
+    const { data, error } = resource;
+    this.#showState(resource);
+    if (!data || error) return;
+    this.#nextPage.close();
+    this.#addPage(data, resource === this.#firstPage);
+  }
+
+  /** @param {Resource<EntryPage, any>} resource */
+  #showState(resource) {
+    if (!resource.data) setText(this.#status, "");
+    showLoadState(this.#status, resource, t("set_aside.title"));
   }
 
   /**
-   * @param {import("./entries.js").EntryPage} page
+   * @param {EntryPage} page
    * @param {boolean} isFirst
    */
   #addPage(page, isFirst) {

@@ -10,6 +10,8 @@ import { api } from "../../chat/session.js";
 import { saveBlob } from "../../compose/download.js";
 import { describeError } from "../../net/failures.js";
 import { nullIfNotFound, Refused } from "../../client/rest.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { button, iconButton, liveRegion } from "../../shell/forms/parts.js";
 import { formatFullTime } from "../../shell/relative-time.js";
 import { byId, make, setText } from "../../ui/dom.js";
@@ -17,7 +19,7 @@ import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { account, catchUp, isReadOnly, navigation } from "../components.js";
 import { describeProblem } from "../mail/original.js";
-import { describeReason, describeSender, SET_ASIDE_PATH } from "./entries.js";
+import { describeReason, describeSender } from "./entries.js";
 
 const TAKE_TIMEOUT_MS = 60_000; // the mail is parsed again, and its files are stored
 
@@ -29,7 +31,7 @@ export class EntryView {
   #body = Object.assign(make("div", "set-aside-body"), { tabIndex: 0 });
   #head;
   #onGone;
-  #id = 0;
+  #entry = new Resource(loadEntry, () => this.#onLoaded());
   #shown = ""; // reloading an unchanged mail keeps the focus and the selected text
 
   /**
@@ -48,48 +50,50 @@ export class EntryView {
 
   /** @param {number} id 0 for none */
   show(id) {
-    this.#id = id;
+    this.#entry.close();
+    this.#entry.open(id || null);
     this.#shown = "";
     this.#head.hidden = id === 0;
     setText(this.#title, "…");
     for (const part of [this.#reason, this.#actions, this.#errorLabel]) part.replaceChildren();
     this.#body.replaceChildren(id ? "" : make("p", "set-aside-intro", t("set_aside.intro")));
-    this.reload();
+    showLoadState(this.#body, id ? this.#entry : { state: "loaded" }, t("route.email"));
   }
 
   focus() {
     this.#title.focus();
   }
 
-  async reload() {
-    const id = this.#id;
-    const entry = id && (await this.#request(id, { path: `${SET_ASIDE_PATH}/${id}` }));
-    if (entry && id === this.#id) this.#render(entry);
+  reload() {
+    this.#entry.refresh();
+  }
+
+  #onLoaded() {
+    const { key, data } = this.#entry;
+    showLoadState(this.#body, this.#entry, t("route.email"));
+    if (data) this.#render(data);
+    else if (data === null && key) this.#reportGone(key);
+  }
+
+  /** @param {number} id */
+  #reportGone(id) {
+    showError(t("set_aside.gone"));
+    this.#onGone(id);
   }
 
   /**
    * @param {number} id
-   * @param {import("../../client/rest.js").RestRequest} request
-   * @returns {Promise<any>} null after a failure, which is shown
+   * @param {unknown} error
    */
-  async #request(id, request) {
-    try {
-      const response = await nullIfNotFound(api.request(request));
-      if (response) return response.data;
-      showError(t("set_aside.gone"));
-      this.#onGone(id);
-    } catch (error) {
-      const isBlocked = request.body && error instanceof Refused && error.code === "forbidden";
-      const text = isBlocked ? t("set_aside.unblock") : describeError(error);
-      if (id === this.#id) setText(this.#errorLabel, text);
-      else showError(text);
-    }
-    return null;
+  #showFailure(id, error) {
+    const isBlocked = error instanceof Refused && error.code === "forbidden";
+    const text = isBlocked ? t("set_aside.unblock") : describeError(error);
+    if (id === this.#entry.key) setText(this.#errorLabel, text);
+    else showError(text);
   }
 
   /** @param {OpenEntry} entry */
   #render(entry) {
-    setText(this.#errorLabel, "");
     const shown = JSON.stringify({ ...entry, isNew: null });
     if (shown === this.#shown) return;
     this.#shown = shown;
@@ -107,14 +111,28 @@ export class EntryView {
    * @param {boolean} always
    */
   async #take(id, always) {
-    const path = `${SET_ASIDE_PATH}/${id}/take`;
-    const taken = await this.#request(id, { path, body: { always }, timeoutMs: TAKE_TIMEOUT_MS });
-    if (!taken) return;
+    setText(this.#errorLabel, "");
+    const request = api.changes.send("/api/set-aside/{mail}/take", {
+      params: { mail: id },
+      body: { always },
+      repeat: "never", // a repeat would be refused although the mail was taken
+      timeoutMs: TAKE_TIMEOUT_MS,
+    });
+    const response = await nullIfNotFound(request).catch((error) => this.#showFailure(id, error));
+    if (response === null) this.#reportGone(id);
+    if (!response) return;
+    const taken = response.data;
     if (always && !taken.rule) showError(t("set_aside.no_rule"));
     else showToast(t(always ? "set_aside.taken_always" : "set_aside.taken"), "good");
     catchUp([taken.conversation]);
     this.#onGone(id);
   }
+}
+
+/** @param {number} mail */
+async function loadEntry(mail) {
+  const response = await nullIfNotFound(api.get("/api/set-aside/{mail}", { params: { mail } }));
+  return response?.data ?? null;
 }
 
 /** @param {OpenEntry} entry */
@@ -147,7 +165,7 @@ function makeLetter(entry) {
 /** @param {OpenEntry} entry */
 function* makeLetterButtons({ id, conversation, hasOriginal, problem }) {
   const download = () =>
-    api.download(`${SET_ASIDE_PATH}/${id}/original`).then(
+    api.download(`/api/set-aside/${id}/original`).then(
       (blob) => saveBlob(blob, `mail-${id}.eml`),
       (error) => showError(describeError(error)),
     );

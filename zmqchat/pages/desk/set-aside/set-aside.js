@@ -4,21 +4,12 @@
  */
 
 import { api, observers } from "../../chat/session.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
-import {
-  closeConversation,
-  lists,
-  panes,
-  render,
-  renderers,
-  reportErrors,
-  search,
-} from "../components.js";
-import { SET_ASIDE_PATH } from "./entries.js";
+import { closeConversation, lists, panes, render, renderers, search } from "../components.js";
 import { EntryList } from "./entry-list.js";
 import { EntryView } from "./entry-view.js";
 
@@ -32,12 +23,7 @@ export class SetAside {
     onSeen: (mark) => this.#markSeen(mark),
   });
   #view = new EntryView({ onBack: () => this.#select(0), onGone: (id) => this.#remove(id) });
-  #newCount = 0;
-  #countLoader = new CoalescedLoad(async () => {
-    const response = await nullIfNotFound(api.request({ path: `${SET_ASIDE_PATH}/counts` }));
-    this.#newCount = response?.data.new ?? 0;
-    render();
-  });
+  #counts = new Resource(() => nullIfNotFound(api.get("/api/set-aside/counts")), render);
 
   constructor() {
     this.#opener.hidden = false;
@@ -50,7 +36,7 @@ export class SetAside {
     });
     search.setSetAside((query, id) => this.open(query, id));
     panes.watchSetAside(() => this.#show());
-    reportErrors(this.#countLoader.request());
+    this.#counts.open("");
   }
 
   get isOpen() {
@@ -131,8 +117,8 @@ export class SetAside {
   /** @param {{key: number, data?: any}} event */
   #onEvent({ key, data }) {
     const isAccessChange = key === KEY.HIDDEN && data.conversation === null;
-    const mayBeOutdated = key === KEY.WELCOME || key === KEY.ERASED || isAccessChange;
-    if (mayBeOutdated || key === KEY.SET_ASIDE) reportErrors(this.#countLoader.request());
+    const mayBeOutdated = key === KEY.ERASED || isAccessChange;
+    if (mayBeOutdated || key === KEY.SET_ASIDE) this.#counts.refresh();
     if (key === KEY.ERASED) search.refresh();
     if (!mayBeOutdated || !this.isOpen) return;
     this.#list.reload();
@@ -142,12 +128,15 @@ export class SetAside {
   /** @param {number} mark */
   async #markSeen(mark) {
     // After a failure the entries stay new.
-    await api.request({ path: `${SET_ASIDE_PATH}/seen`, body: { mark } }).catch(rethrowUnexpected);
-    await reportErrors(this.#countLoader.request());
+    await api.changes
+      .send("/api/set-aside/seen", { body: { mark }, repeat: "safe", isBackground: true })
+      .catch(rethrowUnexpected);
+    await this.#counts.refresh();
   }
 
   #renderCounts() {
-    const text = this.#newCount > 0 ? t("set_aside.new_count", { count: this.#newCount }) : "";
+    const newCount = this.#counts.data?.data.new ?? 0;
+    const text = newCount > 0 ? t("set_aside.new_count", { count: newCount }) : "";
     setText(byId("set-aside-count", HTMLElement), text);
     if (!this.isOpen) return;
     // Arriving mail waits for a click, so that no row moves under the pointer.
