@@ -359,3 +359,22 @@ def test_downloaded_transcript_has_all_messages(windows: Windows, staff: Staff) 
         customer.page.get_by_role("button", name="Download this conversation").click()
     lines = saved.value.path().read_text(encoding="utf-8").splitlines()
     assert [line.partition("  ")[2] for line in lines] == [f"Zoé: {text}" for text in texts]
+
+
+def test_chat_starts_by_itself_after_lost_requests(windows: Windows, staff: Staff) -> None:
+    """First for a new visitor, and then for the same one, who has only the cookie left."""
+    windows.expect_outage()
+    page = windows.page(f"{staff.urls[0]}/sign-in")
+    users = []
+    for pattern in ("**/api/identity", "**/api/visitor-cookie"):
+        page.evaluate("localStorage.clear()")
+        page.route(pattern, lambda route: route.abort())
+        page.goto(staff.urls[0])
+        expect(page.locator("#chat-start")).to_have_attribute("data-load-state", "failed")
+        expect(page.locator("#chat-start")).to_be_visible()
+        with page.expect_response("**/api/visitor-cookie"):
+            page.unroute(pattern)
+        expect(page.locator("#status")).to_have_text("Connected")
+        expect(page.locator("#chat-start")).to_be_hidden()
+        users.append(page.evaluate("JSON.parse(localStorage['zmqchat-identity']).user"))
+    assert users[0] == users[1]

@@ -12,6 +12,7 @@ import { Availability } from "./availability.js";
 import { addReceipts } from "../chat/bubble.js";
 import { BotButtons } from "../chat/buttons/bot-buttons.js";
 import { byId, metaContent, setText } from "../ui/dom.js";
+import { Api } from "../net/api.js";
 import { describeError } from "../net/failures.js";
 import { clearLocalData } from "../compose/clear-local-data.js";
 import { ContactForm, GENERATED_NAME, resetContactForm } from "./contact-form.js";
@@ -29,12 +30,15 @@ import {
   desk,
   identityMode,
   names,
+  nodes,
   startSession,
   usesAccounts,
 } from "../chat/session.js";
 import { activatePreferencesMenu, closePreferencesMenu } from "../ui/preferences-menu.js";
 import { tabStorage } from "../ui/browser/storage.js";
 import { showToast } from "../ui/toasts.js";
+import { saveOwnEmail } from "./own-email.js";
+import { untilAnswered } from "./starting.js";
 import { downloadTranscript } from "./transcript.js";
 import { RatingForm, resetRatingDismissal } from "./rating.js";
 import { QueuePosition } from "./status/queue-position.js";
@@ -87,7 +91,7 @@ form.addEventListener("submit", async (event) => {
   else field.focus();
 });
 
-if (signIn instanceof VisitorSignIn) await signIn.restore();
+if (signIn instanceof VisitorSignIn) await signIn.restore(untilAnswered);
 const returningUser = signIn.current;
 // The element with the id "elsewhere" asks visitors to open the chat from its site instead.
 if (returningUser && lacksSite(returningUser.user)) {
@@ -128,7 +132,7 @@ async function tryRegister(name) {
     return null;
   }
   try {
-    return (await whileSaving(form, () => signIn.register(name))) ?? null;
+    return (await whileSaving(form, () => untilAnswered(async () => signIn.register(name)))) ?? null;
   } catch (error) {
     errorLabel.textContent = describeError(error);
     return null;
@@ -165,7 +169,7 @@ function startChat({ user, displayName }, chosenName = "") {
         showName((await signIn.rename(name)).displayName);
       }
       if (email === undefined) return undefined;
-      const contact = await api.updateCustomer(user, { email });
+      const contact = await saveOwnEmail(api, user, email);
       followUp.setContact(contact);
       followUp.announceChange();
       return contact;
@@ -177,7 +181,8 @@ function startChat({ user, displayName }, chosenName = "") {
     closePreferencesMenu();
     contactForm.open();
   });
-  const visit = new VisitReporter(api, user, (contact) => {
+  // With its own queue, a stuck report cannot hold back an address, which goes to the same path.
+  const visit = new VisitReporter(new Api(nodes, credentials), user, (contact) => {
     contactForm.setEmail(contact);
     followUp.onContactReported(contact);
   });

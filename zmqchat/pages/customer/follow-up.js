@@ -7,8 +7,10 @@
  *
  * @typedef {import("../client/protocol.js").Message} Message
  * @typedef {import("./contact-form.js").Contact} Contact
+ * @typedef {Awaited<ReturnType<import("../net/api.js").Api["getContactStatus"]>>} ContactStatus
  */
 
+import { Resource } from "../net/resource.js";
 import { AddressForm, isOnlyAddress } from "./address-form.js";
 import { serverNow } from "../client/clock.js";
 import { sendsMail } from "./contact-form.js";
@@ -16,7 +18,7 @@ import { byId, setText } from "../ui/dom.js";
 import { lastAddress } from "../ui/email-address.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { t } from "../ui/i18n.js";
-import { rethrowUnexpected } from "../client/rest.js";
+import { saveOwnEmail } from "./own-email.js";
 import { site } from "./site-settings.js";
 import { browserStorage } from "../ui/browser/storage.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
@@ -55,7 +57,11 @@ export class FollowUp {
   #isEditing = false; // whether the customer has opened the form
   #isJustSaved = false;
   #timer = 0;
-  #requestCount = 0; // only the response to the latest request counts
+  /** @type {Resource<ContactStatus, {mayShow: boolean}>} */
+  #status = new Resource(
+    () => this.#options.api.getContactStatus(this.#options.user),
+    () => this.#onStatus(),
+  );
 
   /**
    * @param {object} options
@@ -171,7 +177,7 @@ export class FollowUp {
 
   #schedule() {
     clearTimeout(this.#timer);
-    this.#requestCount += 1;
+    this.#status.close();
     const { isAway } = this.#options.availability;
     const [first] = this.#unanswered;
     if (!first) {
@@ -193,11 +199,14 @@ export class FollowUp {
   }
 
   /** @param {boolean} mayShow false to update only the note */
-  async #load(mayShow = true) {
-    const { api, user, contactForm } = this.#options;
-    const request = ++this.#requestCount;
-    const status = await api.getContactStatus(user).catch(rethrowUnexpected);
-    if (request !== this.#requestCount) return;
+  #load(mayShow = true) {
+    this.#status.open({ mayShow });
+  }
+
+  #onStatus() {
+    const { contactForm } = this.#options;
+    const { key, data: status, error } = this.#status;
+    if (status && error) return; // a failed refresh brings nothing new
     if (status) {
       this.#mailWorks = status.mailWorks;
       this.#contact = status;
@@ -208,7 +217,7 @@ export class FollowUp {
     const isPromised = status?.needsAnswer && status.mailWorks && !status.unsubscribed && !status.bounced;
     this.#promisedSeq = isPromised ? this.#newestSeq : -1;
     this.#needsAnswer = status?.needsAnswer ?? this.#unanswered.length > 0;
-    if (mayShow || status?.bounced) this.#setShown(status?.bounced || this.#needsAnswer);
+    if (key?.mayShow || status?.bounced) this.#setShown(status?.bounced || this.#needsAnswer);
     this.#changed();
   }
 
@@ -221,8 +230,8 @@ export class FollowUp {
   /** @param {string} email */
   async #save(email) {
     const { api, user, contactForm } = this.#options;
-    const contact = await api.updateCustomer(user, { email });
-    this.#requestCount += 1;
+    const contact = await saveOwnEmail(api, user, email);
+    this.#status.close();
     this.#isEditing = false;
     this.#isJustSaved = true;
     this.#form.fill("");

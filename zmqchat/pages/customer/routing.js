@@ -14,7 +14,7 @@
  */
 
 import { KEY } from "../client/protocol.js";
-import { rethrowUnexpected } from "../client/rest.js";
+import { Resource } from "../net/resource.js";
 import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { LANGUAGE_KEY, preferredTags } from "../ui/language-choice.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
@@ -30,11 +30,11 @@ export class Routing {
   #fieldset = byId("topics", HTMLElement);
   #page = { title: "", address: "" };
   #selectedTeam = tabStorage.get(CHOICE_KEY);
-  #loadReadState;
+  #readState;
 
   /** @param {() => Promise<{lastSeq: number}>} loadReadState loads the conversation's state */
   constructor(loadReadState) {
-    this.#loadReadState = loadReadState;
+    this.#readState = new Resource(loadReadState, () => this.#showTopics());
     this.#fieldset.append(
       ...(this.#settings?.topics ?? []).map((topic) => this.#makeOption(topic)),
     );
@@ -49,21 +49,23 @@ export class Routing {
   }
 
   /** Show the topics if there are at least two and the conversation has no messages yet. */
-  async connected() {
-    if ((this.#settings?.topics.length ?? 0) < 2) return;
-    try {
-      if ((await this.#loadReadState()).lastSeq > 0) this.finish();
-      this.#fieldset.hidden = this.#settings === null;
-    } catch (error) {
-      // Choosing a topic is optional, and the next connection retries.
-      rethrowUnexpected(error);
-    }
+  connected() {
+    const hasChoice = (this.#settings?.topics.length ?? 0) >= 2;
+    if (hasChoice && this.#readState.key === null) this.#readState.open("");
+  }
+
+  #showTopics() {
+    const { data } = this.#readState;
+    if (!data) return; // choosing a topic is optional
+    if (data.lastSeq > 0) this.finish();
+    else this.#fieldset.hidden = false;
   }
 
   /** Stop adding routing data, because the conversation already exists. */
   finish() {
     if (this.#settings === null) return;
     this.#settings = null;
+    this.#readState.close();
     this.#fieldset.hidden = true;
     tabStorage.set(CHOICE_KEY, "");
   }

@@ -94,7 +94,13 @@ export class VisitReporter {
     if (text === this.#lastSent) return;
     [this.#lastSent, this.#lastUser] = [text, user];
     try {
-      const { ignored, ...contact } = await this.#api.updateCustomer(this.#user, { visit, ...details });
+      const { data } = await this.#api.changes.send("/api/customers/{user}", {
+        params: { user: this.#user },
+        body: /** @type {ApiSchemas["ProfileUpdate"]} */ ({ visit, ...details }),
+        repeat: "safe",
+        isBackground: true,
+      });
+      const { ignored, ...contact } = data;
       this.#onEmail(contact);
       if (ignored) hostPage.reportError(new Refused(ignored.join("; "), "bad_argument"));
     } catch (error) {

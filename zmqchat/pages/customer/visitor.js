@@ -52,16 +52,18 @@ export class VisitorSignIn {
 
   /**
    * Restore the identity from the cookie if storage was cleared. Set the cookie if it is missing.
+   * @param {typeof import("./starting.js").untilAnswered} repeat
    */
-  async restore() {
+  async restore(repeat) {
     if (!usesCookie()) return;
     const hasCookie = metaContent("zmqchat-returns") === "yes";
     if (this.#identity) {
       if (!hasCookie) this.#requestCookie("keep");
+    } else if (hasCookie && browserStorage.get(SIGNED_OUT_KEY)) {
+      await this.#requestCookie("drop");
     } else if (hasCookie) {
-      const identity = await this.#requestCookie(
-        browserStorage.get(SIGNED_OUT_KEY) ? "drop" : "use",
-      );
+      // Giving up would create a new visitor, whose cookie replaces the only key to the old chat.
+      const identity = await repeat(() => this.#api.visitorCookie("use")).catch(rethrowUnexpected);
       if (identity) this.#store(identity);
     }
   }
@@ -104,7 +106,8 @@ export class VisitorSignIn {
    * @throws {Refused | Unreachable}
    */
   async rename(displayName) {
-    return this.#storeWithCookie(await this.#api.renewIdentity(displayName));
+    const { data } = await this.#api.changes.send("/api/identity", { body: { displayName }, repeat: "safe" });
+    return this.#storeWithCookie(data);
   }
 
   /** @returns {Promise<void>} resolves once the cookie is deleted too */
@@ -120,7 +123,7 @@ export class VisitorSignIn {
   }
 
   /**
-   * @param {"keep" | "use" | "drop"} action set, read or delete the cookie, respectively
+   * @param {"keep" | "drop"} action set or delete the cookie, respectively
    * @returns {Promise<Identity | null>}
    */
   async #requestCookie(action) {

@@ -1,7 +1,6 @@
 /** The end of a guest's chat when the guest signs in to the site. */
 
 import { desk, nodes } from "../chat/session.js";
-import { conversationPath } from "../client/chat-api.js";
 import { Credentials } from "../client/credentials.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { hasLocalData } from "../compose/clear-local-data.js";
@@ -35,9 +34,16 @@ export async function reportSignIns() {
   for (const key of browserStorage.keys(SIGNED_IN_PREFIX)) {
     const identity = browserStorage.get(key);
     const guest = readAccount(identity);
-    const request = { path: `${conversationPath(guest)}/signed-in`, body: {}, keepalive: true };
     try {
-      if (guest) await makeApi(JSON.parse(identity).token).request(request);
+      if (guest) {
+        const api = makeApi(JSON.parse(identity).token);
+        await api.changes.send("/api/conversations/{user}/signed-in", {
+          params: { user: guest },
+          repeat: "safe",
+          isBackground: true,
+          keepalive: true,
+        });
+      }
     } catch (error) {
       rethrowUnexpected(error);
       if (!(error instanceof Refused)) return;

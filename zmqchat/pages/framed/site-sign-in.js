@@ -11,6 +11,7 @@ import { api, identityMode, usesAccounts } from "../chat/session.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { SIGNED_IN_PREFIX } from "../customer/ownership.js";
 import { SITE_SEPARATOR } from "../customer/site-identity.js";
+import { untilAnswered } from "../customer/starting.js";
 import { hostPage } from "../customer/visit.js";
 import { loadIdentity, storeIdentity } from "../customer/visitor.js";
 import { browserStorage, IDENTITY_KEY } from "../ui/browser/storage.js";
@@ -91,8 +92,11 @@ export class SiteSignIn {
 
   /** @returns {Promise<Identity | Error>} */
   async #exchange() {
+    const request = () => api.exchangeSiteToken(hostPage.user?.token ?? "");
+    // Without a usable identity, one lost response would make the user a guest, or lock them out.
+    const isNeeded = this.#isExpired || loadIdentity() === null;
     try {
-      return await api.exchangeSiteToken(hostPage.user?.token ?? "");
+      return await (isNeeded ? untilAnswered(request) : request());
     } catch (error) {
       rethrowUnexpected(error);
       return error;

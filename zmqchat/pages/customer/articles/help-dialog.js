@@ -11,6 +11,8 @@
 import { ButtonGroup } from "../../chat/buttons/button-group.js";
 import { renderFormatted } from "../../chat/formatting/render.js";
 import { describeError } from "../../net/failures.js";
+import { showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 
@@ -30,7 +32,11 @@ export class HelpDialog {
   /** @type {HTMLElement | null} the search result that opened the article */
   #opener = null;
   #timer = 0;
-  #requestCount = 0; // only the response to the latest request counts
+  /** @type {Resource<unknown, {request: () => Promise<unknown>, show: (result: any) => void}>} */
+  #content = new Resource(
+    ({ request }) => request(),
+    () => this.#showContent(),
+  );
   #onAsk;
 
   /**
@@ -49,10 +55,11 @@ export class HelpDialog {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#search(), SEARCH_DELAY_MS);
     });
+    this.element.addEventListener("close", () => this.element.open || this.#content.close());
     const actions = {
       back: () => this.#goBack(),
       close: () => this.#closeThen(closeWidget),
-      yes: () => this.#load(async () => this.#verdicts?.yes?.(), () => this.element.close()),
+      yes: () => this.#confirmHelp(),
       no: () => this.#closeThen(this.#verdicts?.no),
       ask: () => this.#closeThen(() => this.#ask()),
     };
@@ -115,7 +122,8 @@ export class HelpDialog {
   /** @param {HTMLElement} view */
   #showView(view) {
     clearTimeout(this.#timer);
-    this.#requestCount += 1;
+    this.#content.close();
+    this.#showContent();
     for (const one of [this.#form, this.#article]) one.hidden = one !== view;
     this.#link.hidden = byId("help-verdict", HTMLElement).hidden = true;
     byId("help-more", HTMLElement).hidden = view !== this.#form || !this.#query.value.trim();
@@ -133,14 +141,26 @@ export class HelpDialog {
    * @param {() => Promise<T>} request
    * @param {(result: T) => void} show
    */
-  async #load(request, show) {
-    const count = ++this.#requestCount;
+  #load(request, show) {
+    this.#content.open({ request, show });
+    this.#showContent();
+  }
+
+  #showContent() {
+    const { key, data, state } = this.#content;
+    showLoadState(this.#status, key ? this.#content : { state: "loaded" }, t("help.title"));
+    if (state !== "loaded") return;
+    this.#content.close(); // a refresh would move the reader's focus
+    key?.show(data);
+  }
+
+  async #confirmHelp() {
+    const verdicts = this.#verdicts;
     try {
-      const result = await request();
-      if (count === this.#requestCount) show(result);
+      await verdicts?.yes?.();
+      if (verdicts === this.#verdicts && !this.#article.hidden) this.element.close();
     } catch (error) {
-      const text = describeError(error);
-      if (count === this.#requestCount) setText(this.#status, text);
+      setText(this.#status, describeError(error));
     }
   }
 }

@@ -13,7 +13,8 @@
  * @property {Record<string, string>} questions the slugs for questions to tap
  */
 
-import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { metaContent } from "../../ui/dom.js";
 import { currentLanguage } from "../../ui/i18n.js";
 
@@ -22,10 +23,15 @@ const NO_ARTICLES = { site: "", hasArticles: false, makesOffers: false, question
 export class ArticleRequests {
   /** @type {ArticleSetup | null} null until it is loaded */
   setup = metaContent("zmqchat-articles") === "no" ? NO_ARTICLES : null;
-  /** @type {Promise<void> | null} */
-  #loading = this.setup && Promise.resolve();
+  /** @type {Resource<ArticleSetup>} */
+  #loading = new Resource(
+    () => this.#requestSetup(),
+    () => this.#onLoaded(),
+  );
+  #setupLoaded = Promise.resolve();
+  #lastOffer = new AbortController();
   #api;
-  #path;
+  #params;
   #onSetup;
 
   /**
@@ -35,29 +41,30 @@ export class ArticleRequests {
    */
   constructor(api, user, onSetup) {
     this.#api = api;
-    this.#path = `/api/customers/${encodeURIComponent(user)}/articles`;
+    this.#params = { user };
     this.#onSetup = onSetup;
   }
 
-  /** Load the setup once. After a failure, the next call tries again. */
+  /** Load the setup once. */
   loadSetup() {
-    return (this.#loading ??= nullIfNotFound(this.#request(this.#path)).then(
-      (setup) => {
-        const loaded = setup ?? NO_ARTICLES;
-        this.setup = loaded;
-        this.#onSetup(loaded);
-      },
-      (error) => {
-        rethrowUnexpected(error);
-        this.#loading = null;
-      },
-    ));
+    if (this.setup === null && this.#loading.key === null) this.#setupLoaded = this.#loading.open("");
+    return this.#setupLoaded;
   }
 
   /** @returns {Promise<Offer | null>} */
   async offer() {
     await this.loadSetup();
-    return this.setup?.makesOffers ? this.#request(`${this.#path}/offer`, { body: {} }) : null;
+    if (!this.setup?.makesOffers) return null;
+    this.#lastOffer.abort(); // it is for older questions
+    this.#lastOffer = new AbortController();
+    const { data } = await this.#api.changes.send("/api/customers/{user}/articles/offer", {
+      params: this.#params,
+      query: this.#query,
+      signal: this.#lastOffer.signal,
+      repeat: "safe",
+      isBackground: true,
+    });
+    return /** @type {Offer} */ (data);
   }
 
   /**
@@ -65,33 +72,50 @@ export class ArticleRequests {
    * @param {number} seq that of the offer
    * @returns {Promise<{needsAnswer: boolean}>}
    */
-  reportHelp(slug, seq) {
-    return this.#request(`${this.#path}/helped`, { body: { slug, seq } });
+  async reportHelp(slug, seq) {
+    const { data } = await this.#api.changes.send("/api/customers/{user}/articles/helped", {
+      params: this.#params,
+      query: this.#query,
+      body: { slug, seq },
+      repeat: "safe",
+    });
+    return data;
   }
 
   /**
    * @param {string} text "" for all articles
    * @returns {Promise<ArticleLink[]>}
    */
-  search(text) {
-    return this.#request("/api/articles", { query: { q: text || undefined } });
+  async search(text) {
+    const query = { ...this.#query, q: text || undefined };
+    return (await this.#api.get("/api/articles", { query })).data;
   }
 
   /**
    * @param {string} slug
    * @returns {Promise<Article | null>} null if it is no longer public
    */
-  read(slug) {
-    return nullIfNotFound(this.#request(`/api/articles/${encodeURIComponent(slug)}`));
+  async read(slug) {
+    const request = this.#api.get("/api/articles/{slug}", { params: { slug }, query: this.#query });
+    return /** @type {Article | null} */ ((await nullIfNotFound(request))?.data ?? null);
   }
 
-  /**
-   * @param {string} path
-   * @param {Omit<import("../../client/rest.js").RestRequest, "path">} request
-   */
-  async #request(path, { query, body } = {}) {
+  async #requestSetup() {
+    const options = { params: this.#params, query: this.#query };
+    const response = await nullIfNotFound(this.#api.get("/api/customers/{user}/articles", options));
+    return response?.data ?? NO_ARTICLES;
+  }
+
+  #onLoaded() {
+    const { data } = this.#loading;
+    if (!data) return;
+    this.#loading.close();
+    this.setup = data;
+    this.#onSetup(data);
+  }
+
+  get #query() {
     const site = this.setup?.site ?? new URLSearchParams(location.search).get("site") ?? "";
-    const request = { path, body, query: { site, lang: currentLanguage(), ...query } };
-    return (await this.#api.request(request)).data;
+    return { site, lang: currentLanguage() };
   }
 }
