@@ -48,6 +48,7 @@
  * @property {string} displayName
  * @property {"customer" | "agent" | "admin"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
+ * @property {boolean} [upgraded] for staff: whether no running node has an older release
  * @property {boolean} acceptsLooking whether this session may send the LOOKING event, which
  *   reports that the agent is viewing the desk page
  * @property {string} desk the account that customers write to
@@ -267,6 +268,7 @@
  * @property {string} displayName
  * @property {string | null} [picture] URL
  * @property {boolean} hasPassword
+ * @property {boolean} [upgraded] as in WELCOME
  * @property {boolean} [sso] whether the account is linked to the identity provider
  * @property {string[]} [teams] ids of the agent's teams
  * @property {string[]} [leads] ids of the teams that the agent leads

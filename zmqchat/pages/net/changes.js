@@ -22,7 +22,7 @@
  */
 
 import { retryDelayMs } from "../client/backoff.js";
-import { RateLimited, Unreachable } from "../client/rest.js";
+import { RateLimited, Refused, Unreachable } from "../client/rest.js";
 import { fillRoute } from "./routes.js";
 
 const REPEAT_FOR_MS = 60_000; // after this, the person's reason for the change may be gone
@@ -37,6 +37,9 @@ const DEVICE_CLOCK = {
 
 /** The change may or may not have happened, and the page has stopped trying. */
 export class OutcomeUnknown extends Unreachable {}
+
+/** @type {WeakSet<object>} refusals of a repeat, whose earlier attempt may have acted */
+export const refusedRepeats = new WeakSet();
 
 export class Changes {
   /** Whether every running node honours the ids and versions of this release. */
@@ -104,6 +107,7 @@ export class Changes {
         try {
           return await this.#sendOnce({ ...request, timeoutMs });
         } catch (error) {
+          if (failures > 0 && error instanceof Refused) refusedRepeats.add(error);
           // A rate limit refuses one attempt, but says nothing about an earlier one.
           const isLimited = error instanceof RateLimited;
           const isRefusal = isLimited && failures === 0 && repeat !== "until-done";

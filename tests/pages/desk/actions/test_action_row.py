@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -233,6 +234,40 @@ def test_typing_during_a_slow_done_stays_in_the_conversation(windows, staff):
     held.pop().continue_()
     expect(page.locator("#case-result")).to_contain_text("Cem")
     expect(page.locator("#search-text")).to_be_focused()
+
+
+def test_a_lost_take_is_repeated_without_effect_and_a_takeover_is_explained(windows, staff):
+    customer = windows.peers.customer(staff.urls[0], "Ada", "hi")
+    colleague = staff.peer(windows, staff.hire("Tom"))
+    path = f"/api/conversations/{customer.user}/case"
+    desk = staff.desk(windows, staff.hire("Mia"))
+    page = desk.page
+    desk.select("Ada")
+    desk.box.fill("We will refund it.")
+
+    def lose_response(route):
+        route.fetch()
+        colleague.request(path, {"act": "done"})
+        route.abort()
+
+    windows.expected_error = re.compile("ERR_FAILED.*/case")
+    page.route("**/case", lose_response, times=1)
+    with page.expect_response("**/case") as repeat:
+        page.keyboard.press("Alt+y")
+    case = repeat.value.json()["data"]["case"]
+    assert (case["status"], case["entries"]) == ("done", 2)
+    notice = page.locator("#answered-earlier")
+    expect(notice).to_be_empty()
+    colleague.request(path, {"act": "take", "seen": case["assignee"]})
+    expect(notice).to_contain_text("now has this conversation")
+    expect(desk.box).to_have_value("We will refund it.")
+
+    desk.box.press("Alt+z")
+    page.get_by_label("Remind me").fill("Ask the carrier")
+    page.reload()
+    expect(page.locator("#case-snooze")).to_be_visible()
+    desk.box.press("Alt+z")
+    expect(page.get_by_label("Remind me")).to_have_value("Ask the carrier")
 
 
 def test_done_and_snooze_can_be_undone_and_respect_unseen_messages(windows, staff, queue):

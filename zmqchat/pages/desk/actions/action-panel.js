@@ -13,7 +13,7 @@ import { watchComposition } from "../../ui/ime.js";
 import { Popover } from "../../ui/popover.js";
 import { showError } from "../../ui/toasts.js";
 import { describeActionError } from "./action-result.js";
-import { panelDrafts } from "./panel-drafts.js";
+import { getPanelDrafts } from "./panel-drafts.js";
 import { isSaving, whileSaving } from "../../ui/readiness.js";
 
 /** @template Fields */
@@ -24,8 +24,7 @@ export class ActionPanel {
   #popover;
   #getFields;
   #submit;
-  /** @type {Record<string, string>} the conversation's drafts, by panel id */
-  #drafts = {};
+  #forgetDraft = () => {};
 
   /**
    * @param {object} options
@@ -63,16 +62,19 @@ export class ActionPanel {
   }
 
   /**
-   * Preserve a field's text if the panel is closed without sending.
+   * Preserve a field's text if the panel is closed without sending, or the page reloads.
+   * @param {"assign" | "snooze"} panel
    * @param {string} conversation
    * @param {HTMLInputElement | HTMLTextAreaElement} field
    */
-  bindDraft(conversation, field) {
-    const { id } = this.#popover.element;
-    this.#drafts = panelDrafts.get(conversation) ?? {};
-    panelDrafts.set(conversation, this.#drafts);
-    field.value = (this.#drafts[id] ?? "") + field.value;
-    const save = () => (this.#drafts[id] = field.value);
+  bindDraft(panel, conversation, field) {
+    const drafts = getPanelDrafts(panel);
+    const read = () => drafts.get(conversation, () => false);
+    const save = () => drafts.save(conversation, field.value);
+    this.#forgetDraft = () => {
+      if (read() === field.value) drafts.forget(conversation); // a later panel may have another text
+    };
+    field.value = read() + field.value;
     field.addEventListener("input", save);
     save();
   }
@@ -89,7 +91,7 @@ export class ActionPanel {
     if (fields === null) return;
     try {
       await whileSaving(element, () => this.#submit(fields), [this.button]);
-      delete this.#drafts[this.#popover.element.id];
+      this.#forgetDraft();
       this.#popover.close();
     } catch (error) {
       this.showError(describeActionError(error));

@@ -58,6 +58,7 @@ export function showResult(conversation, text, undo, kind = "good", durationMs =
 
 /** @param {unknown} error the error of a failed action */
 export function describeActionError(error) {
-  const isDone = error instanceof Refused && error.reason === "case_done";
-  return isDone ? t("snooze.is_done") : describeError(error);
+  const reason = error instanceof Refused && error.reason;
+  if (reason === "case_changed") return t("case.changed");
+  return reason === "case_done" ? t("snooze.is_done") : describeError(error);
 }

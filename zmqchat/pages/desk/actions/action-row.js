@@ -40,6 +40,7 @@ import {
 } from "../components.js";
 import { answerChanged } from "../state/signals.js";
 import { showDuplicateItems } from "./duplicates.js";
+import { trackTakeover } from "./takeover.js";
 import { usesMail } from "../conversation/channels.js";
 import { answerSomebodyElse, canRedirect } from "../mail/other-customer.js";
 import { InternalTextGuard } from "../writing/internal-text.js";
@@ -84,7 +85,8 @@ export function activateActionRow() {
   onClick(wait, () => changeCase("wait"));
   onClick(urgent, () => (shownCase?.urgent ? changeCase("not_urgent") : markUrgent()));
   onClick(button("mention-next"), () => button("case-next").click());
-  renderers.push(showEarlierAnswer);
+  renderers.push(showColleagueNotice);
+  answerChanged.subscribe(showColleagueNotice);
   makeMenu(button("tools-more"), "tools-menu");
   activateSendMenu();
   watchComposer();
@@ -115,13 +117,13 @@ function makeMenu(opener, id, onOpen) {
 }
 
 function activateSendMenu() {
-  const scheduled = getScheduled();
+  getScheduled(); // starts the list
   makeMenu(sendMore, "send-menu");
   onClick(sendDone, sendAndDone);
   onClick(sendSnooze, () => sendAndSnooze(sendMore));
   onClick(button("send-later"), () => {
     chat.composer.focus(); // the focus returns here when the panel closes
-    openSendLaterPanel(sendMore, () => scheduled.reload());
+    openSendLaterPanel(sendMore);
   });
 }
 
@@ -162,13 +164,16 @@ function enableSending() {
   sendSnooze.disabled = sendDone.disabled || snoozeButton.disabled;
 }
 
+function showColleagueNotice() {
+  setText(byId("answered-earlier", HTMLElement), trackTakeover() || describeEarlierAnswer());
+}
+
 /** An urgent conversation waits even if it has an answer, so a second agent might repeat that. */
-function showEarlierAnswer() {
+function describeEarlierAnswer() {
   const current = currentCase();
   const newest = current?.urgent && current.waitingSince ? roster.summary(chat.name ?? "").newest : null;
   const author = newest && !newest.withdrawn && team?.others.find(({ displayName }) => displayName === newest.agent);
-  const text = author ? t("composer.urgent_answered", { name: staffName(author.displayName) }) : "";
-  setText(byId("answered-earlier", HTMLElement), text);
+  return author ? t("composer.urgent_answered", { name: staffName(author.displayName) }) : "";
 }
 
 /** @param {import("../../client/protocol.js").Case | null} current */

@@ -60,7 +60,7 @@ export function openAssignPanel(options) {
     },
     submit,
   });
-  panel.bindDraft(conversation, note);
+  panel.bindDraft("assign", conversation, note);
   // A click on a name assigns at once. After a note, the button says who would get it.
   const showButton = () => (panel.button.hidden = note.value === "");
   note.addEventListener("input", showButton);
@@ -86,9 +86,9 @@ export function openAssignPanel(options) {
   render();
   let isPressed = false; // re-rendering during a mouse press would lose the click
   list.element.addEventListener("mousedown", () => (isPressed = true));
-  Promise.all([api.workload(), team.reload(), directory?.reload()]).then(
-    ([{ agents }]) => {
-      workload = agents;
+  Promise.all([api.get("/api/workload"), team.reload(), directory?.reload()]).then(
+    ([{ data }]) => {
+      workload = data.agents;
       if (!isPressed) render(list.selected?.key);
     },
     (error) => {

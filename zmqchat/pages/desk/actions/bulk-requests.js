@@ -18,14 +18,12 @@
  * @property {unknown} error
  */
 
-import { api } from "../../chat/session.js";
-import { conversationPath } from "../../client/chat-api.js";
 import { Refused, rethrowUnexpected } from "../../client/rest.js";
-import { caseRequests, onCaseChange, roster } from "../components.js";
+import { caseRequests, roster } from "../components.js";
 import { restore, reverseAction } from "./case-actions.js";
 
 const PARALLEL_REQUESTS = 4;
-const CONFLICTS = Object.freeze(["unread", "taken", "not_found", "case_done"]);
+const CONFLICTS = Object.freeze(["unread", "taken", "not_found", "case_done", "case_changed"]);
 
 /**
  * Throws if the action fails before it has changed anything.
@@ -98,7 +96,8 @@ function getState({ lastSeq, newest, case: state }) {
  */
 async function changeCase(conversation, { lastSeq: seq, case: before }, action) {
   if (!before || (action.act === "done" && before.status === "done")) return null;
-  const target = { conversation, seq, seen: before.assignee, seenTime: seenTime(conversation) };
+  const { assignee: seen, version } = before;
+  const target = { conversation, seq, seen, version, seenTime: seenTime(conversation) };
   const reverse = reverseAction(target, action);
   await caseRequests.send(target, action);
   return async () => {
@@ -128,9 +127,8 @@ function seenTime(conversation) {
 async function addLabel(conversation, summary, { label = 0 }) {
   if (summary.case?.labels?.includes(label)) return null;
   const send = async (/** @type {"add" | "remove"} */ change) => {
-    const path = `${conversationPath(conversation)}/labels`;
-    const { data } = await api.request({ path, body: { [change]: [label] } });
-    onCaseChange({ conversation, case: data, entry: null });
+    const version = roster.summary(conversation).case?.version;
+    await caseRequests.changeLabels(conversation, { [change]: [label] }, version);
     return null;
   };
   await send("add");

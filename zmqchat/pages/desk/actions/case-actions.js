@@ -34,6 +34,7 @@ import {
 import { askForLabel } from "../conversation/labels.js";
 import { findForgotten } from "../mail/threads.js";
 import { isUnanswered } from "../state/queue.js";
+import { conversationOpened } from "../state/signals.js";
 import { listHeldAnswers, sending } from "../writing/letter/open-letter.js";
 import { sendLetter } from "../writing/letter/sending.js";
 import { nameForward } from "../writing/notice.js";
@@ -53,6 +54,17 @@ const REMINDER_DELAY_MS = 3000; // the node refuses a time that has passed when 
 const closing = new Set();
 /** @type {Map<string, (seq: number) => void>} called when a message is stored, by client id */
 const ackCallbacks = new Map();
+/** Counts typing in any field, and opened conversations. A late response interrupts neither. */
+let activityCount = 0;
+let lastOpened = "";
+
+document.addEventListener("input", ({ isTrusted }) => {
+  if (isTrusted) activityCount += 1;
+});
+conversationOpened.subscribe((name) => {
+  activityCount += 1;
+  lastOpened = name;
+});
 
 observers.push({
   onEvent: ({ key, data }) => {
@@ -166,7 +178,8 @@ async function needsAnswer(conversation) {
   const current = currentCase();
   if (!current?.waitingSince && !current?.snoozed) return false;
   if (listHeldAnswers(conversation).length > 0) return false;
-  const result = await actionPause.during(api.listEntries(conversation).catch(() => null));
+  const request = api.get("/api/conversations/{user}/entries", { params: { user: conversation } });
+  const result = await actionPause.during(request.catch(() => null));
   return result?.needsAnswer ?? lacksAnswer(conversation);
 }
 
@@ -230,7 +243,8 @@ async function sendAnswerThen(target, action) {
     return isClosing ? closeCase(answered, input) : showFailure(sendAndAdvance(answered, action, input));
   }
   showError(t(isClosing ? "case.kept_open" : "case.not_snoozed"));
-  await showFailure(caseRequests.send(target, { act: "wait" }));
+  // The missed question must wait, whatever a colleague has done meanwhile.
+  await showFailure(caseRequests.send({ ...target, version: undefined }, { act: "wait" }));
 }
 
 /**
@@ -299,12 +313,12 @@ function snapshot() {
   const { lastSeq: seq, newest } = roster.summary(conversation);
   const shown = newest ? [...chat.messages, newest] : chat.messages;
   const times = shown.map(({ createTime, editTime }) => editTime ?? createTime);
-  return { conversation, seen, seq, seenTime: times.sort().at(-1) };
+  return { conversation, seen, seq, version: currentCase()?.version, seenTime: times.sort().at(-1) };
 }
 
-/** A value that changes when the agent starts an answer, a note or a search. */
+/** A value that changes when the agent starts an answer, a note or a search, or moves on. */
 function getInputState() {
-  return JSON.stringify([chat.composer.text, noteForm.mode.isOn, noteForm.text, search.hasFocus]);
+  return JSON.stringify([activityCount, chat.composer.text, noteForm.mode.isOn, noteForm.text, search.hasFocus]);
 }
 
 /**
@@ -342,7 +356,8 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
   const { conversation } = target;
   const reverse = reverseAction(target, action);
   const before = chat.name === conversation ? currentCase() : roster.summary(conversation).case;
-  actionPause.start(); // "Done" may turn into "Reopen" before the response arrives
+  // "Done" may turn into "Reopen" before the response arrives.
+  if (chat.name === conversation) actionPause.start();
   await caseRequests.send(target, action);
   const undo = () => {
     navigation.openForReply(conversation);
@@ -363,8 +378,9 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
   setTimeout(() => {
     const isBusy = getInputState() !== input || document.querySelector("dialog[open]") !== null;
     // A handover may hide and close the conversation, which also changes the input state.
+    const wasHidden = lastOpened === conversation && !roster.has(conversation);
     const shouldAdvance =
-      chat.name === null ? !search.hasFocus : chat.name === conversation && !isBusy;
+      chat.name === null ? wasHidden && !search.hasFocus : chat.name === conversation && !isBusy;
     if (shouldAdvance) {
       navigation.openFirstWaiting(conversation);
       actionPause.start(chat.name !== conversation);

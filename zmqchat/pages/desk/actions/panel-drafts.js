@@ -1,14 +1,20 @@
 /** The texts that the "Assign" and "Snooze" panels remember while they are closed. */
 
+import { desk } from "../../chat/session.js";
+import { Drafts, PANEL_PREFIXES } from "../../compose/drafts.js";
+import { account } from "../components.js";
 import { conversationErased } from "../state/signals.js";
 
-/** @type {Map<string, Record<string, string>>} unsent notes, by conversation and panel id */
-export const panelDrafts = new Map();
+/** @param {keyof typeof PANEL_PREFIXES} panel */
+export function getPanelDrafts(panel) {
+  return new Drafts(account?.user ?? desk, PANEL_PREFIXES[panel]);
+}
 
 /** @type {Map<string, {time: Date, msg: string}>} each conversation's last snooze with a set time */
 export const lastSnoozes = new Map();
 
 conversationErased.subscribe((conversation) => {
-  panelDrafts.delete(conversation);
+  getPanelDrafts("assign").forget(conversation);
+  getPanelDrafts("snooze").forget(conversation);
   lastSnoozes.delete(conversation);
 });

@@ -63,7 +63,7 @@ export function openSnoozePanel(options) {
       else lastSnoozes.delete(conversation);
     },
   });
-  panel.bindDraft(conversation, reminder);
+  panel.bindDraft("snooze", conversation, reminder);
   if (reminder.value === "") {
     reminder.value = options.currentReminder || (interrupted?.msg ?? "");
     reminder.setSelectionRange(0, reminder.value.length); // typing replaces it

@@ -1,14 +1,14 @@
 /** The menu of the customer panel: linking, downloads, blocking and erasure. */
 
 import { api, names } from "../../chat/session.js";
-import { describeError } from "../../net/failures.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { makeMenuItem, Menu } from "../../ui/menu.js";
 import { showError } from "../../ui/toasts.js";
-import { account, details, isReadOnly, onCaseChange, person } from "../components.js";
+import { describeActionError } from "../actions/action-result.js";
+import { account, caseRequests, currentCase, details, isReadOnly, person } from "../components.js";
 import { downloadData, eraseData, loadErasureSize } from "../persons/person-data.js";
 import { findAndLink } from "../persons/person-panel.js";
 import { openTranscriptPanel } from "./transcript-panel.js";
@@ -73,7 +73,7 @@ async function showErrors(action) {
     await action();
   } catch (error) {
     rethrowUnexpected(error);
-    showError(describeError(error));
+    showError(describeActionError(error));
   }
 }
 
@@ -82,11 +82,11 @@ async function showErrors(action) {
  * @param {boolean} isBlocked
  */
 async function toggleBlock(customer, isBlocked) {
+  const target = { conversation: customer, seen: null, seq: 0, version: currentCase()?.version };
   const address = details.ownContact;
   const scope = address && ` ${t("details.block_contact", { address })}`;
   const question = t("details.block_question", { name: names.get(customer) }) + scope;
   const answers = { yes: t("details.block_yes"), no: t("details.block_no") };
   if (!isBlocked && !(await confirmDialog(question, answers))) return;
-  const change = await api.updateCase(customer, { act: isBlocked ? "unblock" : "block", seen: null });
-  onCaseChange({ conversation: customer, ...change });
+  await caseRequests.send(target, { act: isBlocked ? "unblock" : "block" });
 }

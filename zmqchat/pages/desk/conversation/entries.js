@@ -16,8 +16,8 @@
  */
 
 import { staffName } from "../../shell/staff-name.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { t } from "../../ui/i18n.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
@@ -118,7 +118,6 @@ export class CaseEntries {
   #getName;
   #onChanged;
   #onNotFound;
-  #name = "";
   #count = 0; // the number of entries according to the case, including purged ones
   /** @type {import("../../client/protocol.js").Case | null} loaded with the entries */
   case = null;
@@ -130,7 +129,10 @@ export class CaseEntries {
   #entries = [];
   /** @type {CaseChange[]} those since the last load began, which its response may lack */
   #recentChanges = [];
-  #loader = new CoalescedLoad(() => this.#load());
+  #resource = new Resource(
+    (/** @type {string} */ name) => this.#load(name),
+    () => this.#showLoaded(),
+  );
 
   /**
    * @param {Api} api
@@ -149,18 +151,26 @@ export class CaseEntries {
 
   /** @param {string | null} name the open conversation's name */
   open(name) {
-    this.#name = name ?? "";
+    if (name === this.#resource.key) return this.#resource.refresh();
     this.case = null;
     this.#count = 0;
     this.#entries = [];
     this.topicRows = [];
-    return name === null ? Promise.resolve() : this.#loader.request();
+    return this.#resource.open(name);
+  }
+
+  get state() {
+    return this.#resource.state;
+  }
+
+  get error() {
+    return this.#resource.error;
   }
 
   /** @param {CaseChange} change */
   async onCaseChange(change) {
     const { conversation, case: updated, entry } = change;
-    if (conversation !== this.#name) return;
+    if (conversation !== this.#resource.key) return;
     this.#recentChanges.push(change);
     if (updated.version > (this.case?.version ?? -1)) this.case = updated;
     const loaded = this.#entries;
@@ -172,7 +182,7 @@ export class CaseEntries {
       this.#entries = [...others, entry].sort((left, right) => left.id - right.id);
       this.#onChanged();
     }
-    if (updated.entries > this.#count) await this.#loader.request();
+    if (updated.entries > this.#count) await this.#resource.refresh();
   }
 
   get all() {
@@ -203,7 +213,7 @@ export class CaseEntries {
   hasSignedIn(messages) {
     const entry = this.#entries.filter(({ reason }) => reason === "signed_in").pop();
     if (entry === undefined) return false;
-    return !messages.some(({ sender, createTime }) => sender === this.#name && createTime > entry.createTime);
+    return !messages.some(({ sender, createTime }) => sender === this.#resource.key && createTime > entry.createTime);
   }
 
   /** @returns {ExtraRow[]} the entries as thread rows, oldest first */
@@ -226,18 +236,21 @@ export class CaseEntries {
     return this.#entries.some(({ afterSeq = -1 }) => afterSeq >= seq);
   }
 
-  async #load() {
-    const name = this.#name;
-    if (name === "") return;
+  /** @param {string} user */
+  #load(user) {
     this.#recentChanges = [];
-    const result = await nullIfNotFound(this.#api.listEntries(name));
-    if (name !== this.#name) return;
-    if (result === null) return this.#onNotFound(name);
-    this.#entries = result.entries;
+    return nullIfNotFound(this.#api.get("/api/conversations/{user}/entries", { params: { user } }));
+  }
+
+  #showLoaded() {
+    const { key, data: result, error } = this.#resource;
+    if (error || result === undefined) return this.#onChanged();
+    if (result === null) return this.#onNotFound(key ?? "");
+    this.#entries = /** @type {CaseEntry[]} */ (result.data);
     this.case = result.case;
     this.#count = result.case?.entries ?? 0;
     for (const change of this.#recentChanges.splice(0)) {
-      if (change.case.version >= (result.case?.version ?? 0)) await this.onCaseChange(change);
+      if (change.case.version >= (result.case?.version ?? 0)) this.onCaseChange(change);
     }
     this.#onChanged();
   }

@@ -11,8 +11,7 @@
  * @property {boolean} isClosing whether the case is being closed; adds a button to skip the label
  */
 
-import { conversationPath } from "../../client/chat-api.js";
-import { describeError } from "../../net/failures.js";
+import { showLoadState } from "../../net/load-state.js";
 import { api } from "../../chat/session.js";
 import { make, setText } from "../../ui/dom.js";
 import { MAX_LABEL_CHARS, labelChip } from "../../ui/label-chip.js";
@@ -21,7 +20,8 @@ import { Popover } from "../../ui/popover.js";
 import { fold } from "../../ui/search-text.js";
 import { showToast } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";
-import { onCaseChange } from "../components.js";
+import { describeActionError } from "../actions/action-result.js";
+import { caseRequests, roster } from "../components.js";
 import { labels } from "../state/label-directory.js";
 import { earlierLabels } from "./topic-history.js";
 import { whileSaving } from "../../ui/readiness.js";
@@ -40,9 +40,8 @@ export function pickLabel(options) {
  * @param {{id?: number, name: string}} label
  */
 export async function changeLabel(conversation, change, { id, name }) {
-  const path = `${conversationPath(conversation)}/labels`;
-  const { data } = await api.request({ path, body: { [change]: [id] } });
-  onCaseChange({ conversation, case: data, entry: null });
+  const version = roster.summary(conversation).case?.version ?? 0;
+  await caseRequests.changeLabels(conversation, { [change]: [id] }, version);
   showToast(t(change === "add" ? "labels.added" : "labels.removed", { name }), "good");
 }
 
@@ -124,6 +123,7 @@ class LabelPicker {
       options.push({ key: "new", name, label: t("labels.create", { name }) });
     }
     this.#list.show(options, selectedKey);
+    showLoadState(this.#list.element, labels, t("labels.title"));
   }
 
   /** @param {LabelOption} option */
@@ -132,12 +132,12 @@ class LabelPicker {
     const change = id !== undefined && applied.includes(id) ? "remove" : "add";
     try {
       await whileSaving(this.#popover.element, async () => {
-        id ??= (await api.request({ path: "/api/labels", body: { name } })).data.id;
+        id ??= (await api.changes.send("/api/labels", { body: { name }, repeat: "safe" })).data.id;
         await (this.#options.submit?.(Number(id)) ?? changeLabel(conversation, change, { id, name }));
         this.#confirm();
       });
     } catch (error) {
-      setText(this.#error, describeError(error));
+      setText(this.#error, describeActionError(error));
       labels.reload();
     }
   }

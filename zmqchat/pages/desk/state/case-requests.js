@@ -6,15 +6,22 @@
  *   thanks?: boolean, noAnswerNeeded?: boolean, spam?: boolean, duplicateOf?: string}} Action The
  *   field `act` names the action. A handover is named "give".
  *
+ * @typedef {import("../../net/routes.js").Body<ApiPaths["/api/conversations/{user}/case"]["post"]>["act"]}
+ *   ActionName
+ *
  * @typedef {object} CaseSnapshot What the agent saw; the node refuses actions based on stale state.
  * @property {string} conversation
  * @property {string | null} seen the assignee that the agent saw
+ * @property {number} [version] of the case
  * @property {number} seq the newest message's seq
  * @property {string} [seenTime] the time of the newest message or edit
  */
 
-import { conversationPath } from "../../client/chat-api.js";
+import { newClientId } from "../../client/client-id.js";
+import { Refused, Unreachable } from "../../client/rest.js";
+import { refusedRepeats } from "../../net/changes.js";
 
+const LABEL_ATTEMPTS = 3;
 const HANDOVER_MS = 5000; // how long after a handover its conversation may still disappear
 
 export class CaseRequests {
@@ -23,6 +30,10 @@ export class CaseRequests {
   #onChanged;
   /** @type {Map<string, Promise<string>>} the recipients of recent handovers, by conversation */
   #handovers = new Map();
+  /** @type {Map<string, {content: string, result: Promise<void>}>} the newest, by conversation */
+  #pending = new Map();
+  /** @type {Map<string, number>} the time of this page's last action, by conversation */
+  #actionTimes = new Map();
 
   /**
    * @param {import("../../net/api.js").Api} api
@@ -36,26 +47,92 @@ export class CaseRequests {
   }
 
   /**
+   * The actions on a conversation run in order, whatever their routes. A second press joins the first.
    * @param {CaseSnapshot} target
    * @param {Action} action
    */
-  async send(target, action) {
+  send(target, action) {
     const { conversation } = target;
-    const request = this.#post(target, action);
-    if (action.act === "give") this.#trackHandover(conversation, action, request);
-    this.#onChanged({ conversation, ...(await request) });
+    const content = JSON.stringify(action);
+    const previous = this.#pending.get(conversation);
+    if (previous?.content === content) return previous.result;
+    /** @type {Promise<void>} */
+    const result = this.#run(target, action, previous?.result).finally(() => {
+      if (this.#pending.get(conversation)?.result === result) this.#pending.delete(conversation);
+    });
+    this.#pending.set(conversation, { content, result });
+    if (action.act === "give") this.#trackHandover(conversation, action, result);
+    return result;
   }
 
   /**
    * @param {CaseSnapshot} target
    * @param {Action} action
+   * @param {Promise<void>} [previous]
    */
-  #post({ conversation, ...state }, { spam, duplicateOf, ...action }) {
-    const post = async (/** @type {string} */ route, /** @type {object} */ body) =>
-      (await this.#api.request({ path: `${conversationPath(conversation)}/${route}`, body })).data;
-    if (duplicateOf) return post("duplicate", { of: duplicateOf, seq: state.seq, seenTime: state.seenTime });
-    if (spam) return action.act === "done" ? post("spam", state) : post("not-spam", {});
-    return this.#api.updateCase(conversation, { ...action, ...state });
+  async #run(target, action, previous) {
+    const { conversation } = target;
+    await previous?.catch((error) => {
+      if (error instanceof Unreachable) throw new Unreachable("the action was not sent");
+    });
+    // The agent knows of this page's actions, even if the snapshot is older. A version is a time.
+    const actionTime = this.#actionTimes.get(conversation) ?? 0;
+    const version = target.version === undefined ? undefined : Math.max(target.version, actionTime);
+    try {
+      const { data } = await this.#post({ ...target, version }, action);
+      if (data.entry) this.#actionTimes.set(conversation, Date.parse(data.entry.createTime));
+      this.#onChanged({ conversation, ...data });
+    } catch (error) {
+      if (!(error instanceof Refused) || error.reason !== "already_applied") throw error;
+    }
+  }
+
+  /**
+   * @param {CaseSnapshot} target
+   * @param {Action} action
+   * @returns {Promise<{data: any}>}
+   */
+  #post({ conversation, seen, ...state }, { spam, duplicateOf, ...action }) {
+    const { changes } = this.#api;
+    const params = { user: conversation };
+    const fields = { ...state, clientId: newClientId() };
+    if (duplicateOf) {
+      const body = { ...fields, of: duplicateOf };
+      return changes.send("/api/conversations/{user}/duplicate", { params, body, repeat: "if-upgraded" });
+    }
+    if (spam && action.act === "done") {
+      return changes.send("/api/conversations/{user}/spam", { params, body: fields, repeat: "if-upgraded" });
+    }
+    if (spam) {
+      const query = { clientId: fields.clientId, version: fields.version };
+      return changes.send("/api/conversations/{user}/not-spam", { params, query, repeat: "if-upgraded" });
+    }
+    const body = { ...action, ...fields, seen, act: /** @type {ActionName} */ (action.act) };
+    return changes.send("/api/conversations/{user}/case", { params, body, repeat: "if-upgraded" });
+  }
+
+  /**
+   * Labels have no entries, so the node refuses any outdated version, even after a mere message.
+   * A refused first attempt has certainly not acted, and is sent again with the current version.
+   * @param {string} conversation
+   * @param {{add?: number[], remove?: number[]}} body
+   * @param {number} [version]
+   * @returns {Promise<void>}
+   */
+  async changeLabels(conversation, body, version, attemptsLeft = LABEL_ATTEMPTS) {
+    try {
+      const { data } = await this.#api.changes.send("/api/conversations/{user}/labels", {
+        params: { user: conversation },
+        query: { version },
+        body,
+        repeat: "if-upgraded",
+      });
+      this.#onChanged({ conversation, case: data, entry: null });
+    } catch (error) {
+      if (!(error instanceof Refused) || error.reason !== "case_changed") throw error;
+      if (refusedRepeats.has(error) || attemptsLeft === 1) throw error;
+      await this.changeLabels(conversation, body, error.data.version, attemptsLeft - 1);
+    }
   }
 
   /**
