@@ -30,7 +30,7 @@ export class OrderLookup {
   /** @type {Resource<Orders, () => Promise<Orders>>} its key is the lookup to run */
   #orders;
   #onChanged;
-  #timer = 0;
+  #controller = new AbortController(); // a slow shop must not use up the browser's connections
   #name = "";
   #addresses = "";
   #askedEmail = "";
@@ -58,38 +58,53 @@ export class OrderLookup {
     const key = JSON.stringify(addresses);
     if (name === this.#name && key === this.#addresses) return;
     [this.#name, this.#addresses, this.#askedEmail] = [name, key, ""];
-    clearTimeout(this.#timer);
-    this.#orders.close();
-    this.#onChanged();
-    if (name) this.#timer = setTimeout(() => this.ask(), DELAY_MS);
+    const signal = this.#restart();
+    if (name) setTimeout(() => signal.aborted || this.ask(), DELAY_MS);
   }
 
   /** @param {string} email an unproved address; by default, the last request is repeated */
   ask(email = this.#askedEmail) {
     this.#askedEmail = email;
     const name = this.#name;
+    const signal = this.#restart();
     // Only the agent looks up an unproved address, so a refresh reuses the result.
-    const asked = email ? lookUpUnproved(name, email).catch(describeFailure) : null;
-    this.#orders.open(() => asked ?? loadOrders(name));
+    const asked = email ? lookUpUnproved(name, email, signal).catch(describeFailure) : null;
+    this.#orders.open(() => asked ?? loadOrders(name, signal));
+  }
+
+  #restart() {
+    this.#orders.close();
+    this.#controller.abort();
+    this.#controller = new AbortController();
     this.#onChanged();
+    return this.#controller.signal;
   }
 }
 
-/** @param {string} user */
-function loadOrders(user) {
+/**
+ * @param {string} user
+ * @param {AbortSignal} signal
+ */
+function loadOrders(user, signal) {
   return readOrders(
-    api.get("/api/conversations/{user}/orders", { params: { user }, timeoutMs: TIMEOUT_MS }),
+    api.get("/api/conversations/{user}/orders", {
+      params: { user },
+      signal,
+      timeoutMs: TIMEOUT_MS,
+    }),
   );
 }
 
 /**
  * @param {string} user
  * @param {string} email
+ * @param {AbortSignal} signal
  */
-function lookUpUnproved(user, email) {
+function lookUpUnproved(user, email, signal) {
   const request = api.changes.send("/api/conversations/{user}/orders", {
     params: { user },
     body: { email },
+    signal,
     repeat: "never",
     isBackground: true, // the panel shows the progress
     timeoutMs: TIMEOUT_MS,
