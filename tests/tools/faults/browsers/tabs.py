@@ -14,7 +14,7 @@ from tests.tools.faults.browsers.checker import Observation
 
 CUSTOMERS = ("Carla", "David")
 AGENTS = ("Anna", "Ben")
-OBSERVER = Path(__file__).with_name("observer.js")
+OBSERVER = Path(__file__).with_name("observer.js").read_text(encoding="utf-8")
 REPORT_PREFIX = "observed "
 
 
@@ -30,7 +30,7 @@ class BrowserUser:
         self.script_errors: list[str] = []
         self._observe = observe
         context.set_default_timeout(PATIENCE_S * 1000)
-        context.add_init_script(path=OBSERVER)
+        context.add_init_script(OBSERVER)
         context.on("console", self._on_console)
         context.on("dialog", lambda dialog: dialog.accept())
         context.on("weberror", lambda event: self.script_errors.append(str(event.error.stack)))
