@@ -57,6 +57,7 @@ class Model:
         """Each round has every action, in random order and in random tabs."""
         actions = [self.identify, self.identify, self.load, self.load_as_user, self.boot]
         actions += [self.update, self.sign_out, self.shutdown, self.expire, self.leave_unsent]
+        actions += [self.go_back]
         for _ in range(rounds):
             for action in self.random.sample(actions, len(actions)):
                 tab, other = self.random.sample(self.tabs, 2)
@@ -139,6 +140,18 @@ class Model:
         tab.widget.page.evaluate(END_IDENTITY)
         self.chats.clear()
         self.load(tab, self.sign_in(tab, account))
+
+    def go_back(self, tab):
+        """The browser replays a user's page, whoever is there by now."""
+        self.load_as_user(tab)
+        self.chat(tab)
+        account = tab.account
+        self.load(tab)
+        self.random.choice([self.identify, self.sign_out, self.shutdown])(tab)
+        self.chat(tab)
+        tab.widget.page.go_back()
+        if tab.account != account:
+            tab.account = ""
 
     def leave_unsent(self, tab):
         self.look(tab)

@@ -125,6 +125,22 @@ def test_turbo(windows, shop):
     expect(widget.bubble("from Tom")).to_have_count(0)
 
 
+def test_a_redirect_to_the_sign_in_page_signs_the_user_out(windows, shop):
+    app = App(shop, "onConsent")
+    app.user = "red"
+    widget = app.open(windows)
+    page = widget.page
+    page.evaluate("onConsent(true, 'red')")
+    widget.call("open")
+    widget.say("from Red")
+    headers = {"Location": shop.put("Please sign in")}
+    page.route("**/chat-token", lambda route: route.fulfill(status=302, headers=headers))
+    page.reload()
+    page.evaluate("onConsent(true, 'red')")
+    widget.call("open")
+    expect(widget.frame.locator("#who")).to_contain_text("Visitor")
+
+
 def test_cookie_consent(windows, shop):
     app = App(shop, "onConsent")
     app.user = "cora"

@@ -22,9 +22,9 @@ export class PageUser {
     this.isPending = false; // whether only `getToken` can say who the user is
   }
 
-  /** @param {NamedUser | null} user */
+  /** @param {NamedUser | null} user copied, so that earlier `getToken` calls no longer count */
   set(user) {
-    this.current = user;
+    this.current = user && { ...user, request: undefined };
     this.former = null;
     this.details = null;
     this.isPending = user !== null && Boolean(user.getToken) && !user.token;
@@ -61,14 +61,21 @@ export class PageUser {
   suspend() {
     const user = this.current || this.former;
     this.set(null);
-    if (user && (user.id || user.token)) this.former = user;
+    if (user && (user.id || user.token || user.getToken)) this.former = user;
+  }
+
+  /** Forget a user from the browser's history. Only `getToken` can say who is there now. */
+  distrust() {
+    const getToken = this.current ? this.current.getToken : undefined;
+    if (getToken) this.identify({ getToken });
+    else this.suspend();
   }
 
   /** @param {string} site one that the widget no longer shows; its token no longer counts */
   leaveSite(site) {
     const user = this.current;
     if (!user || !site || siteOf(accountOf(user)) !== site) return;
-    this.set(user.getToken ? { ...user, token: "", request: undefined } : null);
+    this.set(user.getToken ? { ...user, token: "" } : null);
   }
 
   /** @returns {HostUser | null} */
@@ -108,7 +115,7 @@ export class PageUser {
     } else if (account && account !== accountOf({ id: "", token })) {
       this.identify({ token, getToken: user.getToken }); // the details were another person's
     } else if (!token && !user.id) {
-      this.set(null); // a failure signs no user out
+      return false; // still pending: a guest's chat would be lost with the next token
     } else {
       user.token = token;
       this.isPending = false;

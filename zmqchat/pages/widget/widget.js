@@ -63,6 +63,11 @@ import { PageUser } from "./page-user.js";
   /** @type {any} */
   let phrases = "{{texts}}"; // filled in by the server
   let lastQuery = ""; // query string of the latest request for the appearance and texts
+  const [visit] = /** @type {PerformanceNavigationTiming[]} */ (
+    performance.getEntriesByType("navigation")
+  );
+  // Whether Back or Forward has shown this page without asking the site's server.
+  let isReplayed = visit && visit.type === "back_forward" && !visit.transferSize;
 
   const backButton = new BackButton(() => methods.close());
   const view = createView({
@@ -155,8 +160,7 @@ import { PageUser } from "./page-user.js";
     if (!root.isConnected) return;
     if (pageUser.isPending) {
       unload();
-      render();
-      fetchToken();
+      load();
       return;
     }
     if (storage.claim(pageUser.current, settings.site)) unload();
@@ -175,14 +179,45 @@ import { PageUser } from "./page-user.js";
     if (boot !== "manual" && (current.id || current.token || isPending)) expectBoot("identify");
   }
 
-  const fetchToken = () => pageUser.fetchToken().then((hasChanged) => hasChanged && applyUser());
+  function fetchToken() {
+    const user = pageUser.current;
+    return pageUser.fetchToken().then((hasChanged) => {
+      if (hasChanged) return applyUser();
+      if (user !== pageUser.current || !pageUser.isPending) return;
+      error = "unreachable"; // offers to try again
+      render();
+    });
+  }
+
+  /** Whether the page's user differs from the stored one, or is signed in while none is stored. */
+  function isOtherUser() {
+    const user = pageUser.current;
+    if (!user) return false;
+    const values = localData.all();
+    if (user.token && belongsTo(values, toUser({}), "")) return true;
+    return !belongsTo(values, user, settings.site);
+  }
+
+  /**
+   * Whether `identify` repeats what a replayed page said in the past, unlike a later sign-in.
+   * @param {string} token
+   */
+  function isReplayedCall(token) {
+    if (!isReplayed) return false;
+    if (document.readyState !== "complete") return true;
+    return token !== "" && new XMLSerializer().serializeToString(document).includes(token);
+  }
 
   /** End this tab's chat if another tab has changed the user. Return whether it continues. */
   function checkUser() {
     if (!root.isConnected || pageUser.isPending || storage.isCurrent()) return true;
+    suspendUser();
+    return false;
+  }
+
+  function suspendUser() {
     pageUser.suspend();
     endChat();
-    return false;
   }
 
   function endChat() {
@@ -194,9 +229,16 @@ import { PageUser } from "./page-user.js";
   /** @param {string} name the id or account that another tab has stored; "" if it removed one */
   function onUserStored(name) {
     const { current, former } = pageUser;
-    if (former && name && belongsTo(localData.all(), former, settings.site)) {
+    if (former && name) {
+      const isNamed = former.id || former.token;
+      if (isNamed && !belongsTo(localData.all(), former, settings.site)) return;
       pageUser.set(former);
       endChat();
+    } else if (pageUser.isPending && root.isConnected) {
+      // The token that is on its way may be the previous user's.
+      if (!name) return suspendUser();
+      pageUser.set(current);
+      applyUser();
     } else if (current && !root.isConnected && !pageUser.isPending) {
       // A later `boot` must not bring back a user who has left.
       if (!name || ![current.id, accountOf(current)].includes(name)) pageUser.suspend();
@@ -214,7 +256,13 @@ import { PageUser } from "./page-user.js";
   }
 
   function load() {
-    if (frame || !root.isConnected || pageUser.isPending || !(isOpen || needsFrame())) return;
+    if (frame || !root.isConnected) return;
+    if (pageUser.isPending) {
+      render();
+      fetchToken();
+      return;
+    }
+    if (!isOpen && !needsFrame()) return;
     if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
     frame = make("iframe");
     frame.allow = "fullscreen"; // for videos
@@ -251,7 +299,7 @@ import { PageUser } from "./page-user.js";
     else closeButton.focus();
     post("open", { isReply });
     // Report this only now: the site's error handler might otherwise end the other tab's chat.
-    if (pageUser.former) emit("error", { code: "unauthenticated", message: "ended in another tab" });
+    if (pageUser.former) emit("error", { code: "unauthenticated", message: "ended elsewhere" });
     pageUser.former = null;
   }
 
@@ -370,7 +418,8 @@ import { PageUser } from "./page-user.js";
   addEventListener("storage", ({ key, newValue }) => {
     if (key !== null && !key.startsWith(PREFIX)) return;
     checkUser();
-    if (key === null) return endChat(); // the site has cleared its storage
+    // Without a key, the site has cleared its storage.
+    if (key === null) return pageUser.isPending && root.isConnected ? suspendUser() : endChat();
     const storedKey = key.slice(PREFIX.length);
     const text = newValue || "";
     if (storedKey === ID_KEY || storedKey === OWNER_KEY) onUserStored(text);
@@ -382,7 +431,14 @@ import { PageUser } from "./page-user.js";
 
   // A page restored from the back/forward cache may have an outdated user or open state.
   addEventListener("pageshow", ({ persisted }) => {
-    if (!persisted || !checkUser() || isPhone()) return;
+    if (!persisted) return;
+    isReplayed = true;
+    if (pageUser.isPending || isOtherUser()) {
+      pageUser.distrust();
+      endChat();
+      applyUser();
+    }
+    if (!checkUser() || isPhone()) return;
     if (tabData.all()[OPEN_KEY]) restore();
     else methods.close();
   });
@@ -414,6 +470,7 @@ import { PageUser } from "./page-user.js";
 
     identify(user) {
       pageUser.identify(user || {});
+      if (isReplayedCall(toText(user && user.token)) && isOtherUser()) pageUser.distrust();
       if (!root.isConnected) identifyBeforeBoot();
       applyUser();
     },
