@@ -43,6 +43,22 @@ async def test_a_program_that_knows_two_languages_keeps_the_others(tmp_path):
         assert await call(here, "lea", REPLIES) == []
 
 
+async def test_a_repeat_with_a_key_neither_conflicts_nor_undoes_a_later_change(tmp_path):
+    async with two_teams(tmp_path) as here:
+        add = {"name": "a", "texts": {"en": " 1 "}, "forKey": "f" * 32, "ifVersion": 0}
+        added = await call(here, "lea", REPLIES, add)
+        assert await call(here, "lea", REPLIES, add) == added
+        rename = add | {"name": "b", "insteadOf": "a", "ifVersion": added["version"]}
+        renamed = await call(here, "sam", REPLIES, rename)
+        assert await call(here, "sam", REPLIES, rename) == renamed
+        assert error_of(await request(here, "lea", REPLIES, add)) == (409, "setting_conflict")
+        delete = add | {"name": "b", "texts": {}, "ifVersion": renamed["version"]}
+        await call(here, "lea", REPLIES, delete)
+        namesake = await call(here, "sam", REPLIES, {"name": "b", "en": "2"})
+        await call(here, "lea", REPLIES, delete)
+        assert await call(here, "lea", REPLIES) == [namesake]
+
+
 async def test_the_life_cycle_of_an_article(tmp_path):
     async with two_teams(tmp_path) as here:
 

@@ -46,6 +46,17 @@ async def test_file_message_is_changed_within_its_team(tmp_path):
         await anna.close()
 
 
+async def test_a_repeated_edit_does_not_undo_a_later_one(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ben", "support")
+        path = f"/api/conversations/{here['ben'].user}/messages/1"
+        first = {"act": "edit", "msg": "one", "ifVersion": 0}
+        edited = await call(here, "ben", path, first)
+        assert await call(here, "ben", path, first) == edited
+        await call(here, "ben", path, first | {"msg": "two", "ifVersion": edited["version"]})
+        assert error_of(await request(here, "ben", path, first)) == (400, "bad_argument")
+
+
 async def test_python_client_replies_edits_and_withdraws(tmp_path):
     async with (
         one_node(tmp_path) as node,

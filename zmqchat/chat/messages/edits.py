@@ -57,6 +57,7 @@ class MessageEdits:
         text: str | None,
         *,
         formatted: bool | None = None,
+        version: int | None = None,
     ) -> Message:
         """Replace a message's text, or withdraw it if ``text`` is None. May raise `Refused`."""
         check_may_read(conversation, author)
@@ -72,6 +73,7 @@ class MessageEdits:
             viewer,
             auto_assign=auto_assign,
             formatted=formatted,
+            version=version,
         )
         self._polls.run_on_all_nodes(self.recheck)
         if result.case_change is not None:

@@ -34,6 +34,9 @@ class ReplyChange(ReplyFields, kw_only=True):
     previous_name: str | None = msgspec.field(default=None, name="insteadOf")
     texts: Annotated[Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
     if_version: int | None = msgspec.field(default=None, name="ifVersion")
+    for_key: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{32}$", max_length=32)] | None = (
+        msgspec.field(default=None, name="forKey")
+    )
 
 
 def _reply_texts(body: ReplyChange) -> Texts | None:
@@ -80,6 +83,9 @@ class RepliesHandler(ApiHandler):
         If `ifVersion` is not the stored `version`, the request fails with `setting_conflict`.
         `key`, `version`, `uses`, `formerSlugs` and `updated` are ignored.
 
+        `forKey` makes a request with `ifVersion` safe to repeat. It is the reply's `key`, which the
+        caller chooses for a new reply. An outdated request then succeeds if it changes nothing.
+
         A `public` reply is an article. Only team leads and admins can publish, change or delete
         one, and it cannot contain placeholders or blanks. A `slug` that is in use gets a number.
 
@@ -95,6 +101,7 @@ class RepliesHandler(ApiHandler):
             _reply_texts(body),
             replaces=body.previous_name,
             keep_other_languages=body.texts is None,
+            key=body.for_key,
             version=body.if_version,
             author=get_author(self),
             **{name: getattr(body, name) for name in DETAILS},

@@ -54,13 +54,14 @@ def save(
     *,
     replaces: str | None = None,
     keep_other_languages: bool = False,
+    key: str | None = None,
     version: int | None = None,
     author: ReplyAuthor = COMMAND_LINE,
     **details: Any,
 ) -> Reply:
     """Save a reply, or delete it if ``texts`` is empty. Set ``replaces`` to overwrite a reply.
 
-    ``details`` are further `ReplyFields`.
+    ``details`` are further `ReplyFields`. A ``key`` identifies the reply whatever its name.
     """
     with editing(transactions, author) as edit:
         name, replaces = edit.to_stored_name(name), replaces and edit.to_stored_name(replaces)
@@ -70,10 +71,17 @@ def save(
         if is_deletion or (texts is None and replaces is None):
             replaces = name
         old = edit.replies.get(replaces or "")
-        if replaces and version is not None and (old is None or old.version != version):
+        fields = ReplyFields(name=name, texts=texts, **details)
+        if key is not None:
+            old = next((reply for reply in edit.replies.values() if reply.key == key), None)
+            if is_deletion and old is None:
+                return Reply.from_texts(name, {}, key=key)
+            if old and not is_deletion and rules.apply(old, fields, transactions.mask) == old:
+                return old
+        if (replaces or old) and version is not None and (old is None or old.version != version):
             raise Refused(ErrorCode.SETTING_CONFLICT, "the reply has changed since it was loaded")
         if not is_deletion:
-            return edit.save(old, ReplyFields(name=name, texts=texts, **details))
+            return edit.save(old, fields, key)
         if old:
             edit.delete(old)
         return Reply.from_texts(name, {}, key=old.key if old else "")
@@ -124,9 +132,9 @@ class LibraryEdit:
     def to_stored_name(self, name: str) -> str:
         return name if name in self.replies else self.transactions.mask(name)
 
-    def save(self, old: Reply | None, fields: ReplyFields) -> Reply:
+    def save(self, old: Reply | None, fields: ReplyFields, new_key: str | None = None) -> Reply:
         """Change ``old``, or add a reply if it is None."""
-        old = old or Reply.from_texts("", {}, key=secrets.token_hex(16))
+        old = old or Reply.from_texts("", {}, key=new_key or secrets.token_hex(16))
         reply = self._with_slug(old, rules.apply(old, fields, self.transactions.mask))
         if reply == old:
             return old

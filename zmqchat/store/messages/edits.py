@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from zmqchat.config.feature_modules import find_declared
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, NotApplicable, Refused
 from zmqchat.protocol.client_events import EDIT_WINDOW_MS, WITHDRAWN_TEXT, Message
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.protocol.names import is_blank
@@ -75,6 +75,7 @@ def change(
     *,
     auto_assign: bool = False,
     formatted: bool | None = None,
+    version: int | None = None,
 ) -> EditResult:
     """Replace a message's text, or withdraw it if ``text`` is None. Repeating this is harmless."""
     database = transactions.database
@@ -88,6 +89,8 @@ def change(
         if new.is_withdrawn and (channel := transactions.events.take_back(old)):
             return _withdraw_queued(transactions, now_ms, row, old, new, channel)
         _check_editable(old, new, now_ms)
+        if text is not None and version not in (None, old.version):
+            raise NotApplicable("edited", "the message has changed since it was loaded")
         _check_received(transactions, old)
         transactions.events.route_edit(old, new._replace(button_count=0), now_ms)
         return _store(transactions, now_ms, row, old, new, auto_assign=auto_assign)

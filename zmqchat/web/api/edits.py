@@ -24,6 +24,7 @@ class MessageChange(msgspec.Struct):
     msg: str | None = None  # the new text
     formatted: bool | None = None  # unchanged by default
     sender: str | None = None  # only for open mode
+    if_version: int | None = msgspec.field(default=None, name="ifVersion")  # only for an edit
 
 
 class MessageChangeHandler(SenderHandler):
@@ -39,7 +40,11 @@ class MessageChangeHandler(SenderHandler):
         for_sites=True,
     )
     async def post(self, user: str, seq: str) -> None:
-        """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw)."""
+        """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw).
+
+        An edit is refused with the reason `edited` if `ifVersion` is not the message's `version`
+        (0 if it has none), unless the message already has that text.
+        """
         conversation = await self.checked_conversation(user)
         body = self.parse_body(MessageChange)
         author = self.sender_identity(body.sender)
@@ -49,7 +54,12 @@ class MessageChangeHandler(SenderHandler):
         edits = self.services.chat.edits
         self.respond(
             await edits.change(
-                author, conversation, _parse_seq(seq), text, formatted=body.formatted
+                author,
+                conversation,
+                _parse_seq(seq),
+                text,
+                formatted=body.formatted,
+                version=body.if_version,
             )
         )
 
