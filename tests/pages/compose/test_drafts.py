@@ -44,30 +44,17 @@ def test_a_draft_is_cleared_when_another_tab_sends_it(windows: Windows, urls: li
     expect(customer.box).to_have_value("my own")
 
 
-def test_a_draft_is_saved_after_a_pause_and_outlives_its_tab(
-    windows: Windows, urls: list[str]
-) -> None:
+def test_a_draft_is_saved_at_once_and_outlives_its_tab(windows: Windows, urls: list[str]) -> None:
     customer = windows.named_customer(urls[0], "Birk")
     expect(customer.box).to_be_focused()  # all listeners are attached by then
-    writes = customer.page.evaluate(
-        """async () => {
-            const keys = [];
-            const { setItem } = Storage.prototype;
-            Storage.prototype.setItem = function (key, value) {
-                keys.push(key);
-                setItem.call(this, key, value);
-            };
-            const box = document.querySelector("#text");
-            for (const letter of "many letters") {
-                box.value += letter;
-                box.dispatchEvent(new Event("input"));
-            }
-            const before = keys.length;
-            while (keys.length === 0) await new Promise((done) => setTimeout(done, 10));
-            return [before, keys.length];
+    stored = customer.box.evaluate(
+        """(box) => {
+            box.value = "many letters";
+            box.dispatchEvent(new Event("input"));
+            return JSON.stringify(localStorage);
         }"""
     )
-    assert writes == [0, 1]
+    assert "many letters" in stored
     assert kept(customer.page) == {"Birk": "many letters"}
 
     page = customer.page.context.new_page()

@@ -82,16 +82,15 @@ def test_typed_text_survives_a_slow_save_an_outage_and_a_conflict(windows, staff
     page = open_as(windows, staff, "Greta", "/settings/replies")
     text, footer = page.get_by_label("Reply in English"), page.locator(".reply-footer")
     write(page, "Hours", "From 9")
-    page.route("**/api/replies", lambda route: route.abort(), times=1)
-    click(page, "Save")
-    expect(footer.get_by_role("alert")).not_to_be_empty()
 
     def type_more(route):
         text.fill("From 9 to 5")
-        route.continue_()
+        assert route.fetch().ok
+        route.abort()
 
     page.route("**/api/replies", type_more, times=1)
-    click(page, "Save")
+    with page.expect_response("**/api/replies"):  # that of the repeat
+        click(page, "Save")
     expect(page.get_by_role("button", name="Hours EN Draft")).to_be_visible()
     colleague = staff.peer(windows, staff.hire("Yusuf"))
     colleague.request("/api/replies", {"name": "Times", "insteadOf": "Hours", "en": "From 8"})

@@ -4,11 +4,13 @@
 
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
-import { Drafts, MAIL_PREFIX, NOTE_PREFIX, REPLY_PREFIX } from "./drafts.js";
+import { Drafts, MAIL_PREFIX, NOTE_PREFIX, PANEL_PREFIXES, REPLY_PREFIX } from "./drafts.js";
+import { PendingTextStorage } from "./pending-texts.js";
 import { allowUnload } from "./unload-guard.js";
 import { openUnsentStorage } from "./page-unsent-storage.js";
 
 export const AWAY_PREFIX = "zmqchat-away/"; // see shell/away.js
+const NOTE_PREFIXES = [NOTE_PREFIX, ...Object.values(PANEL_PREFIXES)];
 
 /**
  * Return whether this browser stores any of the user's drafts or unsent messages.
@@ -24,11 +26,13 @@ export function hasLocalData(user) {
  * @returns {Set<string>} the conversations with a draft or an unsent message
  */
 export function listLocalConversations(user) {
-  const drafts = [new Drafts(user), new Drafts(user, NOTE_PREFIX)];
-  const unsent = openUnsentStorage(user).all().map(({ conversation }) => conversation);
+  const drafts = [new Drafts(user), ...NOTE_PREFIXES.map((prefix) => new Drafts(user, prefix))];
+  const pending = new PendingTextStorage(user, browserStorage).all;
+  const unsent = [...openUnsentStorage(user).all(), ...pending].map(({ conversation }) => conversation);
   const mailKeys = new Drafts(user, MAIL_PREFIX).conversations;
   const mailed = mailKeys.flatMap((key) => /^(?:answer|forward)\/(.+)/.exec(key)?.[1] ?? []);
-  return new Set([...drafts.flatMap(({ conversations }) => conversations), ...unsent, ...mailed]);
+  const drafted = drafts.flatMap(({ conversations }) => conversations).filter(Boolean); // "" is a selection
+  return new Set([...drafted, ...unsent, ...mailed]);
 }
 
 /**
@@ -37,9 +41,10 @@ export function listLocalConversations(user) {
  */
 export function clearLocalData(user) {
   new Drafts(user).clear();
-  new Drafts(user, NOTE_PREFIX).clear();
+  for (const prefix of NOTE_PREFIXES) new Drafts(user, prefix).clear();
   new Drafts(user, MAIL_PREFIX).clear();
   new Drafts(user, REPLY_PREFIX).clear();
+  new PendingTextStorage(user, browserStorage).clear();
   openUnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js

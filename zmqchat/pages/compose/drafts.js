@@ -1,7 +1,7 @@
 /**
  * Drafts per user and conversation, persisted in browser storage.
  *
- * A draft is saved when the user pauses or the page is hidden. After it is sent, it is retained
+ * A draft is saved at once, so that other tabs continue from it. After it is sent, it is retained
  * until a node has stored the message, but the composer does not show it. Its `sentAs` field then
  * holds the message's client id, which this page generated.
  *
@@ -15,23 +15,15 @@
  * @property {object} [change] what the desk needs to describe and undo the model's last change
  */
 
-import { browserStorage, personalStorage } from "../ui/browser/storage.js";
+import { personalStorage } from "../ui/browser/storage.js";
 
 const MESSAGE_PREFIX = "zmqchat-draft/";
 export const NOTE_PREFIX = "zmqchat-note/";
 export const MAIL_PREFIX = "zmqchat-mail/"; // see desk/writing/letter/drafts.js
 export const REPLY_PREFIX = "zmqchat-reply/"; // saved replies and articles, by their key
-const DEBOUNCE_MS = 300;
+export const PANEL_PREFIXES = Object.freeze({ assign: "zmqchat-assign/", snooze: "zmqchat-snooze/" });
 /** @type {Readonly<Draft>} */
 const EMPTY = Object.freeze({ text: "", sentAs: "" });
-
-/** @type {Map<string, Draft>} unsaved drafts of all users, by storage key */
-const unsaved = new Map();
-/** @type {number | undefined} */
-let flushTimer;
-
-addEventListener("pagehide", flush);
-document.addEventListener("visibilitychange", flush);
 
 export class Drafts {
   #prefix;
@@ -45,15 +37,18 @@ export class Drafts {
   }
 
   /**
-   * Watch for drafts changed by other tabs. Drafts with unsaved changes in this tab are ignored.
+   * Watch for drafts changed by other tabs.
    * @param {(conversation: string, oldText: string, newText: string) => void} onChange `newText` is
    *   "" once the draft is sent
    */
   watch(onChange) {
     addEventListener("storage", ({ key, oldValue, newValue }) => {
-      if (!key?.startsWith(this.#prefix) || unsaved.has(key)) return;
+      if (!key?.startsWith(this.#prefix)) return;
       const [previous, current] = [oldValue, newValue].map((text) => parse(text ?? "") ?? EMPTY);
-      onChange(key.slice(this.#prefix.length), previous.text, current.sentAs ? "" : current.text);
+      const conversation = key.slice(this.#prefix.length);
+      const newText = current.sentAs ? "" : current.text;
+      onChange(conversation, previous.text, newText);
+      if (previous.sentAs && newText) onChange(conversation, "", newText); // sending emptied the field
     });
   }
 
@@ -85,10 +80,7 @@ export class Drafts {
    * @param {Origin} [origin]
    */
   save(conversation, text, replyTo, origin) {
-    unsaved.set(this.#prefix + conversation, { text, sentAs: "", replyTo, origin });
-    clearTimeout(flushTimer);
-    if (browserStorage.isDelegated) flush();
-    else flushTimer = setTimeout(flush, DEBOUNCE_MS);
+    write(this.#prefix + conversation, { text, sentAs: "", replyTo, origin });
   }
 
   /**
@@ -99,8 +91,7 @@ export class Drafts {
    * @param {Origin} [origin]
    */
   markSent(conversation, text, clientId, origin) {
-    unsaved.set(this.#prefix + conversation, { text, sentAs: clientId, origin });
-    flush();
+    write(this.#prefix + conversation, { text, sentAs: clientId, origin });
   }
 
   /**
@@ -120,7 +111,6 @@ export class Drafts {
 
   /** The conversations that have a draft. */
   get conversations() {
-    flush();
     return personalStorage().keys(this.#prefix).map((key) => key.slice(this.#prefix.length));
   }
 
@@ -129,23 +119,21 @@ export class Drafts {
   }
 
   clear() {
-    for (const key of unsaved.keys()) if (key.startsWith(this.#prefix)) unsaved.delete(key);
     personalStorage().removeAll(this.#prefix);
   }
 }
 
 /** @param {string} key */
 function forget(key) {
-  unsaved.delete(key);
   personalStorage().set(key, "");
 }
 
-function flush() {
-  clearTimeout(flushTimer);
-  for (const [key, draft] of unsaved) {
-    personalStorage().set(key, draft.text && JSON.stringify(draft));
-  }
-  unsaved.clear();
+/**
+ * @param {string} key
+ * @param {Draft} draft
+ */
+function write(key, draft) {
+  personalStorage().set(key, draft.text && JSON.stringify(draft));
 }
 
 /**
@@ -153,7 +141,7 @@ function flush() {
  * @returns {Draft}
  */
 function read(key) {
-  return unsaved.get(key) ?? parse(personalStorage().get(key)) ?? EMPTY;
+  return parse(personalStorage().get(key)) ?? EMPTY;
 }
 
 /**

@@ -148,7 +148,7 @@ def test_the_desk_shows_a_scheduled_answer_that_was_not_sent(windows, staff):
 
 
 def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
-    """They are inserted before any newer draft, in their own conversation."""
+    """They stay apart from any newer draft, in their own conversation."""
     for name in ("Ivo Trail", "Ida Trail"):
         windows.peers.customer(staff.urls[0], name, "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
@@ -167,7 +167,10 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     wait_for(desk, 1, asked)
     desk.draft_note("two")
     asked.pop().fulfill(json={"code": 0, "msg": "no"})
-    expect(note).to_have_value("one\ntwo")
+    returned = desk.page.locator("#pending-texts bdi")
+    desk.page.locator("#pending-texts").get_by_role("button", name="Edit").click()
+    expect(note).to_have_value("one")
+    expect(returned).to_have_text(["two"])
     note.press("Enter")
     wait_for(desk, 1, asked)
     desk.draft_note("three")
@@ -177,7 +180,45 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     expect(desk.page.locator("#failure")).to_have_text("still no")
     expect(note).to_have_value("of Ida")
     desk.select("Ivo Trail")
-    expect(note).to_have_value("one\ntwo\nthree")
+    expect(note).to_have_value("three")
+    expect(returned).to_have_text(["two", "one"])
+
+
+def test_texts_survive_a_lost_response_and_a_reload(windows, staff):
+    desk, _ = open_conversation(windows, staff, staff.hire("Anna"), "Lou", "in stock?")
+    page = desk.page
+    pending = page.locator("#pending-texts")
+    scheduled = page.locator("#scheduled li")
+
+    def interrupt(pattern, act, state):
+        held = []
+
+        def hold_first_change(route):
+            if route.request.method == "POST" and not held:
+                held.append(route)
+            else:
+                route.continue_()
+
+        page.route(pattern, hold_first_change)
+        act()
+        wait_for(desk, 1, held)
+        assert held[0].fetch().ok
+        expect(pending.get_by_text(state)).to_be_visible()
+        page.reload()
+        desk.sees("in stock?")
+        expect(pending).not_to_contain_text(state)
+
+    interrupt("**/entries", lambda: desk.write_note("ask Ben"), "Sending…")
+    expect(desk.log.get_by_text("ask Ben")).to_have_count(1)
+    desk.box.fill("yes, we have it")
+    desk.send_with("Send later")
+    interrupt("**/messages", page.get_by_role("option", name="In 2 hours").click, "Scheduling…")
+    expect(scheduled).to_have_count(1)
+    expect(desk.box).to_be_empty()
+    interrupt("**/scheduled/*", scheduled.get_by_role("button", name="Cancel").click, "Cancelling…")
+    pending.get_by_role("button", name="Edit").click()
+    expect(desk.box).to_have_value("yes, we have it")
+    expect(scheduled).to_have_count(0)
 
 
 @pytest.mark.stable

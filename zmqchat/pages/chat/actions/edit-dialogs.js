@@ -8,12 +8,15 @@
  * @property {() => void} onClose
  */
 
+import { guardUnload } from "../../compose/unload-guard.js";
+import { OutcomeUnknown } from "../../net/changes.js";
 import { describeError } from "../../net/failures.js";
 import { toWellFormed } from "../../client/protocol.js";
 import { make, setText } from "../../ui/dom.js";
 import { isSendKey } from "../../ui/enter-key.js";
 import { watchComposition } from "../../ui/ime.js";
 import { t } from "../../ui/i18n.js";
+import { showError } from "../../ui/toasts.js";
 import { getCaption } from "../attachment.js";
 import { openDialog } from "../../ui/dialog.js";
 import { hasFormatting } from "../formatting/parse.js";
@@ -27,6 +30,7 @@ export function openEditDialog(message, { submit, onClose }) {
   const field = make("textarea");
   Object.assign(field, { value: getCaption(message), rows: 4, dir: "auto" });
   field.setAttribute("aria-label", t("edit.text"));
+  guardUnload(() => field.isConnected && field.value !== getCaption(message));
   const saveButton = openMessageDialog({
     title: t("edit.title"),
     content: [field],
@@ -87,9 +91,16 @@ function openMessageDialog({ title, content, confirmLabel, run, onClose }) {
       await whileSaving(dialog, run, [confirm]);
       dialog.close();
     } catch (error) {
-      setText(errorLabel, t("edit.failed", { reason: describeError(error) }));
+      if (dialog.open) setText(errorLabel, describeFailure(error));
+      else showError(describeFailure(error));
     }
   });
   openDialog(dialog).then(onClose);
   return confirm;
+}
+
+/** @param {unknown} error */
+function describeFailure(error) {
+  if (error instanceof OutcomeUnknown) return describeError(error);
+  return t("edit.failed", { reason: describeError(error) });
 }

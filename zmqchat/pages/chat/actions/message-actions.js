@@ -5,8 +5,8 @@
  * @typedef {import("../chat.js").Chat} Chat
  */
 
-import { conversationPath } from "../../client/chat-api.js";
 import { EDIT_WINDOW_MS } from "../../client/protocol.js";
+import { Refused } from "../../client/rest.js";
 import { serverNow } from "../../client/clock.js";
 import { byId } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
@@ -81,12 +81,20 @@ function getEditActions(chat, message, rest = []) {
   const isRecent = serverNow() - Date.parse(message.createTime) < EDIT_WINDOW_MS;
   const mayEdit = isRecent && chat.hooks?.mayEdit(message) !== false;
   if (!isAuthor(message, chat.view) || !(mayEdit || chat.hooks?.isQueued(message))) return [];
+  let ifVersion = message.version ?? 0;
   /** @type {import("./edit-dialogs.js").EditHandlers} */
   const handlers = {
     submit: async (change) => {
-      const body = { ...change, sender: message.sender };
-      for (const one of change.act === "withdraw" ? [message, ...rest] : [message]) {
-        chat.onEdit((await api.request({ path: messagePath(one), body })).data);
+      try {
+        for (const one of change.act === "withdraw" ? [message, ...rest] : [message]) {
+          chat.onEdit(await changeMessage(one, { ...change, ifVersion, sender: message.sender }));
+        }
+      } catch (error) {
+        if (!(error instanceof Refused && error.reason === "edited")) throw error;
+        // The dialog shows the newer text, which the next "Save" replaces.
+        const newer = chat.messages.find(({ id }) => id === message.id) ?? message;
+        ifVersion = newer.version ?? 0;
+        throw new Refused(`${newer.msg} (${t("message.edited")})`, error.reason);
       }
     },
     onClose: () => chat.composer.focus(),
@@ -96,7 +104,14 @@ function getEditActions(chat, message, rest = []) {
   return mayEdit ? [edit, withdraw] : [withdraw];
 }
 
-/** @param {{conversation: string, seq: number}} message */
-export function messagePath({ conversation, seq }) {
-  return `${conversationPath(conversation)}/messages/${seq}`;
+/**
+ * @param {Message} message
+ * @param {ApiSchemas["MessageChange"]} body
+ */
+async function changeMessage({ conversation, seq }, body) {
+  const params = { user: conversation, seq };
+  const { data } = await (body.act === "withdraw"
+    ? api.changes.send("/api/conversations/{user}/messages/{seq}", { params, body, repeat: "safe" })
+    : api.changes.send("/api/conversations/{user}/messages/{seq}", { params, body, repeat: "if-upgraded" }));
+  return /** @type {Message} */ (data);
 }

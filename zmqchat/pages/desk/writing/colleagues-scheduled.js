@@ -6,11 +6,11 @@
  */
 
 import { api, observers } from "../../chat/session.js";
-import { conversationPath } from "../../client/chat-api.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { serverNow } from "../../client/clock.js";
+import { LOADED, showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { account, answerGuard, chat, delivery, renderers, reportErrors } from "../components.js";
@@ -24,58 +24,56 @@ const POLL_MS = 15_000; // no event reports that a colleague has scheduled an an
 
 export class ColleagueScheduleList {
   #element = make("ul", "scheduled");
-  /** @type {string | null} */
-  #conversation = null;
-  /** @type {ScheduledAnswer[]} */
-  #answers = [];
-  #loader = new CoalescedLoad(() => this.#load());
+  #loadState = make("div");
+  #scheduled = new Resource(fetchAnswers, () => this.#onLoaded());
 
   constructor() {
     this.#element.id = "colleagues-scheduled";
     this.#element.setAttribute("aria-live", "polite");
-    byId("scheduled", HTMLElement).before(this.#element);
+    byId("scheduled", HTMLElement).before(this.#loadState, this.#element);
     renderers.push(() => this.#render());
-    answerGuard.listPending = () => (chat.composer.letter && chat.name === this.#conversation ? this.#answers.map(toWarning) : []);
+    answerGuard.listPending = () => (chat.composer.letter && chat.name === this.#scheduled.key ? this.#answers.map(toWarning) : []);
     observers.push({
       onEvent: ({ key, data }) => {
-        const isAnswer = key === KEY.MESSAGE && data.receiver === this.#conversation;
+        const isAnswer = key === KEY.MESSAGE && data.receiver === this.#scheduled.key;
         // A case event without an entry may mean that an e-mail is held for Undo, or was undone.
         const mayBeHeld = key === KEY.CASE && !data.entry && data.conversation === chat.name && chat.composer.letter;
-        if (mayBeHeld || (isAnswer && this.#answers.length > 0)) this.#reload();
+        if (mayBeHeld || (isAnswer && this.#answers.length > 0)) this.#scheduled.refresh();
       },
     });
-    setInterval(() => document.hidden || this.#reload(), POLL_MS);
+    setInterval(() => document.hidden || this.#scheduled.refresh(), POLL_MS);
     this.#render();
   }
 
-  #reload() {
-    reportErrors(this.#loader.request());
+  get #answers() {
+    return this.#scheduled.data ?? [];
   }
 
-  async #load() {
-    const name = this.#conversation;
-    if (name === null) return;
-    const result = await nullIfNotFound(api.request({ path: `${conversationPath(name)}/scheduled` }));
-    if (name !== this.#conversation) return;
-    /** @type {ScheduledAnswer[]} */
-    const answers = result?.data ?? [];
-    const before = JSON.stringify(this.#answers);
-    this.#answers = answers.filter(({ author }) => author !== account?.user);
-    this.#render();
-    if (JSON.stringify(this.#answers) !== before && delivery.getChannel(name)) await delivery.reload(name);
+  #onLoaded() {
+    const hasChanged = this.#render();
+    if (hasChanged && delivery.getChannel(chat.name)) reportErrors(delivery.reload(chat.name));
   }
 
+  /** @returns {boolean} whether the rows have changed */
   #render() {
-    if (chat.name !== this.#conversation) {
-      this.#conversation = chat.name;
-      this.#answers = [];
-      this.#reload();
-    }
+    if (chat.name !== this.#scheduled.key) this.#scheduled.open(chat.name);
+    // Most conversations have no such answers, so only a failure is worth a line.
+    showLoadState(this.#loadState, this.#scheduled.error ? this.#scheduled : LOADED, t("schedule.list"));
     const rows = this.#answers.map(makeRow);
     const shown = this.#element.children;
     const isSame = rows.length === shown.length && rows.every((row, i) => row.isEqualNode(shown[i]));
     if (!isSame) this.#element.replaceChildren(...rows);
+    return !isSame;
   }
+}
+
+/**
+ * @param {string} user
+ * @returns {Promise<ScheduledAnswer[]>}
+ */
+async function fetchAnswers(user) {
+  const result = await nullIfNotFound(api.get("/api/conversations/{user}/scheduled", { params: { user } }));
+  return (result?.data ?? []).filter(({ author }) => author !== account?.user);
 }
 
 /** @param {ScheduledAnswer} answer */

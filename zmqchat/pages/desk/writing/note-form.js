@@ -4,10 +4,12 @@
  *
  * @typedef {import("../../net/api.js").Api} Api
  * @typedef {import("../../client/protocol.js").CaseChange} CaseChange
+ * @typedef {import("../../compose/pending-texts.js").PendingText} PendingText
  */
 
 import { Drafts, NOTE_PREFIX } from "../../compose/drafts.js";
 import { newClientId } from "../../client/client-id.js";
+import { toWellFormed } from "../../client/protocol.js";
 import { describeError } from "../../net/failures.js";
 import { byId, setText } from "../../ui/dom.js";
 import { isSendKey } from "../../ui/enter-key.js";
@@ -17,19 +19,17 @@ import { t } from "../../ui/i18n.js";
 import { staffName } from "../../shell/staff-name.js";
 import { NoteMode } from "./note-mode.js";
 import { describeMentions, MentionPicker } from "./mention-picker.js";
+import { openPendingTexts } from "./pending-requests.js";
 import { conversationErased, conversationOpened } from "../state/signals.js";
 
 export class NoteForm {
   mode = new NoteMode();
-  #api;
   #getMentionable;
   #picker;
   #onChanged;
   #field = byId("note-text", HTMLTextAreaElement);
   #name = "";
   #drafts;
-  /** @type {Set<string>} client ids of unacknowledged notes */
-  #pending = new Set();
 
   /**
    * @param {string} user the signed-in agent's account
@@ -42,7 +42,7 @@ export class NoteForm {
     this.#drafts.watch((conversation, oldText, newText) => {
       if (conversation === this.#name && this.#field.value === oldText) this.#field.value = newText;
     });
-    this.#api = api;
+    this.pending = openPendingTexts(user, api);
     this.#getMentionable = getMentionable;
     this.#onChanged = onChanged;
     byId("note", HTMLFormElement).addEventListener("submit", (event) => {
@@ -90,10 +90,10 @@ export class NoteForm {
 
   /** @param {string} name a conversation; the result is always false for the open one */
   hasDraft(name) {
-    return name !== this.#name && this.#getDraft(name).trim() !== "";
+    return name !== this.#name && (this.#getDraft(name).trim() !== "" || this.pending.hasReturned(name));
   }
 
-  /** @param {string} conversation the erased customer's account */
+  /** @param {string} conversation whose draft is deleted */
   forget(conversation) {
     this.#drafts.forget(conversation);
     if (conversation === this.#name) this.#field.value = "";
@@ -130,40 +130,41 @@ export class NoteForm {
 
   /** @param {string} name */
   #getDraft(name) {
-    return this.#drafts.get(name, (clientId) => this.#pending.has(clientId));
+    return this.#drafts.get(name, () => false);
   }
 
   async #submit() {
-    const [conversation, msg] = [this.#name, this.#field.value.trim()];
-    if (msg === "") return this.#field.focus();
-    const clientId = newClientId();
-    this.#pending.add(clientId);
-    this.#drafts.markSent(conversation, msg, clientId);
-    this.#field.value = "";
+    const conversation = this.#name;
+    if (this.text.trim() === "") return this.#field.focus();
+    const note = this.#toPending();
+    const outcome = this.pending.submit(note);
+    this.forget(conversation);
+    this.#showHint();
     this.mode.switchTo(false);
-    try {
-      const result = await this.#api.addNote(conversation, { msg, clientId });
-      this.#drafts.removeSent(conversation, clientId);
-      if (conversation === this.#name) this.#showHint(t("note.added"));
-      this.#onChanged({ conversation, ...result }); // may extend the hint
-    } catch (error) {
-      showError(describeError(error));
-      this.#restoreDraft(conversation, msg);
+    const { response, refusal } = await outcome;
+    const isOpen = conversation === this.#name;
+    if (response) {
+      if (isOpen) this.#showHint(t("note.added"));
+      this.#onChanged({ conversation, ...response.data }); // may extend the hint
+    } else if (refusal) {
+      showError(describeError(refusal));
+      if (isOpen && this.text === "" && refusal.code !== "erased") this.edit(note);
     }
-    this.#pending.delete(clientId);
   }
 
-  /**
-   * Restore a note that could not be sent, in front of any newer draft.
-   * @param {string} conversation
-   * @param {string} msg
-   */
-  #restoreDraft(conversation, msg) {
-    const text = [msg, this.#getDraft(conversation)].filter(Boolean).join("\n");
-    this.#drafts.save(conversation, text);
-    if (conversation !== this.#name) return;
-    this.#field.value = text;
+  /** @param {PendingText} note a returned one, which changes places with the text in the field */
+  edit({ message }) {
+    if (this.text.trim() !== "") this.pending.keep(this.#toPending());
+    this.#field.value = message.msg;
+    this.#drafts.save(this.#name, message.msg);
+    this.pending.remove(message.clientId);
     this.mode.show(this.mode.isOn); // updates the draft indicator
+  }
+
+  /** @returns {PendingText} */
+  #toPending() {
+    const message = { clientId: newClientId(), msg: toWellFormed(this.text).trim() };
+    return { kind: "note", conversation: this.#name, message };
   }
 
   /** @param {...string} sentences the hint text; pass none to show the default hint */

@@ -10,7 +10,8 @@
  */
 
 import { byId, icon, make } from "../../ui/dom.js";
-import { rethrowUnexpected } from "../../client/rest.js";
+import { LOADED, showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { watchComposition } from "../../ui/ime.js";
 import { makeMatcher } from "../../ui/search-text.js";
 import { t } from "../../ui/i18n.js";
@@ -18,7 +19,7 @@ import { fillPlaceholders } from "./placeholders.js";
 import { chooseLanguage } from "./reply-language.js";
 import { activateBlanks, selectBlank } from "./blanks.js";
 import { plainText } from "../../chat/formatting/parse.js";
-import { titleOf } from "../../shell/replies/library.js";
+import { fetchReplies, titleOf } from "../../shell/replies/library.js";
 import { toMessage } from "../../shell/replies/reply-text.js";
 import { Listbox } from "../../ui/listbox.js";
 
@@ -27,7 +28,6 @@ const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
 const TRAILING_SEARCH = /\s[/／](\p{L}+)\s*$/u;
 
 export class ReplyPicker {
-  #api;
   #field;
   #setText;
   #getNames;
@@ -38,12 +38,11 @@ export class ReplyPicker {
   #lastSuggestion = { name: "", value: "", start: 0, end: 0 }; // the field after it was inserted
   /** @type {Listbox<ReplyOption>} */
   #list;
-  /** @type {Reply[]} */
-  #replies = [];
+  /** @type {Resource<Reply[]>} */
+  #saved;
+  #loadState = make("div");
   /** @type {{before: string, after: string, value: string, query: string} | null} set by the button */
   #search = null;
-  #isLoading = false;
-  #isLoaded = false;
   #isEnterPending = false; // Enter was pressed while the replies were loading
   #isComposing;
 
@@ -60,7 +59,7 @@ export class ReplyPicker {
    * @param {() => Promise<void>} options.openEditor resolves when the editor closes
    */
   constructor(api, field, { setText, names, customer, suggested, onInserted, openEditor }) {
-    this.#api = api;
+    this.#saved = new Resource(() => fetchReplies(api), () => this.#onLoaded());
     this.#field = field;
     this.#setText = setText;
     this.#getNames = names;
@@ -80,7 +79,7 @@ export class ReplyPicker {
       control: field,
       onPick: (option) => this.#choose(option),
     });
-    field.parentElement?.before(this.#list.element);
+    field.parentElement?.before(this.#loadState, this.#list.element);
     this.#hide();
     const button = byId("replies-open", HTMLElement);
     button.addEventListener("click", () => (this.#list.selected ? this.#hide() : this.#open()));
@@ -89,7 +88,7 @@ export class ReplyPicker {
 
   async edit() {
     await this.#openEditor();
-    this.#isLoaded = false;
+    this.#saved.close();
     this.#field.focus();
     const { selectionStart, selectionEnd } = this.#field;
     this.#field.setSelectionRange(0, 0); // reset the caret, or typing has no effect
@@ -124,8 +123,8 @@ export class ReplyPicker {
     if (SLASH.test(value)) return this.#onInput();
     this.#search = { before: value.slice(0, selectionStart), after: value.slice(selectionEnd), value, query: "" };
     this.#isEnterPending = false;
-    if (this.#isLoaded) this.#applyFilter();
-    this.#reload();
+    this.#applyFilter();
+    this.#saved.open("");
   }
 
   /** Sending, or opening another conversation, replaces the text without an event. */
@@ -144,23 +143,34 @@ export class ReplyPicker {
   #onInput() {
     this.#isEnterPending = false;
     this.#updateSearch();
-    this.#applyFilter();
     const text = this.#field.value;
-    if (!this.#isLoaded && TRAILING_SEARCH.test(text)) this.#load();
-    if (SLASH.test(text) && (text.length === 1 || !this.#isLoaded)) this.#reload();
+    // An empty list may be outdated, and Enter would then send the search text.
+    if (SLASH.test(text) && text.length === 1 && this.#replies.length === 0) this.#saved.close();
+    this.#applyFilter();
+    const isFirstSearch = this.#saved.key === null && (SLASH.test(text) || TRAILING_SEARCH.test(text));
+    if (isFirstSearch || (SLASH.test(text) && text.length === 1)) this.#saved.open("");
   }
 
-  async #reload() {
-    this.#isLoading = true;
-    await this.#load();
-    this.#isLoading = false;
+  get #replies() {
+    return this.#saved.data ?? [];
+  }
+
+  get #isSearching() {
+    return this.#search !== null || SLASH.test(this.#field.value);
+  }
+
+  #onLoaded() {
+    if (document.activeElement !== this.#field) return;
+    const shouldChoose = this.#isEnterPending;
+    this.#isEnterPending = false;
     this.#applyFilter();
-    const { selected } = this.#list;
-    if (this.#isEnterPending && this.#isLoaded && selected) this.#choose(selected);
+    if (shouldChoose && this.#list.selected) this.#choose(this.#list.selected);
   }
 
   #applyFilter() {
-    if (!this.#search && !SLASH.test(this.#field.value)) return this.#hide();
+    if (!this.#isSearching) return this.#hide();
+    showLoadState(this.#loadState, this.#saved, t("replies.title"));
+    if (this.#saved.state !== "loaded") return;
     const query = (this.#search?.query ?? this.#field.value.slice(1)).trim();
     const matches = makeMatcher(query);
     const matchesName = (/** @type {Reply} */ { name, titles }) => matches(name, ...Object.values(titles));
@@ -183,15 +193,6 @@ export class ReplyPicker {
     return { name, language, text: texts[language] ?? "", isSuggested: suggested !== undefined };
   }
 
-  async #load() {
-    try {
-      this.#replies = await this.#api.replies();
-      this.#isLoaded = true;
-    } catch (error) {
-      rethrowUnexpected(error);
-    }
-  }
-
   /** @param {Reply[]} replies */
   #show(replies) {
     const options = replies.map((reply) => {
@@ -201,14 +202,16 @@ export class ReplyPicker {
       const label = make("span", "reply-option", name, make("span", "", make("bdi", "", sample)));
       return { key: `reply ${reply.name}`, label, reply };
     });
-    const hasNoReplies = this.#isLoaded && this.#replies.length === 0;
+    const hasNoReplies = this.#replies.length === 0;
     const label = t(hasNoReplies ? "replies.none" : "replies.edit");
     this.#list.show([...options, { key: "edit", label }]);
   }
 
   #hide() {
+    this.#isEnterPending = false;
     this.#search = null;
     this.#list.show([]);
+    showLoadState(this.#loadState, LOADED, "");
   }
 
   #removeQuery() {
@@ -224,12 +227,13 @@ export class ReplyPicker {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     if (this.#isComposing(event)) return;
-    if (this.#isLoading && event.key === "Enter" && this.#replies.length === 0) {
+    if (event.key === "Enter" && this.#isSearching && this.#saved.key !== null && this.#saved.state !== "loaded") {
       this.#isEnterPending = true;
       event.preventDefault();
       return event.stopImmediatePropagation(); // do not send the filter text
     }
     const { selected } = this.#list;
+    if (selected === null && event.key === "Escape") this.#hide(); // it may still be loading
     if (selected === null) return;
     if (event.key === "Tab") this.#choose(selected);
     else if (event.key === "Escape") this.#hide();

@@ -28,8 +28,8 @@ export async function editReplies(api, account) {
   const dialog = Object.assign(make("dialog", "reply-dialog", head, editor.element), { id: "reply-editor" });
   const closed = openDialog(setAriaLabel(dialog, t("pages.replies")));
   openEditor = editor;
-  await editor.load();
-  editor.focus();
+  editor.load().then(() => editor.focus());
   await closed;
+  editor.close();
   if (openEditor === editor) openEditor = null;
 }

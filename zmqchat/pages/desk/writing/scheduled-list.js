@@ -9,23 +9,22 @@
  */
 
 import { api, desk, observers } from "../../chat/session.js";
-import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { describeError } from "../../net/failures.js";
+import { LOADED, showLoadState } from "../../net/load-state.js";
+import { Resource } from "../../net/resource.js";
 import { KEY } from "../../client/protocol.js";
-import { Refused } from "../../client/rest.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t, watchLanguage } from "../../ui/i18n.js";
-import { chat, delivery, isReadOnly, lists, ownMessages, renderers, reportErrors, rowSources } from "../components.js";
+import { chat, delivery, isReadOnly, lists, noteForm, ownMessages, renderers, reportErrors, rowSources } from "../components.js";
 import { plainText } from "../../chat/formatting/parse.js";
 import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
-import { describeLetter, makeHeldRow, offerUndo, restoreLetter } from "./letter/held.js";
+import { describeLetter, makeHeldRow, offerUndo } from "./letter/held.js";
 import { letters } from "./letter/open-letter.js";
-
-const PATH = "/api/messages/scheduled";
+import { activatePendingList, restoreIfFree } from "./pending-list.js";
 
 const formatTime = dateFormatter({ month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
 
@@ -44,8 +43,8 @@ const isHeld = (/** @type {ScheduledMessage} */ { letter }) => letter?.later ===
 const isAnswer = (/** @type {ScheduledMessage} */ { letter }) => !letter || letter.kind === "answer";
 
 class ScheduledList {
-  /** @type {ScheduledMessage[]} the messages of all conversations, earliest first */
-  #messages = [];
+  #messages = new Resource(fetchScheduled, () => this.#onLoaded());
+  #loadState = make("div");
   /**
    * @type {Set<string>} ids of delivered or cancelled messages, which a late response must not
    *   restore
@@ -53,7 +52,6 @@ class ScheduledList {
   #finished = new Set();
   /** @type {Set<string>} ids of messages whose receiver has written again since */
   #overtaken = new Set();
-  #loader = new CoalescedLoad(() => this.load());
   /** @type {KeyedList<ScheduledMessage>} */
   #rows = new KeyedList(byId("scheduled", HTMLElement), {
     getKey: ({ clientId }) => clientId,
@@ -63,6 +61,9 @@ class ScheduledList {
 
   constructor() {
     if (isReadOnly) return;
+    byId("scheduled", HTMLElement).before(this.#loadState);
+    activatePendingList();
+    this.#followPendingTexts();
     rowSources.push(() => {
       const held = this.#pending.filter((one) => isHeld(one) && one.receiver === chat.name);
       return held.map((one) => makeHeldRow(one, (id) => this.cancel(id)));
@@ -71,44 +72,72 @@ class ScheduledList {
     watchLanguage(() => this.#render());
     observers.push({
       onEvent: ({ key, data }) => {
-        if (key === KEY.WELCOME || key === KEY.ERASED) this.reload();
+        if ((key === KEY.WELCOME && this.#messages.key === null) || key === KEY.ERASED) this.reload();
         else if (key === KEY.CASE && data.entry?.reason === "held") this.reload();
         else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.reload();
         else if (key === KEY.MESSAGE) this.#onMessage(data);
       },
     });
-    // No event reports messages that were scheduled in another tab or on another device.
+    // No event reports messages that were scheduled on another device.
     document.addEventListener("visibilitychange", () => document.hidden || this.reload());
   }
 
-  reload() {
-    reportErrors(this.#loader.request());
+  /** Reload when any tab has finished scheduling or cancelling a message. */
+  #followPendingTexts() {
+    const { pending } = noteForm;
+    const listRunning = () =>
+      pending.all.filter(({ kind, isReturned }) => kind !== "note" && !isReturned).map(({ message }) => message.clientId);
+    let running = listRunning();
+    pending.watchers.add(() => {
+      const before = running;
+      running = listRunning();
+      if (before.some((clientId) => !running.includes(clientId))) this.reload();
+      this.#render();
+    });
   }
 
-  /** @param {string} clientId an e-mail to undo; return whether it is a draft again */
+  reload() {
+    if (!isReadOnly) this.#messages.open("");
+  }
+
+  /** Load once, for a caller that cannot wait for retries. */
+  async load() {
+    this.#messages.set("", await fetchScheduled());
+  }
+
+  /** @param {Omit<ScheduledMessage, "dueAt"> & {deliverAt: number}} message */
+  async add(message) {
+    const { clientId, receiver } = message;
+    ownMessages.onSending({ clientId });
+    const { response, refusal } = await noteForm.pending.submit({ kind: "schedule", conversation: receiver, message });
+    if (refusal) showError(describeError(refusal));
+    restoreIfFree(clientId);
+    const dueAt = response?.data.dueAt;
+    const others = this.#messages.data?.filter((one) => one.clientId !== clientId);
+    if (dueAt && others) this.#messages.set("", [...others, { ...message, dueAt }]);
+  }
+
+  /** @param {string} clientId return whether its author has the text back */
   async cancel(clientId) {
     const message = this.#pending.find((one) => one.clientId === clientId);
-    if (!message) showError(t("letter.too_late"));
-    return message !== undefined && this.#runAction(message, "cancel");
+    if (!message) {
+      showError(t("letter.too_late"));
+      return false;
+    }
+    const { response, refusal } = await noteForm.pending.submit({ kind: "cancel", conversation: message.receiver, message });
+    if (refusal) showError(message.letter && refusal.code === "delivered" ? t("letter.too_late") : describeError(refusal));
+    if (!response) return false;
+    this.#markFinished(clientId);
+    restoreIfFree(clientId);
+    return true;
   }
 
-  async load() {
-    /** @type {ScheduledMessage[]} */
-    const messages = [];
-    for (let hasMore = true; hasMore; ) {
-      const after = messages[messages.length - 1]?.clientId;
-      const page = await api.request({ path: PATH, query: { sender: desk, after } });
-      messages.push(...page.data);
-      hasMore = page.hasMore;
-    }
+  #onLoaded() {
     // Register the messages as our own, so that their delivery does not trigger a warning.
-    for (const { clientId, letter } of messages) {
+    for (const { clientId, letter } of this.#messages.data ?? []) {
       ownMessages.onSending({ clientId });
       letter?.files.forEach((_file, index) => ownMessages.onSending({ clientId: `${clientId}.${index + 1}` }));
     }
-    this.#messages = messages
-      .filter(({ dueAt, answeredByColleague }) => dueAt || answeredByColleague) // not those that programs hold
-      .sort((left, right) => (Date.parse(left.dueAt) || 0) - (Date.parse(right.dueAt) || 0));
     this.#onChanged();
   }
 
@@ -124,13 +153,16 @@ class ScheduledList {
 
   /** @param {string} clientId */
   #markFinished(clientId) {
-    if (!this.#messages.some((message) => message.clientId === clientId)) return;
+    if (!this.#messages.data?.some((message) => message.clientId === clientId)) return;
     this.#finished.add(clientId);
     this.#onChanged();
   }
 
   get #pending() {
-    return this.#messages.filter(({ clientId }) => !this.#finished.has(clientId));
+    return (this.#messages.data ?? [])
+      .filter(({ clientId }) => !this.#finished.has(clientId))
+      .filter(({ dueAt, answeredByColleague }) => dueAt || answeredByColleague) // not those that programs hold
+      .sort((left, right) => (Date.parse(left.dueAt) || 0) - (Date.parse(right.dueAt) || 0));
   }
 
   #onChanged() {
@@ -146,7 +178,9 @@ class ScheduledList {
   #render() {
     // A new e-mail has no conversation yet, so it is listed while none is open.
     const here = this.#pending.filter(({ receiver, letter }) => chat.name === (letter?.kind === "new" ? null : receiver));
-    this.#rows.show(here.filter((one) => !isHeld(one) || chat.name === null));
+    const settled = here.filter(({ clientId }) => !noteForm.pending.stored.find(clientId));
+    this.#rows.show(settled.filter((one) => !isHeld(one) || chat.name === null));
+    showLoadState(this.#loadState, this.#messages.error ? this.#messages : LOADED, t("schedule.list"));
     offerUndo(this.#pending.filter(isHeld), (id) => this.cancel(id));
   }
 
@@ -154,39 +188,41 @@ class ScheduledList {
   #makeRow(message) {
     const text = make("bdi", "", plainText(message));
     text.title = plainText(message, true);
-    const buttons = ["deliver", "cancel"].map((act) => {
+    const buttons = [() => this.#deliver(message), () => this.cancel(message.clientId)].map((run) => {
       const button = make("button", "quiet");
       // The second click of a double click could hit the next row.
-      button.addEventListener("click", ({ detail }) => detail > 1 || this.#runAction(message, act));
+      button.addEventListener("click", ({ detail }) => detail > 1 || run());
       return button;
     });
     return make("li", "", make("span", "quote", make("strong"), text), ...buttons);
   }
 
-  /**
-   * Deliver a message now, or cancel it and return its text and quote to the draft.
-   * @param {ScheduledMessage} message
-   * @param {string} act "deliver" or "cancel"
-   */
-  async #runAction(message, act) {
-    const { clientId, receiver, letter } = message;
+  /** @param {ScheduledMessage} message */
+  async #deliver({ clientId, receiver }) {
     try {
-      const path = `${PATH}/${encodeURIComponent(clientId)}`;
-      await api.request({ path, body: { act, sender: desk } });
+      await api.changes.send("/api/messages/scheduled/{clientId}", {
+        params: { clientId },
+        body: { act: "deliver", sender: desk },
+        repeat: "safe",
+      });
     } catch (error) {
-      const hasLeft = letter && error instanceof Refused && error.code === "delivered";
-      showError(hasLeft ? t("letter.too_late") : describeError(error));
-      this.reload();
-      return false;
+      showError(describeError(error));
+      return this.reload();
     }
-    const shouldRestore = act === "cancel" && !this.#finished.has(clientId);
-    this.#finished.add(clientId);
-    this.#onChanged();
-    if (shouldRestore && letter) restoreLetter(message);
-    else if (shouldRestore) chat.restoreDraft(receiver, message);
-    else if (chat.name === receiver) chat.composer.focus();
-    return true;
+    this.#markFinished(clientId);
+    if (chat.name === receiver) chat.composer.focus();
   }
+}
+
+async function fetchScheduled() {
+  /** @type {ScheduledMessage[]} */
+  const messages = [];
+  for (let hasMore = true; hasMore; ) {
+    const page = await api.get("/api/messages/scheduled", { query: { sender: desk, after: messages.at(-1)?.clientId } });
+    messages.push(.../** @type {ScheduledMessage[]} */ (/** @type {unknown} */ (page.data)));
+    hasMore = page.hasMore;
+  }
+  return messages;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** The "Send later" panel, which schedules the composer's text. */
 
-import { api, desk } from "../../chat/session.js";
+import { desk } from "../../chat/session.js";
 import { newClientId } from "../../client/client-id.js";
 import { toWellFormed } from "../../client/protocol.js";
 import { serverNow } from "../../client/clock.js";
@@ -15,15 +15,12 @@ import { takeReplyRoute } from "../mail/threads.js";
 import { letters } from "./letter/open-letter.js";
 import { checkLetter, postLetter } from "./letter/sending.js";
 import { maySendOnRoute } from "./route-guard.js";
+import { getScheduled } from "./scheduled-list.js";
 
 const MAX_DELAY_MS = 365 * 24 * 3_600_000;
 
-/**
- * @param {HTMLElement} anchor
- * @param {() => void} onAttempt called after every request, because even one that timed out may
- *   have succeeded
- */
-export async function openSendLaterPanel(anchor, onAttempt) {
+/** @param {HTMLElement} anchor */
+export async function openSendLaterPanel(anchor) {
   if (chat.composer.letter && !(await checkLetter())) return;
   if (chat.composer.hasFiles && !chat.composer.letter) return showError(t("schedule.no_files"));
   if (!chat.composer.hasContent) return showError(t("schedule.empty"));
@@ -59,14 +56,15 @@ export async function openSendLaterPanel(anchor, onAttempt) {
       panel.showError(problem);
       return null;
     },
-    submit: (time) => schedule(time).finally(onAttempt),
+    submit: schedule,
   });
   setText(panel.button, t("schedule.confirm"));
 }
 
 /** Return a function that schedules the current draft. Calling it again creates no duplicate. */
 function makeScheduler() {
-  const { name: receiver, composer, replyBar } = chat;
+  const { composer, replyBar } = chat;
+  const receiver = chat.name ?? "";
   const { text } = composer;
   const msg = toWellFormed(text).trimEnd();
   const message = { msg, sender: desk, receiver, clientId: newClientId(), replyTo: replyBar.seq };
@@ -74,7 +72,7 @@ function makeScheduler() {
   return async (/** @type {number} */ deliverAt) => {
     if (chat.name === receiver && composer.letter) return void (await postLetter({ deliverAt, holdIfAnswered: !chat.borrower }));
     const body = { ...message, ...flags, deliverAt, holdIfAnswered: true, replyRoute: takeReplyRoute() };
-    await api.request({ path: "/api/messages", body });
+    getScheduled().add(body);
     if (chat.name !== receiver || composer.text !== text) return;
     replyBar.set(undefined);
     composer.replaceText("");

@@ -1,13 +1,14 @@
 /**
  * The line of suggested replies above the composer. It also reports which replies were sent, so
- * that suggestions improve. Failed requests are ignored: the desk works without them.
+ * that suggestions improve. Failures are not shown: the desk works without suggestions.
  *
  * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {{name: string, title: string, text: string, language: string, seq: number}} Suggestion
  */
 
-import { conversationPath } from "../../client/chat-api.js";
 import { rethrowUnexpected } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
+import { fetchReplies } from "../../shell/replies/library.js";
 import { button } from "../../shell/forms/parts.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -26,6 +27,11 @@ export class Suggestions {
   /** @type {Message | undefined} the customer's message that the suggestions answer */
   #question;
   #state = "";
+  /** @type {Resource<Suggestion[]>} */
+  #suggested = new Resource(
+    (conversation) => this.#fetch(conversation),
+    () => this.#show(this.#suggested.data ?? []),
+  );
   /** @type {number | undefined} */
   #timer;
   #hasReplies = false;
@@ -45,6 +51,7 @@ export class Suggestions {
     byId("suggested", HTMLElement).addEventListener("mousedown", (event) => event.preventDefault());
     byId("suggested-none", HTMLElement).addEventListener("click", () => {
       if (this.#question) this.#report(this.#question.conversation, { act: "none", seq: this.all[0]?.seq });
+      this.#suggested.close();
       this.#show([]);
       onDismissed();
     });
@@ -60,6 +67,7 @@ export class Suggestions {
     const state = JSON.stringify([question?.id, question?.msg, standing.at(-1)?.id]);
     if (state === this.#state) return;
     [this.#state, this.#question] = [state, question];
+    this.#suggested.close();
     this.#show([]);
     this.#loadSoon();
   }
@@ -96,19 +104,17 @@ export class Suggestions {
 
   #loadSoon() {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#load().catch(rethrowUnexpected), DELAY_MS);
+    this.#timer = setTimeout(() => this.#suggested.open(this.#question?.conversation ?? null), DELAY_MS);
   }
 
-  async #load() {
-    const [question, state] = [this.#question, this.#state];
-    if (!question) return;
+  /** @param {string} user */
+  async #fetch(user) {
     if (!this.#hasReplies && performance.now() - this.#checkedAt > NO_REPLIES_MS) {
-      this.#hasReplies = (await this.#api.replies()).length > 0;
+      this.#hasReplies = (await fetchReplies(this.#api)).length > 0;
       this.#checkedAt = performance.now();
     }
-    if (!this.#hasReplies) return;
-    const { data } = await this.#api.request({ path: `${conversationPath(question.conversation)}/suggestions` });
-    if (state === this.#state) this.#show(data);
+    if (!this.#hasReplies) return [];
+    return (await this.#api.get("/api/conversations/{user}/suggestions", { params: { user } })).data;
   }
 
   /** @param {Suggestion[]} suggestions */
@@ -130,10 +136,11 @@ export class Suggestions {
 
   /**
    * @param {string} conversation
-   * @param {object} body
+   * @param {ApiSchemas["SuggestionFeedback"]} body
    */
   #report(conversation, body) {
-    this.#api.request({ path: `${conversationPath(conversation)}/suggestions`, body }).catch(rethrowUnexpected);
+    this.#api.changes.send("/api/conversations/{user}/suggestions", { params: { user: conversation }, body, repeat: "never", isBackground: true })
+      .catch(rethrowUnexpected);
   }
 }
 

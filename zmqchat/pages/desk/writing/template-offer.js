@@ -5,7 +5,6 @@
  */
 
 import { api } from "../../chat/session.js";
-import { conversationPath } from "../../client/chat-api.js";
 import { describeError } from "../../net/failures.js";
 import { rethrowUnexpected } from "../../client/rest.js";
 import { byId, setText } from "../../ui/dom.js";
@@ -28,7 +27,10 @@ async function send(conversation) {
   chat.composer.focus();
   button.disabled = true;
   try {
-    await api.request({ path: `${conversationPath(conversation)}/template`, body: {} });
+    await api.changes.send("/api/conversations/{user}/template", {
+      params: { user: conversation },
+      repeat: "never",
+    });
     await delivery.reload(conversation);
   } catch (error) {
     rethrowUnexpected(error);

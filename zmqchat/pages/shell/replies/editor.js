@@ -5,9 +5,10 @@
 
 import { newClientId } from "../../client/client-id.js";
 import { rethrowUnexpected } from "../../client/rest.js";
+import { showLoadState } from "../../net/load-state.js";
 import { icon, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { button, externalLink, liveRegion } from "../forms/parts.js";
+import { button, externalLink } from "../forms/parts.js";
 import { importReplies } from "./csv-import.js";
 import { ReplyForm } from "./form.js";
 import { ReplyList } from "./list.js";
@@ -15,11 +16,10 @@ import { showProblemOf } from "./problems.js";
 import { makeBanner, Proposals } from "./proposals.js";
 
 export class ReplyEditor {
-  #errorLabel = liveRegion("problem", "alert");
-  #retry = Object.assign(button(t("message.retry"), () => this.load()), { hidden: true });
+  #loadState = make("div");
   #banner = make("div", "reply-banner");
   #helpCentre = Object.assign(externalLink(t("replies.help_centre"), "/help"), { hidden: true });
-  #add = Object.assign(button(t("replies.add"), () => this.#choose(newId())), { disabled: true });
+  #add = Object.assign(button(t("replies.add"), () => this.#choose(newClientId())), { disabled: true });
   #library;
   #proposals;
   #list;
@@ -29,18 +29,19 @@ export class ReplyEditor {
   /** @param {import("./library.js").Library} library */
   constructor(library) {
     this.#library = library;
-    this.#proposals = new Proposals(library);
+    this.#proposals = new Proposals(library, () => this.#show());
+    library.onChanged = () => this.#onLoaded();
     this.#list = new ReplyList(library, this.#proposals, (id) => this.#choose(id));
     this.#form = new ReplyForm(library, {
       onChanged: () => this.#show(),
-      onSaved: (previousId) => this.#proposals.dismiss(previousId).then(() => this.#show(), rethrowUnexpected),
+      onSaved: (previousId) => this.#proposals.dismiss(previousId).catch(rethrowUnexpected),
       onRemoved: () => this.#closeDraft(),
     });
     const back = button(t("replies.back"), () => this.#showPane("list"), "quiet");
     back.prepend(icon("back"));
     const detail = make("div", "reply-detail", back, this.#banner, this.#form.element);
     this.#panes = Object.assign(make("div", "reply-panes", this.#list.element, detail), { hidden: true });
-    this.element = make("div", "reply-editor", this.#errorLabel, this.#retry, this.#panes);
+    this.element = make("div", "reply-editor", this.#loadState, this.#panes);
     const startImport = () => importReplies(library.languages[0]).then(() => this.load());
     /** Shown beside the title. */
     this.actions = [this.#helpCentre, ...(library.mayPublish ? [button(t("csv.open"), startImport, "quiet")] : []), this.#add];
@@ -49,16 +50,34 @@ export class ReplyEditor {
 
   /** Load the replies, and continue with a draft if there is one. */
   async load() {
-    this.#retry.hidden = await showProblemOf(this.#errorLabel, () => this.#library.load());
-    if (!this.#retry.hidden) return;
-    this.#panes.hidden = this.#add.disabled = false;
-    this.#open(this.#form.draft.id || (this.#library.draftIds[0] ?? newId()));
+    showLoadState(this.#loadState, this.#library.content, t("pages.replies"));
+    await this.#library.content.open("");
+    if (this.#library.content.state !== "loaded") return;
+    this.#open(this.#form.draft.id);
     this.reloadCustomerTexts();
+  }
+
+  close() {
+    this.#library.content.close();
+    this.#proposals.content.close();
+    this.#form.close();
+  }
+
+  #onLoaded() {
+    const { content, draftIds } = this.#library;
+    showLoadState(this.#loadState, content, t("pages.replies"));
+    if (content.state !== "loaded") return;
+    this.#panes.hidden = this.#add.disabled = false;
+    const { id, version } = this.#form.draft;
+    const isOutdated = (this.#library.find(id)?.version ?? version) !== version;
+    if (id === "") this.#open(draftIds[0] ?? newClientId());
+    else if (isOutdated && !draftIds.includes(id)) this.#open(id);
+    else this.#show();
   }
 
   reloadCustomerTexts() {
     this.#form.reloadExamples();
-    this.#proposals.load().then(() => this.#show());
+    this.#proposals.content.open("");
   }
 
   focus() {
@@ -85,7 +104,7 @@ export class ReplyEditor {
   }
 
   #closeDraft() {
-    this.#open(newId());
+    this.#open(newClientId());
     this.#showPane("list");
   }
 
@@ -107,8 +126,4 @@ export class ReplyEditor {
   async #dismiss(id) {
     if (await showProblemOf(this.#form.errorLabel, () => this.#proposals.dismiss(id))) this.#closeDraft();
   }
-}
-
-function newId() {
-  return `new-${newClientId()}`;
 }

@@ -85,6 +85,10 @@ export class ReplyForm {
     this.#questions.reload();
   }
 
+  close() {
+    this.#questions.close();
+  }
+
   get #reply() {
     return this.#library.find(this.draft.id);
   }
@@ -177,6 +181,7 @@ export class ReplyForm {
       if (draft !== this.draft || !this.#checkComplete()) return;
       if (await this.#send(() => this.#library.save(draft, isPublic))) this.#listeners.onSaved(id);
       else if (draft === this.draft) this.#offerOverwrite(isPublic);
+      if (draft !== this.draft && draft.id === this.draft.id) this.draft = this.#library.openDraft(draft.id);
       this.#show();
       this.#listeners.onChanged();
     }));
@@ -187,7 +192,7 @@ export class ReplyForm {
     this.#clearProblems();
     return showProblemOf(this.errorLabel, () =>
       request().catch(async (error) => {
-        if (error instanceof Refused) await this.#library.load(); // a colleague's change may be the cause
+        if (error instanceof Refused) await this.#library.content.refresh(); // a colleague's change may be the cause
         throw error;
       }),
     );

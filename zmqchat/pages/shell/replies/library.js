@@ -16,20 +16,29 @@
 
 import { Drafts, REPLY_PREFIX } from "../../compose/drafts.js";
 import { hasLeadAccess } from "../../net/account.js";
-import { nullIfNotFound } from "../../client/rest.js";
+import { OutcomeUnknown } from "../../net/changes.js";
+import { Resource } from "../../net/resource.js";
+import { newClientId } from "../../client/client-id.js";
+import { nullIfNotFound, Refused } from "../../client/rest.js";
 import { truncate } from "../../ui/dom.js";
 import { currentLanguage } from "../../ui/i18n.js";
 
 const MAX_NAME_CHARS = 64;
-const TIMEOUT_MS = 20_000;
-const SECTIONS_PATH = "/api/replies/sections";
+export const TIMEOUT_MS = 20_000; // the replies can have megabytes
+const REPLY_KEY = /^[0-9a-f]{32}$/;
+
+/** @param {import("../../net/api.js").Api} api */
+export async function fetchReplies(api) {
+  return /** @type {Reply[]} */ ((await api.get("/api/replies", { timeoutMs: TIMEOUT_MS })).data);
+}
 
 export class Library {
-  /** @type {Reply[]} */
-  replies = [];
-  /** @type {Section[]} */
-  sections = [];
-  #api;
+  onChanged = () => {};
+  /** @type {Resource<{replies: Reply[], sections: Section[]}>} */
+  content = new Resource(
+    () => this.#fetch(),
+    () => this.#onLoaded(),
+  );
   #drafts;
 
   /**
@@ -39,7 +48,7 @@ export class Library {
    *   comes first; only admins can read these settings
    */
   constructor(api, account, { languages = [], sites = [] } = {}) {
-    this.#api = api;
+    this.api = api;
     this.#drafts = new Drafts(account?.user ?? "", REPLY_PREFIX);
     this.mayUpload = account !== null;
     this.mayPublish = account !== null && hasLeadAccess(account);
@@ -47,19 +56,29 @@ export class Library {
     this.sites = sites;
   }
 
-  /**
-   * @param {string} path
-   * @param {object} [body]
-   * @param {Partial<import("../../client/rest.js").RestRequest>} [options]
-   */
-  async request(path, body, options) {
-    return (await this.#api.request({ path, body, timeoutMs: TIMEOUT_MS, ...options })).data;
+  get replies() {
+    return this.content.data?.replies ?? [];
   }
 
-  async load() {
-    const [replies, sections] = await Promise.all([this.#api.replies(), nullIfNotFound(this.request(SECTIONS_PATH))]);
-    this.replies = replies;
-    this.sections = sections ?? [];
+  get sections() {
+    return this.content.data?.sections ?? [];
+  }
+
+  async #fetch() {
+    const [replies, sections] = await Promise.all([fetchReplies(this.api), nullIfNotFound(this.api.get("/api/replies/sections"))]);
+    return { replies, sections: sections?.data ?? [] };
+  }
+
+  #onLoaded() {
+    for (const id of this.draftIds) {
+      if (!this.isChanged(this.openDraft(id))) this.discardDraft(id); // saved, but the response was lost
+    }
+    this.onChanged();
+  }
+
+  /** @param {{replies?: Reply[], sections?: Section[]}} content */
+  #update({ replies = this.replies, sections = this.sections }) {
+    this.content.set("", { replies, sections });
   }
 
   /** The languages of the shop, then those of its replies, by frequency. */
@@ -119,25 +138,59 @@ export class Library {
   async save(draft, isPublic) {
     const [old, sent] = [this.find(draft.id), JSON.stringify(draft.fields)];
     const name = chooseName(draft.fields, old);
-    const change = { ...draft.fields, name, public: isPublic, insteadOf: old?.name, ifVersion: draft.version };
-    const saved = await this.#api.saveReply(change);
-    this.replies = old ? this.replies.map((one) => (one.key === old.key ? saved : one)) : [...this.replies, saved];
-    this.discardDraft(draft.id);
+    const before = { id: draft.id, version: draft.version };
+    // A new reply gets its key first, so that its draft finds it after a lost response.
+    const hasKey = old !== undefined || (draft.version === 0 && REPLY_KEY.test(draft.id));
+    if (!hasKey) this.#moveDraft(draft, { id: newClientId(), version: 0 });
+    const target = { forKey: draft.id, insteadOf: old?.name, ifVersion: draft.version };
+    // A repeat must not include text that is typed in the meantime.
+    const saved = await this.#send({ ...JSON.parse(sent), ...target, name, public: isPublic }).catch((error) => {
+      if (!hasKey && error instanceof Refused) this.#moveDraft(draft, before);
+      throw error;
+    });
+    // The draft may have been opened again since, here or in another tab.
+    if (this.draftIds.includes(draft.id)) draft.fields = this.openDraft(draft.id).fields;
     if (JSON.stringify(draft.fields) === sent) draft.fields = toFields(saved);
-    this.storeDraft(Object.assign(draft, { id: saved.key, version: saved.version }));
+    draft.version = saved.version;
+    const replies = this.replies.map((one) => (one.key === saved.key ? saved : one));
+    this.#update({ replies: replies.includes(saved) ? replies : [...replies, saved] });
+    this.#moveDraft(draft, { id: saved.key, version: saved.version });
+  }
+
+  /**
+   * @param {Draft} draft
+   * @param {{id: string, version: number}} target
+   */
+  #moveDraft(draft, target) {
+    if (target.id !== draft.id) this.discardDraft(draft.id);
+    this.storeDraft(Object.assign(draft, target));
   }
 
   /** @param {Reply} reply */
   async delete({ name, key, version }) {
-    await this.#api.saveReply({ name, texts: {}, ifVersion: version });
-    this.replies = this.replies.filter((reply) => reply.key !== key);
+    await this.#send({ name, texts: {}, forKey: key, ifVersion: version });
     this.discardDraft(key);
+    this.#update({ replies: this.replies.filter((reply) => reply.key !== key) });
   }
 
-  /** @param {Partial<Section> & {position?: number, delete?: boolean}} change */
-  async changeSection(change) {
-    this.sections = await this.request(SECTIONS_PATH, change);
-    if (change.delete) await this.load();
+  /** @param {ApiSchemas["ReplyChange"]} body a node that ignores `forKey` refuses a repeat by its name or version */
+  async #send(body) {
+    const { data } = await this.api.changes.send("/api/replies", { body, repeat: "safe", timeoutMs: TIMEOUT_MS });
+    return /** @type {Reply} */ (data);
+  }
+
+  /** @param {Partial<Section> & {position?: number, delete?: boolean}} body */
+  async changeSection(body) {
+    try {
+      const { data } = await this.api.changes.send("/api/replies/sections", { body, repeat: "never" });
+      this.#update({ sections: data });
+    } catch (error) {
+      if (!(error instanceof OutcomeUnknown) || body.key) throw error;
+      await this.content.refresh();
+      const isAdded = this.sections.some(({ titles }) => JSON.stringify(titles) === JSON.stringify(body.titles));
+      if (!isAdded) throw error;
+    }
+    if (body.delete) await this.content.refresh();
   }
 }
 

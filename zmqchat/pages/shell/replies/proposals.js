@@ -4,27 +4,34 @@
  * @typedef {ApiSchemas["Proposal"] & {isQuestion: boolean}} Proposal
  */
 
-import { rethrowUnexpected } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { button, hint } from "../forms/parts.js";
+import { TIMEOUT_MS } from "./library.js";
 
-const ANSWERS_PATH = "/api/reply-proposals";
-const QUESTIONS_PATH = "/api/unanswered-questions";
 const MAX_LISTED = 3; // of each kind, so that the replies stay in view; the others move up
 
 export class Proposals {
-  /** @type {Proposal[]} */
-  #all = [];
+  /** @type {Resource<Proposal[]>} */
+  content;
   #library;
 
-  /** @param {import("./library.js").Library} library */
-  constructor(library) {
+  /**
+   * @param {import("./library.js").Library} library
+   * @param {() => void} onChanged
+   */
+  constructor(library, onChanged) {
     this.#library = library;
+    this.content = new Resource(() => this.#fetch(), onChanged);
   }
 
-  async load() {
-    this.#all = (await Promise.all([this.#read(false), this.#library.mayPublish ? this.#read(true) : []])).flat();
+  get #all() {
+    return this.content.data ?? [];
+  }
+
+  async #fetch() {
+    return (await Promise.all([this.#read(false), this.#library.mayPublish ? this.#read(true) : []])).flat();
   }
 
   /** @param {string} id */
@@ -57,15 +64,18 @@ export class Proposals {
   async dismiss(id) {
     const proposal = this.find(id);
     if (!proposal) return;
-    await this.#library.request(proposal.isQuestion ? QUESTIONS_PATH : ANSWERS_PATH, { dismiss: proposal.id });
-    this.#all = this.#all.filter((other) => other !== proposal);
+    const { api } = this.#library;
+    const body = { dismiss: proposal.id };
+    if (proposal.isQuestion) await api.changes.send("/api/unanswered-questions", { body, repeat: "safe" });
+    else await api.changes.send("/api/reply-proposals", { body, repeat: "safe" });
+    this.content.set("", this.#all.filter((other) => draftId(other) !== id));
   }
 
   /** @param {boolean} isQuestion */
   async #read(isQuestion) {
-    /** @type {Proposal[]} */
-    const rows = (await this.#library.request(isQuestion ? QUESTIONS_PATH : ANSWERS_PATH).catch(rethrowUnexpected)) ?? [];
-    return rows.map((row) => ({ ...row, isQuestion }));
+    const route = isQuestion ? "/api/unanswered-questions" : "/api/reply-proposals";
+    const { data } = await this.#library.api.get(route, { timeoutMs: TIMEOUT_MS });
+    return data.map((row) => ({ ...row, isQuestion }));
   }
 }
 

@@ -103,12 +103,14 @@ export class Translator {
   async #translate(original, language, signal) {
     if (!original) return { text: "", doubts: [] };
     const body = { text: original, language };
-    const options = { signal, ...MODEL_LIMITS };
-    const { text, unsupported } = await this.#library.request(
-      "/api/assist/translation",
+    const { data } = await this.#library.api.changes.send("/api/assist/translation", {
       body,
-      options,
-    );
+      repeat: "never",
+      isBackground: true, // it stores nothing, and the form shows its progress
+      signal,
+      ...MODEL_LIMITS,
+    });
+    const { text, unsupported } = data;
     const dropped =
       original.match(NAMES_AND_PICTURES)?.filter((part) => !text.includes(part)) ?? [];
     return { text, doubts: [...unsupported, ...dropped] };

@@ -12,8 +12,7 @@ const ADDRESS = /^[^\s@<>,;"]+@[^\s@<>,;"]+\.[^\s@<>,;".]+$/;
 const WITH_NAME = /(?:"[^"]*"\s*|(?:^|[,;])[^@<>;"]*)<([^<>]*)>/g;
 
 async function loadSuggestions() {
-  /** @type {string[]} */
-  const addresses = (await api.request({ path: "/api/letter-recipients" })).data;
+  const addresses = (await api.get("/api/letter-recipients")).data;
   byId("letter-known", HTMLElement).replaceChildren(...addresses.map((one) => new Option("", one)));
 }
 

@@ -24,8 +24,10 @@ let wanted = { key: null, queries: [] };
 let loaded = [];
 
 const loader = new CoalescedLoad(async () => {
-  const [requested, path] = [wanted, "/api/letter-defaults"];
-  const requests = wanted.queries.map((query) => nullIfNotFound(api.request({ path, query })));
+  const requested = wanted;
+  const requests = wanted.queries.map((query) =>
+    nullIfNotFound(api.get("/api/letter-defaults", { query })),
+  );
   const responses = await Promise.all(requests);
   if (requested === wanted) loaded = responses.flatMap((response) => response?.data ?? []);
   render();

@@ -105,9 +105,9 @@ export async function postLetter(later) {
     const files = await finishUploads(key);
     const clientId = getClientId(key, msg);
     ownMessages.onSending({ clientId });
-    const { data } = await api.request({
-      path: "/api/letters",
+    const { data } = await api.changes.send("/api/letters", {
       body: { ...fields, files, clientId },
+      repeat: "never", // a repeat that arrives after "Undo" would send the e-mail
     });
     clearLetter(key);
     if (key === letters.openKey) resetParts();

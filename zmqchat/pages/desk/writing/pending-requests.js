@@ -1,0 +1,58 @@
+/** Connects an agent's pending texts to the nodes and to the browser's other tabs. */
+
+import { desk, observers } from "../../chat/session.js";
+import { KEY } from "../../client/protocol.js";
+import { PendingTexts, PendingTextStorage } from "../../compose/pending-texts.js";
+import { browserStorage } from "../../ui/browser/storage.js";
+import { conversationErased } from "../state/signals.js";
+
+const TAKE_OVER_MS = 5000; // the tab that started a request may have been closed
+
+/**
+ * @param {string} user
+ * @param {import("../../net/api.js").Api} api
+ */
+export function openPendingTexts(user, api) {
+  const stored = new PendingTextStorage(user, browserStorage);
+  const pending = new PendingTexts(stored, (text, signal) => send(api, text, signal));
+  /** @type {number | undefined} */
+  let timer;
+  addEventListener("storage", ({ key }) => {
+    if (!key?.startsWith(stored.prefix)) return;
+    pending.onChanged();
+    clearTimeout(timer);
+    timer = setTimeout(() => pending.resume(), TAKE_OVER_MS);
+  });
+  observers.push({
+    onEvent: ({ key }) => {
+      if (key === KEY.WELCOME) pending.resume();
+    },
+  });
+  conversationErased.subscribe((name) => pending.forget(name));
+  return pending;
+}
+
+/**
+ * @param {import("../../net/api.js").Api} api
+ * @param {import("../../compose/pending-texts.js").PendingText} text
+ * @param {AbortSignal} signal
+ */
+function send(api, { kind, conversation, message }, signal) {
+  if (kind === "note") {
+    return api.changes.send("/api/conversations/{user}/entries", {
+      params: { user: conversation },
+      body: message,
+      repeat: "until-done",
+      signal,
+    });
+  }
+  if (kind === "schedule") {
+    return api.changes.send("/api/messages", { body: message, repeat: "until-done", signal });
+  }
+  return api.changes.send("/api/messages/scheduled/{clientId}", {
+    params: { clientId: message.clientId },
+    body: { act: "cancel", sender: desk },
+    repeat: "until-done",
+    signal,
+  });
+}
