@@ -74,7 +74,7 @@ export class ChatApi {
    * @returns {Promise<Identity>}
    */
   async renewIdentity(displayName) {
-    return (await this.request({ path: "/api/identity", body: { displayName } })).data;
+    return (await this.requestAnyNode({ path: "/api/identity", body: { displayName } })).data;
   }
 
   /**
@@ -136,8 +136,14 @@ export class ChatApi {
     return this.withCredentials((node, auth) => download(node, auth, path));
   }
 
-  /** @param {RestRequest} request */
+  /** @param {Omit<RestRequest, "body">} request a load */
   request(request) {
+    if ("body" in request) throw new Error(`${request.path}: a change must use changes.send`);
+    return this.requestAnyNode(request);
+  }
+
+  /** @param {RestRequest} request one that does no harm if several nodes receive it */
+  requestAnyNode(request) {
     return this.withCredentials((node, auth) => sendOnce(node, request, auth), request.signal);
   }
 

@@ -71,18 +71,6 @@ export async function signOut(xsrf) {
 }
 
 /**
- * Send a POST request with the current cookie, which may be newer than the page.
- * @param {string} path
- * @param {object} body
- * @returns {Promise<string>} the account that made the request
- */
-export async function postSignedIn(path, body) {
-  const { user, xsrf } = await currentAccount();
-  await requestOwnNode({ path, body }, { "X-XSRF-Token": xsrf });
-  return user;
-}
-
-/**
  * Redirect to the sign-in page, which later redirects back. Replaces the history entry, so that the
  * Back button cannot reveal this page.
  * @param {SignOutReason} [reason]

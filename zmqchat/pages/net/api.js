@@ -3,8 +3,6 @@
  *
  * @typedef {import("../client/protocol.js").Head} Head
  * @typedef {import("../client/protocol.js").Names} Names
- * @typedef {import("../client/protocol.js").Case} Case
- * @typedef {import("../client/protocol.js").CaseEntry} CaseEntry
  * @typedef {import("../client/protocol.js").Colleague} Colleague
  * @typedef {import("../client/protocol.js").Identity} Identity
  *
@@ -25,11 +23,10 @@
  * @property {number} version
  */
 
-import { storeAddressProof } from "./address-proof.js";
 import { Changes } from "./changes.js";
 import { refreshAll } from "./resource.js";
 import { fillRoute } from "./routes.js";
-import { ChatApi, conversationPath } from "../client/chat-api.js";
+import { ChatApi } from "../client/chat-api.js";
 import { Unreachable, sendRequest } from "../client/rest.js";
 
 const LIST_PAGE_SIZE = 500;
@@ -69,29 +66,6 @@ export class Api extends ChatApi {
    */
   async getContactStatus(user) {
     return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;
-  }
-
-  /**
-   * Update the customer's own details.
-   * @param {string} user
-   * @param {object} body
-   * @returns {Promise<{email: string, unsubscribed?: boolean, ignored?: string[]}>} the e-mail
-   *   address on record (or ""), and the reason for each ignored field
-   */
-  async updateCustomer(user, body) {
-    const path = `/api/customers/${encodeURIComponent(user)}`;
-    const request = "email" in body ? { body: { ...body, prove: true }, keepalive: true } : { body };
-    const { data } = await this.request({ path, ...request });
-    if (data.addressProof) storeAddressProof(data.addressProof);
-    return data;
-  }
-
-  /**
-   * @param {string} user
-   * @returns {Promise<import("../client/protocol.js").Details>}
-   */
-  async getCustomer(user) {
-    return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}` })).data;
   }
 
   /** @param {string} agent a display name */
@@ -157,48 +131,9 @@ export class Api extends ChatApi {
     return { ...result, heads: result.data };
   }
 
-  /**
-   * Take, assign, close or reopen a case.
-   * @param {string} conversation
-   * @param {{act: string, to?: string, team?: string, seen: string | null, seq?: number}} body
-   *   The field `act` names the action. The fields `seen` and `seq` hold the assignee and the
-   *   newest message as this page last saw them.
-   * @returns {Promise<{case: Case, entry: CaseEntry}>}
-   */
-  async updateCase(conversation, body) {
-    return (await this.request({ path: `${conversationPath(conversation)}/case`, body })).data;
-  }
-
-  /**
-   * @param {string} conversation
-   * @param {{msg: string, clientId: string}} body
-   * @returns {Promise<{case: Case, entry: CaseEntry}>}
-   */
-  async addNote(conversation, body) {
-    return (await this.request({ path: `${conversationPath(conversation)}/entries`, body })).data;
-  }
-
-  /**
-   * @param {string} conversation
-   * @returns {Promise<{entries: CaseEntry[], case: Case | null, needsAnswer?: boolean}>} oldest first
-   */
-  async listEntries(conversation) {
-    const result = await this.request({ path: `${conversationPath(conversation)}/entries` });
-    return { entries: result.data, case: result.case, needsAnswer: result.needsAnswer };
-  }
-
   /** @returns {Promise<Reply[]>} the saved replies, sorted by name */
   async replies() {
     return (await this.request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data;
-  }
-
-  /**
-   * Save a reply, or delete it if it has no text.
-   * @param {Partial<Reply> & {insteadOf?: string, ifVersion?: number}} reply to rename it, put its old
-   *   name in `insteadOf`
-   */
-  async saveReply(reply) {
-    return (await this.request({ path: "/api/replies", body: reply, timeoutMs: REPLIES_TIMEOUT_MS })).data;
   }
 
   /** @returns {Promise<Colleague[]>} all team members */
@@ -206,34 +141,9 @@ export class Api extends ChatApi {
     return (await this.request({ path: "/api/team" })).data;
   }
 
-  /** @returns {Promise<{agents: import("../client/protocol.js").AgentWorkload[]}>} */
-  async workload() {
-    return (await this.request({ path: "/api/workload" })).data;
-  }
-
   /** @returns {Promise<import("../client/protocol.js").TeamInfo[]>} */
   async teams() {
     return (await this.request({ path: "/api/teams" })).data.teams;
-  }
-
-  /** @returns {Promise<import("../client/protocol.js").BellItem[]>} newest first */
-  async listNotifications() {
-    return (await this.request({ path: "/api/notifications" })).data;
-  }
-
-  /** @param {number[]} entries the notifications' entry ids */
-  async markNotificationsRead(entries) {
-    await this.request({ path: "/api/notifications/read", body: { entries } });
-  }
-
-  /** @param {boolean} away whether this agent is away */
-  async setAway(away) {
-    await this.request({ path: "/api/team", body: { away } });
-  }
-
-  /** @returns {Promise<boolean>} whether the agent is now away; false if active in another tab */
-  async reportIdle() {
-    return (await this.request({ path: "/api/team", body: { away: true, idle: true } })).data.away;
   }
 
   /**

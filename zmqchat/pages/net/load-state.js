@@ -26,7 +26,7 @@ let failureRegion;
  * @param {string} whatIsMissing a translated heading
  */
 export function showLoadState(element, { state, error }, whatIsMissing) {
-  failureRegion ??= addLiveRegion("unseen load-failures");
+  failureRegion ??= addLiveRegion("unseen", "load-failures");
   const hadFailed = element.dataset.loadState === "failed";
   element.dataset.loadState = state;
   if (state === "loaded") {
@@ -70,9 +70,9 @@ function describeMissing(whatIsMissing, error) {
   return `${t("files.load_failed", { reason: whatIsMissing })} · ${outlook}`;
 }
 
-/** @param {string} className */
-function addLiveRegion(className) {
-  const region = make("div", className);
+/** @param {string[]} classNames */
+function addLiveRegion(...classNames) {
+  const region = make("div", classNames.join(" "));
   region.setAttribute("aria-live", "polite");
   return document.body.appendChild(region);
 }

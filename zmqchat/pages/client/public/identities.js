@@ -107,7 +107,7 @@ export class Identities {
     if (!guest) return;
     this.#api.credentials.setBearerToken(guest.token);
     const path = `${conversationPath(guest.user)}/signed-in`;
-    this.#api.request({ path, body: {} }).catch(rethrowUnexpected); // the next start tries again
+    this.#api.requestAnyNode({ path, body: {} }).catch(rethrowUnexpected); // the next start tries again
   }
 
   /** @param {Guest | null} rejected the stored guest, whom the new one replaces */

@@ -88,7 +88,7 @@ export function openAssignPanel(options) {
   list.element.addEventListener("mousedown", () => (isPressed = true));
   Promise.all([api.get("/api/workload"), team.reload(), directory?.reload()]).then(
     ([{ data }]) => {
-      workload = data.agents;
+      workload = /** @type {typeof workload} */ (data.agents);
       if (!isPressed) render(list.selected?.key);
     },
     (error) => {
