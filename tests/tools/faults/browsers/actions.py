@@ -5,10 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple
 
-from tests.pages.settings.forms import box
 from tests.tools.faults.browsers.tabs import AGENTS, Tab
-
-SCHEDULED = "Later:"
 
 
 class Step(NamedTuple):
@@ -27,12 +24,8 @@ class Step(NamedTuple):
 
 
 def _append(tab: Tab, selector: str, text: str) -> None:
-    field = tab.page.locator(f"{selector}:visible").first
-    if SCHEDULED in field.input_value():
-        field.fill(text)  # sending a text that is still being scheduled would be the user's mistake
-    else:
-        field.press("Control+End")
-        tab.page.keyboard.insert_text(f" {text}")
+    tab.page.locator(f"{selector}:visible").first.press("Control+End")
+    tab.page.keyboard.insert_text(f" {text}")
 
 
 def _write(tab: Tab, text: str, *, is_note: bool = False) -> None:
@@ -75,7 +68,7 @@ def attach(step: Step) -> None:
 
 def schedule(step: Step) -> None:
     page = step.tab.page
-    _write(step.tab, f"{SCHEDULED} {step.mark}")
+    draft(step)
     for _ in range(2):  # the first attempt may only show a warning
         if not step.tab.has("#later-panel[open]"):
             page.click("#send-more")
@@ -137,7 +130,7 @@ def _save_reply(step: Step) -> None:
 
 
 def edit_setting(step: Step) -> None:
-    field = box(step.tab.page, "Name")
+    field = step.tab.page.get_by_role("textbox", name="Name", exact=True)
     field.fill(step.mark)
     field.press("Enter")
 

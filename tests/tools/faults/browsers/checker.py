@@ -93,9 +93,9 @@ def _find_problems(
         yield "duplicated"
     if copies and "submitted" not in events:
         yield "never sent"
-    if copies or "cancelled" in events:
+    if copies:
         return
-    if "shown" in events:
+    if "shown" in events and "cancelled" not in events:
         yield "lost"
     elif "discarded" not in events and not _is_retained(origin, state):
         yield "vanished"

@@ -117,13 +117,13 @@
 
   /** From the start of a run, each customer has a message, and there is a saved reply. */
   function findFalseEmpties() {
-    const isOpen = all("#composer:not([hidden])").length > 0;
+    const shows = (selector) =>
+      all(selector).some((one) => one.textContent && one.checkVisibility());
     const claims = {
       "Waiting 0": !hasList && text("#waiting-count") === "0",
       "All 0": text("#all-count") === "0",
-      "no messages":
-        isOpen && all("#log[aria-busy=false][data-load-state=loaded]:not(:has(li))").length > 0,
-      "no replies": all(".reply-rows .empty").some((one) => one.checkVisibility()),
+      "no messages": shows("#log > .empty"),
+      "no replies": shows(".reply-rows .empty"),
     };
     return Object.keys(claims).filter((name) => claims[name]);
   }
@@ -224,7 +224,7 @@
     setVisible,
     readScreen,
     listPending,
-    listOnScreen: () => marksAt("#log, textarea, input"),
+    listOnScreen: () => marksAt("#log, #pending-texts, textarea, input"),
     listInStorage: () => marksIn(JSON.stringify([localStorage, sessionStorage])),
   };
 })();
