@@ -38,9 +38,9 @@ import { describeActionError, showResult } from "./action-result.js";
 import { openAssignPanel } from "./assign-panel.js";
 import { applyToRows, runSteps } from "./bulk-requests.js";
 import { NO_ANSWER, showFailure, SPAM } from "./case-actions.js";
+import { SELECTION } from "./panel-drafts.js";
 import { openSnoozePanel } from "./snooze-panel.js";
 
-const SELECTION = ""; // in place of a conversation, for drafts and results
 const always = () => true;
 const bar = byId("bulk-bar", HTMLElement);
 

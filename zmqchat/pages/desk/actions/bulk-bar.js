@@ -5,6 +5,7 @@ import { t } from "../../ui/i18n.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
 import { lists, render, renderers } from "../components.js";
 import { BULK_ACTIONS, refuseIfBusy } from "./bulk-actions.js";
+import { forgetPanelDrafts, SELECTION } from "./panel-drafts.js";
 
 const bar = byId("bulk-bar", HTMLElement);
 const more = byId("bulk-more", HTMLElement);
@@ -54,6 +55,9 @@ function end() {
 
 function renderBar() {
   const { isActive, picked } = lists.selection;
+  const wasActive = !bar.hidden;
+  // Also at the start, since the last selection may have ended with its page.
+  if (isActive !== wasActive) forgetPanelDrafts(SELECTION);
   bar.hidden = !isActive;
   byId("desk", HTMLElement).classList.toggle("picking", isActive);
   if (!isActive) return;

@@ -13,8 +13,16 @@ export function getPanelDrafts(panel) {
 /** @type {Map<string, {time: Date, msg: string}>} each conversation's last snooze with a set time */
 export const lastSnoozes = new Map();
 
-conversationErased.subscribe((conversation) => {
+export const SELECTION = ""; // in place of a conversation, for drafts and results
+
+/** @param {string} conversation */
+export function forgetPanelDrafts(conversation) {
   getPanelDrafts("assign").forget(conversation);
   getPanelDrafts("snooze").forget(conversation);
   lastSnoozes.delete(conversation);
+}
+
+conversationErased.subscribe((conversation) => {
+  forgetPanelDrafts(conversation);
+  forgetPanelDrafts(SELECTION); // its text may be about the erased customer
 });
