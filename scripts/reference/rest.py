@@ -41,6 +41,7 @@ refused request has `code` 0, a matching HTTP status, and an [error code](protoc
 The error `bad_argument` can also have `field`, the name of an argument with an invalid value, and
 `reason`, a stable code such as `invalid_email`, `own_address`, `weak_password`, or `case_done` for
 snoozing a conversation that is done. Expect new reasons. Do not branch on `msg`.
+A missing or wrong `X-XSRF-Token` gives `forbidden` with the `reason` `invalid_xsrf`.
 
 **Cross-origin requests** are allowed from the origin of a node, and from `allowed_origins`.
 The pages of a [listed website](protocol.md#call-from-your-website) may call the operations that are

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import re
 from pathlib import Path
 
@@ -64,6 +65,7 @@ async def test_sign_in_and_out(tmp_path: Path) -> None:
         assert error_of(await ask(out, anna, {})) == (403, "forbidden")
         wrong = await ask(out, anna, {}, **{"X-XSRF-Token": here["root"].xsrf})
         assert error_of(wrong) == (403, "forbidden")
+        assert json.loads(wrong.body)["reason"] == "invalid_xsrf"
         gone = await ask(out, anna, {}, **{"X-XSRF-Token": anna.xsrf})
         assert re.match(r'zmqchat=(""|);.*expires=.*20[0-9]{2}', gone.headers["Set-Cookie"])
         assert "HttpOnly" in gone.headers["Set-Cookie"]

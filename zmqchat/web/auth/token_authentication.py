@@ -190,7 +190,8 @@ class TokenAuthenticator:
             return token
         xsrf_token = request.headers.get(XSRF_HEADER, "")
         if not self._tokens.check_xsrf(token.jti, xsrf_token):
-            raise Refused(ErrorCode.FORBIDDEN, f"{XSRF_HEADER} is missing or wrong; see /api/me")
+            detail = f"{XSRF_HEADER} is missing or wrong; see /api/me"
+            raise Refused(ErrorCode.FORBIDDEN, detail, reason="invalid_xsrf")
         return token
 
     def _read_cookie(self, purpose: Purpose, request: HTTPServerRequest) -> UserToken | None:

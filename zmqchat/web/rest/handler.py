@@ -339,7 +339,7 @@ class ApiHandler(ReadHandler):
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:
         self.set_status(code.status)
         response = {"code": 0, "msg": text, "data": data, "error": code}
-        if code is ErrorCode.BAD_ARGUMENT:
+        if code is ErrorCode.BAD_ARGUMENT or any(self._field_and_reason):
             response["field"], response["reason"] = self._field_and_reason
         self.finish(_encode(response))
 
