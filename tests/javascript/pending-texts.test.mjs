@@ -80,3 +80,25 @@ test("a late response does not bring back an erased text", async () => {
   await cancelling;
   assert.deepEqual(texts.stored.all, []);
 });
+
+test("a text waits while the page's XSRF token is outdated", async () => {
+  const { texts, requests } = openTab();
+  const sending = texts.submit(make("note"));
+  requests[0].reject(new Refused("no", "forbidden", null, { reason: "invalid_xsrf" }));
+  await sending;
+  assert.deepEqual(texts.all, [make("note")]);
+});
+
+test("a returned text goes if a later load finds it on the node", async () => {
+  const { texts } = openTab();
+  texts.keep(make("schedule", "1"));
+  texts.keep(make("schedule", "2"));
+  await texts.reconcile(async () => {
+    texts.keep(make("cancel", "3"));
+    return [{ clientId: "1" }, { clientId: "3" }];
+  });
+  assert.deepEqual(
+    texts.all.map(({ message }) => message.clientId),
+    ["2", "3"],
+  );
+});

@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as drainPromises } from "node:timers/promises";
 
-import { RateLimited, Refused, Unreachable } from "../../zmqchat/pages/client/rest.js";
+import {
+  checkResponse,
+  QueryTimeout,
+  RateLimited,
+  Refused,
+  Unreachable,
+} from "../../zmqchat/pages/client/rest.js";
 import { Changes, OutcomeUnknown } from "../../zmqchat/pages/net/changes.js";
 import { refreshAll, Resource } from "../../zmqchat/pages/net/resource.js";
 
@@ -60,10 +66,10 @@ test("a second press joins the first, and a later change waits for its repeats",
   assert.deepEqual(seen.sent, ["/a%2Fb add", "/a%2Fb add", "/a%2Fb remove"]);
 });
 
-function openResource(context) {
+function openResource(context, options) {
   const requests = [];
   const load = () => new Promise((resolve, reject) => requests.push({ resolve, reject }));
-  const resource = new Resource(load, () => {});
+  const resource = new Resource(load, () => {}, options);
   const respond = (index, result) => {
     if (result instanceof Error) requests[index].reject(result);
     else requests[index].resolve(result);
@@ -111,3 +117,37 @@ test("a slow load does not undo a newer change", async (context) => {
   await respond(1, "fresh");
   assert.equal(resource.data, "fresh");
 });
+
+test("a refresh waits for the next load only, although polls go on", async (context) => {
+  const { resource, respond } = openResource(context);
+  let seen;
+  resource.refresh().then(() => (seen = resource.data));
+  await respond(0, "older");
+  resource.refresh();
+  await respond(1, "newer");
+  assert.equal(seen, "newer");
+});
+
+test("a report that is too slow for the database is not run again", async (context) => {
+  const timer = context.mock.method(globalThis, "setTimeout", () => 0);
+  const { resource, respond } = openResource(context, { retriesSlowQuery: false });
+  await respond(0, new QueryTimeout("slow"));
+  assert.ok(resource.error instanceof QueryTimeout);
+  assert.equal(timer.mock.calls.length, 0);
+});
+
+for (const [status, code, expected] of [
+  [429, "too_many_scheduled", 1],
+  [500, "internal", 5],
+]) {
+  test(`${code} refuses a text at attempt ${expected}`, async () => {
+    let attempts = 0;
+    const sendOnce = async () => {
+      assert.ok(++attempts <= expected);
+      checkResponse("node", status, { error: code }, new Map());
+    };
+    const changes = new Changes(sendOnce, () => {}, { now: () => 0, sleep: async () => {} });
+    await assert.rejects(changes.send("/", { repeat: "until-done" }), { code });
+    assert.equal(attempts, expected);
+  });
+}

@@ -18,8 +18,6 @@ export class CoalescedLoad {
   #isRunning = false;
   #isRequested = false;
   #isStopped = false;
-  /** @type {(() => void)[]} */
-  #idleWaiters = [];
 
   /**
    * @param {() => Promise<void>} load
@@ -43,13 +41,7 @@ export class CoalescedLoad {
       while (this.#isRequested && !this.#isStopped) await this.#loadOnce();
     } finally {
       this.#isRunning = false;
-      for (const resolve of this.#idleWaiters.splice(0)) resolve();
     }
-  }
-
-  /** @returns {Promise<void>} resolves when no load is running */
-  async whenIdle() {
-    if (this.#isRunning) return new Promise((resolve) => this.#idleWaiters.push(resolve));
   }
 
   /**

@@ -1,9 +1,10 @@
 /**
- * Sends one REST request to one node. The request can fail in five ways:
+ * Sends one REST request to one node. The request can fail in six ways:
  *
  * `Refused`: the node rejected the request, and so would any other node.
  * `Unreachable`: no usable response; try another node, or retry later.
  * `BadGateway`: a proxy could not reach a node; a load balancer may pick another one next time.
+ * `ServerError`: status 500; the request itself may be the cause.
  * `RateLimited`: too many requests; every node will reject this client for a while.
  * `QueryTimeout`: the database query took too long; trying another node would only add load.
  *
@@ -30,6 +31,7 @@ const RESPONSE_TIMEOUT_MS = 4000;
 const SLOW_RESPONSE_TIMEOUT_MS = 12_000;
 const SLOW_PERIOD_MS = 60_000;
 const TOO_MANY_REQUESTS = 429;
+const SERVER_ERROR = 500;
 const GATEWAY_STATUSES = [502, 503];
 export const MAX_BALANCER_RETRIES = 4;
 
@@ -54,6 +56,8 @@ export class Refused extends Error {
 export class Unreachable extends Error {}
 
 export class BadGateway extends Unreachable {}
+
+export class ServerError extends Unreachable {}
 
 export class RateLimited extends Unreachable {
   /**
@@ -120,8 +124,10 @@ export async function sendOnce(node, request, auth) {
  */
 export function checkResponse(node, status, result, headers) {
   if (result.error === "query_timeout") throw new QueryTimeout(result.msg);
+  if (status === SERVER_ERROR) throw new ServerError(`${node}: ${result.msg}`);
   if (status >= 500) throw new Unreachable(`${node}: ${result.msg}`);
-  if (status === TOO_MANY_REQUESTS) {
+  // A short wait makes no room for another scheduled message.
+  if (status === TOO_MANY_REQUESTS && result.error !== "too_many_scheduled") {
     throw new RateLimited(result.msg, Number(headers.get("Retry-After")) || 0);
   }
   if (result.code !== 1) throw new Refused(result.msg, result.error ?? "", result.data, result);
@@ -160,6 +166,7 @@ async function fetchJson(url, request, { credentials, headers }) {
       throw new Refused(`${url.origin}: request timed out`, timeoutCode);
     }
     if (GATEWAY_STATUSES.includes(status)) throw new BadGateway(`${url.origin}: ${status}`);
+    if (status === SERVER_ERROR) throw new ServerError(`${url.origin}: ${status}`);
     // Connection refused or reset, timeout, or invalid JSON: this node is unusable for now.
     throw new Unreachable(`${url.origin}: ${error}`);
   } finally {

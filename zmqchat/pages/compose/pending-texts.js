@@ -113,6 +113,21 @@ export class PendingTexts {
     this.onChanged();
   }
 
+  /**
+   * Remove the returned texts that a node has after all.
+   * @template {{clientId: string}} Message
+   * @param {() => Promise<Message[]>} load
+   */
+  async reconcile(load) {
+    // The response may predate the cancelling of a text that is returned during the load.
+    const returned = this.all.filter(({ isReturned }) => isReturned);
+    const messages = await load();
+    for (const { clientId } of messages) {
+      if (returned.some(({ message }) => message.clientId === clientId)) this.remove(clientId);
+    }
+    return messages;
+  }
+
   /** @param {string} erased a conversation */
   forget(erased) {
     for (const { conversation, message } of this.stored.all) {
@@ -177,7 +192,7 @@ export class PendingTexts {
  * Such a refusal says nothing about an earlier attempt, so the text waits for its author's return.
  * @param {Refused} refusal
  */
-function isSignedOut({ code, message }) {
+export function isSignedOut({ code, reason }) {
   // After a sign-in in another tab, this page's token no longer fits the cookie.
-  return code === "unauthenticated" || (code === "forbidden" && /xsrf/i.test(message));
+  return code === "unauthenticated" || reason === "invalid_xsrf";
 }

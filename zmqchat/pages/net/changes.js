@@ -8,6 +8,7 @@
  * - "safe": for a minute. Every node recognises a repeat, or a repeat has no further effect.
  * - "if-upgraded": like "safe", but nodes of the last release would ignore its id or version.
  * - "until-done": like "safe", without the time limit. Only for messages, notes and drafts.
+ *   Repeated server errors count as a refusal, so that the author gets the text back.
  *
  * @typedef {"never" | "safe" | "if-upgraded" | "until-done"} Repeat
  * @typedef {import("../client/rest.js").RestRequest} RestRequest
@@ -17,17 +18,20 @@
 /**
  * @template Operation
  * @typedef {import("./routes.js").Params<Operation> & Omit<RestRequest, "path" | "body">
- *   & {repeat: Repeat, body?: import("./routes.js").Body<Operation>, isBackground?: boolean}}
+ *   & {repeat: Repeat, body?: import("./routes.js").Body<Operation>, isBackground?: boolean,
+ *   isExpired?: () => boolean}}
  *   ChangeOptions No person waits for a background change, so the page does not report it.
+ *   No attempt starts once `isExpired` returns true.
  */
 
 import { retryDelayMs } from "../client/backoff.js";
-import { RateLimited, Refused, Unreachable } from "../client/rest.js";
+import { RateLimited, Refused, ServerError, Unreachable } from "../client/rest.js";
 import { fillRoute } from "./routes.js";
 
 const REPEAT_FOR_MS = 60_000; // after this, the person's reason for the change may be gone
 const ONLY_ATTEMPT_TIMEOUT_MS = 30_000;
 const MAX_BACKOFF_STEPS = 3;
+const MAX_SERVER_ERRORS = 5;
 
 /** @type {Clock} `performance.now` would not count the time in which a device sleeps. */
 const DEVICE_CLOCK = {
@@ -88,17 +92,19 @@ export class Changes {
   }
 
   /**
-   * @param {RestRequest} request
+   * @param {RestRequest & {isExpired?: () => boolean}} request
    * @param {Repeat} repeat
    * @param {number} weight in the counts
    * @param {Promise<unknown>} [previous]
    */
-  async #run(request, repeat, weight, previous) {
+  async #run({ isExpired, ...request }, repeat, weight, previous) {
     const endTime = repeat === "until-done" ? Infinity : this.#clock.now() + REPEAT_FOR_MS;
     const mayRepeat = repeat === "if-upgraded" ? this.isUpgraded : repeat !== "never";
     const timeoutMs = request.timeoutMs ?? (mayRepeat ? undefined : ONLY_ATTEMPT_TIMEOUT_MS);
-    const isWanted = () => this.#clock.now() < endTime && !request.signal?.aborted;
+    const isWanted = () =>
+      this.#clock.now() < endTime && !request.signal?.aborted && !isExpired?.();
     let failures = 0;
+    let serverErrors = 0;
     this.#count(weight, 0);
     try {
       if (previous) await Promise.allSettled([previous]);
@@ -112,6 +118,8 @@ export class Changes {
           const isLimited = error instanceof RateLimited;
           const isRefusal = isLimited && failures === 0 && repeat !== "until-done";
           if (isRefusal || !(error instanceof Unreachable)) throw error;
+          if (error instanceof ServerError && repeat === "until-done") serverErrors += 1;
+          if (serverErrors === MAX_SERVER_ERRORS) throw new Refused(error.message, "internal");
           if (!mayRepeat || !isWanted()) break;
           if (failures === 0) this.#count(0, weight);
           const delayMs = retryDelayMs(Math.min(failures, MAX_BACKOFF_STEPS));

@@ -6,7 +6,7 @@
  */
 
 import { CoalescedLoad } from "../client/coalesced-load.js";
-import { rethrowUnexpected } from "../client/rest.js";
+import { QueryTimeout, rethrowUnexpected } from "../client/rest.js";
 
 /** @type {Set<{refresh: () => unknown}>} */
 const openResources = new Set();
@@ -32,12 +32,17 @@ export class Resource {
   /** @type {CoalescedLoad | null} one per key, so that a slow load delays no other key */
   #loader = null;
   #setCount = 0;
+  #retriesSlowQuery;
+  /** @type {(() => void)[]} the unresolved calls of `refresh`, oldest first */
+  #waiters = [];
 
   /**
    * @param {(key: Key) => Promise<Data>} load must change nothing, since its result may be dropped
    * @param {() => void} onChanged called after a response, a failure and `set`
+   * @param {{retriesSlowQuery?: boolean}} [options] if false, a `QueryTimeout` stands like a refusal
    */
-  constructor(load, onChanged) {
+  constructor(load, onChanged, { retriesSlowQuery = true } = {}) {
+    this.#retriesSlowQuery = retriesSlowQuery;
     this.#load = load;
     this.#onChanged = onChanged;
   }
@@ -71,12 +76,20 @@ export class Resource {
     this.data = undefined;
     this.error = null;
     openResources.delete(this);
+    this.#release();
   }
 
   /** Load again. Resolves once the data is newer than this call, is refused, or is closed. */
   async refresh() {
-    this.#loader?.request().catch(rethrowUnexpected);
-    await this.#loader?.whenIdle();
+    const loader = this.#loader;
+    if (!loader) return;
+    /** @type {Promise<void>} */
+    const loaded = new Promise((resolve) => this.#waiters.push(resolve));
+    loader.request().catch((error) => {
+      if (loader === this.#loader) this.#release();
+      rethrowUnexpected(error);
+    });
+    await loaded;
   }
 
   /**
@@ -97,17 +110,25 @@ export class Resource {
    */
   async #loadOnce(key, loader) {
     const setCount = this.#setCount;
+    const waiterCount = this.#waiters.length; // later callers need a later load
     let data;
     try {
       data = await this.#load(key);
     } catch (error) {
       rethrowUnexpected(error);
       if (loader === this.#loader) this.#show(this.data, error);
-      throw error;
+      if (this.#retriesSlowQuery || !(error instanceof QueryTimeout)) throw error;
+      if (loader === this.#loader) this.#release(waiterCount);
+      return;
     }
     if (loader !== this.#loader) return;
-    if (setCount === this.#setCount) this.#show(data, null);
-    else loader.request();
+    if (setCount !== this.#setCount) return loader.request();
+    this.#release(waiterCount);
+    this.#show(data, null);
+  }
+
+  #release(count = Infinity) {
+    for (const resolve of this.#waiters.splice(0, count)) resolve();
   }
 
   /**

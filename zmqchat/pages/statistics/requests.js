@@ -100,7 +100,7 @@ export class ReportView {
    * @param {() => void} clear removes the data from the page if it is refused, or belongs to other filters
    */
   constructor(load, show, clear) {
-    this.#resource = new Resource(load, () => this.#onChanged());
+    this.#resource = new Resource(load, () => this.#onChanged(), { retriesSlowQuery: false });
     this.#show = show;
     this.#clear = clear;
     watchLanguage(() => this.render());

@@ -238,8 +238,8 @@ async function onSubmit(event) {
   const link = await whileSaving(dialog, () => attempt(save, byId("colleague-problem", HTMLElement)));
   if (link === undefined) return;
   dialog.close();
+  if (link) showLink(link, values.displayName || link.user);
   await roster.load();
-  if (link) showLink(link);
 }
 
 /**
@@ -270,8 +270,8 @@ async function createLink(colleague) {
   if (hasPassword && !(await confirmDialog(question, answers))) return;
   const link = await attempt(() => staff.createLink(user));
   if (link === undefined) return;
+  showLink(link, displayName);
   await roster.load();
-  showLink(link);
 }
 
 /** @param {Colleague} colleague */
@@ -281,8 +281,8 @@ async function resetFactors(colleague) {
   if (!(await confirmDialog(t("factor.reset_question", { name }), answers))) return;
   await attempt(async () => {
     await staff.resetFactors(user);
-    await roster.load();
     setText(resultLabel, t("factor.is_reset", { name }));
+    await roster.load();
     (activeList.child(user) ?? disabledList.child(user))?.querySelector("button")?.focus();
   });
 }
@@ -296,18 +296,20 @@ async function toggleDisabled(colleague) {
   const answers = { yes: t("team.disable"), no: t("message.cancel") };
   if (!isDisabled && !(await confirmDialog(question, answers))) return;
   if (!(await attempt(() => staff.update(user, { disabled: !isDisabled })))) return;
-  await roster.load();
   setText(
     resultLabel,
     t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }),
   );
+  await roster.load();
   const row = (isDisabled ? activeList : disabledList).child(user);
   row?.querySelector("button")?.focus();
 }
 
-/** @param {SignInLink} signInLink */
-function showLink({ user, link, expiresAt, emailedTo }) {
-  const name = getName(findColleague(user));
+/**
+ * @param {SignInLink} signInLink
+ * @param {string} name
+ */
+function showLink({ link, expiresAt, emailedTo }, name) {
   const address = byId("link-address", HTMLInputElement);
   setText(byId("link-title", HTMLElement), t("team.link_title", { name }));
   const time = formatFullTime(new Date(expiresAt));

@@ -5,6 +5,7 @@ import { KEY } from "../../client/protocol.js";
 import { PendingTexts, PendingTextStorage } from "../../compose/pending-texts.js";
 import { browserStorage } from "../../ui/browser/storage.js";
 import { conversationErased } from "../state/signals.js";
+import { cancelScheduled, schedule } from "./schedule-requests.js";
 
 const TAKE_OVER_MS = 5000; // the tab that started a request may have been closed
 
@@ -46,13 +47,6 @@ function send(api, { kind, conversation, message }, signal) {
       signal,
     });
   }
-  if (kind === "schedule") {
-    return api.changes.send("/api/messages", { body: message, repeat: "until-done", signal });
-  }
-  return api.changes.send("/api/messages/scheduled/{clientId}", {
-    params: { clientId: message.clientId },
-    body: { act: "cancel", sender: desk },
-    repeat: "until-done",
-    signal,
-  });
+  if (kind === "schedule") return schedule(api, message, signal);
+  return cancelScheduled(api, desk, message.clientId, signal);
 }

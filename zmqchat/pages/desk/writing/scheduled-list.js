@@ -25,6 +25,7 @@ import { describeScheduledRoute } from "../mail/threads.js";
 import { describeLetter, makeHeldRow, offerUndo } from "./letter/held.js";
 import { letters } from "./letter/open-letter.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
+import { fetchScheduled } from "./schedule-requests.js";
 
 const formatTime = dateFormatter({ month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
 
@@ -43,13 +44,15 @@ const isHeld = (/** @type {ScheduledMessage} */ { letter }) => letter?.later ===
 const isAnswer = (/** @type {ScheduledMessage} */ { letter }) => !letter || letter.kind === "answer";
 
 class ScheduledList {
-  #messages = new Resource(fetchScheduled, () => this.#onLoaded());
+  #messages = new Resource(() => this.#fetch(), () => this.#onLoaded());
   #loadState = make("div");
   /**
    * @type {Set<string>} ids of delivered or cancelled messages, which a late response must not
    *   restore
    */
   #finished = new Set();
+  /** @type {Set<string>} ids of cancelled messages, which a late request can schedule again */
+  #cancelled = new Set();
   /** @type {Set<string>} ids of messages whose receiver has written again since */
   #overtaken = new Set();
   /** @type {KeyedList<ScheduledMessage>} */
@@ -102,7 +105,17 @@ class ScheduledList {
 
   /** Load once, for a caller that cannot wait for retries. */
   async load() {
-    this.#messages.set("", await fetchScheduled());
+    this.#messages.set("", await this.#fetch());
+  }
+
+  /** @returns {Promise<ScheduledMessage[]>} */
+  async #fetch() {
+    const cancelled = new Set(this.#cancelled);
+    const messages = await noteForm.pending.reconcile(() => fetchScheduled(api, desk));
+    for (const { clientId } of messages) {
+      if (cancelled.has(clientId)) this.#finished.delete(clientId);
+    }
+    return messages;
   }
 
   /** @param {Omit<ScheduledMessage, "dueAt"> & {deliverAt: number}} message */
@@ -127,6 +140,7 @@ class ScheduledList {
     const { response, refusal } = await noteForm.pending.submit({ kind: "cancel", conversation: message.receiver, message });
     if (refusal) showError(message.letter && refusal.code === "delivered" ? t("letter.too_late") : describeError(refusal));
     if (!response) return false;
+    this.#cancelled.add(clientId);
     this.#markFinished(clientId);
     restoreIfFree(clientId);
     return true;
@@ -144,6 +158,7 @@ class ScheduledList {
   /** @param {import("../../client/protocol.js").Message & {clientId: string}} stored */
   #onMessage(stored) {
     const { clientId, sender } = stored;
+    if (noteForm.pending.stored.find(clientId)?.isReturned) noteForm.pending.remove(clientId);
     if (ownMessages.isFromThisPage(stored)) this.#finished.add(clientId); // it may still be loading
     this.#markFinished(clientId);
     const overtaken = this.#pending.filter(({ receiver }) => receiver === sender);
@@ -212,17 +227,6 @@ class ScheduledList {
     this.#markFinished(clientId);
     if (chat.name === receiver) chat.composer.focus();
   }
-}
-
-async function fetchScheduled() {
-  /** @type {ScheduledMessage[]} */
-  const messages = [];
-  for (let hasMore = true; hasMore; ) {
-    const page = await api.get("/api/messages/scheduled", { query: { sender: desk, after: messages.at(-1)?.clientId } });
-    messages.push(.../** @type {ScheduledMessage[]} */ (/** @type {unknown} */ (page.data)));
-    hasMore = page.hasMore;
-  }
-  return messages;
 }
 
 /**

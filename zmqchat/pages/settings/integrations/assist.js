@@ -66,7 +66,7 @@ export function makeAssistCard(card) {
         ),
       ];
     }
-    await reload();
+    reload();
     return [makeDeliveryResult({ ok: true, response: "" }, t("assist_card.passed")), status];
   }
 
