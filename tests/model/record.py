@@ -248,7 +248,7 @@ class Record:
         if following:
             following[0].since_ms = wait.since_ms
         elif self.since_ms is not None:
-            self.since_ms = wait.since_ms
+            self.since_ms = min(self.since_ms, wait.since_ms)  # a duplicate's may be older
         elif self.is_blocked and self.is_done:
             self.waits.append(Wait(wait.since_ms, wait.ended_ms, closed_as="blocked"))
         else:
