@@ -99,6 +99,7 @@ class ScheduledMessage(msgspec.Struct, frozen=True, rename="camel"):
     answered_by_colleague: bool = False  # it is held because of ``holdIfAnswered``
     letter: LetterFields | None = None
     generated: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
+    customer_wrote_since: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
 
 
 class PresenceChange(msgspec.Struct, rename="camel"):

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import msgspec
+from peewee import fn
 
 from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.client_events import iso_time
@@ -13,7 +14,7 @@ from zmqchat.protocol.server_events import LetterFields, ScheduledMessage
 from zmqchat.store.cases import case_history
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages.scheduled import SUMMARY_COLUMNS, time_field
-from zmqchat.store.models import ScheduledMessageTable, fetch_rows
+from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
 
 MAX_LISTED_ANSWERS = 20  # per conversation
 
@@ -39,12 +40,28 @@ def list_by_author(
     table = ScheduledMessageTable
     details = (table.reply_to, table.is_formatted, table.button_count, table.hold_if_answered)
     query = table.select(*SUMMARY_COLUMNS, *details, table.letter, table.is_generated)
+    query = query.select_extend(_has_later_question())
     rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
     return [_to_message(row) for row in rows]
 
 
+def _has_later_question() -> Any:
+    """Match the answers whose customer has written since they were scheduled."""
+    table = ScheduledMessageTable
+    messages = MessageTable.select(MessageTable.seq).join(
+        ConversationTable, on=MessageTable.conversation == ConversationTable.id
+    )
+    return fn.EXISTS(
+        messages.where(
+            ConversationTable.customer == table.receiver,
+            MessageTable.seq > table.after_seq,
+            MessageTable.author == table.receiver,
+        )
+    )
+
+
 def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
-    client_id, receiver, msg, file, due_at, is_held, *details = row
+    client_id, receiver, msg, file, due_at, is_held, *details, has_later_question = row
     reply_to, is_formatted, button_count, hold_if_answered, letter, is_generated = details
     return ScheduledMessage(
         client_id,
@@ -57,6 +74,7 @@ def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
         answered_by_colleague=bool(is_held and hold_if_answered),
         letter=letter and msgspec.json.decode(letter, type=LetterFields),
         generated=bool(is_generated) or msgspec.UNSET,
+        customer_wrote_since=bool(has_later_question) or msgspec.UNSET,
         **time_field(due_at, is_held),
     )
 

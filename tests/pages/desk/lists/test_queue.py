@@ -36,6 +36,10 @@ def test_handover_keeps_its_place_and_a_scheduled_answer_is_skipped(windows, sta
     desk.select("Ada")
     expect(desk.person("Ada")).to_have_attribute("data-unread", "false")
     expect(desk.person("Ada")).to_contain_text("one more thing")
+    desk.page.reload()
+    desk.select("Ada")
+    expect(desk.page.locator("#scheduled li")).to_have_count(1)
+    expect(desk.person("Ada")).to_contain_text("one more thing")
 
     expect(page.locator("#mine-count")).to_have_text("1")
     anna.request(case, {"act": "snooze", "seen": account, "seq": 1})

@@ -5,7 +5,7 @@
  * @typedef {import("./letter/drafts.js").LetterDraft & {kind: string, later: boolean, replyRoute?: number}} Letter
  * @typedef {{clientId: string, receiver: string, msg: string, dueAt: string,
  *   replyTo?: number | null, formatted?: boolean, generated?: boolean,
- *   answeredByColleague?: boolean, letter?: Letter}} ScheduledMessage
+ *   answeredByColleague?: boolean, customerWroteSince?: boolean, letter?: Letter}} ScheduledMessage
  */
 
 import { api, desk, observers } from "../../chat/session.js";
@@ -55,6 +55,8 @@ class ScheduledList {
   #cancelled = new Set();
   /** @type {Set<string>} ids of messages whose receiver has written again since */
   #overtaken = new Set();
+  /** @type {Set<string>} customers who have written since the last load began */
+  #recentWriters = new Set();
   /** @type {KeyedList<ScheduledMessage>} */
   #rows = new KeyedList(byId("scheduled", HTMLElement), {
     getKey: ({ clientId }) => clientId,
@@ -111,10 +113,13 @@ class ScheduledList {
   /** @returns {Promise<ScheduledMessage[]>} */
   async #fetch() {
     const cancelled = new Set(this.#cancelled);
+    this.#recentWriters.clear();
     const messages = await noteForm.pending.reconcile(() => fetchScheduled(api, desk));
     for (const { clientId } of messages) {
       if (cancelled.has(clientId)) this.#finished.delete(clientId);
     }
+    // The response may be older than such a customer's message.
+    if (messages.some(({ receiver }) => this.#recentWriters.has(receiver))) this.reload();
     return messages;
   }
 
@@ -148,7 +153,8 @@ class ScheduledList {
 
   #onLoaded() {
     // Register the messages as our own, so that their delivery does not trigger a warning.
-    for (const { clientId, letter } of this.#messages.data ?? []) {
+    for (const { clientId, letter, customerWroteSince } of this.#messages.data ?? []) {
+      if (customerWroteSince) this.#overtaken.add(clientId);
       ownMessages.onSending({ clientId });
       letter?.files.forEach((_file, index) => ownMessages.onSending({ clientId: `${clientId}.${index + 1}` }));
     }
@@ -161,6 +167,7 @@ class ScheduledList {
     if (noteForm.pending.stored.find(clientId)?.isReturned) noteForm.pending.remove(clientId);
     if (ownMessages.isFromThisPage(stored)) this.#finished.add(clientId); // it may still be loading
     this.#markFinished(clientId);
+    this.#recentWriters.add(sender);
     const overtaken = this.#pending.filter(({ receiver }) => receiver === sender);
     for (const message of overtaken) this.#overtaken.add(message.clientId);
     if (overtaken.length > 0) this.#onChanged();
