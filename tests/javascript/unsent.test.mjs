@@ -37,6 +37,14 @@ test("neither a refused message nor another conversation delays a message", (con
   assert.deepEqual(sent, ["one", "for Bob", "two"]);
 });
 
+test("another tab's message counts as unsent, so that its draft is not offered again", () => {
+  const saved = [];
+  const ignore = () => {};
+  const unsent = new UnsentMessages({ all: () => saved }, ignore, ignore);
+  saved.push({ clientId: "elsewhere" });
+  assert.deepEqual([unsent.has("elsewhere"), unsent.has("lost")], [true, false]);
+});
+
 test("discarding several messages sends none of them", async (context) => {
   const { unsent, sent, write } = openOutbox(context);
   const clientIds = [write("one"), write("two")];

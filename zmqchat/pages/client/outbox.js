@@ -67,7 +67,7 @@ export class Outbox {
 
   /** @param {string} clientId */
   has(clientId) {
-    return this.#unsent.get(clientId) !== undefined;
+    return this.#unsent.has(clientId);
   }
 
   /**

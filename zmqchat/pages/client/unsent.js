@@ -103,6 +103,12 @@ export class UnsentMessages {
     return this.#byClientId.get(clientId);
   }
 
+  /** @param {string} clientId Whether this tab or another one has this unsent message. */
+  has(clientId) {
+    if (!clientId) return false;
+    return this.#byClientId.has(clientId) || this.#storage.all().some((saved) => saved.clientId === clientId);
+  }
+
   /** Resend all messages that are ready, in the order they were written. */
   connected() {
     this.#restore(); // pick up messages left by closed tabs
