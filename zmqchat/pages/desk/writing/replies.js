@@ -10,6 +10,7 @@
  */
 
 import { byId, icon, make } from "../../ui/dom.js";
+import { nullIfNotFound } from "../../client/rest.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { watchComposition } from "../../ui/ime.js";
@@ -59,7 +60,7 @@ export class ReplyPicker {
    * @param {() => Promise<void>} options.openEditor resolves when the editor closes
    */
   constructor(api, field, { setText, names, customer, suggested, onInserted, openEditor }) {
-    this.#saved = new Resource(() => fetchReplies(api), () => this.#onLoaded());
+    this.#saved = new Resource(async () => (await nullIfNotFound(fetchReplies(api))) ?? [], () => this.#onLoaded());
     this.#field = field;
     this.#setText = setText;
     this.#getNames = names;
