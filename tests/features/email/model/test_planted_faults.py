@@ -32,8 +32,10 @@ def linked(real, arrival, facts):
     return real(arrival, facts._replace(sent=facts.sent and facts.sent._replace(blind_copies=())))
 
 
-def with_earlier_mail(real, *args):
-    return replace(real(*args), seq=1)
+def with_earlier_mail(real, database, customer, seq):
+    mail = real(database, customer, seq)
+    first = real(database, customer, 1)
+    return replace(mail, messages=[*first.messages, *mail.messages])
 
 
 @pytest.mark.parametrize(
