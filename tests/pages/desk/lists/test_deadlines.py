@@ -50,8 +50,8 @@ def test_a_visitor_precedes_2000_mails_at_desks_on_two_nodes(windows, start_clus
     # The top is right while only the first page has arrived.
     page.route(re.compile(r"/api/conversations\?(?!.*order=queue)"), lambda _: None)
     page.reload()
-    expect(page.locator("#waiting-count")).to_have_text(re.compile(r"^\d{3}$"))
     expect(first_row(page)).to_contain_text("My card is refused")
+    expect(page.locator("#waiting-count")).to_be_empty()  # the first page's size would be wrong
     expect(row(page, mails[0])).to_be_in_viewport()
 
 
