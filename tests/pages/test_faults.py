@@ -45,6 +45,7 @@ DEFECTS = {
 }
 
 
+@pytest.mark.large
 def test_the_pages_tell_the_truth_whatever_breaks(browser, tmp_path):
     outcome = run_browsers(BrowserPlan(SEED, 30), browser, tmp_path)
     assert not outcome.violations, outcome.report
