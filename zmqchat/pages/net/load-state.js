@@ -67,7 +67,8 @@ export function showPendingChanges(changes) {
  */
 function describeMissing(whatIsMissing, error) {
   const outlook = error instanceof Refused ? describeError(error) : t("status.still_trying");
-  return `${t("files.load_failed", { reason: whatIsMissing })} · ${outlook}`;
+  const missing = t("files.load_failed", { reason: whatIsMissing });
+  return `${missing} · ${outlook}`;
 }
 
 /** @param {string[]} classNames */
