@@ -145,8 +145,8 @@ def test_single_topic_is_not_offered(company, windows):
     visitor = sites.open_page(windows, company.shop.origin + company.shop.page())
     visitor.launcher.click()
     topics = visitor.frame.locator("#topics")
-    expect(topics.locator("label")).to_have_count(1)
-    visitor.page.frames[1].wait_for_load_state("networkidle")
+    expect(visitor.frame.locator("#status")).to_have_attribute("data-state", "online")
+    expect(topics.locator("label")).to_have_count(0)
     expect(topics).to_be_hidden()
 
 

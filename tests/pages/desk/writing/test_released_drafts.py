@@ -7,6 +7,7 @@ from tests.compat.releases import V0_5, by_release, unpack
 from tests.support.browser.letters import open_mail
 from tests.support.mail_servers.accounts import text_of
 from tests.support.processes import wait_until
+from tests.support.template_database import copy_template
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
@@ -52,6 +53,7 @@ def test_each_kind_of_draft_arrives_complete(windows, mail_servers, start_cluste
     upgraded = set()
     mailbox = mail_servers.account("support")
     settings = mailbox.settings(since="2020-01-01", conversation_per="thread", aliases=[ALIAS])
+    copy_template(tmp_path / "zmqchat.db")  # migrated, as after the first node's upgrade
     own_argv = by_release(source, upgraded)
     staff = start_cluster(own_argv=own_argv, keep_ports=True, mailboxes=[settings])
     people = {
