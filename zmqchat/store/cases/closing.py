@@ -65,6 +65,19 @@ def find_thanks(
     return {name for name in thanks_only if not _may_have_open_question(database, heads[name])}
 
 
+def is_done_for_customer(database: Database, customer: str) -> bool:
+    """Whether a case is closed. A visitor must not learn that an address's owner has replied."""
+    entry = CaseEntryTable
+    closings = (
+        entry.select(peewee.fn.COALESCE(entry.added_reason, entry.reason))
+        .join(ConversationTable)
+        .where(ConversationTable.customer == customer, ConversationTable.is_done)
+        .where(entry.kind == str(CaseAction.DONE))
+    )
+    latest = fetch_rows(database, closings.order_by(entry.id.desc()).limit(1))
+    return any(reason != ClosingReason.CONTINUED for (reason,) in latest)
+
+
 def _is_closed_or_snoozed(head: HeadRow) -> bool:
     """Whether a case is closed or snoozed until a set time. Other snoozes end on any message."""
     return bool(head.is_done or (head.snoozed_until and head.to_case().snoozed))

@@ -30,7 +30,7 @@ from zmqchat.protocol.names import (
 )
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.cases import cases, topics, visitor_sign_in
+from zmqchat.store.cases import cases, closing, visitor_sign_in
 from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
@@ -128,7 +128,7 @@ class ContactStatusHandler(ApiHandler):
 
         `bounced` is present if the last e-mail found no such address. `mailedSeq` is the last
         unread answer that was e-mailed from a mailbox; it does not say whether anyone replied.
-        `done` is present while the conversation is closed.
+        `done` is present while the conversation is closed, unless it continues by e-mail.
         """
         name, store = await self.checked_conversation(user), self.services.store
         details, edits = await store.read(customer_profile.find_with_edits, name)
@@ -138,7 +138,6 @@ class ContactStatusHandler(ApiHandler):
         has_bounced = await store.read(answer_mails.has_bounced_since, name, edits.links_revoked_at)
         sent = await self.services.outbound.channels.read_sent(name)
         mailed = (seq for one in sent if not one.is_reply for seq in one.seqs)
-        conversation = await store.read(topics.find_conversation, name)
         self.respond(
             ContactStatus(
                 await store.read(cases.needs_answer, name),
@@ -147,7 +146,7 @@ class ContactStatusHandler(ApiHandler):
                 await _is_unsubscribed(self.services, name, email, edits),
                 bounced=bool(email) and has_bounced,
                 mailed_seq=0 if has_bounced else max(mailed, default=0),
-                done=conversation is not None and conversation.is_done,
+                done=await store.read(closing.is_done_for_customer, name),
             )
         )
 
