@@ -142,7 +142,7 @@ class Model:
         self.load(tab, self.sign_in(tab, account))
 
     def go_back(self, tab):
-        """The browser replays a user's page, whoever is there by now."""
+        """The browser replays a user's page, even if the user has changed."""
         self.load_as_user(tab)
         self.chat(tab)
         account = tab.account
