@@ -23,6 +23,7 @@ for (const [name, startTime, failure, attempts] of [
           assert.ok(++sent <= attempts);
           throw failure;
         }
+        assert.ok(body.final);
         assert.notEqual(state, "scheduled");
         if (state === "delivered") throw new Refused("too late", "delivered");
       };

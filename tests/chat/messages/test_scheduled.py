@@ -114,3 +114,21 @@ async def nothing_left(folder: Path) -> None:
             return connection.execute("SELECT * FROM scheduled_message").fetchall()
 
     await until("nothing left", lambda: not rows(), rows)
+
+
+@pytest.mark.parametrize("has_arrived", [True, False])
+async def test_only_a_final_cancel_stops_a_late_request(tmp_path: Path, has_arrived: bool) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
+        agent = identity_of(DESK)
+        send = Send("later", DESK, "u1", "c1")
+        if has_arrived:
+            await here.scheduled.send(send, agent, now_ms() + HOUR_MS)
+            await there.scheduled.cancel(agent, "c1")
+            reused = await here.scheduled.send(send, agent, now_ms() + HOUR_MS)
+            assert not reused.duplicate
+        for node in (there, here):
+            await node.scheduled.cancel(agent, "c1", final=True)
+        for due_at in (now_ms() + HOUR_MS, now_ms() - 1):
+            with pytest.raises(Refused, match="was cancelled"):
+                await here.scheduled.send(send, agent, due_at)
+        await nothing_left(tmp_path)

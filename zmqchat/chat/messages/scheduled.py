@@ -130,12 +130,14 @@ class MessageScheduler:
         draft = msgspec.structs.replace(released.draft, after_seq=None)
         return _make_receipt(await self._deliver(released._replace(draft=draft)))
 
-    async def cancel(self, identity: Identity, client_id: str) -> Receipt:
+    async def cancel(self, identity: Identity, client_id: str, *, final: bool = False) -> Receipt:
         """Cancel a scheduled message; raise `Refused` if it is too late."""
         is_letter = await self._store.read(scheduled.is_letter, identity.user, client_id)
         if self._letters and is_letter:
             await self._letters.cancel(identity.user, client_id)
             return Receipt(client_id)
+        if final and identity.is_agent:
+            await self._store.write(scheduled.retire_id, identity.user, client_id)
         updates = await self._store.write(scheduled.cancel, identity.user, client_id)
         for conversation, update in updates.items():
             self._cases.publish(conversation, *update)

@@ -20,6 +20,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.server_events import LetterFields, Receipt
+from zmqchat.store.accounts import nonces
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
 from zmqchat.store.db.dialects.base import Database
@@ -69,7 +70,10 @@ def add(
     the client id belongs to another message, or if the author has reached ``max_scheduled``.
     """
     database = transactions.database
-    with transactions.write() as now_ms:
+    is_answer = draft.by_desk and not is_held
+    # Serialized with `retire_id`: either this sees the retired id, or the cancel sees this row.
+    transaction = transactions.serialized if is_answer else transactions.write
+    with transaction() as now_ms:
         existing = ScheduledMessageTable.select().where(
             _by_client_id(draft.author, draft.client_id)
         )
@@ -77,6 +81,8 @@ def add(
             database, draft.author, draft.client_id, draft.conversation
         ):
             return find(database, draft)
+        if is_answer and nonces.is_used(database, _to_nonce(draft.author, draft.client_id)):
+            raise Refused(ErrorCode.CLIENT_ID_REUSED, "this message was cancelled")
         schedule = Schedule(due_at, node, max_scheduled, is_held, hold_if_answered)
         return insert(transactions, now_ms, draft, schedule)
 
@@ -164,6 +170,15 @@ def find_receiver(database: Database, author: str, client_id: str) -> str | None
     query = ScheduledMessageTable.select(ScheduledMessageTable.receiver)
     receiver: str | None = query.where(_by_client_id(author, client_id)).scalar(database)
     return receiver
+
+
+def retire_id(transactions: Transactions, author: str, client_id: str) -> None:
+    """Refuse to schedule an answer with this id from now on. Call this before `cancel`."""
+    nonces.remember_request(transactions, _to_nonce(author, client_id))
+
+
+def _to_nonce(author: str, client_id: str | None) -> str:
+    return f"cancelled {author}\n{client_id}"
 
 
 def cancel(transactions: Transactions, author: str, client_id: str) -> dict[str, cases.CaseUpdate]:

@@ -65,6 +65,7 @@ class ScheduledMessageAct(msgspec.Struct):
 
     act: SenderAct
     sender: str | None = None
+    final: bool = False  # only with `cancel`, for agents and bots
 
 
 class SenderHandler(ApiHandler):
@@ -187,8 +188,15 @@ class ScheduledMessageActsHandler(SenderHandler):
         for_sites=True,
     )
     async def post(self, client_id: str) -> None:
-        """`act` is `deliver` or `cancel`."""
+        """`act` is `deliver` or `cancel`.
+
+        After an agent's `cancel` with `final: true`, a late request cannot schedule the message
+        again: for at least a day, that fails with `client_id_reused`.
+        """
         body = self.parse_body(ScheduledMessageAct)
         identity, messages = self.sender_identity(body.sender), self.services.chat.scheduled
-        handle = messages.release if body.act is SenderAct.DELIVER else messages.cancel
-        self.respond(await handle(identity, check_name(client_id, "clientId")))
+        client_id = check_name(client_id, "clientId")
+        if body.act is SenderAct.DELIVER:
+            self.respond(await messages.release(identity, client_id))
+        else:
+            self.respond(await messages.cancel(identity, client_id, final=body.final))

@@ -57,7 +57,7 @@ async function isOnNode(api, { sender, clientId }, signal) {
   await lookup.request();
   if (isListed) return true;
   try {
-    // Nothing is left to cancel, but the response says whether the message was delivered.
+    // This stops a request that is still on its way, and says whether the message was delivered.
     await cancelScheduled(api, sender, clientId, signal);
     return false;
   } catch (error) {
@@ -75,7 +75,7 @@ async function isOnNode(api, { sender, clientId }, signal) {
 export function cancelScheduled(api, sender, clientId, signal) {
   return api.changes.send("/api/messages/scheduled/{clientId}", {
     params: { clientId },
-    body: { act: "cancel", sender },
+    body: { act: "cancel", sender, final: true },
     repeat: "until-done",
     signal,
   });
