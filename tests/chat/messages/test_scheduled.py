@@ -128,7 +128,17 @@ async def test_only_a_final_cancel_stops_a_late_request(tmp_path: Path, has_arri
             assert not reused.duplicate
         for node in (there, here):
             await node.scheduled.cancel(agent, "c1", final=True)
-        for due_at in (now_ms() + HOUR_MS, now_ms() - 1):
+        for due_at in (now_ms() + HOUR_MS, None):  # an overdue request has no time
             with pytest.raises(Refused, match="was cancelled"):
                 await here.scheduled.send(send, agent, due_at)
         await nothing_left(tmp_path)
+
+
+async def test_a_message_that_was_cancelled_too_late_stays_a_duplicate(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, _, _):
+        agent = identity_of(DESK)
+        send = Send("now", DESK, "u1", "c1")
+        await here.scheduled.send(send, agent)
+        with pytest.raises(Refused, match=ErrorCode.DELIVERED.text):
+            await here.scheduled.cancel(agent, "c1", final=True)
+        assert (await here.scheduled.send(send, agent)).duplicate

@@ -111,7 +111,7 @@ class MessageScheduler:
             )
             self.recheck.run_soon()
         elif request.client_id is not None:
-            pending = await self._store.read(scheduled.find, draft)
+            pending = await self._store.read(scheduled.find_unless_retired, draft)
         return pending or _make_receipt(await self._delivery.store(draft))
 
     def make_schedule(self, due_at: int, *, hold_if_answered: bool) -> scheduled.Schedule:

@@ -81,8 +81,7 @@ def add(
             database, draft.author, draft.client_id, draft.conversation
         ):
             return find(database, draft)
-        if is_answer and nonces.is_used(database, _to_nonce(draft.author, draft.client_id)):
-            raise Refused(ErrorCode.CLIENT_ID_REUSED, "this message was cancelled")
+        _check_not_retired(database, draft)
         schedule = Schedule(due_at, node, max_scheduled, is_held, hold_if_answered)
         return insert(transactions, now_ms, draft, schedule)
 
@@ -173,8 +172,24 @@ def find_receiver(database: Database, author: str, client_id: str) -> str | None
 
 
 def retire_id(transactions: Transactions, author: str, client_id: str) -> None:
-    """Refuse to schedule an answer with this id from now on. Call this before `cancel`."""
+    """Refuse an answer with this id from now on. Call this before `cancel`."""
     nonces.remember_request(transactions, _to_nonce(author, client_id))
+
+
+def find_unless_retired(database: Database, draft: Draft) -> Receipt | None:
+    """Like `find`, for a message to deliver now, such as one whose request came after its time."""
+    pending = find(database, draft)
+    if pending is None:
+        _check_not_retired(database, draft)
+    return pending
+
+
+def _check_not_retired(database: Database, draft: Draft) -> None:
+    if not draft.by_desk or not nonces.is_used(database, _to_nonce(draft.author, draft.client_id)):
+        return
+    # A cancel that came too late has also retired the id.
+    if not find_delivered(database, draft.author, draft.client_id, draft.conversation):
+        raise Refused(ErrorCode.CLIENT_ID_REUSED, "this message was cancelled")
 
 
 def _to_nonce(author: str, client_id: str | None) -> str:
