@@ -54,6 +54,7 @@ async def test_a_repeat_with_a_key_neither_conflicts_nor_undoes_a_later_change(t
         assert error_of(await request(here, "lea", REPLIES, add)) == (409, "setting_conflict")
         delete = add | {"name": "b", "texts": {}, "ifVersion": renamed["version"]}
         await call(here, "lea", REPLIES, delete)
+        assert error_of(await request(here, "lea", REPLIES, add))[1] == "client_id_reused"
         namesake = await call(here, "sam", REPLIES, {"name": "b", "en": "2"})
         await call(here, "lea", REPLIES, delete)
         assert await call(here, "lea", REPLIES) == [namesake]

@@ -85,6 +85,7 @@ class RepliesHandler(ApiHandler):
 
         `forKey` makes a request with `ifVersion` safe to repeat. It is the reply's `key`, which the
         caller chooses for a new reply. An outdated request then succeeds if it changes nothing.
+        For at least a day, a key creates no second reply: that fails with `client_id_reused`.
 
         A `public` reply is an article. Only team leads and admins can publish, change or delete
         one, and it cannot contain placeholders or blanks. A `slug` that is in use gets a number.

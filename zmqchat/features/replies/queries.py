@@ -16,7 +16,7 @@ from zmqchat.features.replies.records import COMMAND_LINE, ReplyAuthor, ReplyFie
 from zmqchat.features.replies.records import Reply as Reply  # noqa: PLC0414 - a re-export
 from zmqchat.features.replies.rules import InvalidReply
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.accounts import pictures
+from zmqchat.store.accounts import nonces, pictures
 from zmqchat.store.db import audit_log, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
@@ -80,11 +80,20 @@ def save(
                 return old
         if (replaces or old) and version is not None and (old is None or old.version != version):
             raise Refused(ErrorCode.SETTING_CONFLICT, "the reply has changed since it was loaded")
+        if key is not None and old is None:
+            _use_key(edit, key)
         if not is_deletion:
             return edit.save(old, fields, key)
         if old:
             edit.delete(old)
         return Reply.from_texts(name, {}, key=old.key if old else "")
+
+
+def _use_key(edit: LibraryEdit, key: str) -> None:
+    """A key creates only one reply, so that a late repeat cannot undo its deletion."""
+    expiries_ms = {f"reply {key}": edit.now_ms + nonces.LATE_REQUEST_MS}
+    if not nonces.consume(edit.database, edit.now_ms, expiries_ms):
+        raise Refused(ErrorCode.CLIENT_ID_REUSED, "the reply with this key was deleted")
 
 
 def count_use(transactions: Transactions, key: str, count: int = 1) -> None:

@@ -146,6 +146,8 @@ export class Library {
     // A repeat must not include text that is typed in the meantime.
     const saved = await this.#send({ ...JSON.parse(sent), ...target, name, public: isPublic }).catch((error) => {
       if (!hasKey && error instanceof Refused) this.#moveDraft(draft, before);
+      // The reply was saved and then deleted, so saving it again needs a new key.
+      else if (error.code === "client_id_reused") this.#moveDraft(draft, { id: newClientId(), version: 0 });
       throw error;
     });
     // The draft may have been opened again since, here or in another tab.
