@@ -40,8 +40,8 @@ class LetterShop(Shop):
         self.ann, self.user = here["ann"], here["ann"].user
         self.proof = ""
 
-    async def enter(self, email, person=None):
-        body = {"email": email, "prove": True}
+    async def enter(self, email, person=None, client_id=None):
+        body = {"email": email, "prove": True, "clientId": client_id}
         saved = await ask(f"{self.url}/api/customers/{self.user}", person or self.ann, body)
         return data_of(saved).get("addressProof", "")
 
@@ -187,6 +187,15 @@ async def test_an_address_is_verified_in_the_browser_that_entered_it(open_shop):
         for email in ("other@example.com", "ann@straße.de"):
             await shop.enter(email)
             assert not await shop.is_verified()
+
+
+async def test_only_a_repeat_of_the_same_request_gets_the_proof_again(open_shop):
+    async with open_shop() as shop:
+        await shop.enter("old@example.com", client_id="earlier")
+        await shop.enter("new@example.com", client_id="first")
+        for client_id in ("earlier", "other", "other", None):
+            assert await shop.enter("new@example.com", client_id=client_id) == ""
+        assert await shop.enter("new@example.com", client_id="first") != ""
 
 
 async def test_the_link_to_one_address_verifies_no_other(open_shop, monkeypatch):

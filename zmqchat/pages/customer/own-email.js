@@ -1,5 +1,6 @@
 /** Saves the address that a customer enters. */
 
+import { newClientId } from "../client/client-id.js";
 import { storeAddressProof } from "../net/address-proof.js";
 
 /**
@@ -11,7 +12,7 @@ import { storeAddressProof } from "../net/address-proof.js";
 export async function saveOwnEmail(api, user, email) {
   const { data } = await api.changes.send("/api/customers/{user}", {
     params: { user },
-    body: { email, prove: true },
+    body: { email, prove: true, clientId: newClientId() },
     repeat: "safe",
     keepalive: true, // a typed address is also saved when the page closes
   });

@@ -23,12 +23,13 @@ from zmqchat.protocol.customer_profile import (
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import (
     VISITOR_PREFIX,
+    check_name,
     get_customer_channel,
     get_customer_site,
     name_key,
     parse_name,
 )
-from zmqchat.store.accounts import accounts
+from zmqchat.store.accounts import accounts, nonces
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import cases, closing, visitor_sign_in
 from zmqchat.store.channels import addresses as channel_addresses
@@ -58,6 +59,7 @@ class ProfileUpdate(msgspec.Struct):
     unverified: RawAttributes | None = msgspec.field(default=None, name="said")
     token: str | None = None  # a site token that carries verified details
     prove: bool = False  # asks for `addressProof`
+    client_id: str | None = msgspec.field(default=None, name="clientId")  # only with `prove`
 
 
 class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
@@ -270,7 +272,8 @@ class CustomerHandler(ApiHandler):
         `ifEmail` and `ifDisplayName` hold the values that an edit replaces. If the stored value is
         neither that nor the new one, the error is `setting_conflict`, and `data.current` has it.
 
-        With `prove: true`, a customer who changes `email` gets an `addressProof`. The address of an
+        With `prove: true`, a customer who changes `email` gets an `addressProof`. So does a repeat
+        with the same `clientId`, which must be random, for at least a day. The address of an
         e-mail conversation cannot be changed.
         """
         name = await self.checked_conversation(user)
@@ -282,10 +285,12 @@ class CustomerHandler(ApiHandler):
         if edit is None:  # the customer's requests must not use up an agent's edits
             services.limiter.requests.check_customer_update(name)
         before = await services.store.read(customer_profile.find, name)
+        proof = ""
+        if update.prove:  # before saving: a repeat that finds the address must also find its id
+            proof = await self._make_proof(name, before, changes.get("email", ""), update.client_id)
         details, edits = await self._save(name, before, changes, edit)
         email = details.preferred_email if self._is_agent else email_for_customer(details, edits)
         is_unsubscribed = await _is_unsubscribed(services, name, email, edits, self._is_agent)
-        proof = self._make_proof(name, before, changes.get("email", "")) if update.prove else ""
         self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof))
 
     async def _check_same_address(self, name: str, email: str) -> None:
@@ -318,13 +323,22 @@ class CustomerHandler(ApiHandler):
             self.services.chat.typing.notify_customer_changed(one, names.get(one, one))
         return details, edits
 
-    def _make_proof(self, name: str, before: Details, email: str) -> str:
+    async def _make_proof(
+        self, name: str, before: Details, email: str, client_id: str | None
+    ) -> str:
         """Return the proof for a new address that the customer has entered, or ""."""
         sign_ins = self.services.access.sign_ins
-        is_new = email != "" and email.lower() != before.email.lower()
-        if self._is_agent or sign_ins is None or not is_new:
+        if self._is_agent or sign_ins is None or email == "":
             return ""
-        return sign_ins.make_address_proof(name, email)
+        has_entered = email.lower() != before.email.lower()
+        if client_id is not None:
+            check_name(client_id, "clientId")
+            nonce = f"address {name}\n{client_id}\n{email}"
+            if has_entered:
+                await self.services.store.write(nonces.remember_request, nonce)
+            else:
+                has_entered = await self.services.store.read(nonces.is_used, nonce)
+        return sign_ins.make_address_proof(name, email) if has_entered else ""
 
     def _parse_edit(self, update: ProfileUpdate, email: str | None) -> CustomerEdit | None:
         if not update.edit:
