@@ -102,3 +102,11 @@ test("a returned text goes if a later load finds it on the node", async () => {
     ["2", "3"],
   );
 });
+
+test("a stored note is done although its repeat is refused", async () => {
+  const { texts, requests } = openTab();
+  const outcome = texts.submit(make("note"));
+  requests[0].reject(new Refused("hidden", "not_found", { stored: true }));
+  assert.ok((await outcome).response);
+  assert.deepEqual(texts.all, []);
+});

@@ -223,3 +223,17 @@ async def test_statistics_by_team(tmp_path):
         assert error_of(await request(here, "lea", "/api/numbers?team=support")) == FORBIDDEN
         assert error_of(await request(here, "anna", "/api/numbers?team=sales")) == FORBIDDEN
         assert (await request(here, "root", "/api/numbers?team=missing")).code == 400
+
+
+async def test_only_its_author_learns_that_a_note_was_stored_before_a_handover(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ann", "sales")
+        path = f"/api/conversations/{here['ann'].user}"
+        for who in ("anna", "faq"):
+            await call(here, who, f"{path}/entries", {"msg": "VIP", "clientId": who})
+        await call(here, "anna", f"{path}/case", {"act": "give", "team": "support"})
+        for client_id in ("anna", "faq", "new", None):
+            note = {"msg": "VIP", "clientId": client_id}
+            response = await request(here, "anna", f"{path}/entries", note)
+            assert error_of(response) == (404, "not_found")
+            assert (b'"stored":true' in response.body) == (client_id == "anna")

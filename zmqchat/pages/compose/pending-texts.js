@@ -180,6 +180,8 @@ export class PendingTexts {
       return { response: await this.#send(text, request.signal) };
     } catch (error) {
       rethrowUnexpected(error);
+      // An earlier attempt stored the note, and then its author lost access.
+      if (error instanceof Refused && error.data?.stored) return { response: {} };
       const isFinal = error instanceof Refused && !isSignedOut(error);
       return isFinal ? { refusal: error } : {};
     } finally {

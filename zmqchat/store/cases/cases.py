@@ -197,16 +197,23 @@ def add_note(
 ) -> tuple[Case, Entry]:
     """Store an internal note. A retry with the same client id returns the existing note."""
     with transactions.write() as now_ms:
-        database, entry = transactions.database, CaseEntryTable
+        database = transactions.database
         row = lock(database, conversation, viewer)
-        if client_id is not None:
-            is_same_note = (entry.author == agent[0]) & (entry.client_id == client_id)
-            if existing := read_entries(database, conversation, is_same_note):
-                return read_case(database, conversation), existing[0]
+        if existing := find_note(database, conversation, agent[0], client_id):
+            return read_case(database, conversation), existing
         askers = bell.list_askers(database, row.id, agent[0])
         by_bot = _is_bot(database, agent[0])
         note = AddNote(agent, msg, client_id, mentioned or {}, askers, by_bot)
         return with_entry(apply(transactions, now_ms, row, note))
+
+
+def find_note(
+    database: Database, conversation: str, author: str, client_id: str | None
+) -> Entry | None:
+    if client_id is None:
+        return None
+    is_same_note = (CaseEntryTable.author == author) & (CaseEntryTable.client_id == client_id)
+    return next(iter(read_entries(database, conversation, is_same_note)), None)
 
 
 def rate(

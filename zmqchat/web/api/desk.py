@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import datetime
 from typing import Annotated, TypeVar
 
@@ -205,6 +206,26 @@ class CaseEntriesHandler(ApiHandler):
         response=CaseResult,
     )
     async def post(self, user: str) -> None:
+        """A repeat with the same `clientId` returns the stored note.
+
+        If its author has lost access to the conversation since, the error has `data.stored: true`.
+        """
+        try:
+            await self._add_note(user)
+        except Refused as refused:
+            if refused.code is ErrorCode.NOT_FOUND and await self._is_stored(user):
+                refused.data = {"stored": True}
+            raise
+
+    async def _is_stored(self, user: str) -> bool:
+        note = None
+        with contextlib.suppress(Refused):  # a bad body must not replace the first error
+            client_id = self.parse_body(Note).client_id
+            store = self.services.store
+            note = await store.read(cases.find_note, user, self.caller.user, client_id)
+        return note is not None
+
+    async def _add_note(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
         note = self.parse_body(Note)
         if is_blank(note.msg):

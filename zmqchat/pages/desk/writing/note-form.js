@@ -145,7 +145,7 @@ export class NoteForm {
     const isOpen = conversation === this.#name;
     if (response) {
       if (isOpen) this.#showHint(t("note.added"));
-      this.#onChanged({ conversation, ...response.data }); // may extend the hint
+      if (response.data) this.#onChanged({ conversation, ...response.data }); // may extend the hint
     } else if (refusal) {
       showError(describeError(refusal));
       if (isOpen && this.text === "" && refusal.code !== "erased") this.edit(note);
