@@ -52,6 +52,15 @@ def test_a_rating_comment_survives_a_lost_connection(windows: Windows, staff: St
     expect(customer.status).to_contain_text("Connection lost")
     comment("written without a connection", lambda: unpin(customer.page))
 
+    def reload_and_send() -> None:
+        customer.page.reload()
+        expect(line).to_have_value("written before a reload")
+        expect(good).to_have_attribute("aria-pressed", "true")
+        customer.page.locator("#rating-save").click()
+
+    dead = traffic.wires[-1]
+    comment("written before a reload", reload_and_send)
+
 
 def test_dismissed_rating_prompt_returns_only_after_a_new_message(
     windows: Windows, staff: Staff

@@ -361,20 +361,38 @@ def test_downloaded_transcript_has_all_messages(windows: Windows, staff: Staff) 
     assert [line.partition("  ")[2] for line in lines] == [f"Zoé: {text}" for text in texts]
 
 
-def test_chat_starts_by_itself_after_lost_requests(windows: Windows, staff: Staff) -> None:
-    """First for a new visitor, and then for the same one, who has only the cookie left."""
+def test_chat_starts_after_lost_requests(windows: Windows, staff: Staff) -> None:
+    """A new visitor repeats the sign-in. With only the cookie left, the page asks by itself."""
     windows.expect_outage()
     page = windows.page(f"{staff.urls[0]}/sign-in")
-    users = []
-    for pattern in ("**/api/identity", "**/api/visitor-cookie"):
-        page.evaluate("localStorage.clear()")
-        page.route(pattern, lambda route: route.abort())
-        page.goto(staff.urls[0])
-        expect(page.locator("#chat-start")).to_have_attribute("data-load-state", "failed")
-        expect(page.locator("#chat-start")).to_be_visible()
-        with page.expect_response("**/api/visitor-cookie"):
-            page.unroute(pattern)
-        expect(page.locator("#status")).to_have_text("Connected")
-        expect(page.locator("#chat-start")).to_be_hidden()
-        users.append(page.evaluate("JSON.parse(localStorage['zmqchat-identity']).user"))
-    assert users[0] == users[1]
+    read_user = "JSON.parse(localStorage['zmqchat-identity']).user"
+    page.route("**/api/identity", lambda route: route.abort())
+    page.goto(staff.urls[0])
+    expect(page.get_by_text("No server answers")).to_be_visible()
+    page.unroute("**/api/identity")
+    with page.expect_response("**/api/visitor-cookie"):
+        page.locator("#sign-in button").click()
+    expect(page.locator("#status")).to_have_text("Connected")
+    user = page.evaluate(read_user)
+
+    page.evaluate("localStorage.clear()")
+    page.route("**/api/visitor-cookie", lambda route: route.abort())
+    page.goto(staff.urls[0])
+    expect(page.locator("#chat-start")).to_have_attribute("data-load-state", "failed")
+    expect(page.locator("#chat-start")).to_be_visible()
+    page.unroute("**/api/visitor-cookie")
+    expect(page.locator("#status")).to_have_text("Connected")
+    expect(page.locator("#chat-start")).to_be_hidden()
+    assert page.evaluate(read_user) == user
+
+
+def test_the_line_for_slow_changes_is_below_the_header(windows: Windows, staff: Staff) -> None:
+    page = windows.customer(staff.urls[0]).page
+    page.set_viewport_size({"width": 320, "height": 568})
+    line = page.locator(".pending-changes")
+    gap = line.evaluate("""line => {
+        line.textContent = "Still trying…";
+        const header = document.querySelector(".head").getBoundingClientRect();
+        return line.getBoundingClientRect().top - header.bottom;
+    }""")
+    assert 0 <= gap < 20

@@ -38,9 +38,9 @@ import { activatePreferencesMenu, closePreferencesMenu } from "../ui/preferences
 import { tabStorage } from "../ui/browser/storage.js";
 import { showToast } from "../ui/toasts.js";
 import { saveOwnEmail } from "./own-email.js";
-import { untilAnswered } from "./starting.js";
+import { untilAnswered, whileStarting } from "./starting.js";
 import { downloadTranscript } from "./transcript.js";
-import { RatingForm, resetRatingDismissal } from "./rating.js";
+import { RatingForm, resetRating } from "./rating.js";
 import { QueuePosition } from "./status/queue-position.js";
 import { Routing } from "./routing.js";
 import { UnreadCounter } from "./unread.js";
@@ -132,7 +132,8 @@ async function tryRegister(name) {
     return null;
   }
   try {
-    return (await whileSaving(form, () => untilAnswered(async () => signIn.register(name)))) ?? null;
+    // Each request creates an account, so only the visitor repeats it.
+    return (await whileSaving(form, () => whileStarting(async () => signIn.register(name)))) ?? null;
   } catch (error) {
     errorLabel.textContent = describeError(error);
     return null;
@@ -285,7 +286,7 @@ function startChat({ user, displayName }, chosenName = "") {
   const offer = new ArticleOffer({ user, chat, availability, requests, dialog, onHelped });
   /** @type {FollowUp} */
   const followUp = new FollowUp({ user, api, chat, availability, contactForm, offer });
-  const rating = new RatingForm((event) => connection.send(event));
+  const rating = new RatingForm(user, (event) => connection.send(event));
   const typingReporter = new TypingReporter({
     send: (event) => connection.send(event),
     field: byId("text", HTMLTextAreaElement),
@@ -378,7 +379,7 @@ async function resetAndReload(user, wasErased) {
 async function clearUserData(user) {
   resetContactForm();
   resetFollowUp();
-  resetRatingDismissal();
+  resetRating();
   clearLocalData(user);
   await signIn.forget();
 }

@@ -6,14 +6,29 @@
 import { byId, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { KEY } from "../client/protocol.js";
-import { browserStorage } from "../ui/browser/storage.js";
+import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
 const DISMISSED_KEY = "zmqchat-rating-closed"; // "yes" until the customer writes again
+const UNSENT_KEY = "zmqchat-rating-unsent";
 
-/** Forget that the form was dismissed, so that it can be shown again. */
-export function resetRatingDismissal() {
+/** Forget an unsent rating, and that the form was dismissed. */
+export function resetRating() {
   browserStorage.set(DISMISSED_KEY, "");
+  tabStorage.set(UNSENT_KEY, "");
+}
+
+/**
+ * @param {string} user
+ * @returns {{rating: string, msg: string} | null}
+ */
+function loadUnsent(user) {
+  try {
+    const unsent = JSON.parse(tabStorage.get(UNSENT_KEY));
+    return unsent.user === user ? unsent : null;
+  } catch {
+    return null; // missing or malformed
+  }
 }
 
 export class RatingForm {
@@ -32,9 +47,20 @@ export class RatingForm {
   #pendingRating = ""; // the chosen rating, until a node confirms it
   #wasShown = false; // once shown, the form stays visible to display the result
   #needsResend = false; // whether the rating may have been lost when the connection dropped
+  #user;
+  // A rating from before a reload waits for the customer: there may be a newer answer to rate.
+  #restoredRating;
 
-  /** @param {(event: object) => boolean} send */
-  constructor(send) {
+  /**
+   * @param {string} user
+   * @param {(event: object) => boolean} send
+   */
+  constructor(user, send) {
+    const unsent = loadUnsent(user);
+    this.#restoredRating = unsent?.rating ?? "";
+    this.#input.value = unsent?.msg ?? "";
+    this.#input.addEventListener("input", () => this.#storeUnsent());
+    this.#user = user;
     this.#send = send;
     for (const [rating, button] of Object.entries(this.#buttons)) {
       button.addEventListener("click", () => {
@@ -49,13 +75,14 @@ export class RatingForm {
       if (this.#rating) this.#sendRating(this.#rating);
     });
     byId("text", HTMLElement).addEventListener("focus", () => {
-      if (!this.#isCommenting) return;
+      if (!this.#isCommenting || this.#restoredRating) return;
       this.#isCommenting = this.#input.value !== this.#savedComment;
       this.#render();
     });
     byId("rating-skip", HTMLButtonElement).addEventListener("click", () => {
       browserStorage.set(DISMISSED_KEY, "yes");
       this.#form.hidden = true;
+      this.#storeUnsent();
       if (!hasTouchKeyboard()) byId("text", HTMLTextAreaElement).focus();
     });
     watchLanguage(() => this.#render());
@@ -72,11 +99,19 @@ export class RatingForm {
       return this.#sendRating(this.#pendingRating);
     }
     this.#pendingRating = "";
-    if (rating === null || this.#input !== document.activeElement) this.#input.value = msg;
-    this.#rating = rating;
+    const hasArrived = rating === this.#restoredRating && msg === this.#input.value;
+    if (!mayRate || hasArrived) this.#restoredRating = "";
+    if (this.#restoredRating) {
+      this.#isCommenting = true;
+      this.#wasShown = true;
+    } else if (rating === null || this.#input !== document.activeElement) {
+      this.#input.value = msg;
+    }
+    this.#rating = this.#restoredRating || rating;
     this.#savedComment = msg;
     this.#wasShown ||= mayRate && rating === null;
     this.#form.hidden = !mayRate || !this.#wasShown || browserStorage.get(DISMISSED_KEY) !== "";
+    this.#storeUnsent();
     this.#render();
   }
 
@@ -85,14 +120,25 @@ export class RatingForm {
     this.#pendingRating = "";
     this.#wasShown = false;
     this.#isCommenting = false;
-    resetRatingDismissal();
+    this.#restoredRating = "";
+    resetRating();
     this.#form.hidden = true;
   }
 
   /** @param {string} rating */
   #sendRating(rating) {
     this.#pendingRating = rating;
+    this.#restoredRating = "";
+    this.#storeUnsent();
     this.#needsResend = !this.#send({ key: KEY.RATE, data: { rating, msg: this.#input.value } });
+  }
+
+  #storeUnsent() {
+    const msg = this.#input.value;
+    const isEdited = this.#isCommenting && msg !== this.#savedComment;
+    const rating = this.#pendingRating || this.#restoredRating || (isEdited && this.#rating);
+    const isUnsent = rating && !this.#form.hidden;
+    tabStorage.set(UNSENT_KEY, isUnsent ? JSON.stringify({ user: this.#user, rating, msg }) : "");
   }
 
   #render() {
@@ -107,7 +153,7 @@ export class RatingForm {
 
   /** @returns {import("../ui/i18n.js").Key} */
   get #statusKey() {
-    if (this.#rating === null) return "rating.question";
+    if (this.#rating === null || this.#restoredRating) return "rating.question";
     if (this.#isCommenting) return this.#rating === "bad" ? "rating.sorry" : "rating.thanks";
     return this.#savedComment ? "rating.sent" : "rating.thanks";
   }

@@ -11,13 +11,10 @@ const MAX_BACKOFF_STEPS = 4;
 /**
  * A refusal or a rate limit is an answer, and is thrown.
  * @template T
- * @param {() => Promise<T>} request must use up nothing, such as a password attempt or a link
+ * @param {() => Promise<T>} request must create nothing twice, and use up no password attempt or link
  */
 export async function untilAnswered(request) {
-  const show = (/** @type {"loading" | "loaded" | "failed"} */ state) =>
-    showLoadState(byId("chat-start", HTMLElement), { state }, t("chat.label"));
-  show("loading");
-  try {
+  return whileStarting(async () => {
     for (let failures = 1; ; failures += 1) {
       try {
         return await request();
@@ -28,7 +25,24 @@ export async function untilAnswered(request) {
       const delayMs = retryDelayMs(Math.min(failures, MAX_BACKOFF_STEPS));
       await new Promise((resolve) => setTimeout(resolve, delayMs));
     }
+  });
+}
+
+/**
+ * Show progress during a request.
+ * @template T
+ * @param {() => Promise<T>} request
+ */
+export async function whileStarting(request) {
+  show("loading");
+  try {
+    return await request();
   } finally {
     show("loaded");
   }
+}
+
+/** @param {"loading" | "loaded" | "failed"} state */
+function show(state) {
+  showLoadState(byId("chat-start", HTMLElement), { state }, t("chat.label"));
 }
