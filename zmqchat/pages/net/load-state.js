@@ -17,6 +17,10 @@ const ANNOUNCEMENT_MS = 5000;
 
 /** @type {HTMLElement | undefined} */
 let failureRegion;
+/** @type {Set<import("./changes.js").Changes>} */
+const watchedChanges = new Set();
+/** @type {(() => void) | undefined} */
+let updatePendingLine;
 
 /**
  * Show progress or a failure as the first line of a container. The line is its `::before`, so the
@@ -42,30 +46,55 @@ export function showLoadState(element, { state, error }, whatIsMissing) {
 }
 
 /**
- * Show one line while any change is slow. Call once per page.
+ * Show one line while any change is slow. All callers on a page share the line.
  * @param {import("./changes.js").Changes} changes
  */
 export function showPendingChanges(changes) {
+  updatePendingLine ??= addPendingLine();
+  watchedChanges.add(changes);
+  changes.watchers.add(updatePendingLine);
+}
+
+function addPendingLine() {
   const line = addLiveRegion("pending-changes");
+  const dialogObserver = new MutationObserver(() => moveToFront(line));
   /** @type {number | undefined} */
   let timer;
-  changes.watchers.add(() => {
-    if (changes.pendingCount > 0) {
+  return () => {
+    if ([...watchedChanges].some(({ pendingCount }) => pendingCount > 0)) {
+      moveToFront(line);
+      dialogObserver.observe(document.body, {
+        subtree: true,
+        childList: true,
+        attributeFilter: ["open"],
+      });
       // With a delay in CSS, screen readers could announce every quick change.
       timer ??= setTimeout(() => setText(line, t("status.still_trying")), SLOW_CHANGE_MS);
       return;
     }
+    dialogObserver.disconnect();
     clearTimeout(timer);
     timer = undefined;
     setText(line, "");
-  });
+    if (line.parentNode !== document.body) document.body.append(line);
+  };
+}
+
+/**
+ * A modal dialog covers everything outside it, and hides it from screen readers.
+ * @param {HTMLElement} line
+ */
+function moveToFront(line) {
+  const dialogs = [...document.querySelectorAll("dialog[open]:not([role=menu])")];
+  const parent = dialogs.at(-1) ?? document.body;
+  if (line.parentNode !== parent) parent.append(line);
 }
 
 /**
  * @param {string} whatIsMissing
  * @param {LoadState["error"]} error
  */
-function describeMissing(whatIsMissing, error) {
+export function describeMissing(whatIsMissing, error) {
   const outlook = error instanceof Refused ? describeError(error) : t("status.still_trying");
   const missing = t("files.load_failed", { reason: whatIsMissing });
   return `${missing} · ${outlook}`;

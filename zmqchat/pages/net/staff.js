@@ -42,6 +42,7 @@
  * @property {string | null} detail the search text or file name
  */
 
+import { showPendingChanges } from "./load-state.js";
 import { ownNodeWith, sendFormRequest } from "./own-node.js";
 
 const ACCOUNTS_PATH = "/api/team/accounts";
@@ -53,6 +54,7 @@ export class StaffApi {
   /** @param {Credentials} credentials */
   constructor(credentials) {
     this.#api = ownNodeWith(credentials);
+    showPendingChanges(this.#api.changes);
   }
 
   /** @returns {Promise<Colleague[]>} sorted by display name */

@@ -1,6 +1,7 @@
 /** The "Replies and articles" page. */
 
 import { Api } from "../net/api.js";
+import { showPendingChanges } from "../net/load-state.js";
 import { NodeList } from "../client/nodes.js";
 import { account, credentials } from "../shell/forms/api.js";
 import { ReplyEditor } from "../shell/replies/editor.js";
@@ -15,6 +16,7 @@ export function makeRepliesPage() {
     languages: usedLanguages(currentSite()),
     sites: getCards("site").map((site) => [site.item, siteName(site)]),
   });
+  showPendingChanges(library.api.changes);
   const editor = new ReplyEditor(library);
   editor.load();
   return { cards: [editor.element, makeSuggestionsCard()], actions: editor.actions };

@@ -7,7 +7,7 @@ import { Credentials } from "../../client/credentials.js";
 import { describeError } from "../../net/failures.js";
 import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { setText } from "../../ui/dom.js";
-import { ownNodeWith, sendFormRequest } from "../../net/own-node.js";
+import { ownNode, ownNodeWith, sendFormRequest } from "../../net/own-node.js";
 import { Resource } from "../../net/resource.js";
 import { reportLoad } from "./loading.js";
 import { showPendingChanges } from "../../net/load-state.js";
@@ -23,6 +23,7 @@ credentials.useCookie(account.xsrf);
 staySignedIn(account, credentials);
 const api = ownNodeWith(credentials);
 showPendingChanges(api.changes);
+showPendingChanges(ownNode.changes);
 
 /** @type {Promise<unknown>} */
 let lastWrite = Promise.resolve();
