@@ -32,7 +32,6 @@ import { Unreachable, sendRequest } from "../client/rest.js";
 const LIST_PAGE_SIZE = 500;
 const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
-const REPLIES_TIMEOUT_MS = 15_000; // they can have megabytes
 
 export class Api extends ChatApi {
   changes = new Changes((request) => this.requestOnce(request), refreshAll);
@@ -129,11 +128,6 @@ export class Api extends ChatApi {
     const path = `/api/conversations?${filter}`;
     const result = await this.request({ path, query: { limit, list: "waiting", order: "queue" } });
     return { ...result, heads: result.data };
-  }
-
-  /** @returns {Promise<Reply[]>} the saved replies, sorted by name */
-  async replies() {
-    return (await this.request({ path: "/api/replies", timeoutMs: REPLIES_TIMEOUT_MS })).data;
   }
 
   /** @returns {Promise<Colleague[]>} all team members */

@@ -4,6 +4,7 @@ import { api } from "../../chat/session.js";
 import { showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { button } from "../../shell/forms/parts.js";
+import { fetchReplies } from "../../shell/replies/library.js";
 import { toMessage } from "../../shell/replies/reply-text.js";
 import { renderFormatted } from "../../chat/formatting/render.js";
 import { byId, make } from "../../ui/dom.js";
@@ -44,7 +45,7 @@ export function openLanguagePanel(current, onChosen) {
 /** @param {import("./changes.js").Source} source */
 export function openSource({ id, title }) {
   const body = Object.assign(make("div", "assist-source"), { dir: "auto", tabIndex: 0 });
-  const replies = new Resource(() => api.replies(), draw);
+  const replies = new Resource(() => fetchReplies(api), draw);
   new Popover({
     id: "assist-source",
     title,
