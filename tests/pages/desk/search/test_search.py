@@ -194,7 +194,7 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
 
     desk.page.route("**/api/search*", refusing(503, "unavailable", []))
     search.find("nobody")
-    expect(search.status).to_have_text("No server answers; please try again.")
+    expect(search.status).to_have_text("Not loaded: Search results · Still trying…")
     desk.page.unroute("**/api/search*")
     search.result.get_by_role("button", name="Try again").click()
     expect(search.status).to_have_text("No results")

@@ -12,6 +12,7 @@ import { QueryTimeout, RateLimited, Unreachable } from "../../client/rest.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { describeError } from "../../net/failures.js";
+import { describeMissing } from "../../net/load-state.js";
 import { buildGroups } from "./search-groups.js";
 import { SearchRequest } from "./search-request.js";
 
@@ -113,7 +114,7 @@ export class SearchView {
     this.#section.setAttribute("aria-busy", String(isPending));
     this.#status.classList.toggle("problem", hasFailed);
     this.#retryButton.hidden = !hasFailed;
-    setText(this.#status, hasFailed ? describeError(error) : query && statusText(this.request, count));
+    setText(this.#status, hasFailed ? describeFailure(error) : query && statusText(this.request, count));
   }
 
   async #load() {
@@ -131,12 +132,22 @@ export class SearchView {
 
   #retryIfLost() {
     const { error } = this.request;
-    const isOverloaded = error instanceof QueryTimeout || error instanceof RateLimited;
-    if (!(error instanceof Unreachable) || isOverloaded) return;
+    if (!isLost(error)) return;
     setTimeout(() => {
       if (this.request.error === error) this.loadMore();
     }, RETRY_MS);
   }
+}
+
+/** @param {unknown} error */
+function isLost(error) {
+  const isOverloaded = error instanceof QueryTimeout || error instanceof RateLimited;
+  return error instanceof Unreachable && !isOverloaded;
+}
+
+/** @param {unknown} error */
+function describeFailure(error) {
+  return isLost(error) ? describeMissing(t("search.result"), null) : describeError(error);
 }
 
 /** @param {SearchGroups} groups */
