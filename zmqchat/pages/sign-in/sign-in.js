@@ -18,7 +18,8 @@ import {
   requestResetLink,
   resetPassword,
 } from "../net/profile.js";
-import { Refused, rethrowUnexpected } from "../client/rest.js";
+import { Resource } from "../net/resource.js";
+import { RateLimited, Refused, rethrowUnexpected, Unreachable } from "../client/rest.js";
 import {
   completeSso,
   LINK_ERROR_KEY,
@@ -194,16 +195,41 @@ function askForFirstPassword(account, destination) {
   if (isDeskAccount(account)) greetOwner(account);
   else showAccountForm(firstPasswordForm, account.user);
   displayName.select();
+  let isUnconfirmed = false; // an earlier attempt may still act, and cause a refusal
   const save = async () => {
-    await setFirstPassword(account, {
-      password: byId("new-password", HTMLInputElement).value,
-      displayName: displayName.value,
-      email: byId("email", HTMLInputElement).value,
-    });
+    const password = byId("new-password", HTMLInputElement).value;
+    const email = byId("email", HTMLInputElement).value;
+    try {
+      await setFirstPassword(account, { password, displayName: displayName.value, email });
+    } catch (error) {
+      isUnconfirmed ||= error instanceof Unreachable && !(error instanceof RateLimited);
+      if (!isUnconfirmed) throw error;
+      showError(firstPasswordForm, `${t("failed.unknown")} ${t("status.still_trying")}`);
+      if (await stillNeedsPassword()) throw error;
+      return askToSignIn(isDeskAccount(account) ? email : account.user);
+    }
     browserStorage.set(GREETED_KEY, "");
     await redirect(destination);
   };
   onSubmit(firstPasswordForm, save, describePasswordError);
+}
+
+/** Setting a password revokes the old cookie, so a refusal suggests that it is set. */
+async function stillNeedsPassword() {
+  const current = new Resource(currentAccount, () => {});
+  await current.open("");
+  const account = current.data;
+  current.close();
+  return account !== undefined && !account.hasPassword;
+}
+
+/** @param {string} name of an account whose new cookie was lost with the response */
+function askToSignIn(name) {
+  browserStorage.set(GREETED_KEY, "");
+  nameField.value = name;
+  showForm(signInForm);
+  showError(signInForm, t("first_password.unconfirmed"));
+  passwordField.focus();
 }
 
 /**

@@ -11,6 +11,7 @@ import { requireSignIn, staySignedIn } from "../shell/agent.js";
 import { formatFullTime } from "../shell/relative-time.js";
 import { IS_LOCALHOST } from "../shell/forms/local-address.js";
 import { Credentials } from "../client/credentials.js";
+import { OutcomeUnknown } from "../net/changes.js";
 import { describeError } from "../net/failures.js";
 import { Refused } from "../client/rest.js";
 import { StaffApi } from "../net/staff.js";
@@ -129,7 +130,7 @@ function getName({ displayName }) {
  * @param {Colleague} colleague
  */
 function updateRow(row, colleague) {
-  const { user, picture, role, hasPassword, hasSecondFactor, presence, imported } = colleague;
+  const { user, picture, role, hasSecondFactor, presence, imported } = colleague;
   const displayName = getName(colleague);
   const isDisabled = colleague.disabled;
   const isSelf = user === account.user;
@@ -137,8 +138,7 @@ function updateRow(row, colleague) {
     return /** @type {HTMLElement} */ (row.querySelector(`.${name}`));
   };
   const presenceTexts = { here: t("away.off"), away: t("away.on"), gone: t("team.offline") };
-  const canSignIn = hasPassword || hasSecondFactor || colleague.sso;
-  const isInvited = !canSignIn && role !== "bot" && user !== BUILT_IN_ACCOUNT && presence === "gone";
+  const isInvited = !canSignIn(colleague) && role !== "bot" && user !== BUILT_IN_ACCOUNT && presence === "gone";
   row.dataset.presence = presence;
   updateAvatar(findElement("avatar"), { account: user, displayName, picture });
   setText(findElement("name"), displayName);
@@ -234,12 +234,54 @@ async function onSubmit(event) {
     imported: editTarget?.imported,
   };
   const save = () =>
-    editTarget && !values.imported ? saveChanges(editTarget, values) : staff.invite(values, currentLanguage());
+    editTarget && !values.imported ? saveChanges(editTarget, values) : invite(values);
   const link = await whileSaving(dialog, () => attempt(save, byId("colleague-problem", HTMLElement)));
   if (link === undefined) return;
   dialog.close();
   if (link) showLink(link, values.displayName || link.user);
   await roster.load();
+}
+
+/**
+ * If a response was lost, the list shows whether the account was added.
+ * @param {Parameters<StaffApi["invite"]>[0]} values
+ */
+async function invite(values) {
+  try {
+    return await staff.invite(values, currentLanguage());
+  } catch (error) {
+    const isTaken = error instanceof Refused && error.code === "name_in_use";
+    if (!isTaken && !(error instanceof OutcomeUnknown)) throw error;
+    setText(byId("colleague-problem", HTMLElement), describeError(error));
+    await roster.load();
+    const invited = roster.colleagues.find((colleague) => isInvitedAs(colleague, values));
+    if (!invited) throw error;
+    dialog.close();
+    offerNewLink(invited);
+    return null;
+  }
+}
+
+/**
+ * @param {Colleague} colleague
+ * @param {Parameters<StaffApi["invite"]>[0]} values
+ */
+function isInvitedAs(colleague, { user, displayName, role, auditor }) {
+  const isSamePerson = colleague.user === user && colleague.displayName === (displayName || user);
+  const hasSameRights = colleague.role === role && colleague.auditor === auditor;
+  return isSamePerson && hasSameRights && !colleague.disabled && !canSignIn(colleague);
+}
+
+/** @param {Colleague} colleague */
+function canSignIn({ hasPassword, hasSecondFactor, sso }) {
+  return hasPassword || hasSecondFactor || sso;
+}
+
+/** @param {Colleague} colleague */
+async function offerNewLink({ user, displayName }) {
+  const question = t("team.link_lost", { name: displayName });
+  const answers = { yes: t("team.link"), no: t("message.cancel") };
+  if (await confirmDialog(question, answers)) await createLink(findColleague(user));
 }
 
 /**
