@@ -157,6 +157,16 @@ def test_generated_keys_work_are_shown_once_and_can_be_replaced(windows, start):
         page.emulate_media(color_scheme="dark")
         fits_a_phone(page)
 
+        other = page.context.new_page()
+        other.goto(page.url)
+        for tab in (page, other):
+            unfold(tab, "Buttons per message")
+        submit_messenger(other, "Buttons per message", "4")
+        expect(outcome(other)).to_contain_text("The test found a problem")
+        submit_messenger(page, "Buttons per message", "5")
+        expect(page.get_by_text("in the meantime")).to_be_visible()
+        assert account(page)["values"]["max_buttons"] == "4"
+
 
 @pytest.mark.stable
 def test_an_unfinished_setup_shows_the_next_step(windows, start):

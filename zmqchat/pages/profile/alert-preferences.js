@@ -11,7 +11,7 @@
 
 import { input, switchControl } from "../shell/forms/controls.js";
 import { Field } from "../shell/forms/field.js";
-import { formCard, hint, link, row } from "../shell/forms/parts.js";
+import { button, formCard, hint, link, row } from "../shell/forms/parts.js";
 import { describeError } from "../net/failures.js";
 import { fetchProfile } from "../net/profile.js";
 import { serverNow } from "../client/clock.js";
@@ -20,6 +20,7 @@ import { t } from "../ui/i18n.js";
 import { sendRepeatable, enqueue, repeatWhileVisible, request } from "../shell/forms/api.js";
 import { formatSeconds, formatUpcoming } from "../shell/forms/formats.js";
 import { whenLoaded } from "../shell/forms/loading.js";
+import { refuseIfStale } from "../shell/forms/stale.js";
 
 const PATH = "/api/me/alerts";
 const PAUSE_DURATIONS_S = [0.5, 1, 2, 4, 8, 24, 72, 168, 336].map((hours) => hours * 3600);
@@ -31,6 +32,8 @@ const DEFAULT_QUIET_HOURS = Object.freeze({
 
 export class PreferencesCard {
   #mailHint = make("span");
+  /** @type {Partial<Preferences>} the stored values that the agent knows of */
+  #seen = {};
   #onChange;
 
   /** @param {() => unknown} [onChange] */
@@ -49,8 +52,9 @@ export class PreferencesCard {
 
   async #load() {
     const [stored] = await whenLoaded(() => Promise.all([request(PATH), this.updateMailHint()]));
+    this.#seen = stored;
     const fields = [
-      this.#makePauseField(stored),
+      this.#makePauseField(),
       this.#makeQuietHoursField(stored),
       this.#makeEmailField(stored),
     ];
@@ -58,8 +62,7 @@ export class PreferencesCard {
     if (stored.singleSession) this.element.append(hint(t("my_alerts.single_session")));
   }
 
-  /** @param {Preferences} stored */
-  #makePauseField({ pausedUntil }) {
+  #makePauseField() {
     const statusOption = Object.assign(new Option(), { disabled: true, hidden: true });
     const choices = PAUSE_DURATIONS_S.map((seconds) => {
       return new Option(t("my_alerts.pause_for", { time: formatSeconds(seconds) }), `${seconds}`);
@@ -74,14 +77,14 @@ export class PreferencesCard {
     const field = new Field(t("my_alerts.pause"), menu);
     const show = () => {
       if (document.activeElement === menu) return; // do not interfere with keyboard navigation
-      const end = pausedUntil ?? 0;
+      const end = this.#seen.pausedUntil ?? 0;
       const isPaused = end > serverNow();
       setText(statusOption, isPaused ? t("my_alerts.paused", { time: formatUpcoming(end) }) : "");
       menu.selectedIndex = isPaused ? 0 : 1;
     };
     menu.addEventListener("change", async () => {
       const end = menu.value ? serverNow() + Number(menu.value) * 1000 : null;
-      if (await this.#save(field, { pausedUntil: end })) pausedUntil = end;
+      await this.#save(field, { pausedUntil: end });
       show();
     });
     repeatWhileVisible(show);
@@ -127,20 +130,43 @@ export class PreferencesCard {
   /**
    * @param {Field} field shows the result
    * @param {Partial<Preferences>} changes
-   * @returns {Promise<boolean>} whether the changes were saved
    */
   #save(field, changes) {
     return enqueue(async () => {
       field.clear();
       try {
+        await this.#refuseIfStale(changes);
         await sendRepeatable(PATH, changes);
       } catch (error) {
-        field.showError(describeError(error));
-        return false;
+        const saveAgain = () => {
+          field.focus(); // the button is about to be removed
+          return this.#save(field, changes);
+        };
+        field.showError(row(describeError(error), button(t("channels.save"), saveAgain)));
+        return;
       }
+      Object.assign(this.#seen, changes);
       field.showSaved();
       this.#onChange?.();
-      return true;
     });
   }
+
+  /** @param {Partial<Preferences>} changes */
+  async #refuseIfStale(changes) {
+    if ("email" in changes) return; // a switch has no third value that could be lost
+    const name = "quietHours" in changes ? "quietHours" : "pausedUntil";
+    const stored = await request(PATH);
+    const seen = describePauses(this.#seen);
+    this.#seen[name] = stored[name];
+    refuseIfStale({ [name]: describePauses(changes)[name] }, seen, describePauses(stored));
+  }
+}
+
+/** @param {Partial<Preferences>} preferences */
+function describePauses({ pausedUntil, quietHours: hours }) {
+  const time = pausedUntil && pausedUntil > serverNow() ? formatUpcoming(pausedUntil) : null;
+  return {
+    pausedUntil: time ? t("my_alerts.paused", { time }) : t("my_alerts.not_paused"),
+    quietHours: hours ? `${hours.start}–${hours.end} (${hours.timeZone})` : t("form.off"),
+  };
 }

@@ -9,6 +9,7 @@ import { Refused } from "../../client/rest.js";
 import { request } from "../../shell/forms/api.js";
 import { menuControl } from "../../shell/forms/controls.js";
 import { hint, link, setAriaLabel } from "../../shell/forms/parts.js";
+import { refuseIfStale } from "../../shell/forms/stale.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { KeyedList } from "../../ui/keyed-list.js";
@@ -61,7 +62,12 @@ export function makeSenderRulesCard(mailbox) {
 
   /** @param {{sender: string, action: string | null}} change */
   async function send(change) {
+    const typed = change.sender.toLowerCase(); // the node stores a domain with a leading "@"
+    const findRule = () => stored.rules.find(({ sender }) => [typed, `@${typed}`].includes(sender));
+    const seen = describeRule(findRule());
     try {
+      stored = await request(path);
+      refuseIfStale(describeRule(change), seen, describeRule(findRule()));
       rules.set("", await request(path, change));
     } finally {
       render(); // after a failure, a menu shows the stored action again
@@ -99,6 +105,11 @@ export function makeSenderRulesCard(mailbox) {
  */
 function updateRow(row, { action }) {
   row.getElementsByTagName("select")[0].selectedIndex = Object.keys(ACTIONS).indexOf(action);
+}
+
+/** @param {{action: string | null} | undefined} rule */
+function describeRule(rule) {
+  return { action: t(rule?.action ? ACTIONS[rule.action] : "form.empty") };
 }
 
 /** @param {string} label */

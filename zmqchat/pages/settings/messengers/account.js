@@ -141,6 +141,10 @@ export class Account {
     this.card.update();
   }
 
+  async reload() {
+    this.update(await request(MESSENGERS_API));
+  }
+
   /** @param {object} changes */
   async save(changes) {
     const { account, generated } = await enqueue(() => {

@@ -83,6 +83,7 @@ export class Connection {
 
   async #save() {
     const [account, { changes: values, routing, isEdited }] = [this.#account, this.#form];
+    if (isEdited && !account.isNew) await this.#form.refuseIfStale();
     if (account.isNew) await account.save({ ...routing, values, enabled: this.#handsOutSecrets });
     else if (isEdited) await account.save({ values });
     history.replaceState(null, "", messengerPath({ id: account.card.item }));

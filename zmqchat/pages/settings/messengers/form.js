@@ -9,6 +9,7 @@
 
 import { switchControl, textControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
 import { Field } from "../../shell/forms/field.js";
+import { refuseIfStale } from "../../shell/forms/stale.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { listRoutingControls } from "../channels/routing.js";
@@ -18,6 +19,8 @@ export class MessengerForm {
   #account;
   /** @type {{setup: SetupField, control: Control, field: Field, saved: string}[]} */
   #entries;
+  /** @type {Record<string, string>} the stored options that the admin knows of */
+  #seen = {};
   #routing;
   #routingFields = make("div", "form-stack");
 
@@ -49,12 +52,27 @@ export class MessengerForm {
     return Object.fromEntries(this.#routing.map(([path, , control]) => [path, control.get()]));
   }
 
+  /** Secrets cannot be read, so they count as empty. */
+  get #stored() {
+    const { options } = this.#account;
+    const values = this.#entries.map(({ setup }) => {
+      return [setup.name, setup.isSecret ? "" : (options[setup.name] ?? setup.default ?? "")];
+    });
+    return Object.fromEntries(values);
+  }
+
+  async refuseIfStale() {
+    await this.#account.reload();
+    refuseIfStale(this.changes, this.#seen, this.#stored);
+  }
+
   showStored() {
     const account = this.#account;
+    this.#seen = this.#stored;
     this.#routingFields.hidden = !account.isNew;
     for (const entry of this.#entries) {
       const { setup, control } = entry;
-      entry.saved = setup.isSecret ? "" : (account.options[setup.name] ?? setup.default ?? "");
+      entry.saved = this.#seen[setup.name];
       control.set(entry.saved);
       if (account.hasSecret(setup.name) && !account.isLocked(setup.name)) {
         control.element.setAttribute("placeholder", t("channels.url_stored"));
