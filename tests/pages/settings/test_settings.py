@@ -31,6 +31,7 @@ def test_input_survives_errors_outages_and_leaving(windows, start):
     enter(page, "Address", "www.wool,example")
     expect(field(page, "Address")).to_contain_text("Enter a website address")
     page.reload()
+    click(page, "Save")
     click(page, "Use www.wool.example")
     expect(box(page, "Address")).to_have_value("https://www.wool.example")
     expect(field(page, "Address")).to_contain_text("Not seen there yet")

@@ -28,7 +28,7 @@ import { retryDelayMs } from "../client/backoff.js";
 import { RateLimited, Refused, ServerError, Unreachable } from "../client/rest.js";
 import { fillRoute } from "./routes.js";
 
-const REPEAT_FOR_MS = 60_000; // after this, the person's reason for the change may be gone
+export const REPEAT_FOR_MS = 60_000; // after this, the person's reason for the change may be gone
 const ONLY_ATTEMPT_TIMEOUT_MS = 30_000;
 const MAX_BACKOFF_STEPS = 3;
 const MAX_SERVER_ERRORS = 5;

@@ -1,6 +1,6 @@
 /**
  * A field bound to one value of a card (a group of settings; see cards.js). The field saves on
- * blur, retries while offline, and stores unsaved input in the tab so that it survives a reload.
+ * blur, retries for a minute, and stores unsaved input in the tab so that it survives a reload.
  *
  * @typedef {import("./cards.js").Card} Card
  * @typedef {import("./cards.js").Values} Values
@@ -17,8 +17,9 @@
 
 import { allowUnload, guardUnload } from "../compose/unload-guard.js";
 import { Field } from "../shell/forms/field.js";
-import { button, disclosure } from "../shell/forms/parts.js";
+import { button, disclosure, row } from "../shell/forms/parts.js";
 import { Refused, Unreachable } from "../client/rest.js";
+import { REPEAT_FOR_MS } from "../net/changes.js";
 import { tabStorage } from "../ui/browser/storage.js";
 import { t } from "../ui/i18n.js";
 import { enqueue, RETRY_MS } from "../shell/forms/api.js";
@@ -75,6 +76,8 @@ export class Setting {
   /** @type {unknown} the stored value that the user's edit is based on */
   #baseValue;
   #isRejected = false; // prevents rejected input from being sent again on blur
+  #isHeld = false; // old input is sent only at the user's request
+  #retryEndTime = Infinity;
   /** @type {number | undefined} */
   #retryTimer;
 
@@ -116,7 +119,9 @@ export class Setting {
     return enqueue(async () => {
       clearTimeout(this.#retryTimer);
       try {
-        if (unsaved.has(this) && !this.#isRejected) await this.#send();
+        const isDue = unsaved.has(this) && !this.#isRejected && !this.#isHeld;
+        if (isDue && Date.now() >= this.#retryEndTime) this.#hold(t("failed.unknown"));
+        else if (isDue) await this.#send();
       } catch (error) {
         this.#showFailure(error);
       }
@@ -144,7 +149,7 @@ export class Setting {
     });
     element.addEventListener("keydown", ({ key, target, isComposing }) => {
       if (key !== "Enter" || isComposing || !(target instanceof HTMLInputElement)) return;
-      this.#isRejected = false;
+      this.#allowSending();
       this.save();
     });
   }
@@ -153,7 +158,36 @@ export class Setting {
     const draft = JSON.parse(tabStorage.get(this.#draftKey) || "null");
     if (draft === null) return;
     this.#baseValue = draft.base;
-    this.setValue(draft.value);
+    this.#control.set(draft.value);
+    this.#onInput();
+    if (!this.#options.isManualSave) this.#hold("");
+  }
+
+  /** @param {string} explanation */
+  #hold(explanation) {
+    this.#isHeld = !this.#options.isManualSave;
+    this.#retryEndTime = Infinity;
+    const saveAgain = () => {
+      this.#onInput();
+      this.save();
+    };
+    const save = this.#makeButton(t("channels.save"), saveAgain, "light");
+    const undo = this.#makeButton(t("form.undo"), () => this.revert(), "quiet");
+    this.#field.showPending(row(explanation, save, undo));
+    this.#onCardChange();
+    // A restored field has no parent yet.
+    queueMicrotask(() => unsaved.has(this) && this.#unfold());
+  }
+
+  #allowSending() {
+    this.#isRejected = false;
+    this.#isHeld = false;
+    this.#retryEndTime = Infinity;
+  }
+
+  /** A folded message would be missed. */
+  #unfold() {
+    this.element.closest("details")?.setAttribute("open", "");
   }
 
   #showStored() {
@@ -163,6 +197,7 @@ export class Setting {
 
   #onCardChange() {
     if (this.#card.isDeleted) return this.revert();
+    if (this.#isHeld && isEqual(this.#control.get(), this.#card.values[this.#path])) this.revert();
     if (unsaved.has(this) || isEqual(this.#baseValue, this.#card.values[this.#path])) return;
     this.#showStored();
   }
@@ -171,7 +206,7 @@ export class Setting {
     const value = this.#control.get();
     clearTimeout(this.#retryTimer); // a pending retry would save incomplete input
     unsaved.add(this);
-    this.#isRejected = false;
+    this.#allowSending();
     this.#field.clear();
     tabStorage.set(this.#draftKey, JSON.stringify({ value, base: this.#baseValue }));
     this.#card.unsavedValues[this.#path] = value;
@@ -182,6 +217,7 @@ export class Setting {
     const { confirm, relatedChanges } = this.#options;
     const [path, value] = [this.#path, this.#control.get()];
     if (confirm && !(await confirm(value))) return this.revert();
+    this.#retryEndTime = Math.min(this.#retryEndTime, Date.now() + REPEAT_FOR_MS);
     const isOutdated = () => !isEqual(value, this.#control.get());
     try {
       const changes = { ...relatedChanges?.(value), [path]: value };
@@ -199,7 +235,7 @@ export class Setting {
   /** @param {unknown} error */
   #showFailure(error) {
     this.#isRejected = error instanceof Refused;
-    this.element.closest("details")?.setAttribute("open", ""); // a folded error would be missed
+    this.#unfold();
     if (error instanceof Unreachable) {
       this.#field.showPending(t("form.offline"));
       this.#retryTimer = setTimeout(() => this.save(), RETRY_MS);

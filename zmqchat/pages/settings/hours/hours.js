@@ -30,6 +30,7 @@ import {
 } from "./week.js";
 
 const MAX_UPCOMING = 3;
+const QUICK_SAVE_MS = 1000;
 
 const formatDayAndTime = dateFormatter({ weekday: "long", hour: "numeric", minute: "2-digit" });
 
@@ -48,7 +49,32 @@ export function makeHoursPage() {
 function makeStatusCards(card) {
   const statusLine = liveRegion("state-line");
   const list = make("ul", "entries");
-  const reload = poll(`/api/sites/${card.item}/status`, (/** @type {Status} */ status) => {
+  /** @type {Status | undefined} */
+  let loaded;
+  let { version } = card;
+  let reloadCount = 0;
+  let timer = 0;
+  const isEdited = () => Object.keys(card.unsavedValues).length > 0;
+  // The node's status describes the stored hours, and would contradict newer ones in the form.
+  const render = () => {
+    if (isEdited() || reloadCount > 0) {
+      timer ||= setTimeout(showOutdated, QUICK_SAVE_MS);
+      return;
+    }
+    clearTimeout(timer);
+    timer = 0;
+    if (loaded) showStatus(loaded);
+  };
+  const showOutdated = () => {
+    timer = 0;
+    const text = t(isEdited() ? "form.not_saved_yet" : "status.loading");
+    statusLine.style.minHeight = `${statusLine.offsetHeight}px`; // keeps the fields in place
+    statusLine.dataset["tone"] = "";
+    setText(statusLine, text);
+    list.replaceChildren(make("li", "", text));
+  };
+  const showStatus = (/** @type {Status} */ status) => {
+    statusLine.style.minHeight = "";
     const { openings: openPeriods, agentAvailable } = status;
     const isOpen = openPeriods.some(([start, end]) => start <= serverNow() && serverNow() < end);
     const text = agentAvailable ? t("availability.now") : describeNextOpening(openPeriods, serverNow());
@@ -61,11 +87,20 @@ function makeStatusCards(card) {
       return makeScheduleEntry(when, describeNextOpening(openPeriods, end));
     });
     list.replaceChildren(makeScheduleEntry(t("hours.now"), text), ...upcoming);
+  };
+  const reload = poll(`/api/sites/${card.item}/status`, (status) => {
+    loaded = status;
+    render();
   });
-  let { version } = card;
-  card.watch(() => {
-    if (version !== card.version) reload();
-    version = card.version;
+  card.watch(async () => {
+    if (version !== card.version) {
+      version = card.version;
+      reloadCount += 1;
+      render();
+      await reload();
+      reloadCount -= 1;
+    }
+    render();
   });
   const footnote = hint(t("hours.rule"), " ", link(t("hours.away_link"), "/settings/appearance#texts"));
   return {
