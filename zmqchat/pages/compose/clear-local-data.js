@@ -10,6 +10,7 @@ import { allowUnload } from "./unload-guard.js";
 import { openUnsentStorage } from "./page-unsent-storage.js";
 
 export const AWAY_PREFIX = "zmqchat-away/"; // see shell/away.js
+export const ACTION_PREFIX = "zmqchat-action/"; // see desk/actions/unconfirmed.js
 const NOTE_PREFIXES = [NOTE_PREFIX, ...Object.values(PANEL_PREFIXES)];
 
 /**
@@ -47,6 +48,7 @@ export function clearLocalData(user) {
   new PendingTextStorage(user, browserStorage).clear();
   openUnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
+  tabStorage.removeAll(`${ACTION_PREFIX}${user}/`);
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
   closeNotifications(user); // a customer's conversation is named after the customer
   allowUnload();

@@ -19,6 +19,7 @@ import {
 } from "./components.js";
 import { activateActionRow } from "./actions/action-row.js";
 import { activateBulkBar } from "./actions/bulk-bar.js";
+import { watchUnconfirmed } from "./actions/unconfirmed.js";
 import { activateLabels } from "./conversation/labels.js";
 import { handleServerEvents } from "./server-events.js";
 import { startRendering } from "./view.js";
@@ -43,6 +44,7 @@ activateLabels();
 activateTabs(byId("tabs", HTMLElement));
 activateActionRow();
 activateBulkBar();
+watchUnconfirmed();
 activateThanksBar();
 activateMessageActions(chat, () => noteForm.mode.switchTo(false));
 activateEarlierTexts();

@@ -27,8 +27,8 @@ export function showToast(text, kind, durationMs = DURATION_MS) {
  * Show an error that appears nowhere else, and announce it to screen readers.
  * @param {string} text
  */
-export function showError(text) {
-  showToast(text, "bad");
+export function showError(text, durationMs = DURATION_MS) {
+  showToast(text, "bad", durationMs);
   const liveRegion = byId("failure", HTMLElement);
   liveRegion.textContent = "";
   setTimeout(() => (liveRegion.textContent = text)); // deferred so that repeats are announced

@@ -34,7 +34,7 @@ import { usesMail } from "../conversation/channels.js";
 import { pickLabel } from "../conversation/label-picker.js";
 import { labels } from "../state/label-directory.js";
 import { isUnanswered } from "../state/queue.js";
-import { describeActionError, showResult } from "./action-result.js";
+import { describeActionError, forgetResult, showResult } from "./action-result.js";
 import { openAssignPanel } from "./assign-panel.js";
 import { applyToRows, runSteps } from "./bulk-requests.js";
 import { NO_ANSWER, showFailure, SPAM } from "./case-actions.js";
@@ -168,6 +168,7 @@ function missesWindow(name, until) {
  */
 async function submit(action, resultText) {
   if (refuseIfBusy()) return;
+  forgetResult(null); // meanwhile, "Undo" must not reverse the action before
   bar.setAttribute("aria-busy", "true");
   const picked = new Map(lists.selection.picked);
   const rows = [...picked].filter(([name]) => !missesWindow(name, action.until));

@@ -9,15 +9,16 @@
  * @typedef {import("../state/case-requests.js").CaseSnapshot} CaseSnapshot
  */
 
-import { api, names, observers } from "../../chat/session.js";
+import { api, desk, names, observers } from "../../chat/session.js";
 import { KEY } from "../../client/protocol.js";
 import { rethrowUnexpected } from "../../client/rest.js";
 import { serverNow } from "../../client/clock.js";
 import { byId, setText } from "../../ui/dom.js";
 import { showError } from "../../ui/toasts.js";
 import { t } from "../../ui/i18n.js";
-import { describeActionError, showResult } from "./action-result.js";
+import { describeActionError, forgetResult, showResult } from "./action-result.js";
 import {
+  account,
   actionPause,
   answerGuard,
   caseRequests,
@@ -41,6 +42,7 @@ import { nameForward } from "../writing/notice.js";
 import { getScheduled } from "../writing/scheduled-list.js";
 import { openAssignPanel } from "./assign-panel.js";
 import { openSnoozePanel } from "./snooze-panel.js";
+import { listRunningActions, trackAction } from "./unconfirmed.js";
 
 /** @type {Readonly<Record<string, string>>} */
 const UNDO_ACTIONS = Object.freeze({ done: "reopen", snooze: "unsnooze" });
@@ -75,7 +77,9 @@ observers.push({
 });
 
 /** @param {string} act an action after which the conversation stays open on the desk */
-export function changeCase(act) {
+export async function changeCase(act) {
+  // An event can turn a button into its opposite while the agent still waits for the response.
+  if (listRunningActions(chat.name).some((running) => UNDO_ACTIONS[running] === act)) return;
   // These turn their button into one that closes the case.
   if (act === "reopen" || act === "wait") actionPause.start();
   return showFailure(caseRequests.send(snapshot(), { act, spam: act === "reopen" && entries.isSpam }));
@@ -108,9 +112,19 @@ export function markUrgent() {
  */
 function sendAndConfirm(target, act, result, undo) {
   const { conversation } = target;
+  forgetEarlierUndo(conversation);
   const text = t(result, { customer: names.get(conversation) });
   const confirm = () => void showResult(conversation, text, undo && (() => showFailure(undo())));
   return showFailure(caseRequests.send(target, { act }).then(confirm));
+}
+
+/**
+ * While an action is slow, "Undo" must not reverse the one before. This customer's held e-mail
+ * keeps its "Undo".
+ * @param {string} conversation
+ */
+function forgetEarlierUndo(conversation) {
+  if (listHeldAnswers(conversation).length === 0) forgetResult(null);
 }
 
 /** Close the case again, because the customer's last message was only a thank-you. */
@@ -137,8 +151,9 @@ export async function markDone() {
   const { conversation } = target;
   if (closing.has(conversation)) return;
   closing.add(conversation); // a second press must not pass the warning before it is shown
+  forgetEarlierUndo(conversation);
   if (chat.composer.letter) await actionPause.during(finishSending());
-  const isOwed = await needsAnswer(conversation);
+  const isOwed = await trackAction(target, "done", needsAnswer(conversation));
   closing.delete(conversation);
   if (chat.name !== conversation) return;
   if (!answerGuard.mayClose(target, closingWarning(conversation, isOwed))) actionPause.start();
@@ -228,23 +243,42 @@ async function sendAnswerThen(target, action) {
   }
   if (chat.composer.letter) return sendLetterThen(target, action);
   if (!chat.composer.send()) return;
+  forgetEarlierUndo(conversation);
   const input = getInputState();
   const unsent = chat.unsent.filter(({ refusal }) => !refusal);
-  /** @type {number[]} */
-  const seqs = await Promise.all(
+  /** @type {Promise<number[]>} */
+  const stored = Promise.all(
     unsent.map(({ clientId }) => new Promise((resolve) => ackCallbacks.set(clientId, resolve))),
   );
+  const seqs = await trackAction(target, action.act, stored);
   // Check whether other messages arrived meanwhile. The node cannot check this: once the answer is
   // stored, the customer no longer counts as waiting, even if the agent missed a message.
   const seq = Math.max(...seqs);
   const isClosing = action.act === "done";
-  if (seq <= target.seq + seqs.length) {
+  if (seq <= target.seq + seqs.length || (await trackAction(target, action.act, hasOnlyOwnMessages(target, seq)))) {
     const answered = { ...target, seq };
     return isClosing ? closeCase(answered, input) : showFailure(sendAndAdvance(answered, action, input));
   }
   showError(t(isClosing ? "case.kept_open" : "case.not_snoozed"));
   // The missed question must wait, whatever a colleague has done meanwhile.
   await showFailure(caseRequests.send({ ...target, version: undefined }, { act: "wait" }));
+}
+
+/**
+ * Whether this agent wrote every message since the snapshot, in any tab. False if that is unknown.
+ * @param {CaseSnapshot} target
+ * @param {number} lastSeq
+ */
+async function hasOnlyOwnMessages({ conversation, seq: after }, lastSeq) {
+  const isBetween = (/** @type {{seq: number}} */ { seq }) => after < seq && seq <= lastSeq;
+  const count = lastSeq - after;
+  let messages = chat.name === conversation ? chat.messages.filter(isBetween) : [];
+  if (messages.length < count) {
+    const page = await api.history(conversation).catch(rethrowUnexpected);
+    messages = page ? page.messages.filter(isBetween) : [];
+  }
+  const own = messages.filter(({ sender, agent }) => sender === desk && (!account || agent === account.displayName));
+  return own.length === count;
 }
 
 /**
@@ -358,7 +392,8 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
   const before = chat.name === conversation ? currentCase() : roster.summary(conversation).case;
   // "Done" may turn into "Reopen" before the response arrives.
   if (chat.name === conversation) actionPause.start();
-  await caseRequests.send(target, action);
+  forgetEarlierUndo(conversation);
+  await trackAction(target, action.act, caseRequests.send(target, action));
   const undo = () => {
     navigation.openForReply(conversation);
     if (roster.summary(conversation).lastSeq > target.seq && action.act !== "done") {
