@@ -10,7 +10,7 @@ import {
   Unreachable,
 } from "../../zmqchat/pages/client/rest.js";
 import { Changes, OutcomeUnknown } from "../../zmqchat/pages/net/changes.js";
-import { refreshAll, Resource } from "../../zmqchat/pages/net/resource.js";
+import { refreshAll, refreshMissed, Resource } from "../../zmqchat/pages/net/resource.js";
 
 const lost = (count) => Array.from({ length: count }, () => new Unreachable("timeout"));
 
@@ -151,3 +151,24 @@ for (const [status, code, expected] of [
     assert.equal(attempts, expected);
   });
 }
+
+test("the first connection reloads only what has failed or may have missed an event", async () => {
+  const loads = [];
+  const load = async (key) => {
+    loads.push(key);
+    if (key === "failed") throw new Refused("", "forbidden");
+    return key;
+  };
+  const options = { live: {}, still: { hasEvents: false }, failed: { hasEvents: false } };
+  const resources = Object.keys(options).map((key) => {
+    const resource = new Resource(load, () => {}, options[key]);
+    resource.open(key);
+    return resource;
+  });
+  await drainPromises();
+  loads.length = 0;
+  refreshMissed();
+  await drainPromises();
+  for (const resource of resources) resource.close();
+  assert.deepEqual(loads, ["live", "failed"]);
+});

@@ -14,7 +14,7 @@ import { DisplayNames } from "./display-names.js";
 import { byId, metaContent } from "../ui/dom.js";
 import { describeError } from "../net/failures.js";
 import { showPendingChanges } from "../net/load-state.js";
-import { refreshAll } from "../net/resource.js";
+import { refreshAll, refreshMissed } from "../net/resource.js";
 import { NodeList } from "../client/nodes.js";
 import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { StatusLine } from "../net/status.js";
@@ -136,12 +136,14 @@ export function startSession(user, options = {}) {
   /** @type {Record<number, (event: any) => void>} */
   const handlers = {
     [KEY.WELCOME]: ({ data }) => {
+      const isFirst = knownEpoch === "";
       reloadIfDatabaseReplaced(data.databaseEpoch);
       setServerTime(data.time);
       if (data.renewal) credentials.setBearerToken(data.renewal);
       api.changes.isUpgraded = data.upgraded === true;
       chat.connected();
-      refreshAll(); // also the first time: no event reports a change made before this connection
+      if (isFirst) refreshMissed();
+      else refreshAll();
     },
     [KEY.STORAGE]: ({ data }) => status.showDelayed(!data.available),
     [KEY.ANNOUNCEMENT]: ({ data }) => showAnnouncement(data),

@@ -8,12 +8,19 @@
 import { CoalescedLoad } from "../client/coalesced-load.js";
 import { QueryTimeout, rethrowUnexpected } from "../client/rest.js";
 
-/** @type {Set<{refresh: () => unknown}>} */
+/** @type {Set<{refresh: () => unknown, hasEvents: boolean, error: Error | null}>} */
 const openResources = new Set();
 
 /** Reload everything on the page, after a reconnect or a change with an unknown outcome. */
 export function refreshAll() {
   for (const resource of openResources) resource.refresh();
+}
+
+/** After the first connection, reload what has failed or may have missed an event. */
+export function refreshMissed() {
+  for (const resource of openResources) {
+    if (resource.hasEvents || resource.error) resource.refresh();
+  }
 }
 
 /**
@@ -39,9 +46,12 @@ export class Resource {
   /**
    * @param {(key: Key) => Promise<Data>} load must change nothing, since its result may be dropped
    * @param {() => void} onChanged called after a response, a failure and `set`
-   * @param {{retriesSlowQuery?: boolean}} [options] if false, a `QueryTimeout` stands like a refusal
+   * @param {object} [options]
+   * @param {boolean} [options.retriesSlowQuery] if false, a `QueryTimeout` stands like a refusal
+   * @param {boolean} [options.hasEvents] false if no event ever reports a change of the data
    */
-  constructor(load, onChanged, { retriesSlowQuery = true } = {}) {
+  constructor(load, onChanged, { retriesSlowQuery = true, hasEvents = true } = {}) {
+    this.hasEvents = hasEvents;
     this.#retriesSlowQuery = retriesSlowQuery;
     this.#load = load;
     this.#onChanged = onChanged;

@@ -15,6 +15,7 @@ import { ownNode } from "../../net/own-node.js";
 const end = new Resource(
   async () => (await ownNode.get("/api/me/alerts")).data.pausedUntil ?? 0,
   render,
+  { hasEvents: false },
 );
 
 export function activatePause() {
