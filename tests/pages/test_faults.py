@@ -1,5 +1,6 @@
 """A short run of ``scripts/faults --browsers``, and proof that it finds defects in the pages."""
 
+import re
 from typing import NamedTuple
 
 import pytest
@@ -12,11 +13,12 @@ SEED = 7
 
 
 class Defect(NamedTuple):
-    """A change to the minified scripts, and a run that provokes it."""
+    """A change to the minified scripts, a run that provokes it, and a pattern of its findings."""
 
     correct: str
     broken: str
     plan: BrowserPlan
+    finding: str
 
 
 # By the violation that each must cause.
@@ -26,26 +28,29 @@ DEFECTS = {
         "this.#sendOnce({...request,"
         "...request.body.clientId&&{body:{...request.body,clientId:crypto.randomUUID()}},",
         BrowserPlan(SEED, 0, ["lose-response"], ["note"], rounds=16),
+        r"(Anna|Ben)'s note mk\d+x",
     ),
     "vanished": Defect(  # drafts are not stored
         "draft.text&&JSON.stringify(draft)",
         '""',
         BrowserPlan(SEED, 0, ["reload"], ["draft"], rounds=2),
+        r"\w+'s message mk\d+x",
     ),
     "false empty": Defect(  # lists are counted while they load
         'isLoaded?countText:""',
         "formatCount(counted.length)",
         BrowserPlan(SEED, 0, ["reload", "delay-response"], ["note"], rounds=8),
+        r"(Anna|Ben) was shown (Waiting|All) 0",
     ),
     "read unseen": Defect(  # a hidden tab sends read marks
         "!isPageVisible()||!this.#isAtEnd()",
         "!this.#isAtEnd()",
         BrowserPlan(SEED, 0, [], ["look-away", "answer"], rounds=6),
+        r"(Carla|David)'s page marked mk\d+x as read",
     ),
 }
 
 
-@pytest.mark.large
 def test_the_pages_tell_the_truth_whatever_breaks(browser, tmp_path):
     outcome = run_browsers(BrowserPlan(SEED, 30), browser, tmp_path)
     assert not outcome.violations, outcome.report
@@ -66,4 +71,6 @@ def test_a_planted_defect_is_found(browser, tmp_path, violation):
     plan = defect.plan._replace(prepare=lambda context: context.route("**/*.js*", plant))
     outcome = run_browsers(plan, browser, tmp_path)
     assert any(changed), f"no script contains {defect.correct}"
-    assert violation in {one.kind for one in outcome.violations}, outcome.report
+    assert {one.kind for one in outcome.violations} == {violation}, outcome.report
+    for one in outcome.violations:
+        assert re.fullmatch(defect.finding, one.description), outcome.report
