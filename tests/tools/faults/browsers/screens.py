@@ -25,9 +25,20 @@ def wait_for_recovery(tab: Tab) -> list[Violation]:
     return _find_lasting(tab, "stuck", lambda: tab.ask("listPending()"))
 
 
+def _save_held_setting(tab: Tab) -> None:
+    """After a reload or a minute of retries, an unsaved setting waits for its user."""
+    tab.page.locator(".field[data-state=pending]:not(:has(button))").wait_for(state="detached")
+    save = ".field[data-state=pending] button:text-is('Save')"
+    if tab.has(save):
+        tab.page.click(save)
+        tab.page.locator(".field[data-state=saved]").wait_for()
+
+
 def compare_with_fresh(tab: Tab) -> list[Violation]:
     tab.bring_to_front()
     tab.leave_panel()
+    if tab.kind == "settings":
+        _save_held_setting(tab)
     fresh = Tab(tab.user, tab.kind, tab.url)
     if tab.kind == "desk":
         tab.show_all()
