@@ -71,7 +71,9 @@ class ChannelTransport:
             recorded = await self._store.write(channel_answers.give_up, customer, [first.row], None)
             self._on_recorded(customer, recorded)
             return Outcome(Verdict.DROPPED)
-        if await self._expects_more(backlog, customer):
+        if first.route.letter:
+            queued = await self._store.read(channel_answers.read_letter, first)
+        elif await self._expects_more(backlog, customer):
             return Outcome(Verdict.DEFERRED)
         alike = list(itertools.takewhile(lambda one: _is_alike(first, one), queued))
         answers = alike[: self.channel.count_together(alike)]

@@ -51,8 +51,10 @@ from zmqchat.store.outbound.event_queue import (
     CHANNEL_EDIT,
     IS_CHANNEL_ANSWER,
     MAX_AGE_MS,
+    read_rows,
 )
 
+MAX_LETTER_MESSAGES = 250  # more than the files and texts of any letter
 MAX_STRANDED = 100  # answers per run
 NEW_CHANNEL_MS = 5000  # by then, a node that has a new channel also holds its lease
 
@@ -218,6 +220,32 @@ def read(database: Database, customer: str, messages: Mapping[int, Message]) -> 
     return answers
 
 
+def read_letter(database: Database, first: QueuedAnswer) -> list[QueuedAnswer]:
+    """Return the queued answers of the letter that starts with this one.
+
+    One transaction has queued them, so they are consecutive, but they may exceed a batch.
+    """
+    customer = first.message.conversation
+    query = EventTable.select(EventTable.id).join(ConversationTable)
+    query = query.where(
+        ConversationTable.customer == customer,
+        EventTable.receiver == first.route.channel,
+        EventTable.id > first.row,
+        IS_CHANNEL_ANSWER,
+    )
+    query = query.order_by(EventTable.id).limit(MAX_LETTER_MESSAGES)
+    rows = [row for (row,) in fetch_rows(database, query)]
+    answers = [first]
+    for start in range(0, len(rows), BATCH_EVENTS):
+        events = read_rows(database, rows[start : start + BATCH_EVENTS]).values()
+        messages = {one.row: one.event.message for one in events if one.event and one.event.message}
+        for answer in read(database, customer, messages) if messages else ():
+            if answer.route.letter != first.route.letter:
+                return answers
+            answers.append(answer)
+    return answers
+
+
 def has_upload(database: Database, customer: str, since_ms: int) -> bool:
     """Whether the desk has recently begun to upload a file that it has not sent yet."""
     table = FileTable
@@ -336,7 +364,11 @@ def list_stranded(
     query = _select_queued(ConversationTable.customer, table.id, table.receiver).where(
         DeliveryStateTable.state == str(DeliveryState.QUEUED), is_expired | is_foreign
     )
-    for customer, row, channel in fetch_rows(database, query.limit(MAX_STRANDED)):
+    # A letter's events have the same time. If the limit cut it, its rest could leave alone.
+    times = {at for (at,) in fetch_rows(database, query.select(table.at).limit(MAX_STRANDED))}
+    if not times:
+        return stranded
+    for customer, row, channel in fetch_rows(database, query.where(table.at.in_(list(times)))):
         if channel in channels:
             stranded.setdefault((customer, None), []).append(row)
         elif not _has_sender(database, now_ms, channel):
@@ -370,6 +402,15 @@ def give_up(
         return delivery_states.apply(transactions, now_ms, customer, get_kind(customer), results)
 
 
+def _find_letter_start(database: Database, customer: str, seq: int) -> int:
+    """Return the first seq of the letter that has this message, or else ``seq``."""
+    letter = routes.find_for_answers(database, customer, [seq]).get(seq, ReplyRoute()).letter
+    if letter is None:
+        return seq
+    earlier = routes.find_for_answers(database, customer, range(seq - MAX_LETTER_MESSAGES, seq))
+    return min((one for one, route in earlier.items() if route.letter == letter), default=seq)
+
+
 def queue_again(
     transactions: Transactions, customer: str, viewer: Viewer, seqs: Sequence[int] | None
 ) -> Recorded:
@@ -377,7 +418,8 @@ def queue_again(
     database, message, state = transactions.database, MessageTable, DeliveryStateTable
     with transactions.write() as now_ms:
         row = cases.lock(database, customer, viewer)
-        is_recent = (message.seq > row.last_seq - BATCH_EVENTS) & message.agent.is_null(False)
+        first_seq = _find_letter_start(database, customer, row.last_seq - BATCH_EVENTS + 1)
+        is_recent = (message.seq >= first_seq) & message.agent.is_null(False)
         ended = [str(DeliveryState.FAILED), str(DeliveryState.UNKNOWN)]
         states = state.select(state.id).where(state.message == message.id, state.state.in_(ended))
         where = (message.conversation == row.id) & ~message.is_withdrawn & fn.EXISTS(states)

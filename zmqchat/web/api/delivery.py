@@ -14,7 +14,7 @@ from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import allowance
 from zmqchat.store.messages import delivery_states
-from zmqchat.store.outbound.event_queue import BATCH_EVENTS
+from zmqchat.store.outbound.channel_answers import MAX_LETTER_MESSAGES
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -34,8 +34,8 @@ class SendNow(msgspec.Struct):
     """Whether answers that failed, or were not confirmed, are included."""
 
     again: bool = False
-    seqs: Annotated[list[Seq], msgspec.Meta(max_length=BATCH_EVENTS)] | None = None
-    arrived: Annotated[list[Seq], msgspec.Meta(max_length=BATCH_EVENTS)] | None = None
+    seqs: Annotated[list[Seq], msgspec.Meta(max_length=MAX_LETTER_MESSAGES)] | None = None
+    arrived: Annotated[list[Seq], msgspec.Meta(max_length=MAX_LETTER_MESSAGES)] | None = None
 
 
 class ChannelChange(msgspec.Struct, rename="camel"):
@@ -86,11 +86,11 @@ class DeliveryHandler(ApiHandler):
         """The queued answers become due. They are still held back while the customer is online.
 
         With `again`, unread answers that are `failed` or `unknown` get a new attempt, at most the
-        newest 20, or only those in `seqs`. Answers that went to a channel go to the same recipients
-        again. For the others, it is `forbidden` if `mail.status` is `no_address`, `unsubscribed`
-        or `off`.
+        newest 20 and the rest of their letters, or only those in `seqs`. Answers that went to a
+        channel go to the same recipients again. For the others, it is `forbidden` if `mail.status`
+        is `no_address`, `unsubscribed` or `off`.
 
-        With `arrived`, a list of at most 20 seqs, nothing is sent. Those of these answers that are
+        With `arrived`, a list of at most 250 seqs, nothing is sent. Those of these answers that are
         `unknown` become `sent`, which ends a wait that only they have caused.
         """
         name, outbound = await self.checked_conversation(user), self.services.outbound
