@@ -26,6 +26,7 @@ class LetterOptions(msgspec.Struct, frozen=True, omit_defaults=True):
     subject: str = ""  # if the agent has changed it
     quotes: bool = False  # whether the answered mail is quoted
     forwarded_ids: tuple[str, ...] = ()  # client ids of the messages with a forwarded text
+    signs: bool = True  # whether the signature is added
 
 
 class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -37,7 +37,7 @@ SHEET = """<style><!--td {color:red}--></style><table><col width=64><!--StartFra
 CONVERSIONS = {
     WORD_ITEM.format("·") + WORD_ITEM.format("2)"): "- Pack it\n2. Pack it",
     GOOGLE_DOCS: "3. **a** b\n  - c\n4. d",
-    SHEET: "|  |  |  |\n| --- | --- | --- |\n| S\\|M |  | 9 cm |\n| L | - | - |",
+    SHEET: "|  |  |  |\n| --- | --- | --- |\n| S\\|M |  | 9 cm |\n| L | - |  |",
     "<table><tr><td>one &#x63;ell</td></tr></table>": "one cell",
     "un<b>believ</b>able <a href='file:///a'>x</a><script>'<p>'</script>": "unbelievable x",
     "<b>&unknown;</b>": "",

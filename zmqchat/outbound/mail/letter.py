@@ -20,6 +20,7 @@ from typing import NamedTuple
 import msgspec
 
 from zmqchat.i18n.translator import Translator
+from zmqchat.outbound.mail.signature import count_repeated_lines
 from zmqchat.outbound.mail.templates import (
     DEFAULT_COLOUR,
     Branding,
@@ -92,6 +93,7 @@ class Letter(NamedTuple):
     signature: str = ""  # the mailbox's; otherwise the names of the author and the shop
     quote: QuotedText | None = None
     written: Sequence[Message] | None = None  # if set, only their texts precede the signature
+    signs: bool = True  # with `written`: whether the signature is added
 
 
 class _Block(NamedTuple):
@@ -173,8 +175,10 @@ class _Writer:
     def write(self) -> Iterator[_Block]:
         letter, t = self._letter, self._t
         if letter.written is not None:
-            yield from map(self._text, filter(self._caption, letter.written))
-            yield self.sign(letter.answers[0].agent)
+            texts = [self._text(one) for one in letter.written if self._caption(one)]
+            yield from texts
+            if letter.signs:
+                yield from self._sign_below(texts[-1].text if texts else "")
             if letter.quote:
                 yield self._quote(letter.quote)
             return
@@ -217,10 +221,25 @@ class _Writer:
             return ""
         return _truncate(answer.msg) if self._links else answer.msg
 
-    def sign(self, agent: str | None, *, is_edited: bool = False, is_last: bool = True) -> _Block:
+    def _sign_below(self, text: str) -> Iterator[_Block]:
+        agent = self._letter.answers[0].agent
+        repeated = count_repeated_lines(self.sign(agent).text, text)
+        rest = self.sign(agent, first_line=repeated)
+        if rest.text:
+            yield rest
+
+    def sign(
+        self,
+        agent: str | None,
+        *,
+        is_edited: bool = False,
+        is_last: bool = True,
+        first_line: int = 0,
+    ) -> _Block:
         if is_last and (template := self._letter.signature):
             text = template.replace(_AGENT, agent) if agent else _NO_AGENT.sub("", template)
-            return _paragraph([_render(text.strip())])
+            rest = text.strip().split("\n")[first_line:]
+            return _paragraph([_render("\n".join(rest))])
         t, website = self._t, self._branding.website
         shop = inline(self._branding.display_name(t), t.direction)
         author = inline(agent or "", t.direction) or shop
@@ -229,7 +248,7 @@ class _Writer:
         lines = [] if is_last and author == shop else [self._line(author)]
         if is_last:
             lines.append(self._link(shop, website) if website else self._line(shop))
-        return _paragraph(lines)
+        return _paragraph(lines[first_line:])
 
     def _thumbs(self, links: LetterLinks) -> _Block:
         thumbs = [

@@ -25,7 +25,7 @@ async def read(services: Services, route: ReplyRoute, answers: Sequence[Message]
     if options.quotes and route.question_seqs:
         quote = await quotes.read(services, answers[0].conversation, route.question_seqs[0])
     own = [one for one in answers if one not in forwarded]
-    return letter._replace(written=own, quote=quote)
+    return letter._replace(written=own, quote=quote, signs=options.signs)
 
 
 async def read_sent(services: Services, sent: SentMail, answers: Sequence[Message]) -> Letter:

@@ -2,7 +2,7 @@
  * Converts a pasted web page, document or sheet to the text of a reply.
  *
  * @typedef {import("./clipboard-html.js").Tag} Tag
- * @typedef {{bold?: boolean, italic?: boolean, struck?: boolean, code?: boolean, url?: string}} Style
+ * @typedef {{bold?: boolean, italic?: boolean, struck?: boolean, code?: boolean, url?: string, repeatsMerged?: boolean}} Style
  * @typedef {Style & {text: string}} Run
  */
 
@@ -19,11 +19,13 @@ const [BREAK, GAP] = ["\v", "\f"];
 
 /**
  * @param {string} html
+ * @param {{repeatsMerged?: boolean}} [options] whether a merged cell fills each of its rows and
+ *   columns. That suits a table for look-up, but would repeat the amounts of a bill.
  * @returns {string} "" if it cannot be read
  */
-export function fromHtml(html) {
+export function fromHtml(html, { repeatsMerged = false } = {}) {
   try {
-    return write(readHtml(html), {});
+    return write(readHtml(html), { repeatsMerged });
   } catch (error) {
     if (error instanceof RangeError) return "";
     throw error;
@@ -92,8 +94,7 @@ function writeList(list, style) {
 }
 
 /**
- * Return "" for a table that only lays out a page. A merged cell is repeated, since it holds for
- * each of its rows and columns.
+ * Return "" for a table that only lays out a page.
  * @type {(table: Tag, style: Style) => string}
  */
 function writeGrid(table, style) {
@@ -114,7 +115,8 @@ function writeGrid(table, style) {
       const [text, right] = [oneLine(write(cell, style)), left + (cells.length > 1 ? across : 1)];
       if (right > MAX_COLUMNS) throw new RangeError("too wide");
       for (const row of grid.slice(top, top + down))
-        for (let at = left; at < right; at += 1) row[at] = text;
+        for (let at = left; at < right; at += 1) row[at] = style.repeatsMerged ? text : "";
+      grid[top][left] = text;
       width = Math.max(width, right);
     }
   }
@@ -182,6 +184,7 @@ function styleOf(element, outer) {
     struck: outer.struck || isStruck(element),
     code: outer.code || tag === "code",
     url: tag === "a" && /^(?:https?:\/\/|mailto:)/.test(href) ? href : outer.url,
+    repeatsMerged: outer.repeatsMerged,
   };
 }
 

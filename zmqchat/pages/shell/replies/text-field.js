@@ -101,7 +101,7 @@ export class TextField {
   #paste(event) {
     const [plain, html] = ["text/plain", "text/html"].map((type) => event.clipboardData?.getData(type) ?? "");
     if (this.field.readOnly || /^(?:https?:\S+)?$/.test(plain.trim())) return; // a picture, or an address
-    const text = fromHtml(html);
+    const text = fromHtml(html, { repeatsMerged: true });
     if (!toBlocks(addMarks(text)).some(isFormatted)) return;
     event.preventDefault();
     const { selectionStart: start, selectionEnd: end } = this.field;
