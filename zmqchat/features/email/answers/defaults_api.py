@@ -3,27 +3,41 @@
 from __future__ import annotations
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqchat.config import MailboxConfig
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
-from zmqchat.features.email.answers import quotes, sent_mails, threads
+from zmqchat.features.email.answers import letter_size, quotes, sent_mails, threads
+from zmqchat.features.email.answers.channel import MAX_FILE_BYTES
+from zmqchat.features.email.redirect import letters
 from zmqchat.outbound.mail.letter import QuotedText, describe_signature
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import routes
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import may_see
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import bounded_int, operation
+from zmqchat.web.rest.upgrade import is_upgraded
 
 _NUMBER = bounded_int(MAX_NUMBER)
 
 
-class LetterDefaults(msgspec.Struct):
+class ForwardedFile(msgspec.Struct, rename="camel"):
+    """A file of the e-mail that is forwarded."""
+
+    id: str
+    name: str
+    bytes: int
+    is_folded: bool  # it seems to be a logo
+
+
+class LetterDefaults(msgspec.Struct, rename="camel"):
     """The parts of an e-mail that the server fills in."""
 
     mailbox: str  # its id
@@ -32,6 +46,17 @@ class LetterDefaults(msgspec.Struct):
     subject: str
     signature: str
     quote: QuotedText | None
+    max_files: int
+    max_bytes: int  # of all files together
+    # For an answer:
+    reply_route: int | None = None
+    to: str = ""
+    cc: tuple[str, ...] = ()
+    starts_quoted: bool = True  # false if the recipient has not written the e-mail
+    readers: tuple[str, ...] = ()  # the addresses that already know the subject and the quote
+    # For a forward:
+    files: tuple[ForwardedFile, ...] = ()
+    folded_text: str = ""  # what `quote` leaves out
 
 
 class LetterDefaultsHandler(ApiHandler):
@@ -41,23 +66,73 @@ class LetterDefaultsHandler(ApiHandler):
         "/api/letter-defaults",
         Right.AGENT,
         "Get the sender, subject, signature and quote of an e-mail",
-        query={"conversation": str, "replyRoute": _NUMBER, "seq": _NUMBER, "mailbox": str},
+        query={
+            "conversation": str,
+            "replyRoute": _NUMBER,
+            "seq": _NUMBER,
+            "forward": _NUMBER,
+            "mailbox": str,
+        },
         response=LetterDefaults,
     )
     async def get(self) -> None:
         """Give `conversation` for an answer, or `mailbox` for a new e-mail.
 
-        With `seq`, it is a forward of the conversation's e-mail that has this message.
+        With `seq`, it is a forward of the conversation's e-mail that has this message, and with
+        `forward`, of the received e-mail that has this id.
         """
-        services, mailer = self.services, self.services.outbound.mailer
         if customer := self.get_query_argument("conversation", ""):
             customer = await self.checked_conversation(customer)
-            route, quote = await self._read_source(customer)
+            if seq := await self._read_forwarded_seq(customer):
+                defaults = await self._describe_forward(customer, seq)
+            else:
+                defaults = await self._describe_answer(customer)
             await self.log_read(ReadKind.OPENED, customer)
         elif mailbox_id := self.get_query_argument("mailbox", ""):
-            route, quote = ReplyRoute(CHANNEL_PREFIX + mailbox_id), None
+            defaults = await self._describe("", ReplyRoute(CHANNEL_PREFIX + mailbox_id))
         else:
             raise Refused(ErrorCode.BAD_ARGUMENT, "expected conversation or mailbox")
+        await self.respond_large(defaults)
+
+    async def _read_forwarded_seq(self, customer: str) -> int | None:
+        if mail_id := self.int_argument("forward", 1, MAX_NUMBER):
+            return (await self.services.store.read(letters.read, customer, mail_id)).seq
+        return self.int_argument("seq", 1, MAX_NUMBER)
+
+    async def _describe_answer(self, customer: str) -> LetterDefaults:
+        store = self.services.store
+        named = self.int_argument("replyRoute", 0, MAX_NUMBER)
+        row, route = await store.read(_find_route, customer, named)
+        defaults = await self._describe(customer, route)
+        defaults = replace(defaults, reply_route=row, to=route.to, cc=route.copies)
+        mail = await store.read(quotes.find_answered, customer, route)
+        if mail is None:
+            return replace(defaults, readers=(route.to, *route.copies))
+        return replace(
+            defaults,
+            quote=await quotes.make_quote(self.services, customer, mail),
+            starts_quoted=not mail.is_foreign,
+            readers=_list_readers(mail, route),
+        )
+
+    async def _describe_forward(self, customer: str, seq: int) -> LetterDefaults:
+        services = self.services
+        mail = await services.store.read(quotes.get_forwarded, customer, seq)
+        route = ReplyRoute(CHANNEL_PREFIX + mail.mailbox, subject=f"Fwd: {mail.subject}")
+        files = tuple(
+            ForwardedFile(one.file.id, one.file.name, one.file.bytes, one.seq in mail.folded_seqs)
+            for one in mail.messages
+            if one.file
+        )
+        return replace(
+            await self._describe(customer, route, texts=2),
+            quote=await quotes.read_forwarded(services, customer, mail),
+            files=files,
+            folded_text=quotes.clean_folded(services, mail),
+        )
+
+    async def _describe(self, customer: str, route: ReplyRoute, texts: int = 1) -> LetterDefaults:
+        services, mailer = self.services, self.services.outbound.mailer
         mailbox = self._get_mailbox(route, customer)
         signature = describe_signature(
             mailbox.signature or "",
@@ -65,35 +140,43 @@ class LetterDefaultsHandler(ApiHandler):
             mailer.branding(get_customer_site(customer) if customer else mailbox.site or ""),
             await quotes.read_translator(services, customer),
         )
-        defaults = LetterDefaults(
+        upgraded = await is_upgraded(services.store)
+        return LetterDefaults(
             mailbox.id,
             mailbox.choose_sender(route.sender),
             [mailbox.address, *mailbox.aliases],
             threads.to_subject(route),
             signature,
-            quote,
+            quote=None,
+            max_files=letter_size.get_max_files(texts, is_upgraded=upgraded),
+            max_bytes=MAX_FILE_BYTES,
         )
-        await self.respond_large(defaults)
-
-    async def _read_source(self, customer: str) -> tuple[ReplyRoute, QuotedText | None]:
-        services, store = self.services, self.services.store
-        if seq := self.int_argument("seq", 1, MAX_NUMBER):
-            mail = await store.read(quotes.get_forwarded, customer, seq)
-            route = ReplyRoute(CHANNEL_PREFIX + mail.mailbox, subject=f"Fwd: {mail.subject}")
-            return route, await quotes.read_forwarded(services, customer, mail)
-        current = await store.read(routes.find_current, customer)
-        route = current.route if current else ReplyRoute()
-        if row := self.int_argument("replyRoute", 0, MAX_NUMBER):
-            chosen = await store.read(routes.find, customer, row)
-            route = chosen or route
-        seqs = route.question_seqs
-        return route, await quotes.read(services, customer, seqs[0]) if seqs else None
 
     def _get_mailbox(self, route: ReplyRoute, customer: str) -> MailboxConfig:
         for one in self.services.component(MailAccounts).list_all():
             if one.channel == route.channel and (customer or may_see(self.viewer, one.team, None)):
                 return one
         raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
+
+
+def _find_route(
+    database: Database, customer: str, named: int | None
+) -> tuple[int | None, ReplyRoute]:
+    """Return the named route or else the current one, with its id if it is stored."""
+    if named and (route := routes.find(database, customer, named)):
+        return named, route
+    current = routes.find_current(database, customer)
+    if current is None:
+        return None, ReplyRoute()
+    rows = routes.list_rows(database, customer, routes.RECENT)
+    return next((one.id for one in rows if one.route == current.route), None), current.route
+
+
+def _list_readers(mail: quotes.QuoteSource, route: ReplyRoute) -> tuple[str, ...]:
+    if mail.is_redirected_copy:  # even the author of a form or a forward is only a guess
+        return ()
+    sender = mail.sender.address if mail.sender else route.to
+    return tuple(dict.fromkeys((sender, *mail.to, *mail.cc)))
 
 
 class RecipientsHandler(ApiHandler):

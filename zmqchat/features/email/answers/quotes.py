@@ -19,6 +19,7 @@ from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.mail.letter import QuotedText
 from zmqchat.outbound.text import inline
 from zmqchat.protocol import formatted_text
+from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message
 from zmqchat.store.channels import contacts, routes
 from zmqchat.store.db.dialects.base import Database
@@ -41,23 +42,50 @@ class QuoteSource(msgspec.Struct, rename="camel"):
     subject: str
     refused_files: list[dict[str, Any]] = []
     sent_time: str | None = None
+    to: list[str] = []
+    cc: list[str] = []
+    via: MailAddress | None = None
+    original_bytes: int = 0
+    folded_seqs: list[int] = []
+    folded: str = ""  # the text that its messages leave out
+    is_foreign: bool = False  # a redirected copy that the contact has not written
     mailbox: str = ""  # its id
     recipient: str = ""  # only if the team wrote it
     messages: list[Message] = []
+
+    @property
+    def is_redirected_copy(self) -> bool:
+        return self.via is not None and not self.original_bytes
 
 
 def find_mail(database: Database, customer: str, seq: int) -> QuoteSource | None:
     """Return the received mail that has this message."""
     table = IncomingMailTable
-    query = table.select(table.envelope, table.mailbox, table.seq, table.last_seq)
+    query = table.select(
+        table.envelope, table.mailbox, table.address, table.folded, table.seq, table.last_seq
+    )
     query = query.where(table.customer == customer, table.seq <= seq, table.last_seq >= seq)
-    for envelope, mailbox, *seqs in fetch_rows(database, query.order_by(table.seq.desc()).limit(1)):
+    query = query.order_by(table.seq.desc()).limit(1)
+    for envelope, mailbox, owner, folded, *seqs in fetch_rows(database, query):
         mail = msgspec.json.decode(envelope, type=QuoteSource)
+        if mail.is_redirected_copy and mail.sender and mail.sender.address != owner:
+            mail.is_foreign = True
+            mail.sender = mail.via
         messages = _read_messages(database, customer, MessageTable.seq.between(*seqs))
         if messages and messages[0].agent:
             mail.recipient = contacts.read_heading(database, customer).contact
-        return msgspec.structs.replace(mail, mailbox=mailbox, messages=messages)
+        return msgspec.structs.replace(mail, mailbox=mailbox, folded=folded, messages=messages)
     return None
+
+
+def find_answered(database: Database, customer: str, route: ReplyRoute) -> QuoteSource | None:
+    return find_mail(database, customer, route.question_seqs[0]) if route.question_seqs else None
+
+
+def starts_quoted(database: Database, customer: str, route: ReplyRoute) -> bool:
+    """Whether an answer quotes its mail if the agent has made no choice."""
+    mail = find_answered(database, customer, route)
+    return mail is None or not mail.is_foreign
 
 
 def get_forwarded(database: Database, customer: str, seq: int) -> QuoteSource:
@@ -97,7 +125,11 @@ async def read_translator(services: Services, customer: str) -> Translator:
 async def read(services: Services, customer: str, seq: int) -> QuotedText | None:
     """Quote the mail that has this message. Its sign-in links were removed when it arrived."""
     mail = await services.store.read(find_mail, customer, seq)
-    if mail is None or not (text := _to_text(mail)):
+    return await make_quote(services, customer, mail) if mail else None
+
+
+async def make_quote(services: Services, customer: str, mail: QuoteSource) -> QuotedText | None:
+    if not (text := _to_text(mail)):
         return None
     t, date = await read_translator(services, customer), _to_time(services, customer, mail).date()
     name = (mail.sender.name or mail.sender.address).partition("@")[0] if mail.sender else ""
@@ -118,6 +150,11 @@ async def read_forwarded(services: Services, customer: str, mail: QuoteSource) -
     lines = (t(key, value=inline(one, t.direction)) + "\n" for key, one in headers.items() if one)
     title = f"----- {t('forward_mail.title')} -----\n"
     return _clean(services, title + "".join(lines), _to_text(mail))
+
+
+def clean_folded(services: Services, mail: QuoteSource) -> str:
+    """Return the quotes and the signature that a forward leaves out, without hidden text."""
+    return _clean(services, "", split_hidden(mail.folded)[0].strip()).text
 
 
 def _to_text(mail: QuoteSource) -> str:

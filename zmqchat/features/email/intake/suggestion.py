@@ -61,6 +61,11 @@ def suggest_customer(mail: Mail, own: OwnAddresses) -> MailAddress | None:
     return MailAddress(others.pop(), name) if len(others) == 1 else None
 
 
+def has_one_address_field(body: str) -> bool:
+    values = _select(_read_fields(_cut(body)), vocabulary.EMAIL_FIELD.search)
+    return len({address for value in values for address in _find_addresses(value)}) == 1
+
+
 def _cut(body: str) -> str:
     """Return complete lines only: a part of an address can be another person's."""
     text = body if len(body) <= MAX_TEXT_CHARS else body[:MAX_TEXT_CHARS].rpartition("\n")[0]

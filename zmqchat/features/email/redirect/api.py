@@ -10,7 +10,6 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.answers.channel import MailboxChannel
-from zmqchat.features.email.answers.own_addresses import get_own_addresses
 from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
 from zmqchat.features.email.reading.mail import MailAddress
 from zmqchat.features.email.redirect import file_copies, letters, storing
@@ -66,8 +65,8 @@ class RedirectMailHandler(messages.SenderHandler):
             raise Refused(ErrorCode.NOT_FOUND, "its mailbox was removed")
         address = MailboxChannel(services, mailbox).check_address(body.address)
         to = MailAddress(address, clean_name(store.mask(body.name)))
-        own, by = get_own_addresses(services), (agent.user, agent.display_name)
-        return storing.Redirection(letter, to, body.always, mailbox, own, by, self.viewer)
+        by = (agent.user, agent.display_name)
+        return storing.Redirection(letter, to, body.always, mailbox, by, self.viewer)
 
     async def _redirect(self, request: storing.Redirection) -> storing.Redirected:
         services, store, letter = self.services, self.services.store, request.letter

@@ -39,6 +39,7 @@ class LetterCopy(NamedTuple):
     envelope: Envelope
     text: MailText
     remarks: str = ""  # above a forward; only for the team
+    is_forward: bool = False  # whether it has only what was forwarded
 
 
 def read(database: Database, customer: str, mail_id: int) -> SourceLetter:
@@ -80,7 +81,8 @@ def make_copy(letter: SourceLetter, to: MailAddress) -> LetterCopy:
             replace(one, seq=seqs[one.seq]) for one in old.refused_files if one.seq in seqs
         ],
     )
-    return LetterCopy([*parts, *(one.file or one.msg for one in messages)], envelope, text, remarks)
+    parts += [one.file or one.msg for one in messages]
+    return LetterCopy(parts, envelope, text, remarks, is_forward=forward is not None)
 
 
 def _split(letter: SourceLetter, texts: list[Message], author: str) -> ForwardParts | None:

@@ -11,8 +11,9 @@ from msgspec.structs import replace
 
 from zmqchat.config import MailboxConfig
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import originals, sender_rules
+from zmqchat.features.email.intake.suggestion import has_one_address_field
+from zmqchat.features.email.reading import relays
 from zmqchat.features.email.reading.automatic import REPLY_SUBJECT
 from zmqchat.features.email.reading.mail import MailAddress, MailKind
 from zmqchat.features.email.redirect import file_copies
@@ -39,7 +40,6 @@ class Redirection(NamedTuple):
     to: MailAddress
     always: bool
     mailbox: MailboxConfig
-    own: OwnAddresses
     by: Author
     viewer: Viewer
 
@@ -152,24 +152,34 @@ def _make_notes(request: Redirection, copy: LetterCopy) -> list[AddNote]:
     return [AddNote(request.by, piece) for piece in split_into_messages(text)]
 
 
-def _find_author(request: Redirection) -> str:
-    """Return the address of the person who wrote the letter, or "" if it was only passed on."""
-    letter, old = request.letter, request.letter.mail.envelope
-    if old.sender and old.sender.address != letter.address:  # a copy retains its author
-        return letter.address
-    is_form = request.always or old.via or old.suggested or request.own.has_domain(letter.address)
-    return "" if is_form or old.kind is MailKind.FORWARD else letter.address
+def _find_owner(request: Redirection, copy: LetterCopy) -> str:
+    """Return the address with which the mail and its copies are exported and erased."""
+    is_passed_on = request.always or copy.is_forward or _is_form(request.letter)
+    return request.to.address if is_passed_on else request.letter.address
+
+
+def _is_form(source: SourceLetter) -> bool:
+    envelope = source.mail.envelope
+    sender = envelope.sender.address if envelope.sender else ""
+    if envelope.via:
+        return sender == source.address  # otherwise it is a copy that has stayed its author's
+    if envelope.kind in (MailKind.REPLY, MailKind.FORWARD):
+        return False
+    text = source.mail.text.text
+    if relays.is_website(sender) or relays.has_form_fields(envelope.subject, text):
+        return True
+    return not source.address and has_one_address_field(text)  # from a no-reply address
 
 
 def _store_mail(
     database: Database, now_ms: int, request: Redirection, copy: LetterCopy, stored: list[Stored]
 ) -> None:
     """Add the copy's row. A row is erased with its conversation, and with its ``address``."""
-    table, letter, address = IncomingMailTable, request.letter, request.to.address
-    row, author, first = letter.mail.row, _find_author(request), stored[0].message
+    table, letter = IncomingMailTable, request.letter
+    row, address, first = letter.mail.row, _find_owner(request, copy), stored[0].message
     # Copies share their key, so that a corrected address also reaches the first letter.
     owners = [_find_recipient(database, letter)]
-    if letter.mail.envelope.from_customer or not author:  # a writer in copy retains their mail
+    if letter.mail.envelope.from_customer:  # a writer in copy retains their mail
         owners.append(letter.address)
     is_same_letter = table.address.in_(owners) & (table.key == row.key)
     table.update(address=address).where(is_same_letter).execute(database)
@@ -182,7 +192,7 @@ def _store_mail(
         message=int(first.id, 16),
         seq=first.seq,
         last_seq=len(stored),
-        address=author or address,
+        address=address,
         at=now_ms,
         envelope=msgspec.json.encode(copy.envelope).decode(),
         body=copy.text.text,
