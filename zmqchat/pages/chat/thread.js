@@ -11,6 +11,7 @@
 
 import { makeBubble, updateBubble } from "./bubble.js";
 import { toDateKey, formatDay } from "./days.js";
+import { locateFirstLine } from "./first-line.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../ui/i18n.js";
@@ -213,10 +214,10 @@ export class Thread {
 
   /** Show the number of unseen messages below the viewport. */
   #updateUnseenCount() {
-    if (this.isAtEnd) this.#seenSeq = this.#newestSeq;
-    const { scrollTop, clientHeight } = this.#log;
-    const isSeen = (/** @type {Entry} */ { key, seq }) =>
-      seq <= this.#seenSeq || (this.#rows.child(key)?.offsetTop ?? 0) < scrollTop + clientHeight;
+    const last = this.#entries[this.#entries.length - 1];
+    const isMailBelow = last?.draw && this.#isBelowView(last); // near the end is not enough for it
+    if (this.isAtEnd && !isMailBelow) this.#seenSeq = this.#newestSeq;
+    const isSeen = (/** @type {Entry} */ entry) => entry.seq <= this.#seenSeq || !this.#isBelowView(entry);
     while (this.#unseen.length > 0 && isSeen(this.#unseen[0])) {
       this.#seenSeq = Math.max(this.#seenSeq, this.#unseen[0].seq);
       this.#unseen.shift();
@@ -224,6 +225,14 @@ export class Thread {
     const count = this.#unseen.length;
     this.#newestButton.hidden = count === 0;
     setText(this.#newestButton, count === 0 ? "" : t("chat.newer", { count }));
+  }
+
+  /** @param {Entry} entry */
+  #isBelowView({ key, draw }) {
+    const row = this.#rows.child(key);
+    const { scrollTop, clientHeight } = this.#log;
+    if ((row?.offsetTop ?? 0) >= scrollTop + clientHeight) return true;
+    return Boolean(row && draw && locateFirstLine(row, this.#log) === "below");
   }
 
   #onNewestClick() {
@@ -321,8 +330,9 @@ function updateRow(item, row) {
  * @param {HTMLElement} item
  * @param {import("./timeline.js").ExtraRow} extra
  */
-function showExtraRow(item, { kind, author, title, text, date, decorate }) {
+function showExtraRow(item, { key, kind, author, title, text, date, decorate }) {
   const [heading, body] = /** @type {HTMLElement[]} */ ([...item.children]);
+  item.dataset.key = key;
   item.dataset.kind = kind;
   const line = title === "" ? "" : `${title} · ${formatTime(date)}`;
   if (!author) setText(heading, line);
