@@ -1,0 +1,62 @@
+/**
+ * The changes of letters that no node has confirmed, in browser storage. Each version has its own
+ * key and is never rewritten, so one tab cannot overwrite another's.
+ *
+ * @typedef {{id: string, version: string, replaces: string[],
+ *   content: {conversation: string | null}}} StoredChange
+ */
+
+/** @template {StoredChange} [Change=StoredChange] */
+export class PendingLetters {
+  #storage;
+
+  /**
+   * @param {string} user
+   * @param {import("../client/safe-storage.js").SafeStorage} storage
+   */
+  constructor(user, storage) {
+    this.prefix = `zmqchat-letter/${encodeURIComponent(user)}/`;
+    this.#storage = storage;
+  }
+
+  /** @returns {Change[]} in the same order for all tabs */
+  get all() {
+    const keys = this.#storage.keys(this.prefix).sort();
+    return keys.flatMap((key) => parse(this.#storage.get(key)) ?? []);
+  }
+
+  /** @param {Change} change */
+  has(change) {
+    return this.#storage.get(this.#getKey(change)) !== "";
+  }
+
+  /** @param {Change} change */
+  add(change) {
+    this.#storage.set(this.#getKey(change), JSON.stringify(change));
+  }
+
+  /** @param {Change} change */
+  remove(change) {
+    this.#storage.set(this.#getKey(change), "");
+  }
+
+  clear() {
+    this.#storage.removeAll(this.prefix);
+  }
+
+  /** @param {Change} change */
+  #getKey({ id, version }) {
+    return `${this.prefix}${id}/${version}`;
+  }
+}
+
+/** @param {string} text return null if it is missing or malformed */
+function parse(text) {
+  try {
+    const change = JSON.parse(text);
+    return change?.content && change.version && Array.isArray(change.replaces) ? change : null;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return null;
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * The requests of letters. Each change results in the letter's record as the node now has it.
+ *
+ * @typedef {import("./content.js").LetterContent} LetterContent
+ * @typedef {{conversation: string, user: string, agent: string, since: any}} ColleagueDraft
+ * @typedef {{seen?: object, done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} SendOptions
+ *
+ * @typedef {object} Change
+ * @property {"save" | "send" | "undo" | "discard"} act
+ * @property {string} id
+ * @property {string} version
+ * @property {string[]} replaces
+ * @property {LetterContent} content
+ * @property {number} startedAt
+ * @property {SendOptions} [options] of a Send that no node has confirmed
+ * @property {string} [sentAs] the version of a Send with this content, which may have acted
+ * @property {boolean} [isPlain] whether the letter is a scheduled message without a record
+ *
+ * @typedef {object} LetterRecord
+ * @property {string} id
+ * @property {string} version
+ * @property {"draft" | "held" | "sent" | "discarded" | "erased" | "cancelled"} state only a plain
+ *   letter is "cancelled": the node has deleted it, and its id is spent
+ * @property {LetterContent | null} content
+ * @property {number} startedAt
+ * @property {number | null} [expiresAt]
+ * @property {number | null} [dueAt]
+ * @property {boolean} [later]
+ * @property {boolean} [isPlain]
+ */
+
+import { nullIfNotFound } from "../../../client/rest.js";
+import { toContent } from "./content.js";
+import { cancelPlain, listPlain, sendPlain } from "./plain-requests.js";
+
+export class LetterRequests {
+  #api;
+  #sender;
+
+  /**
+   * @param {import("../../../net/api.js").Api} api
+   * @param {string} sender the desk's account
+   */
+  constructor(api, sender) {
+    this.#api = api;
+    this.#sender = sender;
+  }
+
+  /** Upgrade from 0.5: until every node is new, drafts stay in the browser. */
+  get storesDrafts() {
+    return this.#api.changes.isUpgraded;
+  }
+
+  /** @returns {Promise<{letters: LetterRecord[], colleagues: ColleagueDraft[]}>} */
+  async list() {
+    if (!this.storesDrafts)
+      return { letters: await listPlain(this.#api, this.#sender), colleagues: [] };
+    const { data } = await this.#api.get("/api/drafts");
+    return { letters: data.letters.map(toRecord), colleagues: data.colleagues };
+  }
+
+  /** @param {Change} change */
+  canSubmit(change) {
+    return this.storesDrafts || Boolean(change.isPlain);
+  }
+
+  /**
+   * @param {Change} change
+   * @param {() => boolean} isExpired
+   * @returns {Promise<LetterRecord>}
+   */
+  async submit(change, isExpired) {
+    if (change.isPlain) return this.#submitPlain(change, isExpired);
+    if (change.act === "send") return this.#send(change, isExpired);
+    if (change.act === "undo") return this.#undo(change, isExpired);
+    if (change.act === "discard") return this.#discard(change, isExpired);
+    return this.#save(change, isExpired);
+  }
+
+  /** @type {LetterRequests["submit"]} */
+  async #save({ id, version, replaces, content }, isExpired) {
+    const { data } = await this.#api.changes.send("/api/drafts/{id}", {
+      params: { id },
+      body: { version, replaces, content },
+      repeat: "until-done",
+      isBackground: true,
+      isExpired,
+    });
+    return toRecord(data);
+  }
+
+  /** @type {LetterRequests["submit"]} */
+  async #send({ id, version, replaces, content, options }, isExpired) {
+    const { data } = await this.#api.changes.send("/api/drafts/{id}/send", {
+      params: { id },
+      body: { ...options, version, replaces, content, sender: this.#sender },
+      repeat: "until-done",
+      isExpired,
+    });
+    return toRecord(data);
+  }
+
+  /** @type {LetterRequests["submit"]} */
+  async #undo(change, isExpired) {
+    if (change.options) {
+      // The Send may still be on its way. A higher version stops it.
+      const record = await this.#save(change, isExpired);
+      if (record.state !== "held") return record;
+    }
+    const { data } = await this.#api.changes.send("/api/drafts/{id}/undo", {
+      params: { id: change.id },
+      body: { version: change.sentAs ?? "" },
+      repeat: "until-done",
+      isExpired,
+    });
+    return toRecord(data);
+  }
+
+  /** @type {LetterRequests["submit"]} */
+  async #discard({ id, version, replaces }, isExpired) {
+    const { data } = await this.#api.changes.send("/api/drafts/{id}/discard", {
+      params: { id },
+      body: { version, replaces },
+      repeat: "until-done",
+      isBackground: true,
+      isExpired,
+    });
+    return toRecord(data);
+  }
+
+  /** @type {LetterRequests["submit"]} */
+  async #submitPlain(change, isExpired) {
+    if (change.act === "send") return sendPlain(this.#api, this.#sender, change, isExpired);
+    const record = await cancelPlain(this.#api, this.#sender, change, isExpired);
+    if (record.state === "sent" || !this.storesDrafts) return record;
+    // An upgraded node may have made the draft itself.
+    const params = { id: change.id };
+    const found = await nullIfNotFound(this.#api.get("/api/drafts/{id}", { params }));
+    return found ? toRecord(found.data) : record;
+  }
+}
+
+/**
+ * @param {any} data
+ * @returns {LetterRecord}
+ */
+function toRecord(data) {
+  const toMs = (/** @type {string | number | null} */ time) =>
+    time ? new Date(time).getTime() : null;
+  return {
+    ...data,
+    content: data.content ? toContent(data.content) : null,
+    startedAt: toMs(data.startedAt),
+    expiresAt: toMs(data.expiresAt),
+    dueAt: toMs(data.dueAt),
+  };
+}

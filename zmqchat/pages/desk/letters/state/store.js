@@ -1,0 +1,560 @@
+/**
+ * An agent's letters in one tab. docs/contributing/pages.md describes the states.
+ *
+ * @typedef {import("./content.js").LetterContent} LetterContent
+ * @typedef {import("./entry.js").Letter} Letter
+ * @typedef {import("./requests.js").Change} Change
+ * @typedef {import("./requests.js").ColleagueDraft} ColleagueDraft
+ * @typedef {import("./requests.js").LetterRecord} LetterRecord
+ * @typedef {import("../../../client/rest.js").Refused} Refused
+ * @typedef {import("../../../compose/pending-letters.js").PendingLetters<Change>} Pending
+ * @typedef {{outcome: "held" | "sent" | "refused" | "changed", error?: Refused, isDone: boolean}} SendResult
+ * @typedef {{record?: LetterRecord, error?: Refused}} Outcome empty if the change was replaced
+ *
+ * @typedef {object} Notice
+ * @property {"copied" | "moved" | "refused" | "undone" | "too-late" | "undo-failed"} kind
+ * @property {string} id
+ * @property {string} [newId] where the content is now
+ * @property {Refused} [error]
+ */
+
+import { Resource } from "../../../net/resource.js";
+import { EMPTY, isSame, toContent } from "./content.js";
+import { Entry } from "./entry.js";
+import { Outbox } from "./outbox.js";
+import { toPlainRecord } from "./plain-requests.js";
+import { covers, getSpareId } from "./versions.js";
+
+const SAVE_PAUSE_MS = 800;
+const MAX_SAVE_DELAY_MS = 5000;
+const TAKE_OVER_MS = 5000; // the tab that made a change may have been closed
+const WRITING_MS = 15_000; // for this long after a key, another device's version is not shown
+
+/** @param {Letter | null | undefined} letter return whether it can be changed and sent */
+export function isDraft(letter) {
+  return ["blank", "local", "saved"].includes(letter?.status ?? "");
+}
+
+export class LetterStore {
+  #requests;
+  #clock;
+  #newId;
+  #outbox;
+  #getPending;
+  /** @type {Map<string, Entry>} */
+  #entries = new Map();
+  /** @type {Map<string, number>} by id, the last load that may be older than what is shown */
+  #outdatedLoads = new Map();
+  #loadCount = 0;
+  #appliedLoad = 0;
+  /** @type {Map<string, {change: Change, resolve: (outcome: Outcome) => void}>} by version */
+  #waiters = new Map();
+  /** @type {(() => void)[]} */
+  #changeListeners = [];
+  /** @type {((notice: Notice) => void)[]} */
+  #noticeListeners = [];
+
+  /**
+   * @param {object} parts
+   * @param {import("./requests.js").LetterRequests} parts.requests
+   * @param {() => Pending} parts.getPending the signed-in agent's storage
+   * @param {import("./outbox.js").Clock} parts.clock
+   * @param {() => string} parts.newId
+   */
+  constructor({ requests, getPending, clock, newId }) {
+    this.#requests = requests;
+    this.#getPending = getPending;
+    this.#clock = clock;
+    this.#newId = newId;
+    this.#outbox = new Outbox(requests, clock, {
+      isWanted: (change) => this.#pending.has(change) || Boolean(this.#findShowing(change)),
+      onRecord: (change, record) => this.#onRecord(change, record),
+      onRefused: (change, error) => this.#onRefused(change, error),
+    });
+    this.resource = new Resource(
+      () => this.#load(),
+      () => this.#onLoaded(),
+    );
+  }
+
+  get #pending() {
+    return this.#getPending();
+  }
+
+  /** @param {() => void} listener */
+  onChange(listener) {
+    this.#changeListeners.push(listener);
+  }
+
+  /** @param {(notice: Notice) => void} listener */
+  onNotice(listener) {
+    this.#noticeListeners.push(listener);
+  }
+
+  /** The letters that are not blank, oldest first. */
+  list() {
+    const letters = [...this.#entries.values()].flatMap(({ letter }) => letter ?? []);
+    return letters
+      .filter(({ status }) => status !== "blank")
+      .sort((a, b) => a.startedAt - b.startedAt);
+  }
+
+  /** @param {string} id */
+  get(id) {
+    return this.#entries.get(id)?.letter ?? null;
+  }
+
+  /** @param {string | null} conversation return its newest answer that is a draft */
+  findAnswer(conversation) {
+    const answers = this.list().filter(
+      ({ content }) => content.kind === "answer" && content.conversation === conversation,
+    );
+    return answers.filter(isDraft).at(-1) ?? null;
+  }
+
+  /** @param {string | null} conversation */
+  colleagues(conversation) {
+    return this.resource.data?.colleagues.filter((one) => one.conversation === conversation) ?? [];
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {Omit<ColleagueDraft, "conversation">[]} drafts
+   */
+  setColleagues(conversation, drafts) {
+    const { data } = this.resource;
+    if (!data) return void this.resource.refresh();
+    const others = data.colleagues.filter((one) => one.conversation !== conversation);
+    const colleagues = [...others, ...drafts.map((one) => ({ ...one, conversation }))];
+    this.resource.set("", { ...data, colleagues });
+  }
+
+  /** @param {Partial<LetterContent>} fields */
+  begin(fields) {
+    const entry = this.#add(this.#newId(), toContent(fields));
+    entry.defaults = entry.content;
+    if (!entry.isBlank) {
+      this.#write(entry, { act: "save" }, SAVE_PAUSE_MS);
+      this.#announce();
+    }
+    return /** @type {Letter} */ (entry.letter);
+  }
+
+  /**
+   * @param {string} id
+   * @param {Partial<LetterContent>} fields
+   * @param {{isDefault?: boolean}} [options] whether the page, not the agent, has chosen the values
+   */
+  change(id, fields, { isDefault = false } = {}) {
+    const entry = this.#entries.get(id);
+    if (!entry || !isDraft(entry.letter)) return null;
+    if (isDefault) entry.defaults = toContent({ ...entry.defaults, ...fields });
+    if (!entry.showContent(toContent({ ...entry.content, ...fields }))) return entry.letter;
+    // A default is saved with the next key, so that merely opening a letter causes no conflict.
+    if (!isDefault) this.#onTyped(entry);
+    this.#announce();
+    return entry.letter;
+  }
+
+  /**
+   * @param {string} id
+   * @param {import("./requests.js").SendOptions} options
+   * @param {Partial<LetterContent>} [fields] last changes
+   * @returns {Promise<SendResult>}
+   */
+  async send(id, options, fields = {}) {
+    const entry = this.#entries.get(id);
+    if (!entry || !isDraft(entry.letter) || this.#isOvertaken(entry))
+      return { outcome: "changed", isDone: false };
+    const isPlain = !this.#requests.storesDrafts;
+    entry.showContent(toContent({ ...entry.content, ...fields }));
+    entry.typedAt = -Infinity;
+    const change = this.#write(entry, { act: "send", options, isPlain });
+    const { record, error } = await this.#waitFor(change);
+    if (error) return { outcome: "refused", error, isDone: false };
+    const state = record?.version === change.version && record.state;
+    if (state !== "held" && state !== "sent") return { outcome: "changed", isDone: false };
+    return { outcome: state, isDone: Boolean(options.done) && !isPlain };
+  }
+
+  /**
+   * @param {string} id
+   * @param {import("./plain-requests.js").ScheduledRow} [row] for a letter that may have no record
+   * @returns {Promise<Letter | null>} the draft, whose id may be new
+   */
+  async undo(id, row) {
+    if (row && !this.#entries.has(id)) this.#show(id, toPlainRecord(row));
+    if (row && this.get(id)?.status === "saved") await this.refresh(); // another device sent it
+    const entry = this.#entries.get(id);
+    if (!entry) this.#notify({ kind: "too-late", id });
+    if (!entry || !["sending", "held"].includes(entry.letter?.status ?? "")) return null;
+    const options = entry.change?.options;
+    const isPlain = (entry.change ?? entry.record)?.isPlain;
+    const change = this.#write(entry, { act: "undo", sentAs: entry.version, options, isPlain });
+    const { record } = await this.#waitFor(change);
+    const letter = this.get(record?.state === "cancelled" ? getSpareId(change) : id);
+    return record && isDraft(letter) ? letter : null;
+  }
+
+  /** @param {string} id */
+  discard(id) {
+    const entry = this.#entries.get(id);
+    if (!entry || !isDraft(entry.letter)) return;
+    this.#discard(entry);
+    this.#announce();
+  }
+
+  /** Catch up with the other tabs and the node, and continue everything that is pending. */
+  refresh() {
+    this.readStorage(0);
+    return this.resource.open("");
+  }
+
+  /** The agent has left this tab, perhaps for another device. */
+  leave() {
+    for (const entry of [...this.#entries.values()]) {
+      entry.typedAt = -Infinity;
+      this.#save(entry);
+    }
+  }
+
+  /** Load again if time alone has made something outdated. Call this every few seconds. */
+  tick() {
+    const isOutdated = (/** @type {Entry} */ entry) =>
+      entry.isStale
+        ? !this.#isWriting(entry)
+        : (entry.record?.dueAt ?? Infinity) < this.#clock.now() && !entry.record?.later;
+    if ([...this.#entries.values()].some((entry) => !entry.change && isOutdated(entry)))
+      this.resource.refresh();
+  }
+
+  /** @param {string} id of a letter whose first message has appeared */
+  onLeft(id) {
+    if (this.get(id)?.status === "held") {
+      this.#settle(id, null);
+      this.#announce();
+    } else if (this.#entries.has(id)) this.resource.refresh();
+  }
+
+  /** @param {string} id of a letter that another tab has stored or settled */
+  onStorage(id) {
+    this.readStorage();
+    // The change came and went before this tab could read it.
+    if (!this.#entries.get(id)?.change) this.resource.refresh();
+  }
+
+  /** Follow what other tabs have stored. */
+  readStorage(takeOverMs = TAKE_OVER_MS) {
+    const changes = this.#pending.all;
+    for (const change of changes) {
+      const isReplaced = changes.some((one) => one.id === change.id && covers(one, change.version));
+      if (isReplaced) this.#pending.remove(change);
+      else this.#adopt(change, takeOverMs);
+    }
+    for (const { id, change } of [...this.#entries.values()]) {
+      if (!change || this.#pending.has(change)) continue;
+      // Another tab has settled it. A repeat tells this one the result.
+      if (this.#requests.canSubmit(change)) this.#outbox.submit(change);
+      else {
+        this.#settle(id, null);
+        this.resource.refresh();
+      }
+    }
+    this.#announce();
+  }
+
+  /** @param {string} conversation an erased one */
+  forget(conversation) {
+    for (const change of this.#listPending(conversation)) this.#pending.remove(change);
+    for (const { id, content } of [...this.#entries.values()]) {
+      if (content.conversation === conversation) this.#settle(id, null);
+    }
+    this.#announce();
+  }
+
+  /**
+   * Let the node keep what it may of a conversation that is hidden or erased, and delete the rest.
+   * @param {string} conversation
+   */
+  async handOver(conversation) {
+    for (const change of this.#listPending(conversation)) await this.#outbox.submit(change);
+    // A refused Send has become a save by now.
+    for (const change of this.#listPending(conversation)) {
+      await this.#outbox.submit(change);
+      this.#drop(change);
+    }
+    await this.refresh();
+  }
+
+  /** @param {Entry} entry */
+  #onTyped(entry) {
+    const now = this.#clock.now();
+    entry.typedAt = now;
+    if (!entry.version && entry.isBlank) return;
+    if (!entry.version) entry.startedAt = now;
+    const isOvertaken = this.#isOvertaken(entry);
+    const change = this.#keep(entry, { act: "save" });
+    if (isOvertaken) {
+      this.#copy(change, "copied");
+      return this.#drop(change);
+    }
+    entry.saveBy = Math.min(entry.saveBy, now + MAX_SAVE_DELAY_MS);
+    this.#clock.after(Math.min(SAVE_PAUSE_MS, entry.saveBy - now), () => {
+      if (this.#findShowing(change)) this.#save(entry);
+    });
+  }
+
+  /** @param {Entry} entry */
+  #save(entry) {
+    if (entry.change?.act !== "save") return;
+    entry.saveBy = Infinity;
+    if (!entry.isEmptied) return void this.#outbox.submit(entry.change);
+    // A discarded id is spent, so the editor goes on with a new one.
+    const blank = this.#add(this.#newId(), entry.content);
+    blank.defaults = entry.defaults;
+    this.#discard(entry);
+    this.#notify({ kind: "moved", id: entry.id, newId: blank.id });
+    this.#announce();
+  }
+
+  /** @param {Entry} entry */
+  #discard(entry) {
+    const isOnNode = entry.version && (this.#requests.storesDrafts || entry.record);
+    if (isOnNode) this.#write(entry, { act: "discard", content: EMPTY });
+    else if (entry.change) this.#drop(entry.change);
+    else this.#entries.delete(entry.id);
+  }
+
+  /**
+   * Store the next version in the browser.
+   * @param {Entry} entry
+   * @param {Pick<Change, "act"> & Partial<Change>} fields
+   */
+  #keep(entry, fields) {
+    const previous = entry.change;
+    const change = entry.advance(fields, this.#newId);
+    this.#pending.add(change);
+    if (previous) this.#pending.remove(previous);
+    return change;
+  }
+
+  /**
+   * @param {Entry} entry
+   * @param {Pick<Change, "act"> & Partial<Change>} fields
+   */
+  #write(entry, fields, delayMs = 0) {
+    const change = this.#keep(entry, fields);
+    entry.error = null;
+    this.#outbox.submitAfter(change, delayMs);
+    return change;
+  }
+
+  /**
+   * @param {Change} change from storage
+   * @param {number} takeOverMs
+   */
+  #adopt(change, takeOverMs) {
+    const entry =
+      this.#entries.get(change.id) ?? this.#add(change.id, change.content, change.startedAt);
+    if (!entry.version || covers(change, entry.version)) entry.showChange(change);
+    else if (entry.version !== change.version) entry.isStale = true;
+    // Upgrade from 0.5: no node decides between two versions.
+    const isRival =
+      entry.version !== change.version && entry.change && this.#pending.has(entry.change);
+    if (isRival && change.act === "save" && !this.#requests.storesDrafts) {
+      this.#copy(change, "copied");
+      this.#drop(change);
+    }
+    this.#outbox.submitAfter(change, takeOverMs);
+  }
+
+  /**
+   * @param {Change} change
+   * @param {LetterRecord} record
+   */
+  #onRecord(change, record) {
+    const { id, act } = change;
+    const entry = this.#findShowing(change);
+    const isStale = !entry || entry.isStale;
+    if (record.state === "cancelled") this.#copy(change, "moved");
+    else if (wouldBeLost(change, record)) this.#copy(change, "copied");
+    this.#pending.remove(change);
+    if (entry) this.#settle(id, record);
+    if (entry && act === "undo") {
+      if (record.state === "draft") this.#notify({ kind: "undone", id });
+      if (record.state === "cancelled") this.#notify({ kind: "undone", id: getSpareId(change) });
+      if (record.state === "sent") this.#notify({ kind: "too-late", id });
+    }
+    if (isStale) this.resource.refresh();
+    this.#waiters.get(change.version)?.resolve({ record });
+    this.#announce();
+  }
+
+  /**
+   * @param {Change} change
+   * @param {Refused} error
+   */
+  #onRefused(change, error) {
+    const { id, act, isPlain } = change;
+    const entry = this.#findShowing(change);
+    const isOnlyCopy = act === "send" || (act === "undo" && change.options && !isPlain);
+    const kind = act === "send" ? "refused" : "undo-failed";
+    if (error.code === "erased" || !this.#pending.has(change)) {
+      this.#drop(change);
+      this.refresh();
+    } else if (act === "save") {
+      if (entry) entry.error = error; // the next key or refresh tries again
+    } else if (!isOnlyCopy) {
+      this.#drop(change);
+      this.resource.refresh();
+      if (act === "undo") this.#notify({ kind, id, error });
+    } else if (error.code === "client_id_reused") {
+      this.#copy(change, "copied");
+      this.#drop(change);
+    } else {
+      // The higher version stops an earlier attempt that is still on its way.
+      const target = entry ?? new Entry(id, change.content, change.startedAt);
+      target.change = change;
+      this.#write(target, { act: "save", sentAs: change.sentAs ?? change.version });
+      target.error = error;
+      this.#notify({ kind, id, error });
+    }
+    this.#waiters.get(change.version)?.resolve({ error });
+    this.#announce();
+  }
+
+  /**
+   * Make a new draft of a change's content, unless another tab has dealt with the change.
+   * @param {Change} change
+   * @param {"copied" | "moved"} kind
+   */
+  #copy(change, kind) {
+    const newId = getSpareId(change);
+    const entry = this.#findShowing(change);
+    if (this.#pending.has(change) && !this.#entries.has(newId)) {
+      const copy = this.#add(newId, entry?.content ?? change.content);
+      copy.defaults = entry?.defaults ?? copy.defaults;
+      this.#write(copy, { act: "save" });
+    }
+    // An editor that shows another version of the letter must stay with it.
+    if (this.#entries.has(newId)) this.#notify({ kind, id: entry ? change.id : newId, newId });
+  }
+
+  /** @param {Change} change */
+  #drop(change) {
+    this.#pending.remove(change);
+    if (this.#findShowing(change)) this.#settle(change.id, null);
+  }
+
+  async #load() {
+    this.#loadCount += 1;
+    const number = this.#loadCount;
+    return { ...(await this.#requests.list()), number };
+  }
+
+  #onLoaded() {
+    const { letters = [], number = 0 } = this.resource.data ?? {};
+    if (number <= this.#appliedLoad) return this.#announce();
+    this.#appliedLoad = number;
+    const records = new Map(letters.map((record) => [record.id, record]));
+    for (const id of new Set([...records.keys(), ...this.#entries.keys()])) {
+      const entry = this.#entries.get(id);
+      const record = records.get(id) ?? null;
+      const isOutdated = number <= (this.#outdatedLoads.get(id) ?? 0);
+      if (entry && (entry.change || isOutdated || this.#isWriting(entry))) {
+        entry.isStale = record?.version !== entry.record?.version;
+      } else if (!isOutdated && entry?.version !== "") this.#show(id, record);
+    }
+    this.readStorage();
+  }
+
+  /**
+   * Show something that is newer than any running load.
+   * @param {string} id
+   * @param {LetterRecord | null} record
+   */
+  #settle(id, record) {
+    this.#outdatedLoads.set(id, this.#loadCount);
+    this.#show(id, record);
+  }
+
+  /**
+   * @param {string} id
+   * @param {LetterRecord | null} record
+   */
+  #show(id, record) {
+    if (!record?.content) return void this.#entries.delete(id);
+    const entry = this.#entries.get(id) ?? this.#add(id, record.content, record.startedAt);
+    entry.showRecord(record);
+  }
+
+  /**
+   * @param {string} id
+   * @param {LetterContent} content
+   */
+  #add(id, content, startedAt = this.#clock.now()) {
+    const entry = new Entry(id, content, startedAt);
+    this.#entries.set(id, entry);
+    return entry;
+  }
+
+  /** @param {Change} change */
+  #findShowing({ id, version }) {
+    const entry = this.#entries.get(id);
+    return entry?.change?.version === version ? entry : undefined;
+  }
+
+  /** @param {string} conversation */
+  #listPending(conversation) {
+    return this.#pending.all.filter(({ content }) => content.conversation === conversation);
+  }
+
+  /** @param {Entry} entry */
+  #isWriting(entry) {
+    return this.#clock.now() - entry.typedAt < WRITING_MS;
+  }
+
+  /**
+   * Upgrade from 0.5: no node would notice that another tab has changed or sent this letter.
+   * @param {Entry} entry
+   */
+  #isOvertaken({ change }) {
+    return !this.#requests.storesDrafts && change !== null && !this.#pending.has(change);
+  }
+
+  /**
+   * @param {Change} change
+   * @returns {Promise<Outcome>}
+   */
+  #waitFor(change) {
+    const outcome = new Promise((resolve) =>
+      this.#waiters.set(change.version, { change, resolve }),
+    );
+    this.#announce();
+    return outcome;
+  }
+
+  /** @param {Notice} notice */
+  #notify(notice) {
+    for (const listener of this.#noticeListeners) listener(notice);
+  }
+
+  #announce() {
+    for (const [version, { change, resolve }] of this.#waiters) {
+      if (this.#findShowing(change)) continue;
+      resolve({});
+      this.#waiters.delete(version);
+    }
+    for (const listener of this.#changeListeners) listener();
+  }
+}
+
+/**
+ * Return whether a change has content that the node did not take.
+ * @param {Change} change
+ * @param {LetterRecord} record
+ */
+function wouldBeLost({ act, version, sentAs, options, content }, record) {
+  if (act === "discard" || (act === "undo" && !options) || record.state === "erased") return false;
+  return ![version, sentAs].includes(record.version) && !isSame(content, record.content);
+}
