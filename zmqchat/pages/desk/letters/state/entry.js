@@ -105,9 +105,11 @@ export class Entry {
   showRecord(record) {
     // The node masks card numbers, which must not move the cursor of the agent who typed them.
     if (record.content && record.version !== this.version) this.showContent(record.content);
+    // The reason for a refused Send outlasts the save that follows it.
+    const isCurrent = record.version === this.version;
+    if (!isCurrent || (this.change && !this.change.sentAs)) this.error = null;
     this.change = null;
     this.record = record;
-    this.error = null;
     this.saveBy = Infinity;
     this.isStale = false;
   }

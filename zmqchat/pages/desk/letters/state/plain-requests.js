@@ -33,7 +33,6 @@ export function toPlainRecord(row) {
     startedAt: dueAt,
     dueAt,
     later,
-    isPlain: true,
   };
 }
 
@@ -60,7 +59,7 @@ export async function sendPlain(api, sender, change, isExpired) {
     repeat: "until-done",
     isExpired,
   });
-  const record = { id, version, startedAt, isPlain: true };
+  const record = { id, version, startedAt };
   if (data.message || !data.dueAt) return { ...record, state: "sent", content: null };
   return {
     ...record,

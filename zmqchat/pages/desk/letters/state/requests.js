@@ -2,8 +2,8 @@
  * The requests of letters. Each change results in the letter's record as the node now has it.
  *
  * @typedef {import("./content.js").LetterContent} LetterContent
- * @typedef {{conversation: string, user: string, agent: string, since: any}} ColleagueDraft
- * @typedef {{seen?: object, done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} SendOptions
+ * @typedef {{conversation: string, user: string, agent: string, since: string}} ColleagueDraft
+ * @typedef {{seen?: ApiSchemas["SeenRows"], done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} SendOptions
  *
  * @typedef {object} Change
  * @property {"save" | "send" | "undo" | "discard"} act
@@ -26,7 +26,6 @@
  * @property {number | null} [expiresAt]
  * @property {number | null} [dueAt]
  * @property {boolean} [later]
- * @property {boolean} [isPlain]
  */
 
 import { nullIfNotFound } from "../../../client/rest.js";
@@ -55,7 +54,10 @@ export class LetterRequests {
   async list() {
     if (!this.storesDrafts)
       return { letters: await listPlain(this.#api, this.#sender), colleagues: [] };
-    const { data } = await this.#api.get("/api/drafts");
+    const response = await nullIfNotFound(
+      this.#api.get("/api/drafts", { query: { sender: this.#sender } }),
+    );
+    const data = response?.data ?? { letters: [], colleagues: [] };
     return { letters: data.letters.map(toRecord), colleagues: data.colleagues };
   }
 
@@ -81,7 +83,7 @@ export class LetterRequests {
   async #save({ id, version, replaces, content }, isExpired) {
     const { data } = await this.#api.changes.send("/api/drafts/{id}", {
       params: { id },
-      body: { version, replaces, content },
+      body: { version, replaces, content, sender: this.#sender },
       repeat: "until-done",
       isBackground: true,
       isExpired,
@@ -109,7 +111,7 @@ export class LetterRequests {
     }
     const { data } = await this.#api.changes.send("/api/drafts/{id}/undo", {
       params: { id: change.id },
-      body: { version: change.sentAs ?? "" },
+      body: { version: change.sentAs ?? "", sender: this.#sender },
       repeat: "until-done",
       isExpired,
     });
@@ -120,7 +122,7 @@ export class LetterRequests {
   async #discard({ id, version, replaces }, isExpired) {
     const { data } = await this.#api.changes.send("/api/drafts/{id}/discard", {
       params: { id },
-      body: { version, replaces },
+      body: { version, replaces, sender: this.#sender },
       repeat: "until-done",
       isBackground: true,
       isExpired,
@@ -134,8 +136,8 @@ export class LetterRequests {
     const record = await cancelPlain(this.#api, this.#sender, change, isExpired);
     if (record.state === "sent" || !this.storesDrafts) return record;
     // An upgraded node may have made the draft itself.
-    const params = { id: change.id };
-    const found = await nullIfNotFound(this.#api.get("/api/drafts/{id}", { params }));
+    const options = { params: { id: change.id }, query: { sender: this.#sender } };
+    const found = await nullIfNotFound(this.#api.get("/api/drafts/{id}", options));
     return found ? toRecord(found.data) : record;
   }
 }

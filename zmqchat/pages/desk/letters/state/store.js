@@ -20,6 +20,7 @@
 
 import { Resource } from "../../../net/resource.js";
 import { EMPTY, isSame, toContent } from "./content.js";
+import { Entries } from "./entries.js";
 import { Entry } from "./entry.js";
 import { Outbox } from "./outbox.js";
 import { toPlainRecord } from "./plain-requests.js";
@@ -28,7 +29,6 @@ import { covers, getSpareId } from "./versions.js";
 const SAVE_PAUSE_MS = 800;
 const MAX_SAVE_DELAY_MS = 5000;
 const TAKE_OVER_MS = 5000; // the tab that made a change may have been closed
-const WRITING_MS = 15_000; // for this long after a key, another device's version is not shown
 
 /** @param {Letter | null | undefined} letter return whether it can be changed and sent */
 export function isDraft(letter) {
@@ -41,12 +41,7 @@ export class LetterStore {
   #newId;
   #outbox;
   #getPending;
-  /** @type {Map<string, Entry>} */
-  #entries = new Map();
-  /** @type {Map<string, number>} by id, the last load that may be older than what is shown */
-  #outdatedLoads = new Map();
-  #loadCount = 0;
-  #appliedLoad = 0;
+  #entries;
   /** @type {Map<string, {change: Change, resolve: (outcome: Outcome) => void}>} by version */
   #waiters = new Map();
   /** @type {(() => void)[]} */
@@ -66,8 +61,9 @@ export class LetterStore {
     this.#getPending = getPending;
     this.#clock = clock;
     this.#newId = newId;
+    this.#entries = new Entries(clock);
     this.#outbox = new Outbox(requests, clock, {
-      isWanted: (change) => this.#pending.has(change) || Boolean(this.#findShowing(change)),
+      isWanted: (change) => this.#pending.has(change) || Boolean(this.#entries.findShowing(change)),
       onRecord: (change, record) => this.#onRecord(change, record),
       onRefused: (change, error) => this.#onRefused(change, error),
     });
@@ -93,7 +89,7 @@ export class LetterStore {
 
   /** The letters that are not blank, oldest first. */
   list() {
-    const letters = [...this.#entries.values()].flatMap(({ letter }) => letter ?? []);
+    const letters = this.#entries.all.flatMap(({ letter }) => letter ?? []);
     return letters
       .filter(({ status }) => status !== "blank")
       .sort((a, b) => a.startedAt - b.startedAt);
@@ -131,7 +127,7 @@ export class LetterStore {
 
   /** @param {Partial<LetterContent>} fields */
   begin(fields) {
-    const entry = this.#add(this.#newId(), toContent(fields));
+    const entry = this.#entries.add(this.#newId(), toContent(fields));
     entry.defaults = entry.content;
     if (!entry.isBlank) {
       this.#write(entry, { act: "save" }, SAVE_PAUSE_MS);
@@ -183,13 +179,14 @@ export class LetterStore {
    * @returns {Promise<Letter | null>} the draft, whose id may be new
    */
   async undo(id, row) {
-    if (row && !this.#entries.has(id)) this.#show(id, toPlainRecord(row));
-    if (row && this.get(id)?.status === "saved") await this.refresh(); // another device sent it
+    const isKnown = this.#entries.has(id) && this.get(id)?.status !== "saved";
+    if (row && !isKnown) await this.refresh(); // another device may have sent it
+    if (row && !this.#entries.has(id)) this.#entries.show(id, toPlainRecord(row));
     const entry = this.#entries.get(id);
     if (!entry) this.#notify({ kind: "too-late", id });
     if (!entry || !["sending", "held"].includes(entry.letter?.status ?? "")) return null;
     const options = entry.change?.options;
-    const isPlain = (entry.change ?? entry.record)?.isPlain;
+    const isPlain = entry.change ? entry.change.isPlain : !this.#requests.storesDrafts;
     const change = this.#write(entry, { act: "undo", sentAs: entry.version, options, isPlain });
     const { record } = await this.#waitFor(change);
     const letter = this.get(record?.state === "cancelled" ? getSpareId(change) : id);
@@ -212,7 +209,7 @@ export class LetterStore {
 
   /** The agent has left this tab, perhaps for another device. */
   leave() {
-    for (const entry of [...this.#entries.values()]) {
+    for (const entry of this.#entries.all) {
       entry.typedAt = -Infinity;
       this.#save(entry);
     }
@@ -220,18 +217,13 @@ export class LetterStore {
 
   /** Load again if time alone has made something outdated. Call this every few seconds. */
   tick() {
-    const isOutdated = (/** @type {Entry} */ entry) =>
-      entry.isStale
-        ? !this.#isWriting(entry)
-        : (entry.record?.dueAt ?? Infinity) < this.#clock.now() && !entry.record?.later;
-    if ([...this.#entries.values()].some((entry) => !entry.change && isOutdated(entry)))
-      this.resource.refresh();
+    if (this.#entries.needsLoad) this.resource.refresh();
   }
 
   /** @param {string} id of a letter whose first message has appeared */
   onLeft(id) {
     if (this.get(id)?.status === "held") {
-      this.#settle(id, null);
+      this.#entries.settle(id, null);
       this.#announce();
     } else if (this.#entries.has(id)) this.resource.refresh();
   }
@@ -251,12 +243,12 @@ export class LetterStore {
       if (isReplaced) this.#pending.remove(change);
       else this.#adopt(change, takeOverMs);
     }
-    for (const { id, change } of [...this.#entries.values()]) {
+    for (const { id, change } of this.#entries.all) {
       if (!change || this.#pending.has(change)) continue;
       // Another tab has settled it. A repeat tells this one the result.
       if (this.#requests.canSubmit(change)) this.#outbox.submit(change);
       else {
-        this.#settle(id, null);
+        this.#entries.settle(id, null);
         this.resource.refresh();
       }
     }
@@ -266,8 +258,8 @@ export class LetterStore {
   /** @param {string} conversation an erased one */
   forget(conversation) {
     for (const change of this.#listPending(conversation)) this.#pending.remove(change);
-    for (const { id, content } of [...this.#entries.values()]) {
-      if (content.conversation === conversation) this.#settle(id, null);
+    for (const { id, content } of this.#entries.all) {
+      if (content.conversation === conversation) this.#entries.settle(id, null);
     }
     this.#announce();
   }
@@ -300,7 +292,7 @@ export class LetterStore {
     }
     entry.saveBy = Math.min(entry.saveBy, now + MAX_SAVE_DELAY_MS);
     this.#clock.after(Math.min(SAVE_PAUSE_MS, entry.saveBy - now), () => {
-      if (this.#findShowing(change)) this.#save(entry);
+      if (this.#entries.findShowing(change)) this.#save(entry);
     });
   }
 
@@ -310,7 +302,7 @@ export class LetterStore {
     entry.saveBy = Infinity;
     if (!entry.isEmptied) return void this.#outbox.submit(entry.change);
     // A discarded id is spent, so the editor goes on with a new one.
-    const blank = this.#add(this.#newId(), entry.content);
+    const blank = this.#entries.add(this.#newId(), entry.content);
     blank.defaults = entry.defaults;
     this.#discard(entry);
     this.#notify({ kind: "moved", id: entry.id, newId: blank.id });
@@ -355,7 +347,8 @@ export class LetterStore {
    */
   #adopt(change, takeOverMs) {
     const entry =
-      this.#entries.get(change.id) ?? this.#add(change.id, change.content, change.startedAt);
+      this.#entries.get(change.id) ??
+      this.#entries.add(change.id, change.content, change.startedAt);
     if (!entry.version || covers(change, entry.version)) entry.showChange(change);
     else if (entry.version !== change.version) entry.isStale = true;
     // Upgrade from 0.5: no node decides between two versions.
@@ -374,12 +367,12 @@ export class LetterStore {
    */
   #onRecord(change, record) {
     const { id, act } = change;
-    const entry = this.#findShowing(change);
+    const entry = this.#entries.findShowing(change);
     const isStale = !entry || entry.isStale;
     if (record.state === "cancelled") this.#copy(change, "moved");
     else if (wouldBeLost(change, record)) this.#copy(change, "copied");
     this.#pending.remove(change);
-    if (entry) this.#settle(id, record);
+    if (entry) this.#entries.settle(id, record);
     if (entry && act === "undo") {
       if (record.state === "draft") this.#notify({ kind: "undone", id });
       if (record.state === "cancelled") this.#notify({ kind: "undone", id: getSpareId(change) });
@@ -396,7 +389,7 @@ export class LetterStore {
    */
   #onRefused(change, error) {
     const { id, act, isPlain } = change;
-    const entry = this.#findShowing(change);
+    const entry = this.#entries.findShowing(change);
     const isOnlyCopy = act === "send" || (act === "undo" && change.options && !isPlain);
     const kind = act === "send" ? "refused" : "undo-failed";
     if (error.code === "erased" || !this.#pending.has(change)) {
@@ -430,9 +423,9 @@ export class LetterStore {
    */
   #copy(change, kind) {
     const newId = getSpareId(change);
-    const entry = this.#findShowing(change);
+    const entry = this.#entries.findShowing(change);
     if (this.#pending.has(change) && !this.#entries.has(newId)) {
-      const copy = this.#add(newId, entry?.content ?? change.content);
+      const copy = this.#entries.add(newId, entry?.content ?? change.content);
       copy.defaults = entry?.defaults ?? copy.defaults;
       this.#write(copy, { act: "save" });
     }
@@ -443,75 +436,23 @@ export class LetterStore {
   /** @param {Change} change */
   #drop(change) {
     this.#pending.remove(change);
-    if (this.#findShowing(change)) this.#settle(change.id, null);
+    if (this.#entries.findShowing(change)) this.#entries.settle(change.id, null);
   }
 
   async #load() {
-    this.#loadCount += 1;
-    const number = this.#loadCount;
+    const number = this.#entries.startLoad();
     return { ...(await this.#requests.list()), number };
   }
 
   #onLoaded() {
     const { letters = [], number = 0 } = this.resource.data ?? {};
-    if (number <= this.#appliedLoad) return this.#announce();
-    this.#appliedLoad = number;
-    const records = new Map(letters.map((record) => [record.id, record]));
-    for (const id of new Set([...records.keys(), ...this.#entries.keys()])) {
-      const entry = this.#entries.get(id);
-      const record = records.get(id) ?? null;
-      const isOutdated = number <= (this.#outdatedLoads.get(id) ?? 0);
-      if (entry && (entry.change || isOutdated || this.#isWriting(entry))) {
-        entry.isStale = record?.version !== entry.record?.version;
-      } else if (!isOutdated && entry?.version !== "") this.#show(id, record);
-    }
-    this.readStorage();
-  }
-
-  /**
-   * Show something that is newer than any running load.
-   * @param {string} id
-   * @param {LetterRecord | null} record
-   */
-  #settle(id, record) {
-    this.#outdatedLoads.set(id, this.#loadCount);
-    this.#show(id, record);
-  }
-
-  /**
-   * @param {string} id
-   * @param {LetterRecord | null} record
-   */
-  #show(id, record) {
-    if (!record?.content) return void this.#entries.delete(id);
-    const entry = this.#entries.get(id) ?? this.#add(id, record.content, record.startedAt);
-    entry.showRecord(record);
-  }
-
-  /**
-   * @param {string} id
-   * @param {LetterContent} content
-   */
-  #add(id, content, startedAt = this.#clock.now()) {
-    const entry = new Entry(id, content, startedAt);
-    this.#entries.set(id, entry);
-    return entry;
-  }
-
-  /** @param {Change} change */
-  #findShowing({ id, version }) {
-    const entry = this.#entries.get(id);
-    return entry?.change?.version === version ? entry : undefined;
+    if (this.#entries.applyLoad(number, letters)) this.readStorage();
+    else this.#announce();
   }
 
   /** @param {string} conversation */
   #listPending(conversation) {
     return this.#pending.all.filter(({ content }) => content.conversation === conversation);
-  }
-
-  /** @param {Entry} entry */
-  #isWriting(entry) {
-    return this.#clock.now() - entry.typedAt < WRITING_MS;
   }
 
   /**
@@ -541,7 +482,7 @@ export class LetterStore {
 
   #announce() {
     for (const [version, { change, resolve }] of this.#waiters) {
-      if (this.#findShowing(change)) continue;
+      if (this.#entries.findShowing(change)) continue;
       resolve({});
       this.#waiters.delete(version);
     }

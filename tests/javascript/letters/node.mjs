@@ -1,0 +1,95 @@
+/** The node's side of letters, as docs/reference/protocol.md describes it. */
+
+import { Refused } from "../../../zmqchat/pages/client/rest.js";
+
+const HOLD_MS = 10_000;
+
+export class Node {
+  rows = new Map();
+  mails = [];
+  changeCount = 0;
+  /** Returns the error code for a change, or nothing. */
+  refuse = (_act) => "";
+  #world;
+
+  constructor(world) {
+    this.#world = world;
+  }
+
+  get letters() {
+    return [...this.rows.values()].filter(({ content }) => content);
+  }
+
+  get(route, id) {
+    if (route === "/api/drafts")
+      return { letters: this.letters.filter(({ isPlain }) => !isPlain), colleagues: [] };
+    if (id) throw new Refused("no record", "not_found");
+    return this.letters.map(({ id, content, dueAt }) => ({
+      clientId: id,
+      receiver: content.conversation,
+      letter: content,
+      dueAt,
+    }));
+  }
+
+  post(path, body) {
+    this.changeCount += 1;
+    const [, , area, id, act = "save"] = path.split("/");
+    if (area === "letters") return this.#sendPlain(body);
+    if (area === "messages") return this.#cancel(path.split("/").at(-1));
+    const row = this.rows.get(id);
+    const { version, content = null } = body;
+    if (act === "undo") {
+      if (row.state !== "held" || row.version !== version) return row;
+      return this.#put({
+        ...row,
+        state: "draft",
+        version: `${this.#world.newId()}.1`,
+        dueAt: null,
+      });
+    }
+    if (row && !(row.state === "draft" && descends(body, row.version))) return row;
+    this.#check(act);
+    if (act === "send") return this.#hold({ id, version, content });
+    return this.#put({ id, version, content, state: content ? "draft" : "discarded" });
+  }
+
+  #check(act) {
+    const code = this.refuse(act);
+    if (code) throw new Refused(code, code);
+  }
+
+  #put(row) {
+    this.rows.set(row.id, row);
+    return row;
+  }
+
+  #hold(fields) {
+    const dueAt = new Date(this.#world.now + HOLD_MS).toISOString();
+    const row = this.#put({ ...fields, state: "held", dueAt });
+    this.#world.after(HOLD_MS, () => {
+      if (this.rows.get(row.id) !== row) return;
+      this.mails.push(row.content);
+      this.#put({ ...row, state: "sent", content: null });
+    });
+    return row;
+  }
+
+  #sendPlain({ clientId: id, ...content }) {
+    const row = this.rows.get(id) ?? this.#hold({ id, content, isPlain: true });
+    if (row.state === "discarded") throw new Refused("undone", "client_id_reused");
+    return row.state === "sent" ? { message: {} } : { dueAt: row.dueAt };
+  }
+
+  #cancel(id) {
+    if (this.rows.get(id)?.state === "sent") throw new Refused("too late", "delivered");
+    if (this.rows.has(id)) this.#put({ id, state: "discarded" });
+    return {};
+  }
+}
+
+function descends({ version, replaces }, stored) {
+  const [writer, count] = stored.split(".");
+  const lead = (one) => (one.startsWith(`${writer}.`) ? one.split(".")[1] - count : -1);
+  return lead(version) > 0 || replaces.some((one) => lead(one) >= 0);
+}

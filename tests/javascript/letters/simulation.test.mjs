@@ -1,0 +1,174 @@
+/** An agent works at random in two tabs and on a phone. LETTER_SEEDS sets the number of runs. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { PendingLetters } from "../../../zmqchat/pages/compose/pending-letters.js";
+import { Entry } from "../../../zmqchat/pages/desk/letters/state/entry.js";
+import { LetterRequests } from "../../../zmqchat/pages/desk/letters/state/requests.js";
+import { isDraft } from "../../../zmqchat/pages/desk/letters/state/store.js";
+import { World } from "./world.mjs";
+
+const SEEDS = Number(process.env.LETTER_SEEDS ?? 40);
+const STEPS = 60;
+const ACTIONS = [
+  "begin",
+  "type",
+  "type",
+  "type",
+  "type",
+  "send",
+  "undo",
+  "discard",
+  "reload",
+  "refresh",
+];
+
+/** Each key adds a unique word and makes it the recipient. Each Send has a unique alias. */
+class Agent {
+  words = new Set();
+  sends = new Map();
+  undone = new Set();
+
+  constructor(world) {
+    this.world = world;
+  }
+
+  begin(tab) {
+    this.type(tab, tab.store.begin({}));
+  }
+
+  type({ store }, draft) {
+    if (!draft) return;
+    const word = this.world.newId();
+    this.words.add(word);
+    store.change(draft.id, { msg: `${draft.content.msg} ${word}`, to: word });
+  }
+
+  async send(tab, draft) {
+    if (!draft) return;
+    const alias = this.world.newId();
+    this.sends.set(alias, draft.content.msg);
+    await tab.store.send(draft.id, {}, { alias });
+  }
+
+  async undo({ store }) {
+    const letter = this.world.pick(store.list().filter((one) => !isDraft(one)));
+    if (letter && (await store.undo(letter.id))) this.undone.add(letter.content.alias);
+  }
+
+  discard({ store }, draft) {
+    if (!draft) return;
+    for (const word of draft.content.msg.split(" ")) this.words.delete(word);
+    store.discard(draft.id);
+  }
+
+  reload(tab) {
+    tab.reload();
+  }
+
+  refresh({ store }) {
+    store.refresh();
+  }
+}
+
+async function simulate(seed, isUpgraded) {
+  const world = new World(seed);
+  const agent = new Agent(world);
+  world.isUpgraded = isUpgraded;
+  world.faultRate = world.pick([0.05, 0.2, 0.4]);
+  world.node.refuse = (act) => act === "send" && world.random() < 0.2 && "unseen";
+  for (const browser of ["laptop", "laptop", "phone"]) world.open(browser);
+  for (let step = 0; step < STEPS; step += 1) {
+    const tab = world.pick(world.tabs);
+    agent[world.pick(ACTIONS)](tab, world.pick(tab.store.list().filter(isDraft)));
+    await world.pass(world.pick([0, 10, 300, 1000, 4000]));
+  }
+  world.faultRate = 0;
+  await world.pass(90_000);
+  if (isUpgraded) checkStorage(world, seed); // nobody had to ask again
+  for (const tab of world.tabs) tab.changes.isUpgraded = true;
+  for (let round = 0; round < 2; round += 1) {
+    for (const { store } of world.tabs) store.refresh();
+    await world.pass(20_000);
+  }
+  checkStorage(world, seed);
+  checkResult(world, agent, seed);
+}
+
+function checkStorage(world, seed) {
+  for (const { browser } of world.tabs)
+    assert.deepEqual(world.getStorage(browser).keys(""), [], `seed ${seed}: still pending`);
+}
+
+function checkResult({ node, tabs }, agent, seed) {
+  const drafts = node.letters.map(({ content }) => content);
+  const contents = [...drafts, ...node.mails];
+  const kept = new Set(contents.flatMap(({ msg }) => msg.split(" ")));
+  for (const word of agent.words) assert.ok(kept.has(word), `seed ${seed}: lost ${word}`);
+  for (const { msg, to } of contents)
+    assert.ok(msg.endsWith(` ${to}`), `seed ${seed}: mixed letters`);
+  for (const { alias, msg } of node.mails) {
+    assert.equal(agent.sends.get(alias), msg, `seed ${seed}: a mail without its own Send`);
+    assert.ok(!agent.undone.has(alias), `seed ${seed}: left after Undo`);
+    agent.sends.delete(alias);
+  }
+  const texts = drafts.map(({ msg }) => msg).sort();
+  for (const tab of tabs) assert.deepEqual(tab.texts, texts, `seed ${seed}: a tab is outdated`);
+}
+
+async function simulateAll(isUpgraded) {
+  for (let seed = 1; seed <= SEEDS; seed += 1) await simulate(seed, isUpgraded);
+}
+
+test("no text is lost, and each mail is one Send", () => simulateAll(true));
+
+test("the same holds beside nodes of 0.5", () => simulateAll(false));
+
+// Each replaces a method, and gets the original as its first argument.
+const FAULTS = {
+  "tabs share one copy": [
+    PendingLetters,
+    "add",
+    /lost/,
+    function (add, change) {
+      for (const other of this.all) if (other.id === change.id) this.remove(other);
+      add(change);
+    },
+  ],
+  "only the text follows another tab": [
+    Entry,
+    "showChange",
+    /mixed/,
+    function (show, change) {
+      show({ ...change, content: { ...change.content, to: this.content.to } });
+    },
+  ],
+  "Undo ignores a Send that is on its way": [
+    LetterRequests,
+    "submit",
+    /after Undo|lost/,
+    (submit, change, isExpired) =>
+      change.act === "undo" && change.options
+        ? { ...change, state: "draft" }
+        : submit(change, isExpired),
+  ],
+  "every response counts as success": [
+    LetterRequests,
+    "submit",
+    /lost/,
+    async (submit, change, isExpired) => ({
+      ...(await submit(change, isExpired)),
+      version: change.version,
+    }),
+  ],
+};
+
+for (const [name, [{ prototype }, method, symptom, fault]] of Object.entries(FAULTS)) {
+  test(`the simulation notices if ${name}`, async ({ mock }) => {
+    const original = prototype[method];
+    mock.method(prototype, method, function (...values) {
+      return fault.call(this, original.bind(this), ...values);
+    });
+    await assert.rejects(simulateAll(true), symptom);
+  });
+}

@@ -1,0 +1,141 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Drafts, MAIL_PREFIX } from "../../../zmqchat/pages/compose/drafts.js";
+import { convertOldDrafts } from "../../../zmqchat/pages/desk/letters/state/old-drafts.js";
+import { World } from "./world.mjs";
+
+const ANSWER = { kind: "answer", conversation: "ann", to: "ann@home.example" };
+
+function start(isUpgraded = true) {
+  const world = new World();
+  world.isUpgraded = isUpgraded;
+  const tab = world.open();
+  return { world, tab, store: tab.store, id: tab.store.begin(ANSWER).id };
+}
+
+test("steady typing is saved every five seconds, and after its end", async () => {
+  const { world, store, id } = start();
+  for (let count = 1; count <= 80; count += 1) {
+    store.change(id, { msg: "x".repeat(count) });
+    await world.pass(90);
+  }
+  assert.equal(world.node.changeCount, 1);
+  await world.pass(10_000);
+  assert.equal(world.node.changeCount, 2);
+  assert.equal(store.get(id).status, "saved");
+});
+
+test("an untouched or emptied letter leaves no draft", async () => {
+  const { world, tab, store, id } = start();
+  store.change(id, { cc: ["bob@home.example"] }, { isDefault: true });
+  await world.pass(2000);
+  assert.equal(world.node.changeCount, 0);
+  for (const msg of ["Hello", ""]) {
+    store.change(id, { msg });
+    await world.pass(2000);
+  }
+  assert.deepEqual([world.node.letters, store.list()], [[], []]);
+  assert.equal(store.get(tab.notices[0].newId).content.to, ANSWER.to);
+});
+
+for (const [mode, isUpgraded, faultRate] of [
+  ["online", true, 0],
+  ["offline", true, 1],
+  ["beside 0.5", false, 0],
+]) {
+  test(`switching tabs makes no copy: ${mode}`, async () => {
+    const { world, id } = start(isUpgraded);
+    world.open();
+    world.faultRate = faultRate;
+    for (let turn = 0; turn < 30; turn += 1) {
+      const { store } = world.tabs[turn % 2];
+      store.refresh();
+      store.change(id, { msg: `${store.get(id).content.msg}x` });
+      store.leave();
+      await world.pass(world.pick([10, 30, 2000]));
+    }
+    world.faultRate = 0;
+    await world.pass(30_000);
+    for (const tab of world.tabs) assert.deepEqual(tab.texts, ["x".repeat(30)]);
+  });
+}
+
+test("another device's version waits while she writes, and both texts stay", async () => {
+  const { world, tab, store, id } = start();
+  store.change(id, { msg: "Dear Ann" });
+  await world.pass(1000);
+  const phone = world.open("phone");
+  await world.pass(100);
+  phone.store.change(id, { msg: "Dear Bob" });
+  await world.pass(1000);
+  store.refresh();
+  await world.pass(100);
+  assert.deepEqual(tab.texts, ["Dear Ann"]);
+  const result = store.send(id, {});
+  await world.pass(20_000);
+  assert.equal((await result).outcome, "changed");
+  assert.deepEqual(tab.texts, ["Dear Ann", "Dear Bob"]);
+  assert.equal(store.get(tab.notices[0].newId).content.msg, "Dear Ann");
+  assert.deepEqual(world.node.mails, []);
+});
+
+test("a Send outlives a forced sign-out, and waits for its own account", async () => {
+  const { world, tab, store, id } = start();
+  world.node.refuse = () => "unauthenticated";
+  store.send(id, {}, { msg: "Hello" });
+  await world.pass(1000);
+  tab.close();
+  world.node.refuse = () => "";
+  const other = world.open("laptop", "tom");
+  await world.pass(20_000);
+  assert.deepEqual([other.texts, world.node.mails], [[], []]);
+  const next = world.open();
+  await world.pass(20_000);
+  next.store.tick();
+  await world.pass(100);
+  assert.deepEqual([next.texts, world.node.mails.length], [[], 1]);
+});
+
+test("a refused Send is a draft that names the reason", async () => {
+  const { world, store, id } = start();
+  world.node.refuse = (act) => act === "send" && "no_file";
+  store.send(id, {}, { msg: "Hello" });
+  await world.pass(1000);
+  assert.equal(store.get(id).status, "saved");
+  assert.equal(store.get(id).error.code, "no_file");
+});
+
+test("an erased letter is not copied", async () => {
+  const { world, tab, store, id } = start();
+  store.change(id, { msg: "secret" });
+  world.node.rows.set(id, { id, version: "node.1", state: "erased" });
+  const next = tab.reload();
+  await world.pass(1000);
+  assert.deepEqual([next.texts, world.getStorage().keys("")], [[], []]);
+});
+
+test("the drafts of 0.5 are converted whole, and once", () => {
+  const { store } = start();
+  const mails = new Drafts("mia", MAIL_PREFIX);
+  const chats = new Drafts("mia");
+  const answer = {
+    bcc: ["boss@shop.example"],
+    quote: false,
+    files: [{ id: "f", name: "a.pdf", bytes: 3 }],
+  };
+  const forward = { to: "lab@lab.example", forward: 7, forwardedText: "Edited" };
+  mails.save("answer/ann", JSON.stringify(answer));
+  mails.save("forward/ann", JSON.stringify({ ...forward, forwardSeq: 0 }));
+  mails.save("", JSON.stringify({ to: "", typedTo: "bo" }));
+  chats.save("ann", "Dear Ann", 4);
+  chats.save("visitor", "A chat");
+  convertOldDrafts(mails, chats, store);
+  convertOldDrafts(mails, chats, store);
+  const contents = store.list().map(({ content }) => content);
+  assert.deepEqual(contents, [
+    { ...contents[0], ...answer, kind: "answer", conversation: "ann", msg: "Dear Ann", replyTo: 4 },
+    { ...contents[1], ...forward, kind: "forward", conversation: "ann", forwardSeq: null },
+    { ...contents[2], kind: "new", conversation: null, to: "bo" },
+  ]);
+  assert.deepEqual(chats.conversations, ["visitor"]);
+});
