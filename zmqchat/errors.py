@@ -61,6 +61,7 @@ class ErrorCode(enum.StrEnum):
     NOT_EDITABLE = "not_editable", 409, False, "this message can no longer be changed"
     TAKEN = "taken", 409, False, "another agent has taken this conversation"
     UNREAD = "unread", 409, False, "the customer has written again"
+    UNSEEN = "unseen", 409, False, "the conversation has something that was not seen"
     NOT_STORED = "not_stored", 422, False, "the database rejected this message"
     SUPERSEDED = "superseded", 409, True, "this user has logged in elsewhere"
     TOO_COMMON = "too_common", 422, False, "too many messages match; add another word"

@@ -10,8 +10,10 @@ from zmqchat.config.sections.limits import DEFAULT_CONVERSATION_BYTES, DEFAULT_M
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.assist import completions, context, discovery, endpoint, sources, translation
 from zmqchat.features.email.answers import channel as replies_by_mail
-from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers import letter_size, sent_mails
 from zmqchat.features.email.intake import content, storing
+from zmqchat.features.email.letters import content as letter_content
+from zmqchat.features.email.letters import draft_expiry, drafting, rows, versions
 from zmqchat.features.email.mailboxes import posted_mail
 from zmqchat.features.email.reading import limits as mail
 from zmqchat.features.email.text import sent_texts
@@ -155,6 +157,15 @@ SECTIONS = {
     "Mailboxes and replies": {
         "mailboxes": f"{mailboxes.MAX_MAILBOXES}",
         "user name or folder of a mailbox": _chars(mailboxes.MAX_LINE_CHARS),
+        "files in a letter": f"{letter_size.MAX_FILES}, with {_size(replies_by_mail.MAX_FILE_BYTES)} together",
+        "drafts of letters per agent": f"{drafting.MAX_DRAFTS}",
+        "text or forwarded text of a draft": _chars(letter_content.MAX_TEXT_CHARS),
+        "its subject, or one recipient": _chars(letter_content.MAX_LINE_CHARS),
+        "items in each of its lists": f"{letter_content.MAX_ITEMS:,}",
+        "versions that one change replaces": f"{versions.MAX_REPLACED}",
+        "an unchanged draft": f"kept for {draft_expiry.DRAFT_DAYS} days",
+        "the id of a discarded draft": f"remembered for {draft_expiry.ENDED_DAYS} days",
+        "colleagues' drafts": f"the newest {rows.MAX_LISTED_AUTHORS:,} are shown",
         "subject of a new e-mail": _chars(mail.MAX_SUBJECT_CHARS),
         "addresses in copy": f"{channels.MAX_COPIES}",
         "age of an e-mail whose bounce names only the recipient": (
@@ -313,6 +324,7 @@ SECTIONS = {
         "query arguments": f"{http.MAX_ARGUMENTS}",
         "JSON body": _size(http.MAX_BODY_BYTES),
         "JSON body with a message or a saved reply": _size(http.MAX_MESSAGE_BODY_BYTES),
+        "JSON body with a letter": _size(http.MAX_LETTER_BODY_BYTES),
         "WebSocket message": _size(mesh_codec.MAX_FRAME_BYTES),
     },
 }

@@ -57,6 +57,7 @@ FRAMES = {
     ),
     Key.SET_ASIDE: frames.set_aside_frame(1),
     Key.STORAGE: frames.storage_frame(is_available=False),
+    Key.DRAFTS: frames.text_frame(frames.encode_drafts("u1", [])),
     Key.PING: frames.PING_FRAME,
     Key.CASE: frames.text_frame(frames.encode_case("u1", CASE, None)),
     Key.TEAM: frames.team_frame(["anna"], []),

@@ -23,6 +23,7 @@ from zmqchat.chat.polls import DatabasePolls
 from zmqchat.chat.presence.availability import AgentAvailability
 from zmqchat.chat.presence.desk_presence import DeskPresence
 from zmqchat.chat.presence.desk_status import DeskStatus
+from zmqchat.chat.presence.draft_status import DraftRelay
 from zmqchat.chat.presence.looking import LookingAgents
 from zmqchat.chat.presence.typing_status import TypingRelay
 from zmqchat.chat.queue import WaitingQueue
@@ -108,6 +109,7 @@ class Chat:
 
         # Presence and availability.
         self.typing = TypingRelay(self.hub, bus, cluster, settings, store)
+        self.drafts = DraftRelay(self.hub, bus)
         self.presence = DeskPresence(store, self.hub, cluster)
         self.queue = WaitingQueue(store, cluster, self._now)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
@@ -340,6 +342,9 @@ class Chat:
             self.trace.record(
                 (self._now(), RECEIVED_FROM_NODE, frame.conversation, seq, seq, header.node)
             )
+        elif frame.kind is ChatKind.DRAFTS:
+            self.drafts.on_chat(frame)
+            return
         self.delivery.on_chat_frame(frame)
 
     def on_control(self, header: Header, control: Control) -> None:

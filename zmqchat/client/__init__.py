@@ -11,6 +11,7 @@ from zmqchat.client.events import (
     CaseChange,
     CustomerChange,
     Desk,
+    Drafts,
     Edit,
     Erased,
     Event,

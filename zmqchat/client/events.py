@@ -29,7 +29,7 @@ from zmqchat.protocol.client_events import (
     Typing,
 )
 from zmqchat.protocol.delivery import DeliveryReport
-from zmqchat.protocol.server_events import Ack, Head, PresenceChange, Welcome
+from zmqchat.protocol.server_events import Ack, DraftAuthor, Head, PresenceChange, Welcome
 
 log = logging.getLogger(__name__)
 
@@ -121,6 +121,13 @@ class NewSetAside(msgspec.Struct, frozen=True):
     new: int
 
 
+class Drafts(msgspec.Struct, frozen=True):
+    """DRAFTS: who has the draft of an answer. Only connections with ``batch=1`` receive it."""
+
+    conversation: str
+    drafts: list[DraftAuthor]
+
+
 class Storage(msgspec.Struct, frozen=True):
     """STORAGE: the node has lost its database, or has it back. Meanwhile messages are delayed."""
 
@@ -197,6 +204,7 @@ Event = (
     | UnreadNotifications
     | NewSetAside
     | Storage
+    | Drafts
     | DeliveryReport
     | Failure
     | LoggedInElsewhere
@@ -241,6 +249,7 @@ _DECODERS: dict[int, msgspec.json.Decoder[Event]] = {
         Key.DELIVERY: DeliveryReport,
         Key.SET_ASIDE: NewSetAside,
         Key.STORAGE: Storage,
+        Key.DRAFTS: Drafts,
     }.items()
 }
 _KEYS: dict[type[ClientEvent], Key] = {

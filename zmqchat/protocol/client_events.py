@@ -60,6 +60,7 @@ class Key(enum.IntEnum):
     DELIVERY = 25
     SET_ASIDE = 26
     STORAGE = 27
+    DRAFTS = 28
 
 
 class Role(enum.StrEnum):

@@ -19,6 +19,7 @@ from zmqchat.protocol.delivery import DeliveryReport
 from zmqchat.protocol.server_events import (
     Ack,
     AckEnvelope,
+    DraftAuthor,
     Head,
     MessageEnvelope,
     PresenceChange,
@@ -40,6 +41,11 @@ def encode_read(conversation: str, seq: int, reader: str) -> bytes:
     """READ (key 8): the customer or the desk account has read the messages up to ``seq``."""
     data = {"conversation": conversation, "seq": seq, "reader": reader}
     return _encode({"key": Key.READ, "data": data})
+
+
+def encode_drafts(conversation: str, drafts: list[DraftAuthor]) -> bytes:
+    """DRAFTS (key 28), for desks only: who has the draft of an answer."""
+    return _encode({"key": Key.DRAFTS, "data": {"conversation": conversation, "drafts": drafts}})
 
 
 def encode_case(conversation: str, case: Case, entry: Entry | None) -> bytes:

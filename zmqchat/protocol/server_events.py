@@ -84,6 +84,14 @@ class LetterFields(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     without_files: tuple[str, ...] = ()
 
 
+class DraftAuthor(msgspec.Struct, frozen=True):
+    """An agent who has the draft of an answer."""
+
+    user: str
+    agent: str  # the display name
+    since: str  # ISO 8601
+
+
 class ScheduledMessage(msgspec.Struct, frozen=True, rename="camel"):
     """A scheduled message that has not been delivered yet; see `Receipt`."""
 

@@ -61,6 +61,7 @@ PARAMETER = re.compile(r"\{(\w+)\}")
 # Patterns for path parameters. A parameter that is not listed matches any path segment.
 _ROW_ID = "([0-9]{1,18})"
 _PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)", "label": _ROW_ID, "mail": _ROW_ID}
+_CHOSEN_IDS = "/api/drafts/"  # the client chooses these ids, and the handler checks them
 
 
 class RestRoute(NamedTuple):
@@ -74,9 +75,10 @@ class RestRoute(NamedTuple):
     @property
     def pattern(self) -> str:
         """The path as a regular expression, with one group per parameter."""
+        patterns = {} if self.path.startswith(_CHOSEN_IDS) else _PATTERNS
         prefix = PREFIX if self.path.startswith("/chatMsg/") else ""
         escaped = self.path.replace(".", r"\.")
-        return prefix + PARAMETER.sub(lambda match: _PATTERNS.get(match[1], "([^/]+)"), escaped)
+        return prefix + PARAMETER.sub(lambda match: patterns.get(match[1], "([^/]+)"), escaped)
 
     @property
     def by_method(self) -> dict[str, Operation]:

@@ -317,6 +317,7 @@ export const KEY = Object.freeze({
   DELIVERY: 25,
   SET_ASIDE: 26,
   STORAGE: 27,
+  DRAFTS: 28,
 });
 
 /** A TYPING event is repeated while the activity lasts, and expires otherwise. */

@@ -33,6 +33,8 @@ from zmqchat.store.writer.drafts import has_same_content, reply_problem
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
+# JSON escapes the quotation marks of a text, so no subject can match.
+IS_LATER_LETTER = ScheduledMessageTable.letter.contains('"later":true')
 
 
 class DueMessage(NamedTuple):
@@ -124,8 +126,7 @@ def insert(
 def _count_scheduled(database: Database, author: str) -> int:
     """Count an author's rows, except letters that only wait for Undo."""
     table = ScheduledMessageTable
-    # JSON escapes the quotation marks of a text, so no subject can match.
-    is_scheduled = table.letter.is_null() | table.letter.contains('"later":true')
+    is_scheduled = table.letter.is_null() | IS_LATER_LETTER
     return int(table.select().where(_author == author, is_scheduled).bind(database).count())
 
 
@@ -249,6 +250,27 @@ def lock(database: Database, author: str, client_id: str) -> DueMessage | None:
     return next(map(_from_row, read_and_lock(database, _by_client_id(author, client_id))), None)
 
 
+def find_with_time(
+    database: Database, author: str, client_id: str
+) -> tuple[DueMessage, int] | None:
+    """Return a message and its due time, without a lock."""
+    query = _select_rows(_by_client_id(author, client_id)).select_extend(_due_at)
+    for row in fetch_rows(database, query):
+        return _from_row(row[:-1]), row[-1]
+    return None
+
+
+def is_claimed(database: Database, author: str, client_id: str) -> bool:
+    query = ScheduledMessageTable.select().where(_by_client_id(author, client_id))
+    return bool(query.where(ScheduledMessageTable.node.is_null()).exists(database))
+
+
+def unclaim(database: Database, letter: DueMessage) -> None:
+    """Let this transaction cancel a locked letter. Its row exists only until it is stored."""
+    table = ScheduledMessageTable
+    table.update(node=0).where(table.id == letter.row).execute(database)
+
+
 def is_letter(database: Database, author: str, client_id: str) -> bool:
     query = ScheduledMessageTable.select().where(_by_client_id(author, client_id))
     return bool(query.where(ScheduledMessageTable.letter.is_null(False)).exists(database))
@@ -260,10 +282,14 @@ def _by_client_id(author: str, client_id: str | None) -> Any:
 
 def read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
     """Read rows, and lock them until the end of the transaction."""
+    query = _select_rows(where)
+    return fetch_rows(database, query.for_update() if database.for_update else query)
+
+
+def _select_rows(where: Any) -> Any:
     table = ScheduledMessageTable
     query = table.select(table.id, _is_held, table.written_at, table.letter, *_DRAFT_COLUMNS)
-    query = query.where(where)
-    return fetch_rows(database, query.for_update() if database.for_update else query)
+    return query.where(where)
 
 
 def start_delivery(

@@ -13,7 +13,7 @@ class LetterTable(Table):
     id = peewee.BigAutoField()
     author = peewee.CharField(64)
     client_id = no_names(peewee.CharField(64))  # also of its scheduled row and its first message
-    agent = no_names(peewee.CharField(64, default=""))  # the author's display name
+    agent = no_names(peewee.CharField(64, default=""))  # the display name; "" hides a draft
     kind = no_names(peewee.CharField(16, default=""))
     conversation = peewee.CharField(64, null=True, index=True)  # the answered or forwarded one
     state = no_names(peewee.CharField(16))

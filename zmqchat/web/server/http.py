@@ -61,8 +61,11 @@ FINISH_TIMEOUT_S = 1.0  # time for the last requests when the node stops
 MAX_BODY_BYTES = 64 * 1024
 # Sending and editing accept a full-size message even if all of it is \u-escaped.
 # Articles and their pictures have the same limit.
-MESSAGE_PATHS = "/api/messages|/api/conversations/[^/]+/messages/|/api/replies"
+MESSAGE_PATHS = "/api/messages|/api/mails|/api/conversations/[^/]+/messages/|/api/replies"
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
+# A letter can also have 200,000 forwarded characters, of up to four bytes each.
+LETTER_PATHS = "/api/letters|/api/drafts/"
+MAX_LETTER_BODY_BYTES = 1024 * 1024
 UPLOADS_PATH = "/api/files/"
 # These bodies are streamed, and their handlers set the size limit.
 STREAMED_PATHS = (
@@ -317,6 +320,8 @@ class _Request(HTTPMessageDelegate):
             self._set_timeout("body_timeout_s", self._limiter.limits.body_timeout_s)
             if _is_post(start_line, MESSAGE_PATHS):
                 self._stream.max_body_bytes = MAX_MESSAGE_BODY_BYTES
+            elif _is_post(start_line, LETTER_PATHS):
+                self._stream.max_body_bytes = MAX_LETTER_BODY_BYTES
             if content_length(headers) > self._stream.max_body_bytes:
                 return self._reject_body()
         self._is_delegated = True

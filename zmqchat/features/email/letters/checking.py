@@ -13,9 +13,10 @@ from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config import MailboxConfig
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
-from zmqchat.features.email.answers import imported, quotes, threads
+from zmqchat.features.email.answers import imported, letter_size, quotes, threads
 from zmqchat.features.email.answers.channel import MailboxChannel
 from zmqchat.features.email.answers.own_addresses import to_stored
+from zmqchat.features.email.letters.content import MAX_ITEMS, FileId, Text
 from zmqchat.features.email.letters.records import HeldLetter
 from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
 from zmqchat.features.email.redirect import file_copies, letters
@@ -26,20 +27,17 @@ from zmqchat.protocol.names import check_name, is_blank, one_line
 from zmqchat.store.cases import topics
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.channels.threads import choose_route
+from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.visibility import Viewer, may_change, may_see
 from zmqchat.store.messages import files
-from zmqchat.store.outbound.event_queue import BATCH_EVENTS
 from zmqchat.web.rest.handler import ApiHandler
 
-MAX_MESSAGES = BATCH_EVENTS  # more would leave as several mails
-MAX_LEFT_OUT = 200
 MAX_CLIENT_ID_CHARS = 56  # the ids of further messages add a number
-MAX_FORWARDED_CHARS = 200_000
 
 _Addresses = Annotated[tuple[str, ...], msgspec.Meta(max_length=MAX_COPIES)]
-_FileId = Annotated[str, msgspec.Meta(max_length=32)]
+_FileIds = Annotated[tuple[FileId, ...], msgspec.Meta(max_length=MAX_ITEMS)]
 
 
 class NewLetter(msgspec.Struct, rename="camel"):
@@ -49,7 +47,7 @@ class NewLetter(msgspec.Struct, rename="camel"):
     msg: str = ""
     formatted: bool = False
     generated: bool = False
-    files: Annotated[tuple[_FileId, ...], msgspec.Meta(max_length=MAX_MESSAGES)] = ()
+    files: _FileIds = ()
     conversation: str | None = None
     mailbox: str = ""  # its id
     to: str = ""  # an answer has that of its route
@@ -57,13 +55,14 @@ class NewLetter(msgspec.Struct, rename="camel"):
     bcc: _Addresses = ()
     subject: Annotated[str, msgspec.Meta(max_length=MAX_SUBJECT_CHARS)] = ""
     alias: str = ""  # the address in From
-    quote: bool = True  # whether an answer quotes its e-mail
+    quote: bool | None = None  # defaults to true, unless the recipient has not written the e-mail
+    signature: bool = True  # whether the mailbox's signature is added
     reply_to: Seq | None = None
     reply_route: Number | None = None
     forward: Number | None = None  # the id of a received e-mail
     forward_seq: Seq | None = None  # instead: a message of a sent e-mail
-    forwarded_text: Annotated[str, msgspec.Meta(max_length=MAX_FORWARDED_CHARS)] | None = None
-    without_files: Annotated[tuple[_FileId, ...], msgspec.Meta(max_length=MAX_LEFT_OUT)] = ()
+    forwarded_text: Text | None = None
+    without_files: _FileIds = ()
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
     hold_if_answered: bool = False  # only with `deliverAt`
     sender: str | None = None  # defaults to the caller
@@ -112,7 +111,11 @@ class LetterCheck:
         cc = letter.route.copies if body.cc is None else self._check(mailbox, "cc", body.cc)
         bcc = self._check(mailbox, "bcc", body.bcc)
         uploads = await store.read(_read_uploads, draft, body.files)
-        _check_size([one for one in (draft.msg, *uploads, *letter.list_forwarded()) if one])
+        outdated = await store.read(nodes.list_outdated, nodes.FEATURE_LEVEL)
+        if outdated and not body.signature:  # Upgrade from 0.5: its nodes always add it
+            raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated), field="signature")
+        parts = [one for one in (draft.msg, *uploads, *letter.list_forwarded()) if one]
+        letter_size.check(parts, is_upgraded=not outdated)
         copied = await file_copies.prepare(store, draft.conversation, letter.copied)
         return replace(
             letter,
@@ -123,6 +126,7 @@ class LetterCheck:
             cc=tuple(one for one in cc if one != letter.to),
             bcc=tuple(one for one in bcc if one not in (letter.to, *cc)),
             alias=alias,
+            signature=body.signature,
             files=uploads,
         )
 
@@ -133,12 +137,15 @@ class LetterCheck:
             raise Refused(ErrorCode.BAD_ARGUMENT, "conversation: its answers go to no mailbox")
         if not route.to or (body.to and to_stored(body.to) != route.to):
             raise Refused(ErrorCode.BAD_ARGUMENT, "to: redirect the e-mail to this address first")
+        quote = body.quote
+        if quote is None:
+            quote = await self.services.store.read(quotes.starts_quoted, draft.conversation, route)
         return mailbox, HeldLetter(
             kind="answer",
             route=replace(route, letter=None),
             to=route.to,
             subject="" if subject == threads.to_subject(route) else subject,
-            quote=body.quote,
+            quote=quote,
             reply_route=body.reply_route,
         )
 
@@ -203,16 +210,6 @@ class LetterCheck:
                 problem = f"expected an address that is not a mailbox's, got {text[:100]!r}"
                 raise InvalidField(field, problem, reason=error.reason) from None
         return tuple(dict.fromkeys(checked))
-
-
-def _check_size(parts: Sequence[str | File]) -> None:
-    if not parts:
-        raise Refused(ErrorCode.EMPTY_MESSAGE)
-    sizes = [one.bytes for one in parts if isinstance(one, File)]
-    if (excess := len(parts) - MAX_MESSAGES) > 0:
-        raise InvalidField("files", f"expected at most {len(sizes) - excess}")
-    if (size := sum(sizes)) > (limit := MailboxChannel.capabilities.max_file_bytes):
-        raise Refused(ErrorCode.FILE_TOO_LARGE, f"{size} bytes together; the limit is {limit}")
 
 
 def _read_uploads(database: Database, draft: Draft, keys: Sequence[str]) -> tuple[File, ...]:

@@ -5,7 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.letters import rows
+from zmqchat.features.email.letters.content import from_scheduled
 from zmqchat.features.email.letters.records import HeldLetter, decode
+from zmqchat.features.email.letters.versions import LetterState
 from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import File
@@ -40,18 +43,43 @@ def find_receipt(database: Database, draft: Draft) -> Receipt | None:
 def hold(
     transactions: Transactions, draft: Draft, letter: HeldLetter, schedule: scheduled.Schedule
 ) -> tuple[Receipt, cases.Updates]:
-    database, customer = transactions.database, draft.conversation
+    """Hold a letter whose request has no version. Its id works only once."""
+    database = transactions.database
     with transactions.serialized() as now_ms:
         if repeated := find_receipt(database, draft):
             return repeated, []
-        key = routes.answer_key(draft.author, draft.client_id)
-        if not nonces.consume(database, now_ms, {f"letter {key}": now_ms + USED_ID_MS}):
+        saved = rows.lock(database, now_ms, draft.author, str(draft.client_id))
+        has_ended = saved is not None and saved.state is not LetterState.DRAFT
+        if has_ended or not spend_id(database, now_ms, draft):
             raise Refused(ErrorCode.CLIENT_ID_REUSED, "this letter was undone, or has failed")
-        if letter.kind != "answer":
-            return scheduled.insert(transactions, now_ms, draft, schedule, letter), []
-        updates = _announce(database, now_ms, customer)
-        routes.pin(database, schedule.due_at, customer, key, letter.make_route(key))
-        return scheduled.insert(transactions, now_ms, draft, schedule, letter), updates
+        if saved is not None:
+            content = from_scheduled(draft, letter)
+            held = saved._replace(state=LetterState.HELD, content=content, updated_at=now_ms)
+            rows.put(database, draft.author, str(draft.agent), held)
+        return insert(transactions, now_ms, draft, letter, schedule)
+
+
+def spend_id(database: Database, now_ms: int, draft: Draft) -> bool:
+    """Make `hold` refuse this id from now on. Return whether it was unused."""
+    key = routes.answer_key(draft.author, draft.client_id)
+    return bool(nonces.consume(database, now_ms, {f"letter {key}": now_ms + USED_ID_MS}))
+
+
+def insert(
+    transactions: Transactions,
+    now_ms: int,
+    draft: Draft,
+    letter: HeldLetter,
+    schedule: scheduled.Schedule,
+) -> tuple[Receipt, cases.Updates]:
+    """Add the scheduled row, in a serialized transaction."""
+    database = transactions.database
+    updates: cases.Updates = []
+    if letter.kind == "answer":
+        key = routes.answer_key(draft.author, draft.client_id)
+        updates = _announce(database, now_ms, draft.conversation)
+        routes.pin(database, schedule.due_at, draft.conversation, key, letter.make_route(key))
+    return scheduled.insert(transactions, now_ms, draft, schedule, letter), updates
 
 
 def _announce(database: Database, now_ms: int, customer: str) -> cases.Updates:
@@ -63,23 +91,33 @@ def _announce(database: Database, now_ms: int, customer: str) -> cases.Updates:
 
 
 def undo(transactions: Transactions, author: str, client_id: str) -> cases.Updates:
-    """Delete a letter, but not its uploads; raise `Refused` if it is too late."""
+    """Cancel a letter; raise `Refused` if it is too late. One with a record becomes a draft."""
     database = transactions.database
     with transactions.write() as now_ms:
         due = scheduled.lock(database, author, client_id)
-        updates = [
-            *scheduled.cancel_in_transaction(transactions, now_ms, author, client_id).items()
-        ]
         if due is None or due.letter is None:
-            return updates
-        letter = decode(due.letter)
-        is_upload = FileTable.key.in_([one.id for one in letter.files])
-        FileTable.update(created_at=now_ms).where(is_upload).execute(database)
-        if letter.kind == "answer" and not updates:
-            updates = [] if letter.later else _reopen(transactions, now_ms, due)
-            updates = updates or _announce(database, now_ms, due.draft.conversation)
-    delete_copies(transactions, letter.copied)
+            changed = scheduled.cancel_in_transaction(transactions, now_ms, author, client_id)
+            return list(changed.items())
+        rows.end_hold(database, now_ms, author, client_id)
+        updates = remove(transactions, now_ms, due)
+    delete_copies(transactions, decode(due.letter).copied)
     return updates
+
+
+def remove(transactions: Transactions, now_ms: int, due: scheduled.DueMessage) -> cases.Updates:
+    """Delete the locked, scheduled row of a letter, but not its uploads."""
+    database = transactions.database
+    draft = due.draft
+    letter = decode(str(due.letter))
+    changed = scheduled.cancel_in_transaction(
+        transactions, now_ms, draft.author, str(draft.client_id)
+    )
+    is_upload = FileTable.key.in_([one.id for one in letter.files])
+    FileTable.update(created_at=now_ms).where(is_upload).execute(database)
+    if changed or letter.kind != "answer":
+        return list(changed.items())
+    reopened = [] if letter.later else _reopen(transactions, now_ms, due)
+    return reopened or _announce(database, now_ms, draft.conversation)
 
 
 def _reopen(transactions: Transactions, now_ms: int, due: scheduled.DueMessage) -> cases.Updates:
@@ -104,6 +142,6 @@ def delete_copies(transactions: Transactions, copied: Sequence[str | File]) -> N
     is_copy = table.key.in_(keys) & table.message.is_null()
     with transactions.write():
         table.update(bytes=None).where(is_copy).execute(database)
-        rows = fetch_rows(database, table.select(table.id, table.key).where(is_copy))
-    for row in rows:
+        copies = fetch_rows(database, table.select(table.id, table.key).where(is_copy))
+    for row in copies:
         files.abort_upload(transactions, Upload(*row))

@@ -19,6 +19,7 @@ class HeldLetter(LetterFields, frozen=True, kw_only=True):
     """
 
     route: ReplyRoute  # without the agent's choices
+    signature: bool = True
     # For the conversation of a new e-mail or a forward.
     site: str | None = None
     team: str | None = None
@@ -33,7 +34,9 @@ class HeldLetter(LetterFields, frozen=True, kw_only=True):
 
     def make_route(self, key: str, forwarded_ids: tuple[str, ...] = ()) -> ReplyRoute:
         subject = self.subject if self.kind == "answer" else ""
-        options = LetterOptions(key, self.bcc, subject, self.quote, forwarded_ids)
+        options = LetterOptions(
+            key, self.bcc, subject, self.quote, forwarded_ids, signs=self.signature
+        )
         sender = self.alias or self.route.sender
         return replace(self.route, copies=self.cc, sender=sender, letter=options)
 

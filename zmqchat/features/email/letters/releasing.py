@@ -6,13 +6,14 @@ from msgspec.structs import replace
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers import imported
+from zmqchat.features.email.letters import rows
 from zmqchat.features.email.letters.records import HeldLetter, decode
 from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.store.cases import case_entries, cases, references
 from zmqchat.store.cases.case_events import Forwarded, LetterSent
-from zmqchat.store.channels import addresses, routes
+from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft, Stored
@@ -29,12 +30,15 @@ def release(transactions: Transactions, store: Store, claimed: DueMessage) -> Re
     database, author = transactions.database, claimed.draft.author
     client_id = str(claimed.draft.client_id)
     with transactions.write() as now_ms:
-        due = scheduled.remove_undelivered(database, author, client_id)
+        due = _remove_claimed(database, author, client_id)
         if due is None or due.letter is None:
             delivered = scheduled.find_delivered(database, author, client_id)
             return [Stored(one, duplicate=True) for one in delivered], []
         letter, draft = decode(due.letter), due.draft
+        rows.mark_sent(database, now_ms, author, client_id)
         if letter.kind != "answer":
+            if contacts.is_blocked(database, letter.to):
+                raise Refused(ErrorCode.DISABLED, "the recipient is blocked")
             draft = replace(draft, assigns_case=not letter.later)
             return _store(transactions, now_ms, store, draft, letter)
         if claimed.draft.after_seq is None:  # its author has chosen to send it now
@@ -43,6 +47,14 @@ def release(transactions: Transactions, store: Store, claimed: DueMessage) -> Re
             raise Refused(ErrorCode.DISABLED, repr(draft.conversation))
         stored, _ = _store(transactions, now_ms, store, draft, letter)
         return stored, _confirm(transactions, now_ms, due._replace(draft=draft), letter, stored)
+
+
+def _remove_claimed(database: Database, author: str, client_id: str) -> DueMessage | None:
+    """Since the claim, Undo and another Send may have replaced the row with one that is not due."""
+    scheduled.lock(database, author, client_id)
+    if not scheduled.is_claimed(database, author, client_id):
+        return None
+    return scheduled.remove_undelivered(database, author, client_id)
 
 
 def send_now(
@@ -152,6 +164,7 @@ def fail(transactions: Transactions, author: str, client_id: str) -> cases.Updat
         due = scheduled.remove_undelivered(database, author, client_id)
         if due is None or due.letter is None:
             return []
+        rows.end_hold(database, now_ms, author, client_id)
         letter, customer = decode(due.letter), due.draft.conversation
         routes.unpin(database, customer, routes.answer_key(author, client_id))
         if letter.kind == "new":

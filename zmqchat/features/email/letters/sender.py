@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.messages.delivery import Delivery
-from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.email.letters import holding, releasing
+from zmqchat.chat.presence.draft_status import DraftRelay
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
+from zmqchat.features.email.letters import holding, releasing, rows
 from zmqchat.features.email.letters.records import HeldLetter
 from zmqchat.protocol.server_events import Receipt
 from zmqchat.store.database import Store
@@ -18,10 +20,12 @@ from zmqchat.store.messages.scheduled import DueMessage, Schedule
 class Letters:
     """The scheduler's `LetterSender`."""
 
-    def __init__(self, store: Store, delivery: Delivery, cases: Cases) -> None:
+    def __init__(self, store: Store, delivery: Delivery, cases: Cases, drafts: DraftRelay) -> None:
         self._store = store
         self._delivery = delivery
         self._cases = cases
+        self._drafts = drafts
+        self._announcing = asyncio.Lock()  # an older list must not follow a newer one
         self._lock = asyncio.Lock()  # letters that are due together keep their order
 
     async def send(self, draft: Draft, letter: HeldLetter, schedule: Schedule | None) -> Receipt:
@@ -32,6 +36,7 @@ class Letters:
             return Receipt(str(draft.client_id), first.message, duplicate=first.duplicate)
         receipt, updates = await store.write(holding.hold, draft, letter, schedule)
         self._cases.publish_all(updates)
+        await self._announce_letter(draft.author, str(draft.client_id))
         return receipt
 
     async def deliver(self, due: DueMessage) -> Stored:
@@ -42,16 +47,30 @@ class Letters:
         except Refused as refused:
             if not refused.code.retryable:
                 self._cases.publish_all(await store.write(releasing.fail, author, client_id))
+                await self._announce_letter(author, client_id)
             raise
         return self._publish(released)
 
     async def cancel(self, author: str, client_id: str) -> None:
         self._cases.publish_all(await self._store.write(holding.undo, author, client_id))
+        await self._announce_letter(author, client_id)
+
+    async def announce(self, conversation: str) -> None:
+        """Tell the desks who has a draft. The change is committed, so this must not fail it."""
+        with contextlib.suppress(StoreUnavailable):
+            async with self._announcing:
+                authors = await self._store.read(rows.list_authors, conversation)
+                self._drafts.publish(conversation, authors)
+
+    async def _announce_letter(self, author: str, client_id: str) -> None:
+        with contextlib.suppress(StoreUnavailable):
+            if conversation := await self._store.read(rows.find_answered, author, client_id):
+                await self.announce(conversation)
 
     def _publish(self, released: releasing.Released) -> Stored:
         stored, updates = released
         if not stored:
-            raise Refused(ErrorCode.NOT_FOUND, "the letter has failed, or was erased")
+            raise Refused(ErrorCode.NOT_FOUND, "the letter has failed, or was undone or erased")
         self._delivery.publish(stored)
         self._cases.publish_all(updates)
         return stored[0]

@@ -1,0 +1,35 @@
+"""Tells the desks on all nodes who has a draft. This is a hint: a lost frame is not recovered."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from zmqchat.chat.sessions.hub import Hub, Session
+from zmqchat.mesh.bus import Bus
+from zmqchat.protocol.client_frames import encode_drafts, text_frame
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
+from zmqchat.protocol.server_events import DraftAuthor
+
+
+class DraftRelay:
+    """Sends DRAFTS events."""
+
+    def __init__(self, hub: Hub, bus: Bus) -> None:
+        self._hub = hub
+        self._bus = bus
+
+    def publish(self, conversation: str, drafts: list[DraftAuthor]) -> None:
+        body = encode_drafts(conversation, drafts)
+        frame = ChatFrame(ChatKind.DRAFTS, Audience.DESK, conversation, 0, body)
+        self._bus.publish_chat(frame)
+        self.on_chat(frame)
+
+    def on_chat(self, frame: ChatFrame) -> None:
+        event = text_frame(frame.body)
+
+        def push(agents: Sequence[Session]) -> None:
+            for agent in agents:
+                if agent.v1 and agent.batcher is not None:  # desks ask for batches
+                    agent.push_about(frame.conversation, event)
+
+        self._hub.send(frame.conversation, Audience.DESK, push)

@@ -1,0 +1,178 @@
+"""The transactions that save, send, undo and discard a letter. Each is safe to repeat."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from zmqchat.errors import ErrorCode, NotApplicable, Refused
+from zmqchat.features.email.letters import draft_access, holding, rows, unseen, versions
+from zmqchat.features.email.letters.content import LetterContent
+from zmqchat.features.email.letters.records import HeldLetter, decode
+from zmqchat.features.email.letters.rows import Row
+from zmqchat.features.email.letters.versions import LetterState
+from zmqchat.store.cases import cases, topics
+from zmqchat.store.cases.case_events import Close
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.records import Draft
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.db.visibility import Viewer, may_see
+from zmqchat.store.messages import scheduled
+
+MAX_DRAFTS = 100  # per author; Send and Undo work beyond it
+
+
+class Change(NamedTuple):
+    """Who changes which letter to what."""
+
+    author: str
+    agent: str
+    viewer: Viewer
+    id: str
+    version: str
+    replaces: Sequence[str] = ()
+    content: LetterContent | None = None
+
+    def acts_on(self, row: Row) -> bool:
+        return versions.acts(row.state, row.version, self.version, self.replaces)
+
+
+class Sending(NamedTuple):
+    """A checked Send."""
+
+    draft: Draft
+    letter: HeldLetter
+    schedule: scheduled.Schedule
+    seen: unseen.SeenRows | None
+    closes_case: bool
+
+
+class Outcome(NamedTuple):
+    """The record before and after a request, and the cases that it has changed."""
+
+    before: Row | None
+    row: Row
+    updates: Sequence[tuple[str, cases.CaseUpdate]] = ()
+
+    def list_announced(self) -> set[str]:
+        """Return the conversations in which the draft of an answer has appeared or gone."""
+        return _list_answered(self.before) ^ _list_answered(self.row)
+
+
+def _list_answered(row: Row | None) -> set[str]:
+    if row is None or row.state is not LetterState.DRAFT or row.content is None:
+        return set()
+    return {str(row.content.conversation)} if row.content.kind == "answer" else set()
+
+
+def save(transactions: Transactions, change: Change) -> Outcome:
+    database = transactions.database
+    with transactions.serialized() as now_ms:
+        before = rows.lock(database, now_ms, change.author, change.id)
+        if stopped := _stop(transactions, now_ms, before, change):
+            return stopped
+        if before is None and rows.count_drafts(database, change.author) >= MAX_DRAFTS:
+            problem = f"at most {MAX_DRAFTS} drafts; send or discard one"
+            raise NotApplicable("too_many_drafts", problem)
+        change = _limit_to_access(database, change)
+        return Outcome(before, _put(transactions, now_ms, before, change, LetterState.DRAFT))
+
+
+def _limit_to_access(database: Database, change: Change) -> Change:
+    """Without access, an author keeps her own words, and is not shown to colleagues."""
+    if change.content is None or change.content.conversation is None:
+        return change
+    case = topics.find_conversation(database, change.content.conversation)
+    if case is not None and may_see(change.viewer, case.team, case.assignee):
+        return change
+    return change._replace(agent="", content=draft_access.keep_own_words(change.content))
+
+
+def discard(transactions: Transactions, change: Change) -> Outcome:
+    """An unknown letter gets a record too, since its first save may be late."""
+    with transactions.serialized() as now_ms:
+        before = rows.lock(transactions.database, now_ms, change.author, change.id)
+        if stopped := _stop(transactions, now_ms, before, change):
+            return stopped
+        return Outcome(before, _put(transactions, now_ms, before, change, LetterState.DISCARDED))
+
+
+def send(transactions: Transactions, change: Change, sending: Sending | Refused) -> Outcome:
+    """Hold a letter. A failed check counts only if the Send would act: a repeat may have won."""
+    with transactions.serialized() as now_ms:
+        before = rows.lock(transactions.database, now_ms, change.author, change.id)
+        if stopped := _stop(transactions, now_ms, before, change):
+            return stopped
+        if isinstance(sending, Refused):
+            raise sending
+        updates = _hold(transactions, now_ms, change, sending)
+        row = _put(transactions, now_ms, before, change, LetterState.HELD)
+        row = row._replace(due_at=sending.schedule.due_at, is_later=sending.letter.later)
+        return Outcome(before, row, updates)
+
+
+def _hold(
+    transactions: Transactions, now_ms: int, change: Change, sending: Sending
+) -> cases.Updates:
+    database = transactions.database
+    draft = sending.draft
+    if sending.letter.kind != "new":
+        case = cases.lock(database, draft.conversation, change.viewer)
+        if sending.seen is not None and sending.letter.kind == "answer":
+            unseen.check(database, case, change.author, sending.seen)
+    holding.spend_id(database, now_ms, draft)
+    _, updates = holding.insert(transactions, now_ms, draft, sending.letter, sending.schedule)
+    if sending.closes_case:
+        case = cases.lock(database, draft.conversation)
+        if not case.is_done:
+            update = cases.apply(transactions, now_ms, case, Close((change.author, change.agent)))
+            updates.append((draft.conversation, cases.with_entry(update)))
+    return updates
+
+
+def undo(transactions: Transactions, change: Change) -> Outcome:
+    """Take back the Send that had this version, unless its messages are stored."""
+    database = transactions.database
+    with transactions.serialized() as now_ms:
+        due = scheduled.lock(database, change.author, change.id)
+        before = rows.lock(database, now_ms, change.author, change.id)
+        if before is None:
+            raise Refused(ErrorCode.NOT_FOUND, "unknown letter")
+        is_named = before.version in (change.version, rows.NO_VERSION)
+        if due is None or not due.letter or before.state is not LetterState.HELD or not is_named:
+            return Outcome(before, before)
+        # A node may have claimed it. That node needs the row, and will find none.
+        scheduled.unclaim(database, due)
+        updates = holding.remove(transactions, now_ms, due)
+        undone = change._replace(
+            version=versions.after_hold(before.version), content=before.content
+        )
+        row = _put(transactions, now_ms, before, undone, LetterState.DRAFT)
+    holding.delete_copies(transactions, decode(due.letter).copied)
+    return Outcome(before, row, updates)
+
+
+def _stop(
+    transactions: Transactions, now_ms: int, before: Row | None, change: Change
+) -> Outcome | None:
+    """Return the outcome of a change that must not act."""
+    if before is not None and not change.acts_on(before):
+        return Outcome(before, before)
+    for name in (change.author, _get_conversation(change)):
+        if name and transactions.erased_names.is_erased(transactions.database, name):
+            erased = Row(change.id, LetterState.ERASED, rows.NO_VERSION, None, now_ms, now_ms)
+            return Outcome(before, erased)
+    return None
+
+
+def _get_conversation(letter: Change | Row | None) -> str | None:
+    return letter.content.conversation if letter and letter.content else None
+
+
+def _put(
+    transactions: Transactions, now_ms: int, before: Row | None, change: Change, state: LetterState
+) -> Row:
+    started_at = before.started_at if before else now_ms
+    row = Row(change.id, state, change.version, change.content, started_at, now_ms)
+    rows.put(transactions.database, change.author, change.agent, row)
+    return row

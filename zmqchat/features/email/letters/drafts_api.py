@@ -1,0 +1,258 @@
+"""REST API for the record of a letter: its draft, Send and Undo."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+
+import msgspec
+
+from zmqchat.chat.sessions.permissions import Identity
+from zmqchat.errors import ErrorCode, InvalidField, Refused
+from zmqchat.features.email.letters import api, draft_access, draft_expiry, drafting, rows
+from zmqchat.features.email.letters.checking import MAX_CLIENT_ID_CHARS, LetterCheck, NewLetter
+from zmqchat.features.email.letters.content import LetterContent, mask_content
+from zmqchat.features.email.letters.drafting import Change, Outcome, Sending
+from zmqchat.features.email.letters.sender import Letters
+from zmqchat.features.email.letters.unseen import SeenRows
+from zmqchat.features.email.letters.versions import LetterState, Replaced, Version
+from zmqchat.protocol.client_events import Number, Role, iso_time
+from zmqchat.store.db import nodes
+from zmqchat.web.api import messages
+from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.handler import check_user_name
+from zmqchat.web.rest.operations import operation
+
+
+class LetterRecord(msgspec.Struct, rename="camel"):
+    """A letter as it is now. Only a draft or a held letter has `content`."""
+
+    id: str
+    version: str
+    state: LetterState
+    content: LetterContent | None
+    started_at: str
+    expires_at: str | None  # of a draft
+    due_at: str | None  # of a held letter
+    later: bool  # its author chose that time; otherwise it only waits for Undo
+
+
+class LetterList(msgspec.Struct):
+    """The caller's drafts and held letters, and who else is writing an answer."""
+
+    letters: list[LetterRecord]
+    colleagues: list[rows.ColleagueDraft]
+
+
+class LetterVersion(msgspec.Struct, kw_only=True, rename="camel"):
+    """Names one version of a letter."""
+
+    version: Version
+    sender: str | None = None  # defaults to the caller
+
+
+class LetterChange(LetterVersion, kw_only=True):
+    """A new version, and those that it descends from."""
+
+    replaces: Replaced = ()
+
+
+class LetterSave(LetterChange, kw_only=True):
+    """A new version with its whole content."""
+
+    content: LetterContent
+
+
+class LetterSend(LetterSave, kw_only=True):
+    """The version to send. `seen` and `done` are for answers."""
+
+    seen: SeenRows | None = None
+    done: bool = False
+    deliver_at: Number | None = None
+    hold_if_answered: bool = False
+
+
+class _RecordHandler(messages.SenderHandler):
+    def identify_author(self, sender: str | None = None) -> Identity:
+        identity = self.sender_identity(sender or self.get_query_argument("sender", None))
+        if not identity.is_agent:
+            raise Refused(ErrorCode.FORBIDDEN, "only agents can write e-mails")
+        return identity
+
+    async def make_change(self, author: Identity, letter_id: str, body: LetterVersion) -> Change:
+        store = self.services.store
+        if author.role is Role.BOT:
+            raise Refused(ErrorCode.FORBIDDEN, "a bot has no drafts; use /api/letters")
+        _check_id(letter_id)
+        # Upgrade from 0.5: its nodes would neither erase a draft nor keep its files.
+        if outdated := await store.read(nodes.list_outdated, nodes.FEATURE_LEVEL):
+            raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
+        change = Change(author.user, author.display_name, self.viewer, letter_id, body.version)
+        if isinstance(body, LetterChange):
+            change = change._replace(replaces=body.replaces)
+        if isinstance(body, LetterSave):
+            _check_conversation(body.content)
+            masked = await asyncio.to_thread(mask_content, body.content, store.mask)
+            change = change._replace(content=masked)
+        return change
+
+    async def find(self, author: Identity, letter_id: str) -> rows.Row | None:
+        now_ms = self.services.clock.now_ms()
+        return await self.services.store.read(rows.find, now_ms, author.user, letter_id)
+
+    async def conclude(self, outcome: Outcome) -> None:
+        self.services.chat.cases.publish_all(outcome.updates)
+        for conversation in outcome.list_announced():
+            await self.services.component(Letters).announce(conversation)
+        await self.respond_large(await self.to_record(outcome.row))
+
+    async def to_record(self, row: rows.Row) -> LetterRecord:
+        content = row.content
+        if content is not None and self.viewer.restricted:
+            content = await self.services.store.read(draft_access.restrict, self.viewer, content)
+        expires_at = row.updated_at + draft_expiry.get_lifetime_ms(self.services.config.retention)
+        return LetterRecord(
+            row.id,
+            row.version,
+            row.state,
+            content,
+            started_at=iso_time(row.started_at),
+            expires_at=iso_time(expires_at) if row.state is LetterState.DRAFT else None,
+            due_at=None if row.due_at is None else iso_time(row.due_at),
+            later=row.is_later,
+        )
+
+
+class DraftsHandler(_RecordHandler):
+    """The letters that have not left."""
+
+    @operation("/api/drafts", Right.AGENT, "List the caller's letters", response=LetterList)
+    async def get(self) -> None:
+        """The oldest is first. [The protocol](protocol.md#drafts) describes versions and states."""
+        store = self.services.store
+        user = self.identify_author().user
+        letters = [await self.to_record(row) for row in await store.read(rows.list_open, user)]
+        colleagues = await store.read(rows.list_colleagues, self.viewer, user)
+        await self.respond_large(LetterList(letters, colleagues))
+
+
+class DraftHandler(_RecordHandler):
+    """One of the caller's letters."""
+
+    @operation("/api/drafts/{id}", Right.AGENT, "Read a letter", response=LetterRecord)
+    async def get(self, letter_id: str) -> None:
+        _check_id(letter_id)
+        row = await self.find(self.identify_author(), letter_id)
+        if row is None:
+            raise Refused(ErrorCode.NOT_FOUND, "unknown letter")
+        await self.respond_large(await self.to_record(row))
+
+    @operation(
+        "/api/drafts/{id}", Right.AGENT, "Save a draft", request=LetterSave, response=LetterRecord
+    )
+    async def post(self, letter_id: str) -> None:
+        """It was saved if the response has the same `version`."""
+        body = self.parse_body(LetterSave)
+        change = await self.make_change(self.identify_author(body.sender), letter_id, body)
+        await self.conclude(await self.services.store.write(drafting.save, change))
+
+
+class DraftSendHandler(_RecordHandler):
+    """Send."""
+
+    @operation(
+        "/api/drafts/{id}/send",
+        Right.AGENT,
+        "Send a letter",
+        request=LetterSend,
+        response=LetterRecord,
+    )
+    async def post(self, letter_id: str) -> None:
+        """It needs no earlier save. It is held for ten seconds, or until `deliverAt`."""
+        body = self.parse_body(LetterSend)
+        author = self.identify_author(body.sender)
+        change = await self.make_change(author, letter_id, body)
+        row = await self.find(author, letter_id)
+        if row is not None and not change.acts_on(row):  # a repeat need not copy files again
+            await self.conclude(Outcome(row, row))
+            return
+        sending: Sending | Refused
+        try:
+            sending = await self._check(author, letter_id, body)
+        except Refused as refused:
+            sending = refused
+        outcome = await self.services.store.write(drafting.send, change, sending)
+        self.services.chat.scheduled.recheck.run_soon()
+        await self.conclude(outcome)
+
+    async def _check(self, author: Identity, letter_id: str, body: LetterSend) -> Sending:
+        if body.done and (body.content.kind != "answer" or body.seen is None):
+            raise InvalidField("done", "expected an answer with `seen`")
+        request = _to_request(letter_id, body)
+        check = LetterCheck(self, request)
+        draft = await check.make_draft(author)
+        schedule = api.make_schedule(self.services, request)
+        return Sending(draft, await check.make_letter(draft), schedule, body.seen, body.done)
+
+
+class DraftUndoHandler(_RecordHandler):
+    """Undo."""
+
+    @operation(
+        "/api/drafts/{id}/undo",
+        Right.AGENT,
+        "Make a held letter a draft again",
+        request=LetterVersion,
+        response=LetterRecord,
+    )
+    async def post(self, letter_id: str) -> None:
+        """`version` is that of the Send. If it is too late, the state is `sent`."""
+        body = self.parse_body(LetterVersion)
+        change = await self.make_change(self.identify_author(body.sender), letter_id, body)
+        await self.conclude(await self.services.store.write(drafting.undo, change))
+
+
+class DraftDiscardHandler(_RecordHandler):
+    """Discarding."""
+
+    @operation(
+        "/api/drafts/{id}/discard",
+        Right.AGENT,
+        "Discard a draft",
+        request=LetterChange,
+        response=LetterRecord,
+    )
+    async def post(self, letter_id: str) -> None:
+        """Its id cannot be used again."""
+        body = self.parse_body(LetterChange)
+        change = await self.make_change(self.identify_author(body.sender), letter_id, body)
+        await self.conclude(await self.services.store.write(drafting.discard, change))
+
+
+def _check_id(letter_id: str) -> None:
+    """With a dot, it could be the id of another letter's file."""
+    if not re.fullmatch(rf"[A-Za-z0-9_-]{{1,{MAX_CLIENT_ID_CHARS}}}", letter_id):
+        raise InvalidField("id", f"expected up to {MAX_CLIENT_ID_CHARS} of A-Z, a-z, 0-9, _ and -")
+
+
+def _check_conversation(content: LetterContent) -> None:
+    if (content.kind == "new") != (content.conversation is None):
+        raise InvalidField("conversation", "expected a name, or null for a new e-mail")
+    if content.conversation is not None:
+        check_user_name(content.conversation)
+
+
+def _to_request(letter_id: str, body: LetterSend) -> NewLetter:
+    fields = msgspec.to_builtins(body.content) | {
+        "clientId": letter_id,
+        "files": [one.id for one in body.content.files],
+        "deliverAt": body.deliver_at,
+        "holdIfAnswered": body.hold_if_answered,
+    }
+    try:
+        request = msgspec.convert(fields, NewLetter)
+    except msgspec.ValidationError as error:
+        raise InvalidField("content", str(error)) from None
+    if request.is_forward != (body.content.kind == "forward"):
+        raise InvalidField("forward", "expected it or `forwardSeq` in a forward, and only there")
+    return request

@@ -1,0 +1,90 @@
+"""Refuses an answer whose author has not seen what another person wrote or did."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import msgspec
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.cases import NOTE, CaseAction, Entry, ReferenceReason
+from zmqchat.protocol.client_events import Number
+from zmqchat.store.cases import case_entries, case_history
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.messages import scheduled
+from zmqchat.store.messages.scheduled_lists import MAX_LISTED_ANSWERS
+from zmqchat.store.models import (
+    CaseEntryTable,
+    ConversationTable,
+    MessageTable,
+    ScheduledMessageTable,
+    fetch_rows,
+)
+
+_ClientId = Annotated[str, msgspec.Meta(max_length=64)]
+
+
+class SeenRows(msgspec.Struct, frozen=True):
+    """The newest message and entry on screen, and the client ids of scheduled answers."""
+
+    seq: Number
+    entry: Number = 0
+    held: Annotated[tuple[_ClientId, ...], msgspec.Meta(max_length=MAX_LISTED_ANSWERS)] = ()
+
+
+def check(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> None:
+    """Needs the lock of the case, which every new message, entry and held letter also takes."""
+    if _has_mail(database, case, seen):
+        raise Refused(ErrorCode.UNSEEN, reason="mail")
+    if _has_answer(database, case, author, seen) or _has_held(database, case, author, seen):
+        raise Refused(ErrorCode.UNSEEN, reason="answer")
+    is_new = (CaseEntryTable.id > seen.entry) & (CaseEntryTable.author != author)
+    for entry in case_entries.read_entries(database, case.customer, is_new):
+        if reason := _classify(entry, author, case.assignee):
+            raise Refused(ErrorCode.UNSEEN, reason=reason)
+
+
+def _has_mail(database: Database, case: ConversationTable, seen: SeenRows) -> bool:
+    table = MessageTable
+    query = table.select().where(table.conversation == case.id, table.seq > seen.seq)
+    return bool(query.where(table.author == case.customer, ~table.is_withdrawn).exists(database))
+
+
+def _has_answer(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> bool:
+    table = MessageTable
+    query = table.select(table.client_id).where(table.conversation == case.id, table.seq > seen.seq)
+    query = query.where(case_history.is_answer(case.customer), table.author != author)
+    return any(not _was_seen_held(key or "", seen) for (key,) in fetch_rows(database, query))
+
+
+def _was_seen_held(client_id: str, seen: SeenRows) -> bool:
+    """The further messages of a letter add a dot and a number to its id."""
+    return any(client_id == one or client_id.startswith(f"{one}.") for one in seen.held)
+
+
+def _has_held(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> bool:
+    """Only as many count as a desk can show."""
+    table = ScheduledMessageTable
+    query = table.select(table.author, table.client_id)
+    query = query.where(table.receiver == case.customer, case_history.is_scheduled_answer())
+    pending = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
+    return any(
+        # The row of a plain message remains for a moment after its delivery.
+        not scheduled.find_delivered(database, colleague, client_id, case.customer)
+        for colleague, client_id in pending
+        if colleague != author and client_id not in seen.held
+    )
+
+
+def _classify(entry: Entry, author: str, assignee: str | None) -> str | None:
+    """The desk has the same rule, so that it can show the entry."""
+    is_automatic = entry.reason is not None or not entry.author
+    if is_automatic and entry.reason != ReferenceReason.FORWARD_ANSWERED:
+        return None
+    if entry.msg and entry.kind in (NOTE, CaseAction.ASSIGN, CaseAction.WAIT):
+        return "note"
+    if assignee in (None, author):
+        return None
+    is_taken = entry.kind == CaseAction.TAKE and entry.author == assignee
+    is_given = entry.kind == CaseAction.ASSIGN and entry.to == assignee
+    return "takeover" if is_taken or is_given else None
