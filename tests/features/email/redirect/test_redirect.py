@@ -9,7 +9,7 @@ from tests.features.email.answers import shop as answering
 from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
 from tests.features.email.reading.mails import file, mail, multipart, part
 from tests.support.mail_servers.accounts import text_of
-from zmqchat.features.email.intake import sender_rules
+from zmqchat.features.email.intake import sender_rules, traces
 from zmqchat.features.privacy import privacy
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import addresses
@@ -119,6 +119,8 @@ async def test_the_customer_of_a_forward_gets_no_remark(tmp_path, mail_servers, 
         _, path = await find_latest(shop)
         new = shop.customer = (await shop.call(path, {"address": shop.ann.address}))["conversation"]
         assert await read_notes(shop, new) == [f"{TOM}: She is a nuisance"]
+        shown = await shop.call(f"/api/letter-defaults?conversation={new}")
+        assert (shown["startsQuoted"], shown["readers"]) == (True, [])
         await shop.answer(replyTo=1)
         (answer,) = await answering.inbox(shop.ann)
         (copy,) = await shop.call("mails")
@@ -152,10 +154,18 @@ def erase_and_find(services, name, word):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("sender", ["noreply@site.example", FORM])
-async def test_erasure_follows_a_corrected_address_to_the_first_letter(tmp_path, sender):
+@pytest.mark.parametrize(
+    ("sender", "text"),
+    [
+        ("noreply@site.example", "E-mail: dora@typo.example\nIs alpaca safe?"),
+        (TOM, "E-mail: dora@typo.example\nMessage: Is alpaca safe?"),
+        (FORM, LETTER),
+    ],
+    ids=["address field", "both fields", "website"],
+)
+async def test_erasure_follows_a_corrected_address_to_the_first_letter(tmp_path, sender, text):
     async with open_shop(tmp_path) as shop:
-        _, path = await receive(shop, From=sender, Subject="alpaca")
+        _, path = await receive(shop, text, From=sender, Subject="alpaca")
         await shop.call(path, {"address": "dora@typo.example"})
         _, path = await find_latest(shop)
         new = (await shop.call(path, {"address": DORA}))["conversation"]
@@ -181,3 +191,31 @@ async def test_erasing_a_mistyped_address_leaves_the_letter(tmp_path):
         left = await asyncio.to_thread(erase_and_find, shop.services, typo["conversation"], "@typo")
         assert left == []
         assert await shop.texts(old) == await shop.texts(new["conversation"]) == texts
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("sender", ["carl@shop.example", TOM, "noreply@carrier.example"])
+async def test_a_mail_that_is_no_form_or_forward_stays_its_senders(tmp_path, sender):
+    text = f"Please write to {DORA}\nOffer 10 euros, and go up to 50."
+    async with open_shop(tmp_path) as shop:
+        old, _ = await receive(shop, text, From=f"Carl <{sender}>")
+        for address in ("dora@typo.example", DORA):
+            _, path = await find_latest(shop)
+            new = (await shop.call(path, {"address": address}))["conversation"]
+            shown = await shop.call(f"/api/letter-defaults?conversation={new}")
+            assert (shown["to"], shown["startsQuoted"], shown["readers"]) == (address, False, [])
+            assert shown["quote"]["heading"].startswith("Carl wrote")
+
+        body = {
+            "conversation": new,
+            "msg": "Dear Dora",
+            "deliverAt": shop.services.clock.now_ms() + 3_600_000,
+        }
+        await shop.call("/api/letters", body | {"clientId": "default"})
+        await shop.call("/api/letters", body | {"clientId": "chosen", "quote": True})
+        held = await shop.call("/api/messages/scheduled")
+        assert [one["clientId"] for one in held if one["letter"].get("quote")] == ["chosen"]
+
+        assert await shop.store.read(traces.list_letters, DORA) == []  # for her download
+        await asyncio.to_thread(erase_and_find, shop.services, new, DORA)
+        assert await shop.texts(old) == [f"My order\n\n{text}"]

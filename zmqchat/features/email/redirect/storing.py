@@ -165,10 +165,12 @@ def _is_form(source: SourceLetter) -> bool:
         return sender == source.address  # otherwise it is a copy that has stayed its author's
     if envelope.kind in (MailKind.REPLY, MailKind.FORWARD):
         return False
-    text = source.mail.text.text
-    if relays.is_website(sender) or relays.has_form_fields(envelope.subject, text):
+    if relays.is_website(sender):
         return True
-    return not source.address and has_one_address_field(text)  # from a no-reply address
+    text = source.mail.text.text
+    signs = (relays.has_form_fields(envelope.subject, text), has_one_address_field(text))
+    # A person may write about a form, or label an address. A no-reply sender has no `address`.
+    return all(signs) if source.address else any(signs)
 
 
 def _store_mail(
