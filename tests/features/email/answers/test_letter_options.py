@@ -233,3 +233,57 @@ async def test_a_bounced_forward_wakes_its_source(tmp_path, mail_servers, db):
         assert await shop.call("/api/letter-recipients") == [shop.ann.address]
         found = json.loads((await shop.ask("/api/search?q=po+7731")).body)["customers"]
         assert [one["user"] for one in found] == [forward["conversation"]]
+
+
+async def test_a_signature_is_not_repeated_and_can_be_removed(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers, signature="Regards\nWool\n\nMill Lane") as shop:
+        await shop.question()
+        await write(shop, "Yes.\n\nRegards \n\n**Wool**", formatted=True, quote=False)
+        await write(shop, "Yes.\nRegards\nWool\nMill Lane", quote=False)
+        await write(shop, "Best Regards", quote=False)
+        await write(shop, "Yes.", quote=False, signature=False)
+        mails = await inbox(shop.ann, 4)
+        assert [" ".join(text_of(one).split()) for one in mails] == [
+            "Yes. Regards Wool Mill Lane",
+            "Yes. Regards Wool Mill Lane",
+            "Best Regards Regards Wool Mill Lane",
+            "Yes.",
+        ]
+        pages = [one.get_body(("html",)).get_content() for one in mails]
+        assert [page.count("Wool") for page in pages] == [1, 1, 1, 0]
+
+
+async def test_the_defaults_name_the_route_and_who_knows_the_mail(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question(cc="Tom@home.example")
+        first = await read_defaults(shop)
+        await shop.call("channel", {"copies": ["new@mill.example"]})
+        shown = await read_defaults(shop)
+        assert (shown["to"], shown["cc"]) == (shop.ann.address, ["new@mill.example"])
+        assert shown["readers"] == [shop.ann.address, "tom@home.example"]
+        assert shown["startsQuoted"]
+        assert await read_defaults(shop, f"&replyRoute={first['replyRoute']}") == first
+
+
+async def test_a_forward_offers_what_it_leaves_out(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        first = await shop.question()
+        order = f"2 mats, card 4111 1111 1111 1111, shop+{'a' * 24}@shop.example"
+        reply = shop.ann.compose_reply(first, "", to=shop.account.address)
+        page = (
+            '<p>Cancel this.<img src="cid:a"></p><p style="display:none">unseen</p>'
+            f"<p>On 4 May 2026 at 10:00, Shop wrote:</p><blockquote>{order}</blockquote>"
+        )
+        reply.set_content(page, subtype="html")
+        picture = {"cid": "<a>", "filename": "error.gif", "disposition": "inline"}
+        reply.add_related(b"GIF89a\1\0\1\0\0\0\0;", "image", "gif", **picture)
+        reply.add_attachment(b"%PDF-1.4\n", "application", "pdf", filename="order.pdf")
+        await shop.receive(reply)
+        await configure(shop.here, "masking/-", card_numbers=True)
+        mail = (await shop.call("mails"))[-1]
+        shown = await read_defaults(shop, f"&forward={mail['id']}")
+        files = {one["name"]: one["isFolded"] for one in shown["files"]}
+        assert files == {"error.gif": True, "order.pdf": False}
+        assert "2 mats" not in shown["quote"]["text"]
+        assert "2 mats" in shown["foldedText"]
+        assert not any(word in shown["foldedText"] for word in ("4111", "aaaa", "unseen"))
