@@ -157,7 +157,8 @@ SECTIONS = {
     "Mailboxes and replies": {
         "mailboxes": f"{mailboxes.MAX_MAILBOXES}",
         "user name or folder of a mailbox": _chars(mailboxes.MAX_LINE_CHARS),
-        "files in a letter": f"{letter_size.MAX_FILES}, with {_size(replies_by_mail.MAX_FILE_BYTES)} together",
+        "files in a letter": f"{letter_size.MAX_FILES}",
+        "their size together": _size(replies_by_mail.MAX_FILE_BYTES),
         "drafts of letters per agent": f"{drafting.MAX_DRAFTS}",
         "text or forwarded text of a draft": _chars(letter_content.MAX_TEXT_CHARS),
         "its subject, or one recipient": _chars(letter_content.MAX_LINE_CHARS),

@@ -7,6 +7,7 @@ import pytest
 
 from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
 from tests.support.accounts import address_for, connected_at, error_of
+from zmqchat.config import Masking
 from zmqchat.errors import Refused
 from zmqchat.features.email.letters import api, drafting
 from zmqchat.features.email.letters.sender import Letters
@@ -99,13 +100,13 @@ async def test_an_answer_needs_the_rows_of_other_people_seen(tmp_path):
         assert await try_sending() == "mail"
         send["seen"]["seq"] = 1
         for route, body, reason in (
-            ("notes", {"msg": "Wait"}, "note"),
+            ("entries", {"msg": "Wait"}, "note"),
             ("case", {"act": "take"}, "takeover"),
         ):
             added = await shop.call(f"{path}/{route}", body, "root")
             assert [await try_sending(), await try_sending()] == [reason, reason]
             send["seen"]["entry"] = added["entry"]["id"]
-        await shop.call(f"{path}/notes", {"msg": "My own"}, "anna")
+        await shop.call(f"{path}/entries", {"msg": "My own"}, "anna")
         assert await state_after(shop, "/send", send) == "held"
 
 
@@ -175,12 +176,12 @@ async def test_desks_learn_who_has_a_draft(tmp_path, db):
         await shop.call(f"{PATH}/discard", {"version": "a.3"}, "root")
         events = await desk.wait_for(Key.DRAFTS, 2)
         assert [one["data"]["drafts"] for one in events] == [[listed], []]
-        desk.close()
+        await desk.close()
 
 
 async def test_limits_and_masking(tmp_path, db, monkeypatch):
     monkeypatch.setattr(drafting, "MAX_DRAFTS", 1)
-    async with open_shop(tmp_path, database=db.url) as shop:
+    async with open_shop(tmp_path, database=db.url, masking=Masking(card_numbers=True)) as shop:
         name, _ = await begin_answer(shop)
         card = dict.fromkeys(("to", "subject", "msg"), "4000056655665556")
         forward = {"kind": "forward", "conversation": name, "forwardedText": "да " * 66_000}

@@ -14,6 +14,7 @@ from zmqchat.features.email.letters.checking import MAX_CLIENT_ID_CHARS, LetterC
 from zmqchat.features.email.letters.content import LetterContent, mask_content
 from zmqchat.features.email.letters.drafting import Change, Outcome, Sending
 from zmqchat.features.email.letters.sender import Letters
+from zmqchat.features.email.letters.shared_uploads import copy_taken
 from zmqchat.features.email.letters.unseen import SeenRows
 from zmqchat.features.email.letters.versions import LetterState, Replaced, Version
 from zmqchat.protocol.client_events import Number, Role, iso_time
@@ -191,6 +192,7 @@ class DraftSendHandler(_RecordHandler):
         request = _to_request(letter_id, body)
         check = LetterCheck(self, request)
         draft = await check.make_draft(author)
+        request.files = await copy_taken(self.services.store, self.viewer, draft, request.files)
         schedule = api.make_schedule(self.services, request)
         return Sending(draft, await check.make_letter(draft), schedule, body.seen, body.done)
 
