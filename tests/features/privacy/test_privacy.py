@@ -268,6 +268,8 @@ async def test_agent_erased_during_writes_leaves_no_name(db: TempDatabase) -> No
 
 # A minimal row for each place where a name can occur.
 PLANTED = {
+    "letter": "INSERT INTO letter (author, client_id, agent, kind, state, version, started_at,"
+    " updated_at) VALUES ('u1', 'a', '', 'new', 'sent', 'w.1', 0, 0)",
     "set_aside_mark": "INSERT INTO set_aside_mark (agent, seen_until) VALUES ('u1', 0)",
     "person_link": "INSERT INTO person_link (customer, other, state, at)"
     " VALUES ('u0', 'u1', 'linked', 0)",

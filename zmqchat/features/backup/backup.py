@@ -26,6 +26,7 @@ from zmqchat.errors import StartError
 from zmqchat.features.backup.channels import claim_queued_answers, copy_keys_of_deleted_messages
 from zmqchat.features.backup.imports import copy_erased_addresses
 from zmqchat.features.backup.inconsistencies import repair
+from zmqchat.features.backup.letters import copy_ended_drafts
 from zmqchat.features.backup.manifest import Manifest, checksum, read_manifest, write_manifest
 from zmqchat.features.backup.server_snapshot import copy_from_server, prepare_base
 from zmqchat.features.backup.source_file import working_copy
@@ -183,6 +184,7 @@ def restore(
                 erased = _reapply_erasures(transactions, data, revocations, desk)
                 copy_keys_of_deleted_messages(transactions, target)
                 copy_erased_addresses(transactions, target)
+                copy_ended_drafts(transactions, target)
                 claim_queued_answers(transactions)
                 entry = AuditEntry("restore", OPERATOR, detail=detail)
                 audit_log.record(transactions, entry)

@@ -1,7 +1,7 @@
 """File storage, in chunks, so that a large file is never fully loaded into memory.
 
 A file's row is created with its first chunk, and has no size until the upload is complete. The file
-is deleted after an hour unless it is attached to a sent or scheduled message.
+is deleted after an hour unless it is attached to a sent or scheduled message, or to a draft.
 
 Each transaction writes only one chunk, because SQLite has a single write lock. Unsent files are
 also deleted chunk by chunk, because SQLite may overwrite deleted data, which is as slow as a write.
@@ -36,6 +36,7 @@ from zmqchat.store.models import (
     ScheduledMessageTable,
     fetch_rows,
 )
+from zmqchat.store.models.letters import LetterTable
 
 log = logging.getLogger(__name__)
 
@@ -139,13 +140,28 @@ def check_unsent(database: Database, key: str, conversation: str, uploader: str)
         raise Refused(ErrorCode.NO_FILE, "the file is unknown or was already sent")
 
 
-def _is_expired_upload(transactions: Transactions) -> Any:
-    """Match expired uploads that belong to no message, not even a scheduled one."""
+def _is_unused() -> Any:
+    """Match uploads that belong to no message, no scheduled message and no draft."""
     table = ScheduledMessageTable
     is_in_letter = fn.INSTR(table.letter, FileTable.key) > 0
     is_scheduled = fn.EXISTS(table.select().where((table.file == FileTable.key) | is_in_letter))
+    drafts = LetterTable.select(LetterTable.id).where(
+        LetterTable.state.in_(["draft", "held"]),
+        LetterTable.author == FileTable.uploader,
+        fn.INSTR(LetterTable.content, FileTable.key) > 0,
+    )
+    return FileTable.message.is_null() & ~is_scheduled & ~fn.EXISTS(drafts)
+
+
+def _is_expired_upload(transactions: Transactions) -> Any:
     old = FileTable.created_at < transactions.now_ms() - UNSENT_RETENTION_MS
-    return FileTable.message.is_null() & old & ~is_scheduled
+    return old & _is_unused()
+
+
+def delete_unused(transactions: Transactions, uploader: str, keys: Sequence[str]) -> None:
+    """Delete these uploads now, except those that are still in use."""
+    for key in keys:
+        _delete_gradually(transactions, key, (FileTable.uploader == uploader) & _is_unused())
 
 
 def delete_unsent(transactions: Transactions) -> int:

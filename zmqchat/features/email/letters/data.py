@@ -1,4 +1,4 @@
-"""Export and erasure of forwarded copies, and of what held letters know about a person."""
+"""Export and erasure of forwarded copies, and of what unsent letters know about a person."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from zmqchat.features.email.intake import traces
-from zmqchat.features.email.letters import holding, releasing
+from zmqchat.features.email.letters import draft_data, holding, releasing
 from zmqchat.features.email.letters.records import decode
 from zmqchat.protocol.cases import ReferenceReason
 from zmqchat.store.cases import references
@@ -18,7 +18,7 @@ from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData, PersonalData, Record
-from zmqchat.store.messages import conversations
+from zmqchat.store.messages import conversations, files
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
 from zmqchat.store.models.desk import CaseReferenceTable
 from zmqchat.store.models.sent_copies import SentCopyTable
@@ -66,6 +66,7 @@ def _export(
 def _erase_copies(transactions: Transactions, copies: _Copies) -> int:
     """The agent's remarks and the subject go too, since they are about the copy."""
     for customer, _, last in copies:
+        draft_data.erase_forwards(transactions, customer, last)
         for row in _list_held(transactions.database, ScheduledMessageTable.receiver == customer):
             if 0 < decode(row[2]).source_seq <= last:
                 _discard(transactions, *row)
@@ -89,7 +90,9 @@ def _discard(transactions: Transactions, author: str, client_id: str, letter: st
     with transactions.write():
         is_letter = (table.author == author) & (table.client_id == client_id)
         table.delete().where(is_letter).execute(transactions.database)
-    holding.delete_copies(transactions, decode(letter).copied)
+    held = decode(letter)
+    holding.delete_copies(transactions, held.copied)
+    files.delete_unused(transactions, author, [one.id for one in held.files])
 
 
 def _erase(transactions: Transactions, person: Person) -> int:
@@ -106,6 +109,7 @@ def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
     if not (address := contacts.read_heading(database, person.name).contact):
         return 0
     mails = {row_id for row_id, *_ in traces.list_letters(database, address)}
+    draft_data.erase_contact(transactions, address, mails)  # first, so that none is sent meanwhile
     for row in _list_held(database):
         letter = decode(row[2])
         if letter.kind != "answer" and (letter.to == address or letter.forward in mails):
@@ -123,6 +127,7 @@ def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
 
 DATA = FeatureData(
     personal_data=[
+        draft_data.DRAFT,
         PersonalData(_KIND, functools.partial(_export, _list_copies), prepare=_erase),
         PersonalData(
             "letter trace",
@@ -131,5 +136,6 @@ DATA = FeatureData(
             after="scheduled message",  # so it is prepared before the letters themselves are erased
             per_contact=True,
         ),
-    ]
+    ],
+    purge_rules=[draft_data.OLD_DRAFTS],
 )

@@ -1,0 +1,28 @@
+"""What an author can still read of a draft after losing access to its conversation."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from zmqchat.features.email.letters.content import LetterContent
+from zmqchat.store.cases import topics
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.visibility import Viewer, may_see
+
+
+def restrict(database: Database, viewer: Viewer, content: LetterContent) -> LetterContent:
+    if content.conversation is None or not viewer.restricted:
+        return content
+    row = topics.find_conversation(database, content.conversation)
+    if row is not None and may_see(viewer, row.team, row.assignee):
+        return content
+    return keep_own_words(content)
+
+
+def keep_own_words(content: LetterContent) -> LetterContent:
+    """Remove the texts taken from a conversation. A draft stores no quote and no copied file."""
+    if content.conversation is None:
+        return content
+    # An edited text becomes empty: None would bring back the parts that the author has deleted.
+    forwarded_text = None if content.forwarded_text is None else ""
+    return replace(content, subject="", forwarded_text=forwarded_text)
