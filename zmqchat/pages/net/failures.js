@@ -18,6 +18,7 @@ const REASON_TEXTS = {
   invalid_last_date: "refused.bad_argument.to",
   own_address: "refused.bad_argument.own_address",
   time_out_of_range: "refused.bad_argument.until",
+  too_many_drafts: "refused.bad_argument.drafts",
   too_many_files: "refused.bad_argument.files",
 };
 

@@ -7,7 +7,7 @@ import pytest
 
 from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
 from tests.support.accounts import address_for, connected_at, error_of
-from zmqchat.config import Masking
+from zmqchat.config.sections.data import Masking
 from zmqchat.errors import Refused
 from zmqchat.features.email.letters import api, drafting
 from zmqchat.features.email.letters.sender import Letters
