@@ -30,8 +30,11 @@ from zmqchat.errors import Refused
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.features.auto_close.job import AutoCloser
 from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.letters import drafting
+from zmqchat.features.email.letters.content import LetterContent
 from zmqchat.features.email.letters.records import HeldLetter
 from zmqchat.features.email.letters.sender import Letters
+from zmqchat.features.email.letters.unseen import SeenRows
 from zmqchat.features.email.reading.mail import Mail, MailKind
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy.retention import retention_job
@@ -60,7 +63,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db import threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import UNRESTRICTED
-from zmqchat.store.messages import conversations, delivery_states, earlier_texts
+from zmqchat.store.messages import conversations, delivery_states, earlier_texts, scheduled_lists
 from zmqchat.store.notifications import bell
 from zmqchat.store.outbound import answer_mails, channel_answers
 
@@ -123,7 +126,7 @@ class Driver:
         bus = MemoryNetwork().bus(Codec("test", record.number, record.incarnation))
         config = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
         node = self._node = Node(config, store, bus, record)
-        self._letters = Letters(store, node.delivery, node.cases)
+        self._letters = Letters(store, node.delivery, node.cases, node.drafts)
         node.scheduled.set_letter_sender(self._letters)
         for name in (ADMIN, *agents):
             role = Role.ADMIN if name == ADMIN else Role.AGENT
@@ -169,6 +172,27 @@ class Driver:
         letter = HeldLetter(kind="answer", route=ReplyRoute("mailbox-a", "a@b"))
         schedule = self._node.scheduled.make_schedule(due_ms, hold_if_answered=False)
         self._send_letter(author, customer, text, letter, schedule)
+
+    def send_draft(self, author, customer, text, due_ms, *, seq: int, done: bool) -> None:
+        """Its author has seen the messages up to ``seq``, and everything else."""
+        content = LetterContent("answer", customer, msg=text)
+        change = self._make_change(author, self.now_ms)._replace(content=content)
+        held = tuple(one.client_id for one in self._read(scheduled_lists.list_answers, customer))
+        sending = drafting.Sending(
+            make_draft(Send(text, author, customer, change.id), self._identity(author)),
+            HeldLetter(kind="answer", route=ReplyRoute("mailbox-a", "a@b")),
+            self._node.scheduled.make_schedule(due_ms, hold_if_answered=False),
+            SeenRows(seq, max(self.notes(customer), default=0), held),
+            closes_case=done,
+        )
+        self._write(drafting.send, change, sending)
+
+    def undo_letter(self, author: str, written_ms: int) -> None:
+        self._write(drafting.undo, self._make_change(author, written_ms))
+
+    def _make_change(self, author: str, written_ms: int) -> drafting.Change:
+        viewer = self._node.settings.teams.viewer_for(author)
+        return drafting.Change(author, author, viewer, f"m{written_ms}", "tab.1")
 
     def forward(self, author: str, customer: str) -> str:
         """Return the new conversation."""

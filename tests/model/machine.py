@@ -355,6 +355,35 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         letter = Scheduled(by, text, self.now_ms, due_ms, is_letter=True)
         self.records[customer].scheduled.append(letter)
 
+    @event(5, by=people, customer=customers, done=st.booleans(), is_stale=seldom)
+    def send_draft(self, by, customer, done, is_stale=False):
+        if self.staff[by] != "agent" or not self.product.may_read(by, customer):
+            raise NothingToDo
+        record = self.records[customer]
+        seen = self._last_seq(customer) - is_stale
+        due_ms = self.now_ms + MINUTE_MS
+        letter = Scheduled(by, f"Letter {self.now_ms}.", self.now_ms, due_ms, is_letter=True)
+        try:
+            self.product.send_draft(by, customer, letter.text, due_ms, seq=seen, done=done)
+        except Refused as refused:
+            require(is_stale or refused.code != "unseen", "a warning has no cause", refused)
+            raise
+        messages = (*record.standing("question"), *record.standing("answer"))
+        unseen = [one for one in messages if one.seq > seen and one.author not in (by, BOT)]
+        require(not unseen, "an answer passed an unseen message", unseen)
+        record.scheduled.append(letter)
+        if done and not record.is_done:
+            record.close(self.now_ms, by)
+
+    @event(6, when=lambda record: any(s.is_letter for s in record.scheduled), customer=customers)
+    def undo_letter(self, customer):
+        record = self.records[customer]
+        letters = [one for one in record.scheduled if one.is_letter]
+        letter = self._pick([one for one in letters if self.staff[one.author] == "agent"])
+        self.product.undo_letter(letter.author, letter.written_ms)
+        self._note_cancelled(record, letter)
+        record.scheduled.remove(letter)
+
     @event(12, when=lambda record: record.held, customer=customers, send=st.booleans())
     def decide_held_answer(self, customer, send):
         record = self.records[customer]
@@ -380,11 +409,14 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
                 record.send_letter(answer)
         else:
             self.product.cancel(answer.author, answer.written_ms)
-            record.drop_scheduled(self.now_ms, answer, is_cancelled=True)
-            if answer.is_letter and answer.is_closed_by_author and record.is_done:
-                record.reopen_by_agent(self.now_ms)
-                record.is_handover_closed = False
+            self._note_cancelled(record, answer)
         record.scheduled.remove(answer)
+
+    def _note_cancelled(self, record: Record, answer: Scheduled) -> None:
+        record.drop_scheduled(self.now_ms, answer, is_cancelled=True)
+        if answer.is_letter and answer.is_closed_by_author and record.is_done:
+            record.reopen_by_agent(self.now_ms)
+            record.is_handover_closed = False
 
     @event(2, by=agents, customer=customers)
     def type(self, by, customer):

@@ -84,6 +84,8 @@ SCHEDULE = step("schedule_answer", by="anna", delay_ms=MINUTE_MS)
 AT_DESK = step("schedule_answer", by="anna", delay_ms=MINUTE_MS, at_desk=True)
 LETTER = step("write_letter", by="anna")
 UNDO = step("unschedule_answer", send_now=False)
+SEND_AND_DONE = step("send_draft", by="anna", done=True)
+UNDO_SEND = step("undo_letter")
 UNTIL_REPLY = step("snooze", by="anna", delay_ms=None, is_stale=False)
 COLLEAGUE = step("answer", by="root")
 CLOSE = step("close", by="anna", as_thanks=False, is_stale=False)
@@ -226,6 +228,16 @@ STORIES = {
     "Take is repeated after Done": [TAKE, CLOSE, *REPEATS],
     "Done is repeated after Take": [CLOSE, TAKE, *REPEATS],
     "filtered by agent": [CLOSE, Step("filter_statistics", {"agent": "anna"})],
+    "Send and done, undone and repeated": [MAIL, SEND_AND_DONE, UNDO_SEND, SEND_AND_DONE, LATER],
+    "a mail crosses Send and done": [
+        MAIL,
+        REPLY,
+        SEND_AND_DONE,
+        UNDO_SEND,
+        SEND_AND_DONE,
+        MAIL,
+        LATER,
+    ],
 }
 
 
