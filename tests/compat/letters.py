@@ -33,22 +33,22 @@ async def expecting_mails(db, folder, keys):
             await shop.change("mailbox/trade", {"enabled": True, "imap_server": None, **smtp})
             shop.person = await sign_in(shop.url, "anna")
             yield shop
-            await _await_mails(db, sink, len(keys))
-    _check_mails(sink, keys)
+            await await_mails(db, sink, len(keys))
+    check_mails(sink.sent, keys)
 
 
 async def list_letters(shop):
     return {one["clientId"]: one for one in await shop.call(SCHEDULED) if one["letter"]}
 
 
-async def _await_mails(db, sink, count):
+async def await_mails(db, sink, count):
     await until(f"{count} mails", lambda: len(sink.sent) >= count, lambda: sink.sent)
     queued = "SELECT id FROM event WHERE receiver = 'mailbox-trade'"
     await until("an empty queue", lambda: not db.run(queued), lambda: db.run(queued))
 
 
-def _check_mails(sink, keys):
-    mails = sorted(sink.sent, key=lambda one: one.mail["Subject"])
+def check_mails(sent, keys):
+    mails = sorted(sent, key=lambda one: one.mail["Subject"])
     assert [one.mail["Subject"] for one in mails] == [f"About {key}" for key in sorted(keys)]
     for key, (recipients, _, mail) in zip(sorted(keys), mails, strict=True):
         copy = f"cc-{key}@home.example"

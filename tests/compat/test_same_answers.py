@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from tests.compat.differences import differences
 from tests.compat.releases import LAST, by_release, released, run
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
@@ -34,8 +35,6 @@ NOT_COMPARED = re.compile(
     r"/api/(cluster|node|trace|mail/|password-reset|pictures|files|export)|.*(transcript|Address)"
     r"|.*/(original|html|examples|hook|export)$|/(metrics|livez|readyz)"
 )
-# Durations of waits and failures that continue between two requests.
-CLOCKS = {"longestMs", "medianMs", "mostMs", "failingSeconds", "queueAgeSeconds"}
 
 
 @pytest.fixture(scope="module")
@@ -50,31 +49,6 @@ def cluster(tmp_path_factory, last_release):
     own_argv = by_release(last_release, {"n2"})
     with ClusterProcesses(folder, own_argv=own_argv, database=db.url, **file) as started:
         yield started
-
-
-def differences(old, new, path=""):
-    """Yield each place where ``new`` lacks or changes a value of ``old``; additions are free."""
-    if isinstance(old, dict) and isinstance(new, dict):
-        for key in old.keys() - CLOCKS:
-            yield from differences(old[key], new.get(key, "<missing>"), f"{path}.{key}")
-    elif path.endswith(".cards"):  # a new section is an addition
-        sections = {card["section"] for card in old}
-        yield from differences(
-            old, [one for one in new if one["section"] in sections], f"{path}[:]"
-        )
-    elif path.startswith("/api/messenger-kinds") and path.endswith(".fields"):
-        names = {field["name"] for field in old}  # a new field is an addition if it is optional
-        kept = [one for one in new if one["name"] in names or one["default"] is None]
-        yield from differences(old, kept, f"{path}[:]")
-    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
-        for pair in zip(old, new, strict=True):
-            yield from differences(*pair, f"{path}[*]")
-    elif path.endswith(".maxFileBytes") and isinstance(new, int) and new > old > 0:
-        return  # every file that fitted still does
-    elif path.startswith(".space.") and isinstance(old, int) and isinstance(new, int):
-        return  # the disk is written to between two commands
-    elif old != new:
-        yield f"{path}: {old!r:.300} became {new!r:.300}"
 
 
 def released_reads(customers):
