@@ -223,11 +223,11 @@ class DeskPage(ChatPage):
 
     def hold_letter(self, keys: str = "Control+Enter") -> str:
         """Send the e-mail in the field, and return its client id."""
-        with self.page.expect_response("**/api/letters") as sent:
+        with self.page.expect_response("**/api/drafts/*/send") as sent:
             self.page.keyboard.press(keys)
         assert sent.value.ok, sent.value.text()
         expect(self.page.locator(".is-sending")).to_have_count(0)
-        return str(sent.value.json()["data"]["clientId"])
+        return str(sent.value.json()["data"]["id"])
 
     def send_letter(self, text: str = "", keys: str = "Control+Enter") -> None:
         """Send an e-mail, and skip its time for "Undo"."""

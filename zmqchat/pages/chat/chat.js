@@ -24,8 +24,6 @@
  * @property {(message: Message) => boolean} isQueued for a channel, so that it can still be withdrawn
  * @property {() => number | undefined} getReplyRoute
  * @property {(seq: number) => import("./actions/message-toolbar.js").MessageAction[]} getActions
- *
- * @typedef {{key: string, text: string, save: (text: string) => void}} Borrower
  */
 
 import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
@@ -55,8 +53,6 @@ export class Chat {
   view;
   /** @type {ReplyBar} */
   replyBar = new ReplyBar(this);
-  /** @type {Borrower | null} a draft that uses the composer, but is not the conversation's */
-  borrower = null;
   #conversationOptions;
   #onError;
   /** @type {ReadReporter} */
@@ -127,8 +123,8 @@ export class Chat {
       send,
       onChanged: this.#scheduleRender,
       onDraft: (conversation, oldText, newText) => {
-        if (conversation === this.name && !this.borrower && this.composer.text === oldText) {
-          this.#showDraft(conversation, newText);
+        if (conversation === this.name && !this.composer.letter && this.composer.text === oldText) {
+          this.showDraft(newText);
           this.replyBar.show(this.#outgoing.getDraftReplyTo(conversation));
         }
       },
@@ -138,6 +134,7 @@ export class Chat {
     this.#attachments = new AttachmentPreview({
       zone: byId("chat", HTMLElement),
       onChanged: () => this.composer.onFilesChanged(),
+      getLetter: () => this.composer.letter,
     });
     this.#thread = new Thread({
       log: byId("log", HTMLElement),
@@ -156,7 +153,9 @@ export class Chat {
       byteCounter: byId("text-left", HTMLElement),
       errorLabel: byId("text-problem", HTMLElement),
       onSend: (text, files) => this.#sendMessage(text, files),
-      onDraft: () => this.saveDraft(),
+      onDraft: (text) => {
+        if (this.name !== null) this.#outgoing.saveDraft(this.name, text, this.replyBar.seq, this.composer.origin);
+      },
     });
     names.watch(this.#scheduleRender);
     watchLanguage(this.#scheduleRender);
@@ -205,14 +204,16 @@ export class Chat {
    * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
   open(name, startSeq = 0) {
-    const kept = name === this.name && this.borrower && { ...this.borrower, text: this.composer.text };
-    this.close();
+    const isOther = name !== this.name;
+    if (isOther) this.close();
+    else this.#closeThread();
     this.#current = new OpenConversation(name, this.#conversationOptions, startSeq);
     if (startSeq) this.#thread.seek(startSeq);
-    this.#attachments.open(name);
-    this.#showDraft(name);
-    if (this.composer.text) this.replyBar.show(this.#outgoing.getDraftReplyTo(name));
-    if (kept) this.lendComposer(kept);
+    if (isOther) {
+      this.#attachments.open(name);
+      this.showDraft();
+      if (this.composer.text) this.replyBar.show(this.#outgoing.getDraftReplyTo(name));
+    }
     this.#readMarks.open(name);
     this.#scheduleRender();
   }
@@ -239,16 +240,20 @@ export class Chat {
 
   /** Close the open conversation. */
   close() {
+    this.#closeThread();
+    this.#attachments.open(null);
+    this.composer.setLetter(null, { text: "" });
+    this.replyBar.render();
+  }
+
+  #closeThread() {
     this.#current?.close();
-    this.#current = this.borrower = null;
+    this.#current = null;
     this.#readReporter.reset();
     this.#hasReplied = false;
     this.#targetRowKey = "";
     this.#thread.clear();
     this.#showLoadState();
-    this.#attachments.open(null);
-    this.composer.text = "";
-    this.replyBar.render();
   }
 
   /** Reload the open conversation. */
@@ -391,33 +396,27 @@ export class Chat {
 
   /** Save the composer's text and its quote. */
   saveDraft() {
-    const { text, origin } = this.composer;
-    if (this.borrower) this.borrower.save(text);
-    else if (this.name !== null) this.#outgoing.saveDraft(this.name, text, this.replyBar.seq, origin);
+    this.composer.save();
   }
 
-  /** @param {string} conversation */
-  #showDraft(conversation, text = this.#outgoing.getDraft(conversation)) {
-    this.composer.origin = this.borrower ? undefined : this.#outgoing.getDraftOrigin(conversation);
-    this.composer.text = text;
+  /** Show the open conversation's draft in the composer. */
+  showDraft(text = this.#outgoing.getDraft(this.name ?? "")) {
+    this.composer.setLetter(null, { text, origin: this.#outgoing.getDraftOrigin(this.name ?? "") });
   }
 
-  /** @param {Borrower | null} borrower null returns to the conversation's draft */
-  lendComposer(borrower) {
-    this.borrower = borrower;
-    this.#attachments.open(borrower?.key ?? this.name);
-    this.#showDraft(this.name ?? "", borrower?.text);
+  /** Delete the open conversation's stored draft and its files, which have moved elsewhere. */
+  deleteDraft() {
+    this.#outgoing.saveDraft(this.name ?? "", "");
+    this.#attachments.clear();
   }
 
-  /** @param {string} key a conversation, or a borrower's key */
-  clearDraft(key) {
-    this.#outgoing.saveDraft(key, "");
-    if (key === this.name && !this.borrower) {
-      this.composer.text = "";
-      this.#thread.scrollToEnd();
-    }
-    this.replyBar.show(undefined, key);
-    this.#attachments.forget(key);
+  /** @param {File[]} files */
+  addFiles(files) {
+    this.#attachments.add(files);
+  }
+
+  scrollToEnd() {
+    this.#thread.scrollToEnd();
   }
 
   /**
@@ -428,7 +427,8 @@ export class Chat {
   restoreDraft(conversation, { msg: text, replyTo, generated }) {
     const current = this.#outgoing.getDraftOrigin(conversation);
     const origin = generated ? { ...current, generated, isRestored: true } : current;
-    if (conversation === this.name && !this.borrower) {
+    if (conversation === this.name) {
+      if (this.composer.letter) this.showDraft();
       if (replyTo) this.replyBar.show(replyTo);
       this.composer.origin = origin;
       return this.composer.prepend(text);
@@ -436,23 +436,6 @@ export class Chat {
     const joined = [text, this.#outgoing.getDraft(conversation)].filter(Boolean).join("\n");
     const quoted = replyTo ?? this.#outgoing.getDraftReplyTo(conversation);
     this.#outgoing.saveDraft(conversation, joined, quoted, origin);
-  }
-
-  /**
-   * @param {() => void} openOther opens the conversation that takes over the text and the files
-   * @param {File[]} moreFiles
-   */
-  carryDraft(openOther, moreFiles) {
-    if (this.borrower) this.lendComposer(null);
-    const { text, files, origin } = this.composer;
-    this.replyBar.show(undefined);
-    this.composer.replaceText("");
-    this.#attachments.clear();
-    openOther();
-    const other = this.composer.origin;
-    if (origin) this.composer.origin = other?.generated ? { ...origin, generated: true, isRestored: true } : origin;
-    if (text) this.composer.prepend(text);
-    this.#attachments.add([...moreFiles, ...files]);
   }
 
   #showLoadState() {

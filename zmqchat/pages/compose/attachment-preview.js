@@ -23,6 +23,7 @@ export class AttachmentPreview {
   #errorLabel = byId("file-problem", HTMLElement);
   #rows;
   #onChanged;
+  #getLetter;
   #openPicker;
   /** @type {Map<string, SelectedFile[]>} selected files by conversation */
   #selected = new Map();
@@ -34,8 +35,10 @@ export class AttachmentPreview {
    * @param {object} options
    * @param {HTMLElement} options.zone where files may be pasted and dropped
    * @param {() => void} options.onChanged
+   * @param {() => import("./composer.js").Letter | null} options.getLetter an open one gets the files
    */
-  constructor({ zone, onChanged }) {
+  constructor({ zone, onChanged, getLetter }) {
+    this.#getLetter = getLetter;
     this.#onChanged = onChanged;
     /** @type {KeyedList<SelectedFile>} */
     this.#rows = new KeyedList(byId("tray", HTMLElement), {
@@ -85,8 +88,11 @@ export class AttachmentPreview {
 
   /** @param {File[]} files */
   add(files) {
-    if (this.#conversation === null || files.length === 0) return;
+    if (files.length === 0) return;
     if (this.#button.disabled) return setText(this.#errorLabel, t("files.not_in_notes"));
+    const letter = this.#getLetter();
+    if (letter) return letter.addFiles(files);
+    if (this.#conversation === null) return;
     const errors = files.map(validateFile);
     const valid = files.filter((_file, index) => errors[index] === null);
     const selected = [...this.#currentFiles, ...valid.map((file) => this.#toSelected(file))];

@@ -4,7 +4,7 @@
  * The input is cleared only after the message is queued and displayed. Until then, the text is a
  * draft.
  *
- * @typedef {{hasContent: boolean, send: () => unknown, onFilesChanged: () => void}} Letter
+ * @typedef {{id: string, hasContent: boolean, send: () => unknown, save: () => void, addFiles: (files: File[]) => void}} Letter
  */
 
 import { setText } from "../ui/dom.js";
@@ -19,7 +19,7 @@ const WARNING_FRACTION = 0.9; // show the byte counter above this fraction of th
 export class Composer {
   /** Lets the desk page block sending, and observe changes to the text and the files. */
   hooks = { maySend: () => true, onChanged: () => {} };
-  /** @type {Letter | null} set while the desk writes an e-mail, which sends itself */
+  /** @type {Letter | null} set while the box shows a letter, whose editor gets all input */
   letter = null;
   /** @type {import("./drafts.js").Origin | undefined} saved with the text, until that is empty */
   origin;
@@ -106,16 +106,28 @@ export class Composer {
     if (text === "") this.dropped = undefined;
     this.#field.value = text;
     this.#refresh();
-    this.#onDraft(this.text);
+    this.save();
     this.#field.focus();
   }
 
-  /** @param {Letter | null} letter */
-  setLetter(letter) {
+  /** Pass the text to the letter or the chat. */
+  save() {
+    if (this.letter) this.letter.save();
+    else this.#onDraft(this.text);
+  }
+
+  /**
+   * @param {Letter | null} letter null for the chat
+   * @param {{text: string, origin?: import("./drafts.js").Origin}} [draft] replaces the text in the same step
+   */
+  setLetter(letter, draft) {
     const hasChanged = letter?.hasContent !== this.letter?.hasContent;
     this.letter = letter;
     this.#updateEnterKeyHint();
-    if (hasChanged) this.#updateButton();
+    if (draft) {
+      this.origin = draft.origin;
+      this.text = draft.text;
+    } else if (hasChanged) this.#updateButton();
   }
 
   /** @param {boolean} isVisible */
@@ -130,17 +142,16 @@ export class Composer {
 
   /** Update the composer after files were added or removed. */
   onFilesChanged() {
-    this.letter?.onFilesChanged();
     this.#updateButton();
     if (this.hasFiles) this.focus();
   }
 
   get files() {
-    return this.#getFiles();
+    return this.letter ? [] : this.#getFiles();
   }
 
   get hasFiles() {
-    return this.#getFiles().length > 0;
+    return this.files.length > 0;
   }
 
   get hasContent() {
@@ -163,7 +174,7 @@ export class Composer {
       if (isPasted || inputType === "historyUndo") this.origin ??= dropped.origin;
     }
     this.#refresh();
-    this.#onDraft(this.text);
+    this.save();
   }
 
   #refresh() {

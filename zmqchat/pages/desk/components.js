@@ -14,6 +14,8 @@ import { AnswerGuard } from "./writing/answer-guard.js";
 import { CaseRequests } from "./state/case-requests.js";
 import { CaseEntries } from "./conversation/entries.js";
 import { Inbox } from "./state/inbox.js";
+import { letterStore, startLetterStore } from "./letters/state/desk-store.js";
+import { isDraft } from "./letters/state/store.js";
 import { Lists } from "./lists/lists.js";
 import { QueueDetails } from "./state/queue-details.js";
 import { AttentionReporter } from "./status/attention.js";
@@ -53,6 +55,7 @@ export const render = () => renderPace.request();
 api.wantsBatches = true;
 export const account = usesAccounts ? await requireSignIn() : null;
 if (account) credentials.useCookie(account.xsrf);
+startLetterStore(account);
 export const isReadOnly = account?.auditor ?? false;
 byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
 
@@ -126,7 +129,8 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
   setText: (text) => chat.composer.replaceText(text),
   names: () => {
     const customer = chat.name ?? "";
-    const name = chat.borrower || (usesAccounts && !names.has(customer)) ? "" : names.get(customer);
+    const isForward = letterStore.get(chat.composer.letter?.id ?? "")?.content.kind === "forward";
+    const name = isForward || (usesAccounts && !names.has(customer)) ? "" : names.get(customer);
     return { name, agent: account?.displayName ?? desk };
   },
   customer: () => ({ message: chat.lastReceivedText, language: details.language }),
@@ -144,7 +148,7 @@ export const lists = new Lists(
     desk,
     isReadOnly,
     hasDraft: (name) =>
-      (name !== chat.name && chat.hasDraft(name)) || noteForm.hasDraft(name),
+      (name !== chat.name && (chat.hasDraft(name) || listLetterDrafts(name).length > 0)) || noteForm.hasDraft(name),
     onSelect: (name, byPointer) => navigation.choose(name, byPointer),
     onPicked: (name) => {
       if (name !== chat.name && byId("chat", HTMLElement).clientHeight > 0) openConversation(name);
@@ -338,6 +342,11 @@ export function openConversation(name, from) {
   chat.composer.setVisible(!isReadOnly);
   conversationOpened.emit(name);
   render();
+}
+
+/** @param {string} conversation list the agent's unsent answers and forwards in it */
+export function listLetterDrafts(conversation) {
+  return letterStore.list().filter((one) => isDraft(one) && one.content.conversation === conversation);
 }
 
 export function currentCase() {

@@ -1,7 +1,6 @@
 """Writing e-mails at the desk: answers, forwards and new ones, their drafts and "Undo"."""
 
 import re
-from functools import partial
 
 import pytest
 from playwright.sync_api import expect
@@ -16,6 +15,7 @@ from tests.support.processes import wait_until
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 ALIAS = "trade@shop.example"
+SEND = "**/api/drafts/*/send"
 
 
 @pytest.fixture(scope="module")
@@ -45,8 +45,7 @@ def desk(windows, staff):
 def attach(page, name):
     file = {"name": name, "mimeType": "text/plain", "buffer": b"412"}
     page.locator("#picker").set_input_files(file)
-    read_drafts = partial(page.evaluate, "JSON.stringify(localStorage)")
-    wait_until(lambda: name in read_drafts(), "the uploaded file", state=read_drafts)
+    expect(page.locator("#letter-files[aria-busy=false]")).to_contain_text(name)
 
 
 def read(mail):
@@ -62,10 +61,11 @@ def test_an_answer_survives_a_reload_and_undo(desk, mailbox, mail_servers):
     expect(page.locator("#letter-signature")).to_have_text("4 Mill Lane")
     expect(page.locator("#letter-quote")).to_contain_text("Is it in stock?")
     desk.box.press_sequentially("Dear Helen,\nit is.")
+    expect(page.locator("#letter-quote-text")).to_be_hidden()
     page.get_by_role("button", name="Bcc").click()
     page.keyboard.insert_text(f"Books, Our <{books.address}>")
     page.keyboard.press("Enter")
-    page.get_by_role("button", name="Subject").click()
+    expect(page.locator("#letter-quote-text")).to_be_visible()  # it is new to the Bcc
     page.locator("#letter-subject").fill("Your offer")
     attach(page, "offer.txt")
     is_accessible(page)
@@ -167,13 +167,15 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
         route.abort()
 
     windows.expect_outage()
-    page.route("**/api/letters", lose_the_response)
-    page.keyboard.press("Control+Enter")
-    expect(page.locator("#letter-problem")).not_to_be_empty()
-    page.unroute("**/api/letters")
     page.reload()
-    expect(page.locator("#letter-signature")).not_to_be_empty()
-    desk.send_letter()
+    expect(desk.box).to_have_value("It has shipped.")
+    page.route(SEND, lose_the_response)
+    with page.expect_event("requestfailed", lambda request: request.url.endswith("/send")):
+        desk.box.press("Control+Enter")
+    expect(page.locator("#letter-keys")).to_contain_text("Sending")
+    expect(page.locator("#letter-problem")).to_be_empty()
+    page.unroute(SEND)
+    page.locator("#scheduled").get_by_role("button", name="Send now").click()
     expect(page.locator("#scheduled li")).to_have_count(0)
     page.locator("#mail-new").click()
     expect(desk.box).to_be_empty()
@@ -195,25 +197,17 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
     expect(desk.log).to_contain_text("Back on <b>Monday</b>")
 
 
-def test_send_warns_of_a_held_answer_and_new_copies(windows, staff, desk, mailbox, mail_servers):
+def test_an_undone_answer_keeps_its_recipients(windows, staff, desk, mailbox, mail_servers):
     page, rosa = desk.page, staff.peer(windows, staff.hire("Rosa"))
     name = open_mail(desk, mailbox, mail_servers.account("ida"), "Needles")
-    rosa.request("/api/letters", {"conversation": name, "msg": "Sold out.", "clientId": "rosa"})
-    expect(page.locator("#colleagues-scheduled")).to_contain_text("Sold out.")
     desk.box.fill("It is.")
-    page.keyboard.press("Control+Enter")
-    expect(page.locator("#answered-first")).to_contain_text("Sold out.")
-    rosa.request("/api/messages/scheduled/rosa", {"act": "deliver"})
-    expect(desk.log).to_contain_text("E-mailed")
-    desk.hold_letter()  # no second warning
+    desk.hold_letter()
 
     rosa.request(f"/api/conversations/{name}/channel", {"copies": ["tom@mail.example"]})
     page.reload()
-    expect(page.get_by_role("button", name="Remove tom@mail.example")).to_be_visible()
     desk.log.get_by_role("button", name="Undo").click()
     expect(desk.box).to_have_value("It is.")
-    desk.box.press("Control+Enter")
-    expect(page.locator("#letter-problem")).to_contain_text("Check who gets this answer")
+    page.get_by_role("button", name="Add tom@mail.example").click()
     desk.hold_letter()
     expect(desk.log.locator(".held")).to_contain_text("Cc tom@mail.example")
 
@@ -236,22 +230,51 @@ def test_undo_while_the_next_answer_is_being_sent(desk, mailbox, mail_servers):
     expect(desk.box).to_have_value("First")
 
 
-def test_leaving_before_the_copies_are_saved_is_reported(desk, mailbox, mail_servers):
-    page, delayed = desk.page, {}
+def test_undo_returns_an_answer_beside_the_next_one(desk, mailbox, mail_servers):
+    page = desk.page
     open_mail(desk, mailbox, mail_servers.account("ola"), "Hooks")
-    open_mail(desk, mailbox, mail_servers.account("rex"), "Thimbles")
-    page.route("**/channel", lambda route: delayed.update(copies=route))
-    desk.box.fill("It is.")
+    desk.box.fill("First")
     page.locator("#letter-cc").fill("tom@mail.example")
-    page.keyboard.press("Control+Enter")
-    desk.select("Hooks")
-    wait_until(lambda: page.title() and delayed, "the copies", state=str)
-    delayed["copies"].continue_()
-    expect(page.locator(".toast", has_text="Not sent yet")).to_be_visible()
+    desk.hold_letter()
+    desk.box.fill("Second")
+    page.get_by_role("button", name="Remove tom@mail.example").click()
+    desk.log.get_by_role("button", name="Undo").click()
+    expect(desk.box).to_have_value("First")
+    expect(page.get_by_role("button", name="Remove tom@mail.example")).to_be_visible()
+    page.locator("#field-notice-action").click()
+    expect(desk.box).to_have_value("Second")
+    desk.hold_letter()
+    expect(desk.log.locator(".held")).not_to_contain_text("tom@")
+
+    page.locator("#mail-new").click()
+    desk.box.fill("Dear Ann,")
+    page.locator("#mail-new").click()
+    expect(desk.box).to_be_empty()
+
+
+def test_a_forward_includes_what_it_left_out_on_request(desk, mailbox, mail_servers):
+    page = desk.page
+    mill = mail_servers.account("mill")
+    text = "It is torn.\n\nOn Monday, Bo <bo@mail.example> wrote:\n> Order 4711"
+    rex = mail_servers.account("rex")
+    mailbox.put(rex.compose(mailbox.address, text, subject="Re: Net", files={"a.txt": b"1"}))
+    desk.select("Net")
+    expect(page.locator("#letter-customer")).to_be_enabled()
+    page.locator(".letter-menu").click()
+    page.get_by_role("menuitem", name="Forward…").click()
+    page.locator("#letter-to").fill(mill.address)
+    for name in ("Remove a.txt", "Add a.txt", "Add Quoted text", "Remove the signature"):
+        page.get_by_role("button", name=name).click()
+    expect(page.locator("#letter-omitted")).to_be_hidden()
+    desk.send_letter()
+    sent, files = read(mill.await_mails(1)[0])
+    assert files == ["a.txt"]
+    assert "Order 4711" in sent
+    assert "4 Mill Lane" not in sent
 
 
 def test_a_forward_to_our_own_address_is_explained(windows, desk, mailbox, mail_servers):
-    windows.expected_error = re.compile("status of 400 .*/api/letters")
+    windows.expected_error = re.compile("status of 400 .*/send")
     page = desk.page
     mailbox.put(mail_servers.account("ida").compose(mailbox.address, "It leaks.", subject="Flask"))
     desk.select("Flask")
@@ -367,7 +390,7 @@ def test_send_waits_for_the_mail_that_names_another_customer(desk, mailbox, mail
 def test_done_waits_for_the_answer_that_is_being_sent(desk, mailbox, mail_servers):
     page = desk.page
     open_mail(desk, mailbox, mail_servers.account("uma"), "Bobbins")
-    release = hold(page, "**/api/letters")
+    release = hold(page, SEND)
     desk.box.fill("It is.")
     desk.box.press("Control+Enter")
     expect(desk.box).not_to_be_editable()

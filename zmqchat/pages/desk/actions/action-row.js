@@ -50,6 +50,7 @@ import { maySendToSender } from "../writing/notice.js";
 import { maySendOnRoute, watchRoute } from "../writing/route-guard.js";
 import { getScheduled } from "../writing/scheduled-list.js";
 import { openSendLaterPanel } from "../writing/send-later-panel.js";
+import { isSeparate } from "../letters/open-letter.js";
 
 const button = (/** @type {string} */ id) => byId(id, HTMLButtonElement);
 const [assignButton, snoozeButton, done, take, wait, urgent, more] = [
@@ -133,14 +134,15 @@ function watchComposer() {
   chat.composer.hooks = {
     maySend: () => {
       if (actionPause.blocksSending) return false;
-      if (chat.borrower) return internalText.maySend();
+      if (isSeparate()) return internalText.maySend();
       if (lacksRecipient()) {
         answerSomebodyElse();
         return false;
       }
       const colleague = typingTracker.get(chat.name).find(({ user, typing }) => typing && user !== chat.name);
-      const isAllowed =
-        internalText.maySend() && answerGuard.maySend(chat.name, colleague?.displayName) && maySendOnRoute() && maySendToSender();
+      // For a letter, the node decides whether a colleague was first.
+      const isFirst = () => chat.composer.letter !== null || answerGuard.maySend(chat.name, colleague?.displayName);
+      const isAllowed = internalText.maySend() && isFirst() && maySendOnRoute() && maySendToSender();
       if (isAllowed) search.close(); // search results would hide the queue
       return isAllowed;
     },
@@ -149,7 +151,7 @@ function watchComposer() {
       watchRoute();
       enableSending();
       answerChanged.emit();
-      if (chat.borrower) return;
+      if (isSeparate()) return;
       if (hadContent && !chat.composer.hasContent) answerGuard.reset(chat.name);
       hadContent = chat.composer.hasContent;
     },
@@ -157,7 +159,7 @@ function watchComposer() {
 }
 
 function enableSending() {
-  const isAnswer = chat.borrower === null;
+  const isAnswer = !isSeparate();
   const canSend = chat.composer.hasContent && (!isAnswer || getObstacle(getDraftChannel()) === null || lacksRecipient());
   button("send").disabled = sendMore.disabled = !canSend;
   sendDone.disabled = !canSend || !isAnswer;

@@ -12,7 +12,7 @@ import { byId } from "../../ui/dom.js";
 import { currentLanguage, t } from "../../ui/i18n.js";
 import { actionPause, chat, noteForm } from "../components.js";
 import { answerChanged, conversationErased } from "../state/signals.js";
-import { expand, letters } from "../writing/letter/open-letter.js";
+import { expand, getOpenLetter, isSeparate } from "../letters/open-letter.js";
 import {
   addDraft,
   addSummary,
@@ -34,7 +34,7 @@ export const summaries = new Map();
 
 conversationErased.subscribe((name) => void summaries.delete(name));
 answerChanged.subscribe(() => {
-  if (translating.notice && (chat.borrower || field.value.trim() === "")) translating.cancel();
+  if (translating.notice && (isSeparate() || field.value.trim() === "")) translating.cancel();
 });
 
 /** Return the language to translate into; undefined lets the model name it. */
@@ -158,7 +158,7 @@ function makeOffer(task, text, [label, run]) {
 
 function describeFields() {
   const { text: note, mode } = noteForm;
-  return JSON.stringify([field.value, field.readOnly, chat.borrower?.key, note, mode.isOn]);
+  return JSON.stringify([field.value, field.readOnly, isSeparate(), note, mode.isOn]);
 }
 
 /** @returns {Answer} */
@@ -170,7 +170,7 @@ function readAnswer() {
 /** @param {Answer} answer */
 export function showAnswer({ text, origin }) {
   noteForm.mode.show(false);
-  expand(letters.openKey !== null);
+  expand(getOpenLetter() !== null);
   chat.composer.origin = origin;
   chat.composer.replaceText(text);
 }

@@ -7,6 +7,7 @@ import { t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
 import { chat, isReadOnly, renderers } from "../components.js";
+import { isSeparate } from "../letters/open-letter.js";
 import { answerChanged, conversationOpened, letterChanged, noteChanged } from "../state/signals.js";
 import { draftAnswer, getAnswerLanguage, summarise, translateAnswer } from "./actions.js";
 import { showAssistNotice } from "./notice.js";
@@ -65,7 +66,7 @@ export function activateAssist() {
 }
 
 function show() {
-  opener.hidden = !getConnected("assist") || isReadOnly || chat.borrower !== null;
+  opener.hidden = !getConnected("assist") || isReadOnly || isSeparate();
   opener.disabled = field.readOnly;
   showAssistNotice();
 }

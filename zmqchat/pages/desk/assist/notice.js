@@ -12,6 +12,7 @@ import { byId, icon, make, setText, truncate } from "../../ui/dom.js";
 import { currentLanguage, formatList, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { chat, noteForm } from "../components.js";
+import { isSeparate } from "../letters/open-letter.js";
 import { chooseAnswerLanguage, showAnswer, summaries, translateAnswer, undo } from "./actions.js";
 import { findRanges, getChange, getDeletedTranslation, listUnsupported } from "./changes.js";
 import { openSource } from "./panels.js";
@@ -45,7 +46,7 @@ export function showAssistNotice() {
 
 /** @returns {AssistNotice | null} */
 function findNotice() {
-  if (chat.name === null || chat.borrower || field.readOnly) return null;
+  if (chat.name === null || isSeparate() || field.readOnly) return null;
   const progress = getProgress();
   const output = noteForm.mode.isOn ? summaries.get(chat.name) : getChange(chat.composer);
   if (!output) return progress ?? offerOriginal();

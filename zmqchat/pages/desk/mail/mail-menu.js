@@ -10,7 +10,7 @@ import { t } from "../../ui/i18n.js";
 import { account, chat, isReadOnly, panes, renderWithThread } from "../components.js";
 import { getChannelHint } from "../conversation/channels.js";
 import { SetAside } from "../set-aside/set-aside.js";
-import { writeMail } from "../writing/letter/open-letter.js";
+import { resumeMail, writeMail } from "../letters/open-letter.js";
 
 const opener = byId("mail-new", HTMLButtonElement);
 /** @type {SetAside | null} */
@@ -37,7 +37,7 @@ export function activateMailMenu() {
   // A shop without a mailbox makes no request. One that adds its first is noticed by its first mail.
   let usesMail = opener.dataset.mailboxes === "yes";
   const wasWriting = history.state?.pane === "chat" && chat.name === null && panes.setAside === null;
-  if (usesMail && wasWriting && !isReadOnly) writeMail(); // after a reload
+  if (usesMail && wasWriting && !isReadOnly) resumeMail();
   observers.push({
     onEvent: ({ key, data }) => {
       const isMail = () => key === KEY.SET_ASIDE || (key === KEY.MESSAGE && getChannelHint(data) === "email");

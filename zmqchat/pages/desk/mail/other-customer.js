@@ -15,8 +15,8 @@ import { whileSaving } from "../../ui/readiness.js";
 import { showError } from "../../ui/toasts.js";
 import { catchUp, chat, delivery, isReadOnly } from "../components.js";
 import { usesMail } from "../conversation/channels.js";
-import { carryAnswer, fetchRestored } from "../writing/letter/carry.js";
-import { forwardMail } from "../writing/letter/open-letter.js";
+import { carryAnswer, fetchFiles } from "../letters/carry.js";
+import { forwardMail } from "../letters/open-letter.js";
 import { canWriteMail } from "./mail-menu.js";
 import { getDraftMail, getEnvelopes } from "./threads.js";
 
@@ -52,9 +52,9 @@ export function listMailActions(seq) {
 export async function answerSomebodyElse(mail = getDraftMail()) {
   if (!mail || !canRedirect(mail)) return showError(t("route.no_recipient"));
   const source = chat.name ?? "";
-  let restored = /** @type {File[]} */ ([]);
+  let files = /** @type {File[]} */ ([]);
   const dialog = makeDialog(mail, async (body) => {
-    restored = await fetchRestored();
+    files = await fetchFiles();
     if (!dialog.open) return null;
     return api.changes.send("/api/conversations/{user}/mails/{mail}/redirect", {
       params: { user: source, mail: mail.id },
@@ -65,7 +65,7 @@ export async function answerSomebodyElse(mail = getDraftMail()) {
   const conversation = await openDialog(dialog);
   if (!conversation || chat.name !== source) return;
   catchUp([conversation]);
-  carryAnswer(conversation, restored);
+  carryAnswer(conversation, files);
 }
 
 /**

@@ -3,7 +3,7 @@
 import { formatList, isolate, t } from "../../ui/i18n.js";
 import { chat, currentSubject, delivery, isReadOnly, renderWithThread } from "../components.js";
 import { getCustomerChannel, joinParts, usesMessenger } from "../conversation/channels.js";
-import { listHeldAnswers } from "../writing/letter/open-letter.js";
+import { listHeldAnswers } from "../letters/held.js";
 import { Envelopes } from "./envelopes.js";
 import { hasMailbox } from "./mail-menu.js";
 
@@ -73,7 +73,7 @@ function listUnanswered() {
 /** Return a thread that neither the draft nor an unsent message answers. */
 export function findForgotten(hasDraft = chat.composer.hasContent) {
   const answered = chat.unsent.filter(({ refusal }) => !refusal).map(({ replyRoute }) => replyRoute);
-  answered.push(...listHeldAnswers(chat.name).map(({ letter }) => letter?.replyRoute));
+  answered.push(...listHeldAnswers(chat.name).map(({ letter }) => letter?.replyRoute ?? undefined));
   if (hasDraft || chat.replyBar.seq) answered.push(getReplyRoute());
   return listUnanswered().find(({ parts }) => !parts.some(({ replyRoute }) => answered.includes(replyRoute)));
 }

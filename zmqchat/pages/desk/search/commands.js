@@ -59,7 +59,7 @@ import { showFiltered } from "../lists/filter.js";
 import { canWriteMail, getSetAside } from "../mail/mail-menu.js";
 import { activateShortcuts } from "../shortcuts.js";
 import { labels } from "../state/label-directory.js";
-import { writeMail } from "../writing/letter/open-letter.js";
+import { writeMail } from "../letters/open-letter.js";
 import { forwardLatest, canForward } from "../mail/other-customer.js";
 import { CommandResults } from "./command-results.js";
 

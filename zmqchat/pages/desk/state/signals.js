@@ -41,7 +41,10 @@ export const answerChanged = new Signal();
 /** @type {Signal<void>} The unsaved note was edited, shown or hidden. */
 export const noteChanged = new Signal();
 
-/** @type {Signal<void>} The e-mail in the message field has changed. */
+/** @type {Signal<string>} The editor should draw the letter with this id. */
+export const letterWanted = new Signal();
+
+/** @type {Signal<void>} The editor has drawn or closed a letter. */
 export const letterChanged = new Signal();
 
 /** @type {Signal<Promise<void>>} A listener has sent a request, whose errors need reporting. */

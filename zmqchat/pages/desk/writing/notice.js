@@ -14,6 +14,7 @@ import {
   chat,
   currentCase,
   isReadOnly,
+  listLetterDrafts,
   navigation,
   person,
   roster,
@@ -24,8 +25,7 @@ import { answerSomebodyElse, canRedirect } from "../mail/other-customer.js";
 import { findForgotten, getDraftChannel, getDraftMail, lacksRecipient } from "../mail/threads.js";
 import { listOthers } from "../persons/others.js";
 import { isUnanswered } from "../state/queue.js";
-import { readDraft } from "./letter/drafts.js";
-import { openDraft } from "./letter/open-letter.js";
+import { getOpenLetter, isSeparate, openLetter } from "../letters/open-letter.js";
 
 const JUST_SENT_MS = 60 * 60_000;
 const MAX_SUBJECT_CHARS = 80;
@@ -58,7 +58,7 @@ export function showNotice() {
 /** @returns {Notice | null} */
 function findNotice() {
   if (chat.name === null || isReadOnly) return null;
-  if (chat.borrower) return { text: t("letter.separate", { name: names.get(chat.name) }) };
+  if (isSeparate()) return { text: t("letter.separate", { name: names.get(chat.name) }) };
   if (getObstacle(getDraftChannel()) && !lacksRecipient()) return null; // the composer explains it
   const email = person.unprovenAddress;
   if (email) return { text: t("route.unproven", { email }), isWarning: true };
@@ -67,6 +67,7 @@ function findNotice() {
     nameForward() ??
     suggestCustomer() ??
     (lacksRecipient() ? { text: t("route.no_recipient"), isWarning: true } : null) ??
+    nameOtherDraft() ??
     nameWaitingThread() ??
     nameOtherMail() ??
     nameNewerMessage()
@@ -88,11 +89,21 @@ function suggestCustomer() {
 }
 
 export function nameForward() {
-  const key = `forward/${chat.name}`;
-  const { forward, forwardSeq } = readDraft(key);
-  if (getDraftChannel() === null || !(forward || forwardSeq)) return null;
+  const forward = listLetterDrafts(chat.name ?? "").find(
+    ({ content }) => content.kind === "forward",
+  );
+  if (!forward) return null;
   const text = t("letter.unsent_forward");
-  return { text, isWarning: true, label: t("others.open"), run: () => openDraft(key) };
+  return { text, isWarning: true, label: t("others.open"), run: () => openLetter(forward.id) };
+}
+
+/** "Open" leads through the conversation's drafts in turn. */
+function nameOtherDraft() {
+  const ids = listLetterDrafts(chat.name ?? "").map(({ id }) => id);
+  const openId = getOpenLetter()?.id ?? "";
+  const next = ids[ids.indexOf(openId) + 1] ?? ids[0];
+  if (!next || next === openId) return null;
+  return { text: t("letter.other_draft"), label: t("others.open"), run: () => openLetter(next) };
 }
 
 /** Explain why a conversation with several threads will still wait after this answer. */

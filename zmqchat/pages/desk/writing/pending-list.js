@@ -11,8 +11,7 @@ import { t, watchLanguage } from "../../ui/i18n.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { chat, noteForm, render, renderers } from "../components.js";
 import { joinParts } from "../conversation/channels.js";
-import { restoreLetter } from "./letter/held.js";
-import { returnToAnswer } from "./letter/open-letter.js";
+import { isSeparate } from "../letters/open-letter.js";
 
 const QUICK_MS = 300; // a request that ends sooner shows no row
 
@@ -39,25 +38,22 @@ export function activatePendingList() {
 export function restoreIfFree(clientId) {
   const text = noteForm.pending.stored.find(clientId);
   if (!text?.isReturned) return;
-  const isFree = isListed(text) && !chat.borrower && chat.composer.text.trim() === "";
-  if (isFree || text.message.letter) edit(text);
+  const isFree = isListed(text) && !isSeparate() && chat.composer.text.trim() === "";
+  if (isFree) edit(text);
 }
 
-/** @param {PendingText} text a new e-mail is listed while no conversation is open */
-function isListed({ conversation, message }) {
-  return chat.name === (message.letter?.kind === "new" ? null : conversation);
+/** @param {PendingText} text */
+function isListed({ conversation }) {
+  return chat.name === conversation;
 }
 
 /** @param {PendingText} text it changes places with the text in its field */
-async function edit(text) {
+function edit(text) {
   if (text.kind === "note") return noteForm.edit(text);
   const message = /** @type {ScheduledMessage} */ (text.message);
-  if (message.letter) await restoreLetter(message);
-  else {
-    if (chat.borrower) returnToAnswer();
-    setDraftAside(text.conversation);
-    chat.restoreDraft(text.conversation, message);
-  }
+  if (chat.composer.letter) chat.showDraft(); // the letter stays a draft of its own
+  setDraftAside(text.conversation);
+  chat.restoreDraft(text.conversation, message);
   noteForm.pending.remove(message.clientId);
 }
 

@@ -16,23 +16,24 @@ import { bareSubject } from "../mail/headers.js";
 import { getDraftChannel } from "../mail/threads.js";
 import { countParts, getObstacle, takesFileType } from "../conversation/allowance.js";
 import { describeObstacle } from "../conversation/allowance-line.js";
+import { getOpenLetter, isSeparate } from "../letters/open-letter.js";
 
 const notice = byId("route-changed", HTMLElement);
 /** @type {Map<string | null, string>} the route that each conversation's draft was written for */
 const draftRoutes = new Map();
 /** @type {string | null} the conversation whose draft was blocked */
 let blocked = null;
-/** @type {{name: string | null, copies: string[], parts: ReturnType<typeof listParts>} | null} what the agent knows */
+/** @type {{name: string | null, copies: string[], chosen: string[], parts: ReturnType<typeof listParts>} | null} what the agent knows */
 let seen = null;
 
 /** Call this when the draft or the route may have changed. */
 export function watchRoute() {
-  const { name, composer, borrower } = chat;
-  if (borrower) return;
+  const { name, composer } = chat;
+  if (isSeparate()) return;
   const route = currentRoute();
   if (route === null) seen = null;
   else if (seen?.name === name) seen.copies = seen.copies.filter((one) => listCopies().includes(one));
-  else seen = { name, copies: listCopies(), parts: listParts() };
+  else seen = { name, copies: listCopies(), chosen: [], parts: listParts() };
   if (blocked !== name || !composer.hasContent) blocked = null;
   // While a conversation opens, the field is empty before it gets its draft.
   if (!composer.hasContent && route !== null) draftRoutes.delete(name);
@@ -53,6 +54,23 @@ export function acceptRoute(conversation, copies = listCopies()) {
   watchRoute();
 }
 
+/** The agent has chosen the letter's Cc, which her next answers inherit. */
+export function acceptCopies() {
+  if (seen) seen.chosen = listCopies();
+  acceptRoute(chat.name);
+}
+
+/** @param {string[]} copies those of another draft, which replaces the open one */
+export function forgetRoute(copies) {
+  draftRoutes.delete(chat.name);
+  seen?.chosen.push(...copies);
+}
+
+/** The open draft was written for other recipients, perhaps before a reload. */
+export function warnOfRoute() {
+  draftRoutes.set(chat.name, "earlier");
+}
+
 /** @param {number} seq the quoted message; copies that were added meanwhile still need a warning */
 export function acceptQuote(seq) {
   const known = seen?.parts.find(({ seqs }) => seqs.includes(seq))?.copies ?? [];
@@ -60,7 +78,7 @@ export function acceptQuote(seq) {
 }
 
 export function maySendOnRoute() {
-  if (chat.borrower) return true; // the agent has typed its recipients
+  if (isSeparate()) return true; // the agent has typed its recipients
   if (usesMessenger(chat.name)) return fitsChannel(); // its recipient never changes
   const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel();
   if (seen) seen.parts = listParts();
@@ -80,12 +98,14 @@ function mayUseChannel() {
 function currentRoute() {
   if (!delivery.isLoaded(chat.name)) return null;
   const channel = getDraftChannel();
-  return channel?.active ? [channel.kind, bareSubject(channel.subject), channel.to, ...[...channel.copies].sort()].join("\n") : "";
+  return channel?.active ? [channel.kind, bareSubject(channel.subject), channel.to, ...[...listCopies()].sort()].join("\n") : "";
 }
 
 function listCopies() {
   const channel = getDraftChannel();
-  return channel?.active ? channel.copies : [];
+  if (!channel?.active) return [];
+  const content = getOpenLetter()?.content;
+  return content?.to && content.replyRoute === channel.replyRoute ? content.cc : channel.copies;
 }
 
 function listParts() {
@@ -93,7 +113,7 @@ function listParts() {
 }
 
 function hasChanged() {
-  if (seen?.name === chat.name && listCopies().some((one) => !seen?.copies.includes(one))) return true;
+  if (seen?.name === chat.name && listCopies().some((one) => !seen?.copies.includes(one) && !seen?.chosen.includes(one))) return true;
   const route = currentRoute();
   return route !== null && (draftRoutes.get(chat.name) ?? route) !== route;
 }

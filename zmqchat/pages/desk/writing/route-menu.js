@@ -12,17 +12,17 @@ import { byId, icon, make, replaceElement, setText } from "../../ui/dom.js";
 import { formatList, isolate, t } from "../../ui/i18n.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
 import { showError } from "../../ui/toasts.js";
-import { chat, delivery, details, person, presence, renderers, renderWithThread } from "../components.js";
+import { chat, delivery, details, person, presence, renderers } from "../components.js";
 import { getCustomerChannel, isUnproven, joinParts } from "../conversation/channels.js";
 import { listDuplicateCopies } from "../conversation/one-history.js";
 import { canWriteMail } from "../mail/mail-menu.js";
 import { getDraftChannel, lacksRecipient } from "../mail/threads.js";
 import { getObstacle } from "../conversation/allowance.js";
-import { MAX_COPIES } from "./letter/address-field.js";
-import { carryAnswer, fetchRestored } from "./letter/carry.js";
-import { returnToAnswer, writeMail } from "./letter/open-letter.js";
+import { MAX_COPIES } from "../letters/address-field.js";
+import { carryAnswer, fetchFiles } from "../letters/carry.js";
+import { updateEditor, writeMail } from "../letters/open-letter.js";
 import { showNotice } from "./notice.js";
-import { acceptQuote, acceptRoute, watchRoute } from "./route-guard.js";
+import { acceptRoute, watchRoute } from "./route-guard.js";
 import { offerTemplate } from "./template-offer.js";
 
 const opener = byId("route", HTMLButtonElement);
@@ -35,12 +35,6 @@ export function activateRouteMenu() {
     list.replaceChildren(...makeItems());
   });
   renderers.push(render, showNotice, watchRoute, () => conversation !== chat.name && menu.element.open && menu.close());
-  chat.replyBar.onChanged = () => {
-    if (chat.replyBar.seq) returnToAnswer();
-    if (getDraftChannel() === null) return;
-    if (chat.replyBar.seq) acceptQuote(chat.replyBar.seq); // but a quote is easily removed by mistake
-    renderWithThread();
-  };
 }
 
 /**
@@ -138,16 +132,17 @@ function makeChoice(kind, detail, isChosen, action) {
 
 /**
  * @param {string} conversation
- * @param {{active?: boolean, copies?: string[], replyRoute?: number}} change
+ * @param {{active: boolean}} change
  */
-export async function changeRoute(conversation, change) {
+async function changeRoute(conversation, change) {
   await delivery.changeChannel(conversation, change);
-  acceptRoute(conversation, change.copies?.map((address) => address.toLowerCase()));
+  updateEditor();
+  acceptRoute(conversation);
 }
 
 /** @param {string} conversation a linked one, which takes over the draft */
 async function answerIn(conversation) {
   const source = chat.name;
-  const restored = await fetchRestored().catch((error) => void showError(describeError(error)));
-  if (restored && chat.name === source) carryAnswer(conversation, restored);
+  const files = await fetchFiles().catch((error) => void showError(describeError(error)));
+  if (files && chat.name === source) carryAnswer(conversation, files);
 }

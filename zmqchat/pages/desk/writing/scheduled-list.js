@@ -2,7 +2,7 @@
  * Lists the agent's scheduled messages for the open conversation, above the composer. E-mails that
  * are held for "Undo" are scheduled messages too, but appear in the thread.
  *
- * @typedef {import("./letter/drafts.js").LetterDraft & {kind: string, later: boolean, replyRoute?: number}} Letter
+ * @typedef {import("../letters/state/content.js").LetterContent & {later: boolean}} Letter
  * @typedef {{clientId: string, receiver: string, msg: string, dueAt: string,
  *   replyTo?: number | null, formatted?: boolean, generated?: boolean,
  *   answeredByColleague?: boolean, customerWroteSince?: boolean, letter?: Letter}} ScheduledMessage
@@ -22,8 +22,8 @@ import { plainText } from "../../chat/formatting/parse.js";
 import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
-import { describeLetter, makeHeldRow, offerUndo } from "./letter/held.js";
-import { letters } from "./letter/open-letter.js";
+import { describeLetter, isUndoing, listHeldLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
+import { letterStore } from "../letters/state/desk-store.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
 
@@ -69,9 +69,10 @@ class ScheduledList {
     byId("scheduled", HTMLElement).before(this.#loadState);
     activatePendingList();
     this.#followPendingTexts();
+    this.#followLetters();
     rowSources.push(() => {
       const held = this.#pending.filter((one) => isHeld(one) && one.receiver === chat.name);
-      return held.map((one) => makeHeldRow(one, (id) => this.cancel(id)));
+      return held.map((one) => makeHeldRow(one));
     });
     renderers.push(() => this.#render());
     watchLanguage(() => this.#render());
@@ -99,6 +100,27 @@ class ScheduledList {
       if (before.some((clientId) => !running.includes(clientId))) this.reload();
       this.#render();
     });
+  }
+
+  /** Reload when a letter is held, taken back, or has left. */
+  #followLetters() {
+    letterStore.onNotice(({ kind, id }) => (kind === "undone" || kind === "moved") && this.#remove(id));
+    let known = "";
+    letterStore.onChange(() => {
+      const held = letterStore.list().filter(({ status }) => status === "held" || status === "undoing");
+      const current = held.map(({ id, status }) => `${id} ${status}`).join();
+      if (current === known) return;
+      known = current;
+      this.reload();
+      this.#onChanged();
+    });
+  }
+
+  /** @param {string} clientId of a letter that is a draft again, and may return under the same id */
+  #remove(clientId) {
+    this.#overtaken.delete(clientId);
+    const others = this.#messages.data?.filter((one) => one.clientId !== clientId);
+    if (others && others.length !== this.#messages.data?.length) this.#messages.set("", others);
   }
 
   reload() {
@@ -138,12 +160,10 @@ class ScheduledList {
   /** @param {string} clientId return whether its author has the text back */
   async cancel(clientId) {
     const message = this.#pending.find((one) => one.clientId === clientId);
-    if (!message) {
-      showError(t("letter.too_late"));
-      return false;
-    }
+    if (!message) return false;
+    if (message.letter) return (await undoLetter(clientId)) !== null;
     const { response, refusal } = await noteForm.pending.submit({ kind: "cancel", conversation: message.receiver, message });
-    if (refusal) showError(message.letter && refusal.code === "delivered" ? t("letter.too_late") : describeError(refusal));
+    if (refusal) showError(describeError(refusal));
     if (!response) return false;
     this.#cancelled.add(clientId);
     this.#markFinished(clientId);
@@ -181,7 +201,11 @@ class ScheduledList {
   }
 
   get #pending() {
-    return (this.#messages.data ?? [])
+    // The store learns of a letter's state first.
+    const isCurrent = (/** @type {ScheduledMessage} */ { clientId }) =>
+      ["held", "undoing", undefined].includes(letterStore.get(clientId)?.status);
+    const all = [...listHeldLetters(), ...(this.#messages.data ?? []).filter(isCurrent)];
+    return [...new Map(all.map((one) => [one.clientId, one])).values()]
       .filter(({ clientId }) => !this.#finished.has(clientId))
       .filter(({ dueAt, answeredByColleague }) => dueAt || answeredByColleague) // not those that programs hold
       .sort((left, right) => (Date.parse(left.dueAt) || 0) - (Date.parse(right.dueAt) || 0));
@@ -189,7 +213,8 @@ class ScheduledList {
 
   #onChanged() {
     const answers = this.#pending.filter(isAnswer).filter(({ clientId, dueAt }) => dueAt && !this.#overtaken.has(clientId));
-    letters.heldAnswers = answers.filter(isHeld);
+    scheduled.all = this.#pending;
+    scheduled.heldAnswers = answers.filter(isHeld);
     answers.reverse(); // the map keeps each customer's earliest time
     lists.setScheduled(new Map(answers.map(({ receiver, dueAt }) => [receiver, dueAt])));
     if (delivery.getChannel(chat.name)) reportErrors(delivery.reload(chat.name));
@@ -203,7 +228,7 @@ class ScheduledList {
     const settled = here.filter(({ clientId }) => !noteForm.pending.stored.find(clientId));
     this.#rows.show(settled.filter((one) => !isHeld(one) || chat.name === null));
     showLoadState(this.#loadState, this.#messages.error ? this.#messages : LOADED, t("schedule.list"));
-    offerUndo(this.#pending.filter(isHeld), (id) => this.cancel(id));
+    offerUndo(this.#pending.filter(isHeld));
   }
 
   /** @param {ScheduledMessage} message */
@@ -244,7 +269,8 @@ function updateRow(row, message) {
   const { clientId, dueAt, letter } = message;
   const route = (!letter?.bcc.length && describeScheduledRoute(clientId)) || describeLetter(message);
   const [time, deliver, cancel] = /** @type {HTMLElement[]} */ ([...row.querySelectorAll("strong, button")]);
-  setText(time, joinParts(dueAt ? dueText(dueAt) : t("schedule.held"), route));
+  const due = dueAt ? dueText(dueAt) : t("schedule.held");
+  setText(time, joinParts(isUndoing(clientId) ? t("pending.cancelling") : due, route));
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
 }

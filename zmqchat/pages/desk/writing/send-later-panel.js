@@ -12,8 +12,8 @@ import { chat } from "../components.js";
 import { TimePicker } from "../actions/time-picker.js";
 import { hasFormatting } from "../../chat/formatting/parse.js";
 import { takeReplyRoute } from "../mail/threads.js";
-import { letters } from "./letter/open-letter.js";
-import { checkLetter, postLetter } from "./letter/sending.js";
+import { getOpenLetter, isSeparate } from "../letters/open-letter.js";
+import { checkLetter, submitLetter } from "../letters/sending.js";
 import { maySendOnRoute } from "./route-guard.js";
 import { getScheduled } from "./scheduled-list.js";
 
@@ -22,10 +22,12 @@ const MAX_DELAY_MS = 365 * 24 * 3_600_000;
 /** @param {HTMLElement} anchor */
 export async function openSendLaterPanel(anchor) {
   if (chat.composer.letter && !(await checkLetter())) return;
-  if (chat.composer.hasFiles && !chat.composer.letter) return showError(t("schedule.no_files"));
+  if (chat.composer.hasFiles) return showError(t("schedule.no_files"));
   if (!chat.composer.hasContent) return showError(t("schedule.empty"));
   if (!chat.composer.hooks.maySend()) return;
-  const [schedule, name, key] = [makeScheduler(), chat.name, letters.openKey];
+  const { name } = chat;
+  const letter = getOpenLetter();
+  const schedule = letter ? scheduleLetter : makeScheduler();
   const title = t("schedule.title");
   /** @type {TimePicker} */
   const picker = new TimePicker({
@@ -43,7 +45,7 @@ export async function openSendLaterPanel(anchor) {
     hint: t("schedule.hint"),
     getFields: () => {
       // The browser's "Back" or a notification can put another draft into the field.
-      const isReplaced = key !== letters.openKey && (key !== null || name === chat.name);
+      const isReplaced = letter?.id !== getOpenLetter()?.id && (letter !== null || name === chat.name);
       if (!maySendOnRoute() || isReplaced) {
         panel.showError(t("route.check"));
         return null;
@@ -61,6 +63,11 @@ export async function openSendLaterPanel(anchor) {
   setText(panel.button, t("schedule.confirm"));
 }
 
+/** @param {number} deliverAt */
+async function scheduleLetter(deliverAt) {
+  submitLetter({ deliverAt, holdIfAnswered: !isSeparate() }); // the editor shows the progress
+}
+
 /** Return a function that schedules the current draft. Calling it again creates no duplicate. */
 function makeScheduler() {
   const { composer, replyBar } = chat;
@@ -70,7 +77,6 @@ function makeScheduler() {
   const message = { msg, sender: desk, receiver, clientId: newClientId(), replyTo: replyBar.seq };
   const flags = { formatted: hasFormatting(msg), generated: composer.origin?.generated };
   return async (/** @type {number} */ deliverAt) => {
-    if (chat.name === receiver && composer.letter) return void (await postLetter({ deliverAt, holdIfAnswered: !chat.borrower }));
     const body = { ...message, ...flags, deliverAt, holdIfAnswered: true, replyRoute: takeReplyRoute() };
     getScheduled().add(body);
     if (chat.name !== receiver || composer.text !== text) return;

@@ -1,13 +1,13 @@
 /** A row of recipients. Typed or pasted addresses become buttons, which remove them again. */
 
-import { api } from "../../../chat/session.js";
-import { rethrowUnexpected } from "../../../client/rest.js";
-import { button, setAriaLabel } from "../../../shell/forms/parts.js";
-import { byId, icon, make, replaceElement } from "../../../ui/dom.js";
-import { t } from "../../../ui/i18n.js";
+import { api } from "../../chat/session.js";
+import { rethrowUnexpected } from "../../client/rest.js";
+import { button, setAriaLabel } from "../../shell/forms/parts.js";
+import { byId, icon, make, replaceElement } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
 
 export const MAX_COPIES = 10;
-const ADDRESS = /^[^\s@<>,;"]+@[^\s@<>,;"]+\.[^\s@<>,;".]+$/;
+export const ADDRESS = /^[^\s@<>,;"]+@[^\s@<>,;"]+\.[^\s@<>,;".]+$/;
 // As mail programs copy it: Ann <ann@shop.example>, or "Berg, Ann" <ann@shop.example>
 const WITH_NAME = /(?:"[^"]*"\s*|(?:^|[,;])[^@<>;"]*)<([^<>]*)>/g;
 

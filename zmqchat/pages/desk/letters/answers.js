@@ -1,0 +1,84 @@
+/**
+ * Finds or begins the open conversation's answer, and addresses it.
+ *
+ * @typedef {import("./state/entry.js").Letter} Letter
+ */
+
+import { chat } from "../components.js";
+import { warnOfRoute } from "../writing/route-guard.js";
+import { getSession } from "./sessions.js";
+import { isSame } from "./state/content.js";
+import { letterStore } from "./state/desk-store.js";
+
+/** @type {Map<string | null, string>} the answer that this tab last showed, by conversation */
+const lastShown = new Map();
+
+/** @param {Letter} answer */
+export function rememberAnswer({ id, content }) {
+  lastShown.set(content.conversation, id);
+}
+
+/**
+ * @param {string | null} conversation
+ * @param {Letter["status"]} status
+ */
+function findNewest(conversation, status) {
+  const answers = letterStore
+    .list()
+    .filter(({ content }) => content.kind === "answer" && content.conversation === conversation);
+  return answers.filter((one) => one.status === status).at(-1);
+}
+
+/**
+ * @param {string} conversation
+ * @param {boolean} mayBeBlank
+ */
+export function findAnswer(conversation, mayBeBlank) {
+  const remembered = letterStore.get(lastShown.get(conversation) ?? "");
+  const last =
+    remembered?.status !== "held" && remembered?.content.conversation === conversation
+      ? remembered
+      : null;
+  if (last && (last.status !== "blank" || getSession(last.id).uploads.length > 0)) return last;
+  return (
+    findNewest(conversation, "sending") ??
+    letterStore.findAnswer(conversation) ??
+    (mayBeBlank ? last : null)
+  );
+}
+
+/** @param {Partial<Letter["content"]>} [fields] */
+export function beginAnswer(fields = {}) {
+  // The route gets the Cc of a held answer only when that leaves.
+  const { to, cc, replyRoute } = findNewest(chat.name, "held")?.content ?? {};
+  const letter = letterStore.begin({
+    to,
+    cc,
+    replyRoute,
+    ...fields,
+    kind: "answer",
+    conversation: chat.name,
+  });
+  getSession(letter.id).hasDefaultQuote = letter.content.quote;
+  return letter;
+}
+
+/**
+ * Address an answer like the mail that it answers. Copies that the agent has added or removed stay so.
+ * @param {Letter} answer
+ * @param {import("../conversation/channels.js").Channel} channel
+ */
+export function followRoute({ id, content, status }, { to, copies, replyRoute, threads }) {
+  const session = getSession(id);
+  const answered = threads
+    .flatMap(({ parts }) => parts)
+    .find((one) => one.replyRoute === content.replyRoute);
+  const before = session.routeCopies ?? (content.to ? (answered?.copies ?? copies) : []);
+  const kept = content.cc.filter((one) => copies.includes(one) || !before.includes(one));
+  const added = copies.filter((one) => !before.includes(one));
+  const cc = [...new Set([...kept, ...added])];
+  session.routeCopies = copies;
+  letterStore.change(id, { to, cc, replyRoute }, { isDefault: true });
+  if (status !== "blank" && content.to && !isSame([to, cc], [content.to, content.cc]))
+    warnOfRoute();
+}

@@ -1,0 +1,98 @@
+/**
+ * Loads what the node adds to the open letter, so that the agent sees it before sending.
+ *
+ * @typedef {import("./state/content.js").LetterContent} LetterContent
+ * @typedef {ApiSchemas["LetterDefaults"]} LetterDefaults
+ */
+
+import { api } from "../../chat/session.js";
+import { nullIfNotFound } from "../../client/rest.js";
+import { Resource } from "../../net/resource.js";
+import { chat, delivery } from "../components.js";
+import { listMailboxes } from "../mail/mail-menu.js";
+import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
+import { isEditable, updateEditor } from "./open-letter.js";
+import { getSession } from "./sessions.js";
+import { letterStore } from "./state/desk-store.js";
+
+const resource = new Resource(load, () => updateEditor());
+
+/** @param {string} key the queries, as JSON */
+async function load(key) {
+  /** @type {Record<string, any>[]} */
+  const queries = JSON.parse(key);
+  const requests = queries.map((query) =>
+    nullIfNotFound(api.get("/api/letter-defaults", { query })),
+  );
+  return (await Promise.all(requests)).flatMap((response) => response?.data ?? []);
+}
+
+/**
+ * @param {import("./state/entry.js").Letter | null} letter the open one
+ * @returns {LetterDefaults[]} one per mailbox that can send it; empty until loaded
+ */
+export function followDefaults(letter) {
+  const queries = letter ? listQueries(letter.content) : [];
+  const key = queries.length > 0 ? JSON.stringify(queries) : null;
+  if (key !== resource.key) resource.open(key);
+  const loaded = resource.data ?? [];
+  if (letter && loaded.length > 0 && isEditable(letter) && getSession(letter.id).hasDefaultQuote)
+    letterStore.change(letter.id, { quote: loaded[0].startsQuoted }, { isDefault: true });
+  return loaded;
+}
+
+export function areDefaultsLoading() {
+  return resource.key !== null && resource.state === "loading";
+}
+
+/** @param {LetterContent} content of the open letter */
+export function getDefaults(content) {
+  return resource.data?.find(({ mailbox }) => mailbox === content.mailbox) ?? resource.data?.at(0);
+}
+
+/** @param {LetterContent} content return whether the quote and the subject are new to a recipient */
+export function hasNewReader(content) {
+  const defaults = getDefaults(content);
+  if (!defaults) return false;
+  const readers = defaults.readers ?? []; // Upgrade from 0.5: its nodes name none
+  return [content.to, ...content.cc, ...content.bcc].some(
+    (one) => one && !readers.includes(one.toLowerCase()),
+  );
+}
+
+/** @param {LetterContent} content list all files of the mail that it forwards */
+export function listForwardedFiles(content) {
+  if (content.kind !== "forward") return [];
+  return getDefaults(content)?.files ?? findForwarded(content)?.files ?? [];
+}
+
+/**
+ * Upgrade from 0.5: its nodes need the mail's first seq, and do not list its files.
+ * @param {LetterContent} content
+ */
+function findForwarded({ forward, forwardSeq }) {
+  const sent = delivery.findSent(forwardSeq ?? 0)?.seqs;
+  const messages = chat.messages.filter(
+    ({ seq }) => sent?.includes(seq) ?? getEnvelopes().find(seq)?.id === forward,
+  );
+  if (messages.length === 0) return undefined;
+  const mail = sent ? { seq: sent[0] } : getEnvelopes().find(messages[0].seq);
+  if (!mail || mail.seq < messages[0].seq) return undefined;
+  return { seq: mail.seq, files: messages.flatMap(({ file }) => file ?? []) };
+}
+
+/** @param {LetterContent} content */
+function listQueries(content) {
+  const { kind, conversation, forward, forwardSeq, replyRoute } = content;
+  if (kind === "new") return listMailboxes().map(({ id }) => ({ mailbox: id }));
+  if (kind === "answer") {
+    const channel = getDraftChannel();
+    return channel?.active && channel.status !== "off"
+      ? [{ conversation, replyRoute: replyRoute ?? undefined }]
+      : [];
+  }
+  if (api.changes.isUpgraded)
+    return [forward ? { conversation, forward } : { conversation, seq: forwardSeq }];
+  const seq = findForwarded(content)?.seq;
+  return seq ? [{ conversation, seq }] : [];
+}

@@ -1,0 +1,205 @@
+/**
+ * The letter editor. It shows one letter of the store, and writes every change back to it. Which
+ * one is decided here: a chosen letter, or else the open conversation's answer.
+ *
+ * @typedef {import("./state/entry.js").Letter} Letter
+ */
+
+import { toWellFormed } from "../../client/protocol.js";
+import { tabStorage } from "../../ui/browser/storage.js";
+import { byId } from "../../ui/dom.js";
+import {
+  actionPause,
+  chat,
+  closeConversation,
+  isReadOnly,
+  render,
+  renderWithThread,
+} from "../components.js";
+import { usesMail } from "../conversation/channels.js";
+import { getDraftChannel } from "../mail/threads.js";
+import { answerChanged, letterChanged, letterWanted } from "../state/signals.js";
+import { acceptQuote, forgetRoute } from "../writing/route-guard.js";
+import { beginAnswer, findAnswer, followRoute, rememberAnswer } from "./answers.js";
+import { moveToChat, takeFromChat } from "./carry.js";
+import { followDefaults } from "./defaults.js";
+import { addFiles } from "./files.js";
+import { activateFrame, showFrame } from "./frame.js";
+import { activateNotices } from "./notices.js";
+import {
+  changeLetter,
+  expand,
+  focusLetter,
+  getOpenLetter,
+  isEditable,
+  NEW_MAIL_KEY,
+  returnToAnswer,
+  updateEditor,
+} from "./open-letter.js";
+import { activateParts, resetParts, showParts } from "./parts.js";
+import { sendOpenLetter } from "./sending.js";
+import { activateSessions, getOrigin, getSession, moveSession, saveOrigin } from "./sessions.js";
+import { letterStore } from "./state/desk-store.js";
+
+/** @type {Letter | null} as it was last drawn */
+let shown = null;
+let isUpdating = false;
+
+export function activateEditor() {
+  activateSessions();
+  activateParts();
+  activateFrame();
+  activateNotices();
+  letterWanted.subscribe(update);
+  chat.replyBar.onChanged = onQuoteChanged;
+  letterStore.onNotice(followNewId);
+  letterStore.onChange(() => {
+    updateEditor();
+    render();
+  });
+  // The chat has put a text into the box, which may have to become a letter.
+  answerChanged.subscribe(() => {
+    if (!chat.composer.letter && isAnsweredByMail()) queueMicrotask(updateEditor);
+  });
+}
+
+/** @param {import("./state/store.js").Notice} notice nothing on screen changes with a letter's id */
+function followNewId({ id, newId }) {
+  if (!newId) return;
+  moveSession(id, newId);
+  if (!shown || chat.composer.letter?.id !== id) return;
+  shown = { ...shown, id: newId };
+  update(newId);
+}
+
+/** Let the answer follow "Reply" on a mail, or the removal of that choice. */
+function onQuoteChanged() {
+  if (getDraftChannel()) renderWithThread();
+  if (isUpdating) return;
+  const replyTo = chat.replyBar.seq ?? null;
+  if (replyTo) returnToAnswer();
+  if (getOpenLetter()?.content.kind === "answer") changeLetter({ replyTo });
+  // A removal is not accepted like this, since it easily happens by mistake.
+  if (replyTo && getDraftChannel()) acceptQuote(replyTo);
+}
+
+/** @param {string} id the letter to show, if it can be */
+function update(id) {
+  if (isUpdating || isReadOnly) return;
+  isUpdating = true; // filling in defaults changes the store, which calls this again
+  try {
+    const previous = chat.composer.letter ? shown : null;
+    const letter = choose(letterStore.get(id));
+    if (letter) draw(letter, previous);
+    else if (shown) close();
+    if (previous && previous.id !== letter?.id && id !== letter?.id) onLeft(previous);
+  } finally {
+    isUpdating = false;
+  }
+}
+
+function isAnsweredByMail() {
+  const channel = getDraftChannel();
+  return channel ? channel.active && channel.kind === "email" : usesMail(chat.name);
+}
+
+/** @param {Letter | null} wanted */
+function choose(wanted) {
+  const current = wanted?.status === "held" ? null : wanted;
+  if (current && current.content.kind !== "answer") return current;
+  if (chat.name === null) return null;
+  const isMail = isAnsweredByMail();
+  if (current && (current.status !== "blank" || getSession(current.id).isTouched)) return current;
+  if (!chat.composer.letter && chat.composer.hasContent) return isMail ? takeFromChat() : null;
+  return findAnswer(chat.name, isMail) ?? (isMail ? beginAnswer() : null);
+}
+
+/**
+ * @param {Letter} chosen
+ * @param {Letter | null} previous
+ */
+function draw(chosen, previous) {
+  const { id } = chosen;
+  const { kind, replyTo } = chosen.content;
+  const isOther = id !== previous?.id;
+  if (kind === "new" && id !== chat.composer.letter?.id) tabStorage.set(NEW_MAIL_KEY, id);
+  if (kind === "answer" && (chat.replyBar.seq ?? null) !== replyTo)
+    chat.replyBar.show(replyTo ?? undefined);
+  const replacesAnswer = isOther && kind === "answer" && previous?.content.kind === "answer";
+  if (replacesAnswer) forgetRoute(chosen.content.cc);
+  drawText(chosen, isOther ? null : previous);
+  if (kind === "answer") {
+    rememberAnswer(chosen);
+    if (isEditable(chosen)) followChannel(chosen);
+  }
+  const defaults = followDefaults(letterStore.get(id));
+  shown = letterStore.get(id) ?? chosen;
+  if (isOther) {
+    resetParts();
+    expand(kind !== "answer");
+  }
+  showFrame(shown);
+  showParts(shown, defaults);
+  letterChanged.emit();
+}
+
+/** @param {Letter} answer */
+function followChannel(answer) {
+  const channel = getDraftChannel();
+  if (channel?.active) followRoute(answer, channel);
+  // A chat's draft stays in one browser, so only the tab in use may take the text.
+  else if (channel && document.hasFocus()) moveToChat(answer.id);
+}
+
+/**
+ * @param {Letter} letter
+ * @param {Letter | null} previous the same letter, as it was last drawn
+ */
+function drawText(letter, previous) {
+  const { id, content } = letter;
+  const { composer } = chat;
+  const hasFiles = content.files.length + getSession(id).uploads.length > 0;
+  const owner = {
+    id,
+    hasContent: hasFiles || content.kind === "forward",
+    send: sendOpenLetter,
+    save: saveText,
+    addFiles: (/** @type {File[]} */ files) => addFiles(id, files),
+  };
+  const isCurrent =
+    previous && [previous.content.msg, toWellFormed(composer.text)].includes(content.msg);
+  composer.setLetter(
+    owner,
+    isCurrent ? undefined : { text: content.msg, origin: getOrigin(letter) },
+  );
+}
+
+function saveText() {
+  const letter = getOpenLetter();
+  if (!letter) return;
+  const { text, origin } = chat.composer;
+  if (!isEditable(letter)) return drawText(letter, null);
+  changeLetter({ msg: toWellFormed(text), generated: Boolean(origin?.generated) });
+  saveOrigin(getOpenLetter() ?? letter, origin);
+}
+
+function close() {
+  shown = null;
+  if (chat.composer.letter) chat.showDraft();
+  followDefaults(null);
+  showFrame(null);
+  expand(false);
+  letterChanged.emit();
+}
+
+/** @param {Letter} letter one that was sent, discarded or put aside */
+function onLeft({ content, status }) {
+  if (chat.name === null) {
+    closeConversation();
+    byId("mail-new", HTMLElement).focus();
+  } else if (content.kind !== "answer") focusLetter();
+  else if (status !== "blank" && chat.composer.hasContent) {
+    actionPause.start(true); // a double press must not send the next draft
+  }
+  render();
+}

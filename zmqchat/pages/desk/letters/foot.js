@@ -1,0 +1,158 @@
+/**
+ * The parts of a letter below its text: signature, quote, forwarded mail and files.
+ *
+ * @typedef {import("./state/content.js").LetterContent} LetterContent
+ * @typedef {import("./state/entry.js").Letter} Letter
+ */
+
+import { plainText } from "../../chat/formatting/parse.js";
+import { api } from "../../chat/session.js";
+import { toWellFormed } from "../../client/protocol.js";
+import { formatSize } from "../../compose/file-kinds.js";
+import { describeError } from "../../net/failures.js";
+import { button, iconButton, setAriaLabel } from "../../shell/forms/parts.js";
+import { byId, icon, make, replaceElement, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { getDefaults, listForwardedFiles } from "./defaults.js";
+import { changeLetter, focusLetter, getContent, getOpenLetter, part } from "./open-letter.js";
+import { removeUpload } from "./files.js";
+import { getSession } from "./sessions.js";
+import { trimSignature } from "./signature.js";
+
+const forwarded = byId("letter-forwarded", HTMLTextAreaElement);
+const details = byId("letter-quote", HTMLDetailsElement);
+
+export function activateFoot() {
+  forwarded.oninput = () => changeLetter({ forwardedText: toWellFormed(forwarded.value) });
+  part("signature-toggle").onclick = () => changeLetter({ signature: !getContent().signature });
+  part("quote-toggle").onclick = () => {
+    getSession(getOpenLetter()?.id ?? "").hasDefaultQuote = false;
+    changeLetter({ quote: !getContent().quote });
+  };
+}
+
+/**
+ * @param {Letter} letter
+ * @param {boolean} mustUnfold whether the quote is new to a recipient
+ */
+export function showFoot(letter, mustUnfold) {
+  showSignature(letter.content);
+  showQuote(letter.content, mustUnfold);
+  showOmitted(letter.content);
+  showFiles(letter);
+}
+
+/** @param {LetterContent} content */
+function showSignature(content) {
+  const written = plainText({ msg: content.msg, formatted: true });
+  const signature = trimSignature(getDefaults(content)?.signature ?? "", written);
+  const toggle = part("signature-toggle");
+  setText(part("signature"), content.signature ? signature : "");
+  setText(toggle, t(content.signature ? "letter.remove_signature" : "letter.add_signature"));
+  // Upgrade from 0.5: its nodes always sign.
+  toggle.hidden = signature === "" || (content.signature && !api.changes.isUpgraded);
+}
+
+/**
+ * @param {LetterContent} content
+ * @param {boolean} mustUnfold
+ */
+function showQuote(content, mustUnfold) {
+  const quote = getDefaults(content)?.quote;
+  const isForward = content.kind === "forward";
+  const text =
+    content.forwardedText ?? (isForward && quote ? `${quote.heading}\n${quote.text}` : "");
+  if (forwarded.value !== text) forwarded.value = text;
+  forwarded.hidden = !isForward;
+  part("quote-row").hidden = isForward || !quote;
+  details.hidden = !content.quote;
+  details.open ||= mustUnfold;
+  part("quote-heading").onclick = (event) => void (mustUnfold && event.preventDefault());
+  setText(part("quote-heading"), quote?.heading ?? "");
+  setText(part("quote-text"), quote?.text ?? "");
+  setText(part("quote-toggle"), t(content.quote ? "letter.remove_quote" : "letter.add_quote"));
+}
+
+/** @param {LetterContent} content */
+function showOmitted(content) {
+  const files = listForwardedFiles(content).filter(({ id }) => content.withoutFiles.includes(id));
+  const offers = files.map(({ id, name }) =>
+    makeOffer(id, name, () =>
+      changeLetter({ withoutFiles: getContent().withoutFiles.filter((one) => one !== id) }),
+    ),
+  );
+  const folded = getDefaults(content)?.foldedText;
+  if (folded && !forwarded.value.includes(folded))
+    offers.unshift(makeOffer("", t("letter.folded"), includeFolded));
+  const line = make("p", "", ...(offers.length > 0 ? [t("letter.omitted"), ...offers] : []));
+  line.id = "letter-omitted";
+  replaceElement(part("omitted"), line);
+}
+
+function includeFolded() {
+  changeLetter({ forwardedText: `${forwarded.value}\n\n${getDefaults(getContent())?.foldedText}` });
+  forwarded.scrollIntoView({ block: "end" });
+}
+
+/**
+ * @param {string} key distinguishes files with the same name
+ * @param {string} name
+ * @param {() => void} include
+ */
+function makeOffer(key, name, include) {
+  const run = () => {
+    focusLetter();
+    include();
+  };
+  const offer = button(make("bdi", "", name), run, "quiet");
+  offer.prepend(icon("plus"));
+  offer.value = key;
+  return setAriaLabel(offer, t("letter.add", { address: name }));
+}
+
+/** @param {Letter} letter */
+function showFiles({ id: letterId, content }) {
+  const session = getSession(letterId);
+  const originals = listForwardedFiles(content).filter(
+    ({ id }) => !content.withoutFiles.includes(id),
+  );
+  const stored = [...originals, ...content.files].map(({ id, name, bytes }) =>
+    makeFile(id, name, formatSize(bytes), () => removeFile(id)),
+  );
+  const uploads = session.uploads.map((upload) => {
+    const state = upload.error ? describeError(upload.error) : t("status.loading");
+    return makeFile(upload.key, upload.file.name, state, () => {
+      removeUpload(session, upload);
+      changeLetter({});
+    });
+  });
+  const list = make("ul", "tray", ...stored, ...uploads);
+  list.id = "letter-files";
+  list.ariaBusy = String(session.uploads.some(({ error }) => !error));
+  replaceElement(part("files"), setAriaLabel(list, t("files.pending")));
+}
+
+/** @param {string} id */
+function removeFile(id) {
+  const { files, withoutFiles } = getContent();
+  const others = files.filter((one) => one.id !== id);
+  changeLetter(
+    others.length < files.length ? { files: others } : { withoutFiles: [...withoutFiles, id] },
+  );
+}
+
+/**
+ * @param {string} key distinguishes files with the same name and size
+ * @param {string} name
+ * @param {string} detail
+ * @param {() => void} onRemove
+ */
+function makeFile(key, name, detail, onRemove) {
+  const remove = iconButton("remove", t("files.remove", { name }), () => {
+    onRemove();
+    focusLetter();
+  });
+  remove.value = key;
+  const labels = make("span", "names", make("bdi", "name", name), make("span", "size", detail));
+  return make("li", "chosen", make("span", "sign", icon("file")), labels, remove);
+}

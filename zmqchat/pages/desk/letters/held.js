@@ -1,0 +1,157 @@
+/**
+ * "Undo" for the e-mails that the node still holds: on their card, and in a toast elsewhere.
+ *
+ * @typedef {import("../writing/scheduled-list.js").ScheduledMessage} ScheduledMessage
+ */
+
+import { makeText } from "../../chat/bubble.js";
+import { names } from "../../chat/session.js";
+import { button } from "../../shell/forms/parts.js";
+import { serverNow } from "../../client/clock.js";
+import { icon, make, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { showToast } from "../../ui/toasts.js";
+import { showResult } from "../actions/action-result.js";
+import { chat, noteForm, renderWithThread } from "../components.js";
+import { describeRecipients } from "../mail/headers.js";
+import { getOpenLetter, openLetter } from "./open-letter.js";
+import { letterStore } from "./state/desk-store.js";
+
+const TICK_MS = 1000;
+
+/** @type {Map<string, ReturnType<typeof showResult>>} by client id */
+const results = new Map();
+let timer = 0;
+
+/** Kept current by the list of scheduled messages. */
+export const scheduled = {
+  /** @type {ScheduledMessage[]} */
+  all: [],
+  /** @type {ScheduledMessage[]} the letters that answer a customer's last message, and can be undone */
+  heldAnswers: [],
+};
+
+/**
+ * @param {ScheduledMessage[]} held earliest first
+ */
+export function offerUndo(held) {
+  for (const [id, { dismiss }] of results) {
+    if (held.some(({ clientId }) => clientId === id)) continue;
+    dismiss();
+    results.delete(id);
+  }
+  for (const { clientId, receiver, letter, dueAt } of held) {
+    const name = letter?.kind === "answer" ? names.get(receiver) : (letter?.to ?? "");
+    const [text, undo] = [t("letter.sending", { name }), () => undoLetter(clientId)];
+    const result =
+      results.get(clientId) ??
+      showResult(receiver, text, undo, "good", Date.parse(dueAt) - serverNow());
+    result.toast.classList.toggle("has-card", receiver === chat.name);
+    results.set(clientId, result);
+  }
+  if (timer || !held.some(({ receiver }) => receiver === chat.name)) return;
+  timer = setTimeout(() => {
+    timer = 0;
+    renderWithThread();
+  }, TICK_MS);
+}
+
+/**
+ * @param {ScheduledMessage} message
+ * @returns {import("../../chat/timeline.js").ExtraRow}
+ */
+export function makeHeldRow(message) {
+  const date = new Date(message.dueAt);
+  const decorate = (/** @type {HTMLElement} */ item) => {
+    const seconds = Math.ceil((date.getTime() - serverNow()) / 1000);
+    const label =
+      /** @type {HTMLElement | null} */ (item.querySelector(".countdown")) ??
+      addCard(item, message);
+    const progress = seconds > 0 ? t("letter.leaves", { seconds }) : t("message.sending");
+    setText(label, isUndoing(message.clientId) ? t("pending.cancelling") : progress);
+  };
+  return {
+    key: `held ${message.clientId} ${date.getTime()}`,
+    kind: "act",
+    title: "",
+    text: "",
+    date,
+    decorate,
+  };
+}
+
+/**
+ * @param {HTMLElement} item
+ * @param {ScheduledMessage} message
+ */
+function addCard(item, message) {
+  const { clientId, msg: text, formatted = false, letter } = message;
+  const countdown = Object.assign(make("span", "countdown"), { ariaLive: "off" });
+  const people = [
+    make("bdi", "author", t("message.you")),
+    make("span", "addresses", describeLetter(message)),
+  ];
+  const files = letter?.files.map(({ name }) =>
+    make("span", "file-chip", icon("file"), make("bdi", "name", name)),
+  );
+  const undo = button(t("case.undo"), () => undoLetter(clientId), "quiet");
+  const card = make("div", "message", make("p", "letter-people", ...people));
+  card.classList.add("letter", "own");
+  card.append(
+    letter?.subject ? make("p", "letter-subject", make("bdi", "", letter.subject)) : "",
+    ...makeText({ text, formatted }, Infinity),
+    make("div", "mail-tools", ...(files ?? [])),
+  );
+  card.append(make("p", "held-foot", icon("later"), countdown, undo));
+  item.className = "held";
+  item.append(card);
+  return countdown;
+}
+
+/** @param {ScheduledMessage} message */
+export function describeLetter({ letter }) {
+  return letter ? describeRecipients([letter.to], letter.cc, letter.bcc) : "";
+}
+
+/** @param {string} id */
+export function isUndoing(id) {
+  return letterStore.get(id)?.status === "undoing";
+}
+
+/** @param {string | null} conversation list its answers that can still be undone */
+export function listHeldAnswers(conversation) {
+  return scheduled.heldAnswers.filter(({ receiver }) => receiver === conversation);
+}
+
+/**
+ * List the store's held letters as scheduled messages, so that they appear without a request.
+ * @returns {ScheduledMessage[]}
+ */
+export function listHeldLetters() {
+  return letterStore.list().flatMap(({ id, content, status, dueAt, isLater }) => {
+    if (!dueAt || isLater || (status !== "held" && status !== "undoing")) return [];
+    const { conversation, msg, formatted } = content;
+    const letter = { ...content, later: false };
+    return {
+      clientId: id,
+      receiver: conversation ?? "",
+      msg,
+      formatted,
+      dueAt: new Date(dueAt).toISOString(),
+      letter,
+    };
+  });
+}
+
+/** @param {string} id take a letter back, and open it unless the agent has moved on meanwhile */
+export async function undoLetter(id) {
+  if (isUndoing(id)) return null;
+  const getInput = () => JSON.stringify([chat.name, chat.composer.text, noteForm.text]);
+  const input = getInput();
+  const row = scheduled.all.find(({ clientId }) => clientId === id);
+  const draft = await letterStore.undo(id, row);
+  if (!draft) return null;
+  if (input === getInput() || getOpenLetter()?.id === draft.id) openLetter(draft.id);
+  else showToast(t("letter.undone"), "good");
+  return draft;
+}

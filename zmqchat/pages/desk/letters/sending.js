@@ -1,0 +1,138 @@
+/**
+ * Sends the open letter as it is on screen.
+ *
+ * @typedef {import("./state/content.js").LetterContent} LetterContent
+ */
+
+import { hasFormatting } from "../../chat/formatting/parse.js";
+import { toWellFormed } from "../../client/protocol.js";
+import { describeError } from "../../net/failures.js";
+import { addMarks } from "../../shell/replies/reply-text.js";
+import { byId } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { actionPause, chat, delivery, ownMessages } from "../components.js";
+import { listMailboxes } from "../mail/mail-menu.js";
+import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
+import { confirmSeen } from "../seen/seen.js";
+import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
+import { expand, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
+import { finishUploads } from "./files.js";
+import { showFailure } from "./notices.js";
+import { commitAddresses, showProblem } from "./parts.js";
+import { getSession } from "./sessions.js";
+import { isSame } from "./state/content.js";
+import { letterStore } from "./state/desk-store.js";
+
+const LOAD_WAIT_MS = 10_000;
+const POLL_MS = 50;
+
+/** @type {Set<string>} the letters whose "Send" waits for the conversation to load */
+const waiting = new Set();
+
+/**
+ * Return null if it was not sent; the agent sees why.
+ * @param {{done?: boolean}} [options]
+ */
+export async function sendOpenLetter(options = {}) {
+  if ((await checkLetter()) && chat.composer.hooks.maySend()) return submitLetter(options);
+  byId("letter-sheet", HTMLElement).scrollTop = 0; // most warnings concern the recipients
+  return null;
+}
+
+/** Return whether the open letter is complete, and show what it lacks. */
+export async function checkLetter() {
+  updateEditor();
+  const letter = commitAddresses() ? getOpenLetter() : null;
+  if (!letter || !isEditable(letter) || waiting.has(letter.id)) return false;
+  const { id } = letter;
+  const { kind, to, subject, msg } = letter.content;
+  const sawSubject =
+    byId("letter-subject", HTMLElement).offsetParent !== null && !areDefaultsLoading();
+  const isLoading = () => getOpenLetter()?.id === id && kind === "answer" && isMailLoading();
+  waiting.add(id);
+  for (let ms = 0; ms < LOAD_WAIT_MS && isLoading(); ms += POLL_MS)
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  waiting.delete(id);
+  const current = getOpenLetter();
+  if (current?.id !== id || current.content.msg !== msg || actionPause.blocksSending || isLoading())
+    showFailure(id, t("route.check"));
+  else if (kind !== "answer" && !to) showProblem(t("new_mail.bad_address"), "to");
+  else if (kind === "new" && !subject.trim()) showProblem(t("letter.no_subject"), "subject");
+  else if (kind === "new" && listMailboxes().length === 0) showProblem(t("new_mail.no_mailbox"));
+  else if (kind === "forward" && !getDefaults(current.content)) showProblem(t("letter.not_loaded"));
+  else if (kind === "answer" && hasNewReader(current.content) && !sawSubject) {
+    expand(true);
+    showProblem(t("route.check"));
+  } else return true;
+  return false;
+}
+
+/** The mail may name another customer. Recipients that are still unknown are left to the route guard. */
+function isMailLoading() {
+  if (getDraftChannel() === null) return false;
+  return (
+    byId("log", HTMLElement).ariaBusy === "true" || getEnvelopes().isLoading || areDefaultsLoading()
+  );
+}
+
+/**
+ * Send the open letter, which has passed `checkLetter`.
+ * @param {{done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} options
+ */
+export async function submitLetter(options) {
+  const letter = getOpenLetter();
+  if (!letter || !isEditable(letter)) return null;
+  const { id, content } = letter;
+  showProblem(content.to ? "" : t("route.check"));
+  if (!content.to) return null;
+  const isAnswer = content.kind === "answer";
+  const seen = isAnswer ? confirmSeen() : undefined;
+  if (seen === null) return null;
+  const fields = getShownFields(content);
+  if (isAnswer) delivery.keepThread(content.replyTo ?? 0);
+  if (getSession(id).uploads.length > 0 && !(await waitForFiles(id, content))) return null;
+  ownMessages.onSending({ clientId: id });
+  const { outcome, isDone } = await letterStore.send(id, { ...options, seen }, fields);
+  if (outcome !== "held" && outcome !== "sent") return null;
+  if (isAnswer && chat.name === content.conversation) chat.scrollToEnd();
+  return { id, outcome, isDone, seen };
+}
+
+/**
+ * Return whether the letter has its files now, and is otherwise unchanged.
+ * @param {string} id
+ * @param {LetterContent} content
+ */
+async function waitForFiles(id, content) {
+  const session = getSession(id);
+  const count = content.files.length + session.uploads.length;
+  session.isPreparing = true;
+  updateEditor();
+  const error = await finishUploads(session);
+  session.isPreparing = false;
+  const current = letterStore.get(id)?.content;
+  if (current?.files.length === count && isSame({ ...current, files: content.files }, content))
+    return true;
+  updateEditor();
+  showFailure(session.id, error ? describeError(error) : t("route.check"));
+  return false;
+}
+
+/**
+ * Return what the editor shows, where the record leaves it open.
+ * @param {LetterContent} content
+ * @returns {Partial<LetterContent>}
+ */
+function getShownFields(content) {
+  const defaults = getDefaults(content);
+  const msg = addMarks(content.msg.trimEnd());
+  const fields = { msg, formatted: hasFormatting(msg), subject: content.subject.trim() };
+  if (content.kind === "answer")
+    return { ...fields, quote: content.quote && defaults !== undefined };
+  if (content.kind === "new")
+    return { ...fields, mailbox: defaults?.mailbox ?? (content.mailbox || listMailboxes()[0]?.id) };
+  return {
+    ...fields,
+    forwardedText: toWellFormed(byId("letter-forwarded", HTMLTextAreaElement).value),
+  };
+}
