@@ -1,6 +1,8 @@
 """The desk's copies of texts and names, after a withdrawal or an erasure."""
 
+import json
 import re
+from urllib.parse import quote
 
 import pytest
 from playwright.sync_api import expect
@@ -9,7 +11,7 @@ from tests.support.browser.pages import Windows, steer
 from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic, wait_for
-from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.client_events import Key, Role
 
 # Records system notifications, as in a window without the focus.
 NOTIFICATIONS = """
@@ -127,6 +129,35 @@ def test_an_erased_customer_leaves_the_browser(windows, staff):
     staff.erase(bea.user)
     page.goto(f"{url}/desk")
     wait_until(desk, lacks=["a draft for her", "a note about her", bea.user])
+
+
+@pytest.mark.parametrize("visibility", ["all", "teams"])
+def test_a_load_deletes_the_drafts_of_conversations_that_are_gone(windows, staff, visibility):
+    windows.expect_outage()  # requests for those conversations are rejected
+    admin = staff.peer(windows, staff.hire("Greta", role=Role.ADMIN))
+    user = staff.hire("Anna")
+    admin.request("/api/settings/team/support", {"changes": {"name": "Support"}})
+    admin.request("/api/teams/support/members", {"user": user, "member": True})
+    routing = {"default_team": "support", "visibility": visibility}
+    admin.request("/api/settings/routing/-", {"changes": routing})
+    ada = windows.peers.customer(staff.urls[0], "Ada", "hi")
+    bea = windows.peers.customer(staff.urls[0], "Bea", "hi")
+    staff.erase(bea.user)
+    owner = quote(user, safe="")
+    stored = {}
+    # Retention leaves no trace of a conversation.
+    for name, text in {ada.user: "kept words", bea.user: "Elm St", "expired": "Oak St"}.items():
+        forward = json.dumps({"forward": 1, "forwardedText": text})
+        stored[f"zmqchat-draft/{owner}/{name}"] = json.dumps({"text": text, "sentAs": ""})
+        stored[f"zmqchat-mail/{owner}/forward/{name}"] = json.dumps({"text": forward, "sentAs": ""})
+    script = f"{NOTIFICATIONS} Object.assign(localStorage, {json.dumps(stored)});"
+
+    desk = staff.desk(windows, user, prepare=lambda page: page.add_init_script(script))
+
+    wait_until(desk, holds=["kept words"], lacks=["Elm St", "Oak St", "zmqchat-letter/"])
+    letters = desk.page.request.get(f"{staff.urls[0]}/api/drafts").json()["data"]["letters"]
+    texts = {one["content"]["conversation"]: one["content"]["forwardedText"] for one in letters}
+    assert texts == {ada.user: "kept words", "expired": ""}  # only her own words would stay
 
 
 def test_sign_out_closes_system_notifications(windows, staff):

@@ -5,6 +5,7 @@
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { Drafts, MAIL_PREFIX, NOTE_PREFIX, PANEL_PREFIXES, REPLY_PREFIX } from "./drafts.js";
+import { PendingLetters } from "./pending-letters.js";
 import { PendingTextStorage } from "./pending-texts.js";
 import { allowUnload } from "./unload-guard.js";
 import { openUnsentStorage } from "./page-unsent-storage.js";
@@ -19,7 +20,8 @@ const NOTE_PREFIXES = [NOTE_PREFIX, ...Object.values(PANEL_PREFIXES)];
  */
 export function hasLocalData(user) {
   const hasOthers = [MAIL_PREFIX, REPLY_PREFIX].some((prefix) => !new Drafts(user, prefix).isEmpty);
-  return listLocalConversations(user).size > 0 || hasOthers;
+  const hasLetters = new PendingLetters(user, browserStorage).all.length > 0;
+  return listLocalConversations(user).size > 0 || hasOthers || hasLetters;
 }
 
 /**
@@ -30,10 +32,19 @@ export function listLocalConversations(user) {
   const drafts = [new Drafts(user), ...NOTE_PREFIXES.map((prefix) => new Drafts(user, prefix))];
   const pending = new PendingTextStorage(user, browserStorage).all;
   const unsent = [...openUnsentStorage(user).all(), ...pending].map(({ conversation }) => conversation);
-  const mailKeys = new Drafts(user, MAIL_PREFIX).conversations;
-  const mailed = mailKeys.flatMap((key) => /^(?:answer|forward)\/(.+)/.exec(key)?.[1] ?? []);
+  const mailed = new PendingLetters(user, browserStorage).all.flatMap(({ content }) => content.conversation ?? []);
   const drafted = drafts.flatMap(({ conversations }) => conversations).filter(Boolean); // "" is a selection
   return new Set([...drafted, ...unsent, ...mailed]);
+}
+
+/**
+ * Delete the drafts of a conversation's messages and notes.
+ * @param {string} user
+ * @param {string} conversation
+ */
+export function forgetDrafts(user, conversation) {
+  new Drafts(user).forget(conversation);
+  for (const prefix of NOTE_PREFIXES) new Drafts(user, prefix).forget(conversation);
 }
 
 /**
@@ -46,10 +57,12 @@ export function clearLocalData(user) {
   new Drafts(user, MAIL_PREFIX).clear();
   new Drafts(user, REPLY_PREFIX).clear();
   new PendingTextStorage(user, browserStorage).clear();
+  new PendingLetters(user, browserStorage).clear();
   openUnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
   tabStorage.removeAll(`${ACTION_PREFIX}${user}/`);
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
+  tabStorage.set(`zmqchat-seen/${user}`, ""); // see desk/seen/seen.js
   closeNotifications(user); // a customer's conversation is named after the customer
   allowUnload();
 }

@@ -1,15 +1,17 @@
 /**
  * Removes conversations from the desk when they are erased, or hidden from this agent. A hidden
- * conversation keeps its drafts and unsent messages, since it may become visible again.
+ * conversation keeps its drafts and unsent messages until the next page load, since it may become
+ * visible again. They go then, because a restricted agent cannot tell it from an erased one.
  */
 
-import { listLocalConversations } from "../compose/clear-local-data.js";
+import { forgetDrafts, listLocalConversations } from "../compose/clear-local-data.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { showError, showToast } from "../ui/toasts.js";
 import { t } from "../ui/i18n.js";
 import { forgetResult } from "./actions/action-result.js";
+import { letterStore } from "./letters/state/desk-store.js";
 import { conversationErased, conversationUnlisted } from "./state/signals.js";
 
 // The dialogs that show a part of the open conversation, or act on it.
@@ -20,6 +22,8 @@ export class RemovalHandler {
   #user;
   #close;
   #onChanged;
+  /** @type {Set<string>} the unchecked conversations for which an earlier page has left texts */
+  #leftovers;
 
   /**
    * @param {object} components
@@ -43,6 +47,7 @@ export class RemovalHandler {
   constructor(components, { user, close, onChanged }) {
     this.#components = components;
     this.#user = user;
+    this.#leftovers = listLocalConversations(user);
     this.#close = () => {
       for (const dialog of document.querySelectorAll("dialog")) {
         if (dialog.matches(CONVERSATION_DIALOGS)) dialog.close();
@@ -75,16 +80,38 @@ export class RemovalHandler {
    * @param {string[]} removed the conversations that are no longer listed
    */
   async onFullLoad(removed) {
-    const { api, roster } = this.#components;
+    const { roster } = this.#components;
     if (removed.length > 0) this.removeFromLists(removed);
     for (const conversation of removed) forgetResult(conversation);
     for (const conversation of listLocalConversations(this.#user)) {
       try {
-        if (!roster.has(conversation)) await api.history(conversation, {}, 1);
+        if (!roster.has(conversation)) await this.#checkUnlisted(conversation);
+        this.#leftovers.delete(conversation);
       } catch (error) {
         rethrowUnexpected(error);
-        if (error instanceof Refused && error.code === "erased") this.onErased(conversation);
       }
+    }
+  }
+
+  /** @param {string} conversation delete its texts from this browser if it is gone */
+  async #checkUnlisted(conversation) {
+    const { api, chat, presence } = this.#components;
+    const isLeftover = this.#leftovers.has(conversation);
+    try {
+      const { messages } = await api.history(conversation, {}, 1);
+      if (messages.length > 0 || !isLeftover) return;
+      // Retention has deleted it, unless this is a visitor who has not written yet.
+      await presence.reload();
+      if (presence.people.has(conversation) || chat.name === conversation) return;
+      forgetDrafts(this.#user, conversation);
+      await letterStore.handOver(conversation);
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error;
+      if (error.code === "erased") this.onErased(conversation);
+      if (error.code !== "not_found" || !isLeftover) return;
+      await letterStore.handOver(conversation);
+      conversationErased.emit(conversation);
+      await letterStore.refresh(); // the node keeps her own words if it is only hidden
     }
   }
 
@@ -108,7 +135,7 @@ export class RemovalHandler {
   closeHidden(conversation) {
     const { caseRequests, chat, noteForm } = this.#components;
     if (chat.name !== conversation) return;
-    const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation);
+    const hasDraft = chat.hasDraft(conversation) || noteForm.hasDraft(conversation) || letterStore.findAnswer(conversation) !== null;
     this.#close();
     this.#onChanged();
     // If this agent reassigned the conversation, the response may still be pending, so wait for it.

@@ -103,10 +103,12 @@ export class Entry {
 
   /** @param {LetterRecord} record */
   showRecord(record) {
-    // The node masks card numbers, which must not move the cursor of the agent who typed them.
-    if (record.content && record.version !== this.version) this.showContent(record.content);
-    // The reason for a refused Send outlasts the save that follows it.
     const isCurrent = record.version === this.version;
+    // Without access to the conversation, the node removes its text from the same version.
+    const isStripped = record.content?.forwardedText === "" && Boolean(this.content.forwardedText);
+    // The node masks card numbers, which must not move the cursor of the agent who typed them.
+    if (record.content && (!isCurrent || isStripped)) this.showContent(record.content);
+    // The reason for a refused Send outlasts the save that follows it.
     if (!isCurrent || (this.change && !this.change.sentAs)) this.error = null;
     this.change = null;
     this.record = record;
