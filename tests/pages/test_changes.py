@@ -35,6 +35,11 @@ TRANSPORT = {
 CHANGES = {
     "until-done": {
         "/api/conversations/{user}/entries",
+        "/api/drafts/{id}",
+        "/api/drafts/{id}/discard",
+        "/api/drafts/{id}/send",
+        "/api/drafts/{id}/undo",
+        "/api/letters",
         "/api/messages",
         "/api/messages/scheduled/{clientId}",
     },
@@ -79,7 +84,6 @@ CHANGES = {
         "/api/conversations/{user}/suggestions",
         "/api/conversations/{user}/template",
         "/api/customers/{user}/erasure",
-        "/api/letters",
         "/api/me/alerts",
         "/api/me/device",
         "/api/push/subscribe",
