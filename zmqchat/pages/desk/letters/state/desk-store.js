@@ -8,7 +8,7 @@ import { Drafts, MAIL_PREFIX } from "../../../compose/drafts.js";
 import { PendingLetters } from "../../../compose/pending-letters.js";
 import { browserStorage } from "../../../ui/browser/storage.js";
 import { conversationErased } from "../../state/signals.js";
-import { convertOldDrafts, readChatDraft } from "./old-drafts.js";
+import { convertOldDrafts } from "./old-drafts.js";
 import { LetterRequests } from "./requests.js";
 import { LetterStore } from "./store.js";
 
@@ -46,20 +46,6 @@ export function startLetterStore(account) {
     else letterStore.refresh();
   });
   setInterval(() => letterStore.tick(), TICK_MS);
-}
-
-/**
- * Move a conversation's chat draft, if it has one, into a new answer.
- * @param {string} conversation
- * @param {Partial<import("./content.js").LetterContent>} [fields]
- */
-export function adoptChatDraft(conversation, fields) {
-  const chats = new Drafts(user);
-  const text = readChatDraft(chats, conversation);
-  if (!text) return null;
-  const letter = letterStore.begin({ ...fields, ...text, kind: "answer", conversation });
-  chats.forget(conversation);
-  return letter;
 }
 
 /** @param {{key: number, data: any}} event */

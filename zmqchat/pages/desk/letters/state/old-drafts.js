@@ -37,7 +37,7 @@ export function convertOldDrafts(mails, chats, store) {
  * @param {Drafts} chats
  * @param {string} conversation
  */
-export function readChatDraft(chats, conversation) {
+function readChatDraft(chats, conversation) {
   const msg = chats.get(conversation, (clientId) => clientId !== "");
   if (!msg.trim()) return null;
   const generated = Boolean(chats.getOrigin(conversation)?.generated);
