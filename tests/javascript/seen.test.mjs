@@ -6,18 +6,42 @@ import { isBeyond, listRows, nameNewest } from "../../zmqchat/pages/desk/seen/ro
 
 // A row's seq or entry id is also its time.
 const at = (ms) => new Date(ms).toISOString();
-const mail = (seq, fields) => ({ id: `m${seq}`, seq, conversation: "eva", receiver: "desk", createTime: at(seq), ...fields });
+const mail = (seq, fields) => ({
+  id: `m${seq}`,
+  seq,
+  conversation: "eva",
+  receiver: "desk",
+  createTime: at(seq),
+  ...fields,
+});
 const answer = (seq, agent, fields) => mail(seq, { receiver: "eva", agent, ...fields });
-const entry = (id, kind, fields) => ({ id, kind, author: "tom", agent: "Tom", msg: "", createTime: at(id), ...fields });
+const entry = (id, kind, fields) => ({
+  id,
+  kind,
+  author: "tom",
+  agent: "Tom",
+  msg: "",
+  createTime: at(id),
+  ...fields,
+});
 const note = (id, fields) => entry(id, "note", { msg: "Wait", ...fields });
 const HELD = [{ clientId: "t1", agent: "Tom" }];
 
 function load({ messages = [], entries = [], held = [], assignee = null, waitingSince = null }) {
-  return { cards: messages.map((card) => [card].flat()), entries, held, case: { assignee, waitingSince } };
+  return {
+    cards: messages.map((card) => [card].flat()),
+    entries,
+    held,
+    case: { assignee, waitingSince },
+  };
 }
 
 function list({ writingSince = Infinity, ...fields }) {
-  return listRows(load(fields), { user: "mia", isOwn: ({ agent }) => agent === "Mia", writingSince });
+  return listRows(load(fields), {
+    user: "mia",
+    isOwn: ({ agent }) => agent === "Mia",
+    writingSince,
+  });
 }
 
 function makeMemory(world = { now: 0, ids: [] }) {
@@ -27,17 +51,67 @@ function makeMemory(world = { now: 0, ids: [] }) {
 
 const EXAMPLES = [
   ["a mail with files is one row", { messages: [[mail(1), mail(2), mail(3)]] }, "mail 1"],
-  ["each open mail and note counts", { messages: [mail(1), mail(3)], entries: [note(2)] }, "mail 1, note 2, mail 3"],
-  ["what precedes the open question is history", { messages: [mail(1), answer(2, "Tom"), mail(4)], entries: [note(3)] }, "mail 4"],
-  ["a closed question is history", { messages: [mail(1), mail(3)], entries: [entry(2, "done")] }, "mail 3"],
+  [
+    "each open mail and note counts",
+    { messages: [mail(1), mail(3)], entries: [note(2)] },
+    "mail 1, note 2, mail 3",
+  ],
+  [
+    "what precedes the open question is history",
+    { messages: [mail(1), answer(2, "Tom"), mail(4)], entries: [note(3)] },
+    "mail 4",
+  ],
+  [
+    "a closed question is history",
+    { messages: [mail(1), mail(3)], entries: [entry(2, "done")] },
+    "mail 3",
+  ],
   ["the last answer counts", { messages: [mail(1), answer(2, "Tom")] }, "answer 2"],
-  ["own rows never count", { messages: [answer(1, "Mia")], entries: [note(2, { author: "mia" })] }, ""],
-  ["automatic rows neither count nor settle", { messages: [mail(1), answer(2, "Bot", { interim: true })], entries: [note(3, { reason: "copy_failed" })] }, "mail 1"],
-  ["a withdrawn answer settles nothing", { messages: [mail(1), answer(2, "Tom", { withdrawn: true })] }, "mail 1"],
-  ["a mail that an answer missed stays open", { messages: [mail(1), mail(2), answer(3, "Mia")], waitingSince: at(2) }, "mail 2"],
-  ["nothing since the draft began is history", { messages: [mail(1), answer(3, "Tom"), mail(4)], writingSince: 2 }, "answer 3, mail 4"],
-  ["a takeover counts while it stands", { entries: [entry(1, "take")], assignee: "tom" }, "takeover 1"],
-  ["a handover to her counts only with a note", { entries: [entry(1, "take"), entry(2, "give", { to: "mia" }), note(3, { kind: "give", to: "mia" })], assignee: "mia" }, "note 3"],
+  [
+    "own rows never count",
+    { messages: [answer(1, "Mia")], entries: [note(2, { author: "mia" })] },
+    "",
+  ],
+  [
+    "automatic rows neither count nor settle",
+    {
+      messages: [mail(1), answer(2, "Bot", { interim: true })],
+      entries: [note(3, { reason: "copy_failed" })],
+    },
+    "mail 1",
+  ],
+  [
+    "a withdrawn answer settles nothing",
+    { messages: [mail(1), answer(2, "Tom", { withdrawn: true })] },
+    "mail 1",
+  ],
+  [
+    "a mail that an answer missed stays open",
+    { messages: [mail(1), mail(2), answer(3, "Mia")], waitingSince: at(2) },
+    "mail 2",
+  ],
+  [
+    "nothing since the draft began is history",
+    { messages: [mail(1), answer(3, "Tom"), mail(4)], writingSince: 2 },
+    "answer 3, mail 4",
+  ],
+  [
+    "a takeover counts while it stands",
+    { entries: [entry(1, "take")], assignee: "tom" },
+    "takeover 1",
+  ],
+  [
+    "a handover to her counts only with a note",
+    {
+      entries: [
+        entry(1, "take"),
+        entry(2, "give", { to: "mia" }),
+        note(3, { kind: "give", to: "mia" }),
+      ],
+      assignee: "mia",
+    },
+    "note 3",
+  ],
 ];
 
 for (const [name, conversation, expected] of EXAMPLES) {
@@ -52,7 +126,10 @@ test("a Send names all parts of a mail, and nothing beyond a gap", () => {
   const seen = nameNewest(load(conversation));
   assert.deepEqual(seen, { seq: 2, entry: 7, held: ["t1"] });
   const beyond = list(conversation).filter((row) => isBeyond(row, seen));
-  assert.deepEqual(beyond.map(({ id }) => id), ["mail m4"]);
+  assert.deepEqual(
+    beyond.map(({ id }) => id),
+    ["mail m4"],
+  );
 });
 
 test("a skipped mail stays unseen, and seen ones outlive a reload", () => {

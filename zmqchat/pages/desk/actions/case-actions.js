@@ -33,13 +33,15 @@ import {
   team,
 } from "../components.js";
 import { askForLabel } from "../conversation/labels.js";
+import { getOpenLetter } from "../letters/open-letter.js";
+import { listHeldAnswers, undoLetter } from "../letters/held.js";
+import { sendOpenLetter } from "../letters/sending.js";
+import { letterStore } from "../letters/state/desk-store.js";
 import { findForgotten } from "../mail/threads.js";
+import { revealUnseenMail } from "../seen/seen.js";
 import { isUnanswered } from "../state/queue.js";
 import { conversationOpened } from "../state/signals.js";
-import { listHeldAnswers, sending } from "../writing/letter/open-letter.js";
-import { sendLetter } from "../writing/letter/sending.js";
 import { nameForward } from "../writing/notice.js";
-import { getScheduled } from "../writing/scheduled-list.js";
 import { openAssignPanel } from "./assign-panel.js";
 import { openSnoozePanel } from "./snooze-panel.js";
 import { listRunningActions, trackAction } from "./unconfirmed.js";
@@ -56,6 +58,8 @@ const REMINDER_DELAY_MS = 3000; // the node refuses a time that has passed when 
 const closing = new Set();
 /** @type {Map<string, (seq: number) => void>} called when a message is stored, by client id */
 const ackCallbacks = new Map();
+/** @type {(() => void)[]} called once, at the next change of a letter */
+const letterCallbacks = [];
 /** Counts typing in any field, and opened conversations. A late response interrupts neither. */
 let activityCount = 0;
 let lastOpened = "";
@@ -66,6 +70,10 @@ document.addEventListener("input", ({ isTrusted }) => {
 conversationOpened.subscribe((name) => {
   activityCount += 1;
   lastOpened = name;
+});
+
+letterStore.onChange(() => {
+  for (const callback of letterCallbacks.splice(0)) callback();
 });
 
 observers.push({
@@ -152,7 +160,7 @@ export async function markDone() {
   if (closing.has(conversation)) return;
   closing.add(conversation); // a second press must not pass the warning before it is shown
   forgetEarlierUndo(conversation);
-  if (chat.composer.letter) await actionPause.during(finishSending());
+  if (isSending(conversation)) await actionPause.during(finishSending(conversation));
   const isOwed = await trackAction(target, "done", needsAnswer(conversation));
   closing.delete(conversation);
   if (chat.name !== conversation) return;
@@ -160,10 +168,17 @@ export async function markDone() {
   else if (await askForLabel()) await closeCase(target);
 }
 
-/** An e-mail counts as an answer only once it is listed as held. */
-async function finishSending() {
-  await Promise.all([sending.get(`answer/${chat.name}`), sending.get(`forward/${chat.name}`)]);
-  await getScheduled().load().catch(rethrowUnexpected);
+/** @param {string} conversation */
+function isSending(conversation) {
+  return letterStore.list().some(({ status, content }) => status === "sending" && content.conversation === conversation);
+}
+
+/**
+ * A letter counts as an answer only once the node holds it.
+ * @param {string} conversation
+ */
+async function finishSending(conversation) {
+  while (isSending(conversation)) await new Promise((resolve) => letterCallbacks.push(() => resolve(null)));
 }
 
 function describeForward() {
@@ -238,10 +253,10 @@ export function sendAndSnooze(anchor) {
 async function sendAnswerThen(target, action) {
   const { conversation } = target;
   chat.composer.focus();
+  if (getOpenLetter()) return sendLetterThen(target, action);
   if (!answerGuard.maySendAndClose(conversation, names.get(conversation))) {
     return actionPause.start();
   }
-  if (chat.composer.letter) return sendLetterThen(target, action);
   if (!chat.composer.send()) return;
   forgetEarlierUndo(conversation);
   const input = getInputState();
@@ -282,17 +297,22 @@ async function hasOnlyOwnMessages({ conversation, seq: after }, lastSeq) {
 }
 
 /**
- * While the e-mail is held, the customer still waits, so the node notices a missed message.
+ * "Done" is part of the letter's request. Snoozing follows it: while the letter is held, the customer
+ * still waits, so the node notices a missed message.
  * @param {CaseSnapshot} target
  * @param {Action} action
  */
 async function sendLetterThen(target, action) {
-  const sent = await sendLetter();
-  if (sent === null) return;
-  const answered = { ...target, seq: sent.seq ?? target.seq };
-  const input = getInputState();
-  await getScheduled().load().catch(rethrowUnexpected); // the action's "Undo" must replace the e-mail's
-  await showFailure(sendAndAdvance(answered, action, input, sent.clientId));
+  const activityBefore = activityCount;
+  // The letter's request changes the case's version.
+  const undo = prepareUndo({ ...target, version: undefined }, action);
+  const sent = await sendOpenLetter({ done: action.act === "done" });
+  if (sent === null || !["held", "sent"].includes(sent.outcome)) return;
+  // Sending has emptied the field, which is no reason to stay.
+  const input = activityCount === activityBefore ? getInputState() : "";
+  if (!sent.isDone) return showFailure(sendAndAdvance(target, action, input, sent.id));
+  if (chat.name === target.conversation) actionPause.start();
+  advance(target.conversation, action, input, () => undo(sent.id));
 }
 
 /** @param {HTMLElement} anchor */
@@ -333,8 +353,10 @@ function warnIfDraft(panel) {
 /** Scroll to messages that have not been on the screen yet. Return whether there were any. */
 function revealUnseen() {
   const newest = byId("newest", HTMLElement);
-  if (newest.hidden) return false;
-  newest.click();
+  if (!revealUnseenMail()) {
+    if (newest.hidden) return false;
+    newest.click();
+  }
   showError(t("refused.unread"));
   actionPause.start();
   return true;
@@ -379,8 +401,6 @@ async function closeCase(target, input) {
 }
 
 /**
- * Send an action, then open the next waiting conversation, unless the agent has started typing or
- * has already switched to another conversation.
  * @param {CaseSnapshot} target
  * @param {Action} action
  * @param {string} [input] the input state when the agent chose the action
@@ -388,13 +408,24 @@ async function closeCase(target, input) {
  */
 async function sendAndAdvance(target, action, input = getInputState(), letter) {
   const { conversation } = target;
-  const reverse = reverseAction(target, action);
-  const before = chat.name === conversation ? currentCase() : roster.summary(conversation).case;
+  const undo = prepareUndo(target, action);
   // "Done" may turn into "Reopen" before the response arrives.
   if (chat.name === conversation) actionPause.start();
   forgetEarlierUndo(conversation);
   await trackAction(target, action.act, caseRequests.send(target, action));
-  const undo = () => {
+  advance(conversation, action, input, () => undo(letter));
+}
+
+/**
+ * @param {CaseSnapshot} target
+ * @param {Action} action not yet applied
+ * @returns {(letter?: string) => void} reverses the action, and takes back the letter with that id
+ */
+function prepareUndo(target, action) {
+  const { conversation } = target;
+  const reverse = reverseAction(target, action);
+  const before = chat.name === conversation ? currentCase() : roster.summary(conversation).case;
+  return (letter) => {
     navigation.openForReply(conversation);
     if (roster.summary(conversation).lastSeq > target.seq && action.act !== "done") {
       if (action.act === "give") showError(t("refused.taken"));
@@ -402,13 +433,24 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
     }
     const seen = { ...target, seen: action.to ?? null };
     const steps = async () => {
-      const isReopened = letter && (await getScheduled().cancel(letter)) && action.act === "done";
+      const isReopened = letter && (await undoLetter(letter)) && action.act === "done";
       if (!isReopened) await caseRequests.send(seen, reverse);
       // "Send and done" on a closed case is undone by reopening it.
       if (before && !(before.status === "done" && action.act === "done")) await restore(seen, before);
     };
     showFailure(steps());
   };
+}
+
+/**
+ * Confirm an action, and open the next waiting conversation, unless the agent has started typing or
+ * has already switched to another conversation.
+ * @param {string} conversation
+ * @param {Action} action
+ * @param {string} input the input state when the agent chose the action
+ * @param {() => void} undo
+ */
+function advance(conversation, action, input, undo) {
   // Deferred until a modal panel has closed and released the focus.
   setTimeout(() => {
     const isBusy = getInputState() !== input || document.querySelector("dialog[open]") !== null;

@@ -2,6 +2,7 @@
 
 import { t } from "../../ui/i18n.js";
 import { chat, currentCase, team } from "../components.js";
+import { letterStore } from "../letters/state/desk-store.js";
 
 /** @type {Map<string, string | null>} the assignee when each draft began, by conversation */
 const firstAssignees = new Map();
@@ -13,7 +14,8 @@ const firstAssignees = new Map();
 export function trackTakeover() {
   const current = currentCase();
   if (chat.name === null || current === null || team === null) return "";
-  if (!chat.composer.hasContent && !chat.hasDraft(chat.name)) {
+  const hasDraft = chat.hasDraft(chat.name) || letterStore.findAnswer(chat.name) !== null;
+  if (!chat.composer.hasContent && !hasDraft) {
     firstAssignees.delete(chat.name);
     return "";
   }

@@ -16,6 +16,7 @@ import { combineLetters, planReading } from "../mail/letters.js";
 import { listMailActions } from "../mail/other-customer.js";
 import { getEnvelopes, markThreads, takeReplyRoute } from "../mail/threads.js";
 import { LinkedHistory } from "../persons/history.js";
+import { followThread } from "../seen/seen.js";
 import { describeVia } from "../../shell/channel-kinds.js";
 import { getCustomerChannel, isUnproven, joinParts, usesMail } from "./channels.js";
 import { References } from "./references.js";
@@ -121,6 +122,7 @@ function arrange(stored, { isLoaded, hasOlder }) {
   markThreads(own);
   translations.follow(own);
   if (isLoaded && usesMail(conversation)) foldEarlier(own);
+  followThread(own, plan !== null || (isLoaded && !usesMail(conversation)));
   if (!isLoaded || (histories.size === 0 && envelopes.isEmpty)) return own;
   const via = describeVia(getCustomerChannel(conversation));
   const labels = new Map(own.map((entry) => [entry, entry.isOwn ? "" : via])); // answers have receipts

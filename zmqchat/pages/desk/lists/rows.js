@@ -26,6 +26,7 @@ import { getChannelHint, getCustomerChannel, usesMail } from "../conversation/ch
 import { describeFailure } from "../conversation/delivery-failures.js";
 import { isWoken } from "../state/queue.js";
 import { UNCONFIRMED } from "../state/roster.js";
+import { describeColleagueDrafts } from "./colleague-drafts.js";
 import { describeWait } from "./deadline-text.js";
 import { formatDueTime, formatFullTime, formatWaitTime, showTime } from "../../shell/relative-time.js";
 
@@ -140,7 +141,8 @@ export class RowRenderer {
     const text = reminder || subject || (newest ? this.#previewText(newest) : emptyText);
     const reason = typing ? null : roster.getFailure(name);
     const isInDoubt = reason === UNCONFIRMED;
-    showText(find("doubt"), isInDoubt ? t("people.unconfirmed") : "");
+    const drafts = typing ? "" : describeColleagueDrafts(name);
+    showText(find("doubt"), isInDoubt ? t("people.unconfirmed") : drafts);
     const failure = reason && reason !== "withdrawn" && !isInDoubt && t("people.not_delivered", { reason: describeFailure(reason, getCustomerChannel(name)) });
     const line = find("line");
     const due = answerTime && t("people.scheduled", { time: formatDueTime(new Date(answerTime)) });

@@ -2,6 +2,7 @@
  * Blocks the first attempt at an action and shows a warning; the second attempt succeeds. "Send" is
  * blocked if a colleague has just answered, or is typing. "Send and done" is blocked if the customer
  * has written in the meantime. "Done" is blocked if there is a draft, or no answer.
+ * For sending a letter, see seen/seen.js.
  *
  * @typedef {import("../../client/protocol.js").Message} Message
  */
@@ -16,10 +17,6 @@ const MAX_QUOTE_CHARS = 200;
 const UNNOTICED_MS = 15_000; // an agent may overlook a message that is this recent
 
 export class AnswerGuard {
-  /** @type {() => {clientId: string, title: string, text: string}[]} colleagues' e-mails that have not left yet */
-  listPending = () => [];
-  /** @type {Set<string>} the client ids of those that have caused a warning */
-  #knownPending = new Set();
   #hasDraft;
   #notice = byId("answered-first", HTMLElement);
   /** @type {Message[]} colleagues' answers and customers' messages that the agent may have missed */
@@ -46,8 +43,7 @@ export class AnswerGuard {
   onMessage(message, answersOpenChat) {
     const { conversation, seq, withdrawn } = message;
     const expire = () => this.#hasDraft(conversation) || this.#take(conversation, isAnswer);
-    const letterId = message.clientId?.replace(/\.\d+$/, "") ?? ""; // the ids of its files add a number
-    if (withdrawn || (isAnswer(message) && this.#knownPending.has(letterId))) return false;
+    if (withdrawn) return false;
     if (!this.#hasDraft(conversation) && !answersOpenChat) {
       if (!isAnswer(message)) expire(); // the answer predates this new question
       return false;
@@ -89,10 +85,7 @@ export class AnswerGuard {
     this.#knowsOfTypist ||= isNews;
     const title = isNews ? t("composer.colleague_typing", { name: staffName(typist) }) : "";
     this.#setNotice(isNews ? [make("b", "", title), t("composer.send_anyway")] : []);
-    const pending = this.listPending().filter(({ clientId }) => !this.#knownPending.has(clientId));
-    for (const { clientId } of pending) this.#knownPending.add(clientId);
-    if (pending.length > 0) this.#showQuote(pending[0].title, pending[0].text);
-    if (answer === undefined) return !isNews && pending.length === 0;
+    if (answer === undefined) return !isNews;
     const { agent, sender } = answer;
     const name = agent && agent !== sender ? agent : t("composer.colleague");
     this.#showMessage(t("composer.answered_first", { name }), answer);
@@ -169,21 +162,14 @@ export class AnswerGuard {
    * @param {Message} message
    */
   #showMessage(title, message) {
-    this.#showQuote(title, plainText(message));
-    this.#shown = { title, message };
-  }
-
-  /**
-   * @param {string} title
-   * @param {string} text
-   */
-  #showQuote(title, text) {
+    const text = plainText(message);
     const quote = truncate(text, MAX_QUOTE_CHARS);
     this.#setNotice([
       make("b", "", title),
       make("bdi", "", quote === text ? quote : `${quote}…`),
       t("composer.send_anyway"),
     ]);
+    this.#shown = { title, message };
   }
 }
 

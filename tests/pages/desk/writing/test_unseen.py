@@ -1,0 +1,111 @@
+"""No letter answers what its author has not seen, and drafts are easy to find."""
+
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.letters import holding_letters, open_mail
+from tests.support.browser.staff import Staff
+from tests.support.cluster_processes import ClusterProcesses
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
+
+LONG = "\n\n".join(f"Please send pole number {number}." for number in range(40))
+
+
+@pytest.fixture(scope="module")
+def mailbox(shared_mail_servers):
+    return shared_mail_servers.account("support")
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory, mailbox):
+    settings = mailbox.settings(since="2020-01-01", conversation_per="thread")
+    keys = {"auth": {"mode": "accounts"}, "mailboxes": [settings], "own_argv": holding_letters}
+    with ClusterProcesses(tmp_path_factory.mktemp("unseen"), nodes=1, **keys) as cluster:
+        yield Staff(cluster)
+
+
+@pytest.fixture
+def desk(windows, staff):
+    desk = staff.desk(windows, staff.hire("Mia"))
+    desk.open_tab("All")
+    return desk
+
+
+def test_only_an_unseen_mail_stops_send_and_done(desk, mailbox, mail_servers):
+    page = desk.page
+    eva = mail_servers.account("eva")
+    first = eva.compose(mailbox.address, LONG, subject="Tent", files={"plan.txt": b"1"})
+    mailbox.put(first)
+    desk.select("Tent")
+    expect(page.locator("#letter-customer")).to_have_text(eva.address)
+    expect(desk.log.locator(".letter-head")).to_be_in_viewport()
+    desk.box.fill("It ships today.")
+    desk.box.press("Alt+Enter")
+    page.locator(".toast", has_text="done").get_by_text("Undo").click()
+    expect(desk.box).to_have_value("It ships today.")
+    expect(page.locator("#case-done-text")).to_have_text("Done")
+
+    desk.log.evaluate("log => log.scrollTo(0, 0)")
+    mailbox.put(eva.compose_reply(first, "STOP, I have moved.", to=mailbox.address))
+    second = desk.log.get_by_text("STOP, I have moved.")
+    expect(second).to_be_attached()
+    expect(second).not_to_be_in_viewport()
+    page.locator("#send").dblclick()
+    expect(page.locator("#unseen-line")).to_contain_text("The customer has written again")
+    expect(second).to_be_in_viewport()
+    expect(page.locator("#send-done")).to_be_enabled()
+    expect(desk.box).to_have_value("It ships today.")
+    desk.box.press("Alt+Enter")
+    expect(page.locator(".toast", has_text="done")).to_be_visible()
+
+
+def test_a_note_that_overtakes_the_send_is_shown(windows, staff, desk, mailbox, mail_servers):
+    page = desk.page
+    tom = staff.peer(windows, staff.hire("Tom"))
+    name = open_mail(desk, mailbox, mail_servers.account("ida"), "Needles")
+
+    def add_note(route):
+        tom.request(f"/api/conversations/{name}/entries", {"msg": "Her card was declined."})
+        route.continue_()
+
+    windows.expected_error = re.compile(r"409.*/send")
+    page.route("**/api/drafts/*/send", add_note, times=1)
+    desk.box.fill("It ships today.")
+    desk.box.press("Control+Enter")
+    expect(page.locator("#unseen-line")).to_contain_text("has left a note")
+    expect(desk.log.locator("[aria-current]")).to_contain_text("Her card was declined.")
+    expect(page.locator("#send-done")).to_be_enabled()
+    desk.box.press("Control+Enter")
+    expect(desk.log.locator(".held")).to_contain_text("Leaves in")
+    expect(page.locator("#unseen-line")).to_be_hidden()
+
+
+def test_a_draft_is_listed_and_colleagues_know_of_it(windows, staff, desk, mailbox, mail_servers):
+    page = desk.page
+    uma = mail_servers.account("uma")
+    open_mail(desk, mailbox, uma, "Bobbins")
+    expect(page.locator("#drafts-open")).to_be_hidden()
+    desk.box.fill("We will refund it.")
+    open_mail(desk, mailbox, mail_servers.account("ted"), "Shuttles")
+    tom = staff.desk(windows, staff.hire("Tom"))
+    tom.open_tab("All")
+    tom.select("Bobbins")
+    expect(tom.person("Bobbins")).to_contain_text("has a draft")
+    expect(tom.page.locator("#colleague-drafts")).to_contain_text("Mia")
+
+    page.locator("#drafts-open").click()
+    lines = [uma.address, "Bobbins", "We will refund it.", "Kept until"]
+    expect(page.locator("#drafts .draft > *")).to_contain_text(lines)
+    is_accessible(page)
+    page.locator("#drafts .draft").click()
+    expect(desk.box).to_have_value("We will refund it.")
+    page.locator("#drafts-open").click()
+    page.locator("#drafts").get_by_role("button", name="Discard").click()
+    page.locator(".question").get_by_role("button", name="Discard").click()
+    expect(page.locator("#drafts-open")).to_be_hidden()
+    expect(desk.box).to_have_value("")
+    expect(tom.page.locator("#colleague-drafts")).to_be_hidden()
