@@ -3,4 +3,6 @@
 `story` plays people and agents at random against a real node (`shop`). `ledger` records what they
 wrote and to whom, without any of the product's code, and `checks` compares the two after each step.
 Every text and subject has a unique *mark*, by which it is found again.
+
+`desks` is a story of drafts, whose requests come from `tabs` and are judged by `witness`.
 """

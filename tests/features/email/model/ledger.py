@@ -184,10 +184,10 @@ class Ledger:
     def erase(self, address: str) -> list[str]:
         """Forget a contact, and return the words that must be gone. Others' quotes may stay."""
         before = self._list_words()
-        # A redirected letter goes with both people, unless the first had only passed it on, or
-        # a form had only named them.
+        # A redirected letter stays its sender's, unless they had only passed it on, or a form had
+        # only named them. Then it is the new contact's.
         written = (one for one in self.letters if one.author == address)
-        own = {one.original for one in written if one.source or not (one.via or one.enclosed)}
+        own = {one.original for one in written if bool(one.source) == bool(one.via or one.enclosed)}
         gone = [one for one in self.matters if one.contact == address]
         self.matters = [one for one in self.matters if one not in gone]
         self.aside = [one for one in self.aside if not (one.parent and one.parent.matter in gone)]

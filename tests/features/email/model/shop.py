@@ -24,6 +24,7 @@ from zmqchat.config import MailboxConfig
 from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
+from zmqchat.store.models import ScheduledMessageTable
 
 AGENTS = {"sales": "anna", "support": "sam"}
 
@@ -125,6 +126,34 @@ class ModelShop(Shop):
         receipt = await self.call(f"/api/messages/scheduled/{client_id}", {"act": "deliver"}, who)
         return receipt["message"]["conversation"]
 
+    async def upload(self, who: str, conversation: str, name: str, body: bytes) -> dict[str, Any]:
+        person = self.people[who]
+        response = await AsyncHTTPClient().fetch(
+            f"{self.url}/api/files/{conversation}?name={name}",
+            method="POST",
+            body=body,
+            headers={
+                **person.headers,
+                "X-XSRF-Token": person.xsrf,
+                "Content-Type": "application/pdf",
+            },
+            request_timeout=PATIENCE_S,
+            raise_error=False,
+        )
+        return {field: data_of(response)[field] for field in ("id", "name", "bytes")}
+
+    async def end_hold(self, letter_id: str) -> None:
+        """Let the time for Undo pass."""
+
+        def make_due(transactions) -> None:
+            table = ScheduledMessageTable
+            query = table.update(due_at=1).where(table.client_id == letter_id)
+            with transactions.write():
+                query.execute(transactions.database)
+
+        await self.store.write(make_due)
+        await self.node.jobs.run("deliver scheduled messages")
+
     async def await_sent(self, name: str, mark: str) -> Sent | None:
         """Wait until the newest answer has left, or has failed."""
         await self.look()
@@ -135,7 +164,7 @@ class ModelShop(Shop):
             return next((one["state"] for one in states if one["seq"] == seq), None)
 
         await eventually(read_state, lambda state: state in ("sent", "failed"))
-        return next((one for one in self.sent if mark in one.marks), None)
+        return next((one for one in reversed(self.sent) if mark in one.marks), None)
 
     async def erase(self, name: str) -> None:
         path, body = f"/api/customers/{name}/erasure", {"confirm": "erase"}

@@ -30,9 +30,9 @@ class ImpossibleError(Exception):
     """A step has nothing to act on."""
 
 
-def step(weight: int):
+def step(weight: int, weights: dict[str, int] = WEIGHTS):
     def register(method):
-        WEIGHTS[method.__name__] = weight
+        weights[method.__name__] = weight
         return method
 
     return register
@@ -466,18 +466,26 @@ class Agents(Cast):
 class Story(Writers, Agents):
     """The same seed gives the same steps."""
 
+    weights = WEIGHTS
+
+    async def check(self) -> None:
+        await checks.check_all(self.shop, self.ledger)
+
+    async def finish(self) -> None:
+        checks.check_apart(self.ledger)
+
     async def play(self, steps: int, among: Sequence[str] = ()) -> Counter[str]:
         """Return how often each step took place. A failure lists the steps before it."""
-        played, names = Counter[str](), among or list(WEIGHTS)
+        played, names = Counter[str](), among or list(self.weights)
         try:
             while played.total() < steps:
-                (name,) = self.rng.choices(names, [WEIGHTS[one] for one in names])
+                (name,) = self.rng.choices(names, [self.weights[one] for one in names])
                 self.log[played.total() :] = [f"{played.total() + 1}. {name}"]
                 with contextlib.suppress(ImpossibleError):
                     await getattr(self, name)()
                     played[name] += 1
-                    await checks.check_all(self.shop, self.ledger)
-            checks.check_apart(self.ledger)
+                    await self.check()
+            await self.finish()
         except Exception as error:
             error.add_note("\n".join(self.log))
             raise
