@@ -32,6 +32,7 @@ export class Thread {
   #height = 0; // the scrolling element's height at the last resize
   #isPositioned = false;
   #newestSeq = 0; // the highest seq rendered
+  #readSeq = 0; // the user's read mark
   #seenSeq = 0; // the highest seq that has been visible
   /** @type {Entry[]} the other side's messages that have not been visible yet */
   #unseen = [];
@@ -108,7 +109,8 @@ export class Thread {
       this.initPosition(start.seq);
     }
     this.#scrollToTarget();
-    this.#collectUnseen(readSeq);
+    this.#readSeq = readSeq;
+    this.#collectUnseen();
     this.#log.setAttribute("aria-busy", String(!isLoaded));
   }
 
@@ -198,16 +200,25 @@ export class Thread {
   #onResize() {
     this.#height = this.#log.clientHeight;
     this.#scrollToTarget(); // on a phone, the thread may have been hidden until now
+    this.#recountFromStart();
     if (!this.#isPinnedToEnd) return this.#updateUnseenCount();
     this.#followEnd();
     this.#onReachedEnd();
   }
 
-  /** @param {number} readSeq */
-  #collectUnseen(readSeq) {
+  /** While a conversation opens, the message field grows, and may cover a mail that was in view. */
+  #recountFromStart() {
+    const start = this.#entries.find(({ key }) => key === this.#startKey);
+    if (!start || this.#log.clientHeight === 0) return;
+    if (this.#log.scrollTop > (this.#rows.child(start.key)?.offsetTop ?? 0) + 1) return;
+    this.#seenSeq = start.seq;
+    this.#collectUnseen();
+  }
+
+  #collectUnseen() {
     const entries = this.#entries;
     this.#newestSeq = entries.reduce((newest, { seq }) => Math.max(newest, seq), 0);
-    const seenSeq = Math.max(this.#seenSeq, readSeq);
+    const seenSeq = Math.max(this.#seenSeq, this.#readSeq);
     this.#unseen = entries.filter((entry) => entry.seq > seenSeq && !entry.isOwn && !entry.withdrawn);
     this.#updateUnseenCount();
   }

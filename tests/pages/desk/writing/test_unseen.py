@@ -63,6 +63,33 @@ def test_only_an_unseen_mail_stops_send_and_done(desk, mailbox, mail_servers):
     expect(page.locator(".toast", has_text="done")).to_be_visible()
 
 
+def test_a_row_that_flashes_by_while_loading_is_unseen(windows, staff, desk, mailbox, mail_servers):
+    page = desk.page
+    mailbox.put(mail_servers.account("pam").compose(mailbox.address, LONG, subject="Poles"))
+    name = desk.person("Poles").get_attribute("data-name")
+    tom = staff.peer(windows, staff.hire("Tom"))
+    tom.request(f"/api/conversations/{name}/entries", {"msg": "Do not ship."})
+    held = []
+
+    def hold(route):
+        held.append(route)
+
+    page.route("**/api/letter-defaults?*", hold, times=1)
+    with page.expect_request("**/api/letter-defaults?*"):
+        desk.select("Poles")
+    expect(desk.log.locator(".letter-head")).to_be_in_viewport()
+    note = desk.log.get_by_text("Do not ship.")
+    note.scroll_into_view_if_needed()
+    expect(note).to_be_in_viewport()
+    desk.log.evaluate("log => log.scrollTo(0, 0)")
+    held[0].continue_()
+    expect(page.locator("#letter-quote")).to_be_visible()
+    desk.box.fill("It ships today.")
+    desk.box.press("Control+Enter")
+    expect(page.locator("#unseen-line")).to_contain_text("has left a note")
+    expect(note).to_be_in_viewport()
+
+
 def test_a_note_that_overtakes_the_send_is_shown(windows, staff, desk, mailbox, mail_servers):
     page = desk.page
     tom = staff.peer(windows, staff.hire("Tom"))

@@ -24,6 +24,7 @@ import {
   renderers,
   team,
 } from "../components.js";
+import { areDefaultsLoading } from "../letters/defaults.js";
 import { getOpenLetter } from "../letters/open-letter.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
@@ -31,10 +32,12 @@ import { colleagueAnswers } from "../writing/colleague-answers.js";
 import { SeenMemory } from "./memory.js";
 import { isBeyond, listRows, nameNewest } from "./rows.js";
 
+const SETTLE_MS = 500; // for the parts above and below the thread to take their room
+
 const user = account?.user ?? desk;
 const storageKey = `zmqchat-seen/${user}`;
 const log = byId("log", HTMLElement);
-const line = make("p", "answered-first for-answer");
+const line = make("p", "answered-first");
 const memory = new SeenMemory(() => performance.now(), {
   load: () => tabStorage.get(storageKey).split("\n"),
   save: (ids) => tabStorage.set(storageKey, ids.join("\n")),
@@ -46,9 +49,12 @@ const refusals = new Map();
 /** @type {import("../../chat/bubble.js").Entry[]} */
 let cards = [];
 let isPositioned = false;
+let isSettled = false;
+let settleTimer = 0;
 
 export function activateSeen() {
   line.id = "unseen-line";
+  line.classList.add("for-answer");
   line.setAttribute("role", "alert");
   byId("answered-first", HTMLElement).before(line);
   log.addEventListener("scroll", update);
@@ -102,6 +108,9 @@ export function revealUnseenMail() {
 function reset() {
   cards = [];
   isPositioned = false;
+  isSettled = false;
+  clearTimeout(settleTimer);
+  settleTimer = 0;
   line.replaceChildren();
   memory.resume();
 }
@@ -113,8 +122,14 @@ function update() {
   line.hidden = !isAnswerShown();
   if (!letterStore.findAnswer(conversation)) dropWarning(conversation);
   else if (!line.hidden) showRefusal(conversation);
-  // Until the thread has its position, its end only flashes by.
-  look(isPositioned ? Infinity : 1);
+  if (isPositioned && !areDefaultsLoading()) settleTimer ||= setTimeout(onSettled, SETTLE_MS);
+  // While a conversation opens, the thread jumps and the editor grows, so later rows only flash by.
+  look(isSettled ? Infinity : 1);
+}
+
+function onSettled() {
+  isSettled = true;
+  update();
 }
 
 /** A forward may be open instead, or a phone may show the lists. */
