@@ -5,6 +5,7 @@ import { closeStaleNotifications } from "./status/handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
 import { showEmptyPane } from "./empty-pane.js";
+import { getOpenLetter } from "./letters/open-letter.js";
 import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation/conversation-head.js";
 import { activateCustomerPanel, showCustomer } from "./conversation/customer-panel.js";
@@ -65,6 +66,7 @@ function showSelected(name) {
   showCustomer(isLoading ? null : name, presence.people.has(name ?? ""));
   reportErrors(delivery.follow(name, presence.people.has(name ?? "")));
   if (name !== null && !isLoading && presence.isLoaded) {
-    delivery.showOutlook(names.get(name), details, entries.hasSignedIn(chat.messages), chat.replyBar.seq);
+    const copies = getOpenLetter()?.content.cc;
+    delivery.showOutlook(names.get(name), details, entries.hasSignedIn(chat.messages), chat.replyBar.seq, copies);
   }
 }

@@ -176,7 +176,7 @@ def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
     expect(outlook).to_have_text(f"Goes at once to {cara.address} · Gift")
     files = [{"name": f"{n}.txt", "mimeType": "text/plain", "buffer": b"x"} for n in "ab"]
     page.locator("#picker").set_input_files(files)
-    expect(page.locator("#tray li")).to_have_count(2)
+    expect(page.locator("#letter-files li")).to_have_count(2)
     desk.send_letter("Wrapped")
     assert bob.address not in page.locator("#letter-head").inner_text()
     expect(desk.log.locator('[data-seq="3"]')).to_contain_text("E-mailed")
@@ -192,6 +192,7 @@ def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
     expect(page.locator("#answered-first")).to_contain_text("“Tent” has no answer yet")
     expect(notice).to_be_hidden()  # one notice at most
     reply_to(desk.bubble("When?"))
+    page.get_by_role("button", name=f"Add {bob.address}").click()
     page.locator("#text").fill("Today")
     page.locator("#send-more").click()
     page.locator("#send-later").click()
@@ -320,7 +321,7 @@ def test_one_history(windows, start_cluster, mail_servers):
     desk.box.fill("One moment")
     file = {"name": "label.txt", "mimeType": "text/plain", "buffer": b"4171"}
     page.locator("#picker").set_input_files(file)
-    expect(page.locator("#tray li")).to_have_count(1)
+    expect(page.locator("#letter-files li")).to_have_count(1)
     expect(page.locator("#field-notice")).to_contain_text("(Chat) has a newer message")
     choose_route(page, "Chat")
     expect(page.locator("#field-notice")).to_contain_text(inbox.address)
@@ -331,7 +332,7 @@ def test_one_history(windows, start_cluster, mail_servers):
     page.get_by_role("menuitemradio", name=inbox.address).click()
     expect(desk.selected).to_have_text("Ina Peak")
     expect(desk.box).to_have_value("One moment")
-    expect(page.locator("#tray li")).to_have_count(1)
+    expect(page.locator("#letter-files li")).to_have_count(1)
 
     desk.sees("Third, edited")
     windows.expected_error = re.compile("status of 4")  # of requests that are under way

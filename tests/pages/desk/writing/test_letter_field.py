@@ -169,12 +169,13 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
     windows.expect_outage()
     page.reload()
     expect(desk.box).to_have_value("It has shipped.")
-    page.route(SEND, lose_the_response)
+    release_repeat = hold(page, SEND)
+    page.route(SEND, lose_the_response, times=1)
     with page.expect_event("requestfailed", lambda request: request.url.endswith("/send")):
         desk.box.press("Control+Enter")
     expect(page.locator("#letter-keys")).to_contain_text("Sending")
     expect(page.locator("#letter-problem")).to_be_empty()
-    page.unroute(SEND)
+    release_repeat()
     page.locator("#scheduled").get_by_role("button", name="Send now").click()
     expect(page.locator("#scheduled li")).to_have_count(0)
     page.locator("#mail-new").click()
@@ -250,6 +251,17 @@ def test_undo_returns_an_answer_beside_the_next_one(desk, mailbox, mail_servers)
     desk.box.fill("Dear Ann,")
     page.locator("#mail-new").click()
     expect(desk.box).to_be_empty()
+
+
+def test_a_quote_is_shown_before_it_goes_to_a_new_reader(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("ivy"), "Looms")
+    desk.box.fill("It is.\n" * 30)
+    page.locator("#letter-cc").fill("tom@mail.example")
+    page.keyboard.press("Control+Enter")
+    expect(page.locator("#letter-problem")).to_contain_text("Not sent yet")
+    expect(page.locator("#letter-quote-text")).to_be_in_viewport()
+    desk.hold_letter()
 
 
 def test_a_forward_includes_what_it_left_out_on_request(desk, mailbox, mail_servers):

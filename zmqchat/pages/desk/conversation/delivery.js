@@ -260,9 +260,11 @@ export class DeliveryStatus {
    * @param {CustomerDetails} details
    * @param {boolean} hasSignedIn whether the visitor has lost this chat by signing in
    * @param {number} [quotedSeq]
+   * @param {string[]} [copies] the open letter's
    */
-  showOutlook(name, details, hasSignedIn, quotedSeq) {
+  showOutlook(name, details, hasSignedIn, quotedSeq, copies) {
     const channel = this.getChannel(this.#conversation, quotedSeq);
+    if (channel && copies) channel.copies = copies;
     this.#editAddress = () => details.editEmail();
     const line = make("span", "", ...(channel?.active ? describeChannel(channel, name) : this.#describeOutlook(name, details, hasSignedIn)));
     if (!line.isEqualNode(this.#line.firstChild)) this.#line.replaceChildren(line);

@@ -49,7 +49,7 @@ export function findAnswer(conversation, mayBeBlank) {
 
 /** @param {Partial<Letter["content"]>} [fields] */
 export function beginAnswer(fields = {}) {
-  // The route gets the Cc of a held answer only when that leaves.
+  // The loaded route may not have the Cc of a held answer yet.
   const { to, cc, replyRoute } = findNewest(chat.name, "held")?.content ?? {};
   const letter = letterStore.begin({
     to,
@@ -64,7 +64,8 @@ export function beginAnswer(fields = {}) {
 }
 
 /**
- * Address an answer like the mail that it answers. Copies that the agent has added or removed stay so.
+ * Address an answer like the mail that it answers. A copy that the agent has removed stays out, and
+ * one that she has added does not move on to another mail.
  * @param {Letter} answer
  * @param {import("../conversation/channels.js").Channel} channel
  */
@@ -74,10 +75,16 @@ export function followRoute({ id, content, status }, { to, copies, replyRoute, t
     .flatMap(({ parts }) => parts)
     .find((one) => one.replyRoute === content.replyRoute);
   const before = session.routeCopies ?? (content.to ? (answered?.copies ?? copies) : []);
-  const kept = content.cc.filter((one) => copies.includes(one) || !before.includes(one));
+  const isSameMail = replyRoute === content.replyRoute;
+  const kept = content.cc.filter(
+    (one) => copies.includes(one) || (isSameMail && !before.includes(one)),
+  );
   const added = copies.filter((one) => !before.includes(one));
   const cc = [...new Set([...kept, ...added])];
   session.routeCopies = copies;
+  // Other answers change the route's Cc too, but a written letter follows only another mail.
+  const isWritten = status !== "blank" || session.isTouched;
+  if (isWritten && to === content.to && isSameMail) return;
   letterStore.change(id, { to, cc, replyRoute }, { isDefault: true });
   if (status !== "blank" && content.to && !isSame([to, cc], [content.to, content.cc]))
     warnOfRoute();

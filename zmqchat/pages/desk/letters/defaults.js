@@ -10,7 +10,7 @@ import { nullIfNotFound } from "../../client/rest.js";
 import { Resource } from "../../net/resource.js";
 import { chat, delivery } from "../components.js";
 import { listMailboxes } from "../mail/mail-menu.js";
-import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
+import { getDraftChannel, getDraftMail, getEnvelopes } from "../mail/threads.js";
 import { isEditable, updateEditor } from "./open-letter.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
@@ -54,7 +54,9 @@ export function getDefaults(content) {
 export function hasNewReader(content) {
   const defaults = getDefaults(content);
   if (!defaults) return false;
-  const readers = defaults.readers ?? []; // Upgrade from 0.5: its nodes name none
+  // Upgrade from 0.5: its nodes name no readers.
+  const readers =
+    defaults.readers ?? (getDraftMail()?.redirected ? [] : [content.to.toLowerCase()]);
   return [content.to, ...content.cc, ...content.bcc].some(
     (one) => one && !readers.includes(one.toLowerCase()),
   );

@@ -19,10 +19,15 @@ import { removeUpload } from "./files.js";
 import { getSession } from "./sessions.js";
 import { trimSignature } from "./signature.js";
 
+const LINE_PX = 16;
+
 const forwarded = byId("letter-forwarded", HTMLTextAreaElement);
 const details = byId("letter-quote", HTMLDetailsElement);
 
+let seenQuote = ""; // the last one whose first line was on screen
+
 export function activateFoot() {
+  part("sheet").addEventListener("scroll", recordSeenQuote);
   forwarded.oninput = () => changeLetter({ forwardedText: toWellFormed(forwarded.value) });
   part("signature-toggle").onclick = () => changeLetter({ signature: !getContent().signature });
   part("quote-toggle").onclick = () => {
@@ -40,6 +45,25 @@ export function showFoot(letter, mustUnfold) {
   showQuote(letter.content, mustUnfold);
   showOmitted(letter.content);
   showFiles(letter);
+  recordSeenQuote();
+}
+
+function recordSeenQuote() {
+  const text = part("quote-text");
+  if (!details.open || seenQuote === text.textContent) return;
+  const { top, height } = text.getBoundingClientRect();
+  const { bottom } = part("sheet").getBoundingClientRect();
+  if (height > 0 && top + LINE_PX <= bottom) seenQuote = text.textContent ?? "";
+}
+
+/** Scroll to a quote that a long text has kept off the screen. Return whether there was one. */
+export function revealQuote() {
+  recordSeenQuote();
+  const text = part("quote-text").textContent;
+  if (details.hidden || !text || seenQuote === text) return false;
+  seenQuote = text;
+  details.scrollIntoView({ block: "nearest" });
+  return true;
 }
 
 /** @param {LetterContent} content */

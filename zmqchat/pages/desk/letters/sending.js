@@ -17,6 +17,7 @@ import { confirmSeen } from "../seen/seen.js";
 import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
 import { expand, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
 import { finishUploads } from "./files.js";
+import { revealQuote } from "./foot.js";
 import { showFailure } from "./notices.js";
 import { commitAddresses, showProblem } from "./parts.js";
 import { getSession } from "./sessions.js";
@@ -34,7 +35,8 @@ const waiting = new Set();
  * @param {{done?: boolean}} [options]
  */
 export async function sendOpenLetter(options = {}) {
-  if ((await checkLetter()) && chat.composer.hooks.maySend()) return submitLetter(options);
+  if (!(await checkLetter())) return null;
+  if (chat.composer.hooks.maySend()) return submitLetter(options);
   byId("letter-sheet", HTMLElement).scrollTop = 0; // most warnings concern the recipients
   return null;
 }
@@ -60,11 +62,19 @@ export async function checkLetter() {
   else if (kind === "new" && !subject.trim()) showProblem(t("letter.no_subject"), "subject");
   else if (kind === "new" && listMailboxes().length === 0) showProblem(t("new_mail.no_mailbox"));
   else if (kind === "forward" && !getDefaults(current.content)) showProblem(t("letter.not_loaded"));
-  else if (kind === "answer" && hasNewReader(current.content) && !sawSubject) {
-    expand(true);
+  else if (kind === "answer" && hasNewReader(current.content) && revealWords(sawSubject))
     showProblem(t("route.check"));
-  } else return true;
+  else return true;
   return false;
+}
+
+/**
+ * Show the subject and the quote. Return whether the agent has missed either.
+ * @param {boolean} sawSubject
+ */
+function revealWords(sawSubject) {
+  expand(true);
+  return revealQuote() || !sawSubject;
 }
 
 /** The mail may name another customer. Recipients that are still unknown are left to the route guard. */

@@ -63,7 +63,7 @@ export function acceptCopies() {
 /** @param {string[]} copies those of another draft, which replaces the open one */
 export function forgetRoute(copies) {
   draftRoutes.delete(chat.name);
-  seen?.chosen.push(...copies);
+  if (seen) seen.chosen = [...seen.chosen, ...copies];
 }
 
 /** The open draft was written for other recipients, perhaps before a reload. */
