@@ -146,7 +146,7 @@ function writeLine(runs) {
   return lines[styled === plain ? 0 : 1]; // markers within a word would be shown
 }
 
-/** @type {(runs: Run[], styles: (keyof Style)[]) => string} */
+/** @type {(runs: Run[], styles: Exclude<keyof Style, "repeatsMerged">[]) => string} */
 function mark(runs, [name, ...inner]) {
   if (!name) return runs.map(({ text }) => text).join("");
   const starts = [...runs.keys()].filter(
