@@ -37,6 +37,7 @@ from zmqchat.store.models import (
 )
 
 MAX_TOPICS = 200  # per conversation; only the newest are listed
+RARE_LABEL_USES = 1000
 MAX_SKIPPED_THANKS = 10  # maximum thank-you messages between two topics, to bound the query
 _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before it
 
@@ -112,11 +113,23 @@ def encode_labels(ids: Iterable[int]) -> str | None:
 
 
 def has_label(label: int) -> Any:
-    """Match conversations whose current topic has a label."""
+    """Match conversations whose current topic has a label. This selects no index."""
     table = ConversationTable
-    with_topics = TopicTable.select(TopicTable.conversation).join(TopicLabelTable)  # uses an index
     is_current = table.labels.contains(f",{label},") & (table.is_done | ~table.is_topic_ended)
-    return table.id.in_(with_topics.where(TopicLabelTable.label == label)) & is_current
+    # Conversations keep the ids of deleted labels.
+    return is_current & fn.EXISTS(LabelTable.select(LabelTable.id).where(LabelTable.id == label))
+
+
+def narrow_to_rare_label(database: Database, conversations: Any, label: int) -> Any:
+    """Make a query of conversations start from a label's uses, if there are few.
+
+    With a common label, a page fills sooner if the database reads in the order of the list.
+    """
+    uses = TopicLabelTable.select(TopicLabelTable.id).where(TopicLabelTable.label == label)
+    if uses.offset(RARE_LABEL_USES).limit(1).scalar(database) is not None:
+        return conversations
+    labelled = uses.select(TopicTable.conversation).join(TopicTable)
+    return conversations.where(ConversationTable.id.in_(labelled))
 
 
 def _newest_rows(database: Database, conversation: ConversationTable, limit: int) -> list[Any]:

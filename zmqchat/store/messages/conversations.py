@@ -16,7 +16,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import MAX_NUMBER, iso_time
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
-from zmqchat.store.cases.topics import has_label
+from zmqchat.store.cases.topics import has_label, narrow_to_rare_label
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched, first_page
 from zmqchat.store.db.records import ConversationHead, ConversationState, Page
@@ -34,9 +34,9 @@ OWN_MESSAGES = 200
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
 # A subquery with ">= 0" makes the database use the index on `snoozed_at`, instead of scanning all
-# conversations in list order.
+# conversations in list order. COALESCE hides the other columns, whose indexes SQLite would prefer.
 _SNOOZED_IDS = ConversationTable.select(ConversationTable.id).where(
-    ConversationTable.snoozed_at >= 0, IS_SNOOZED
+    ConversationTable.snoozed_at >= 0, fn.COALESCE(IS_SNOOZED, 0)
 )
 
 
@@ -217,6 +217,8 @@ def list_heads(
         query = query.where(ConversationTable.customer.in_(customers))
     if only_snoozed:
         query = query.where(ConversationTable.id.in_(_SNOOZED_IDS))
+    elif label is not None:
+        query = narrow_to_rare_label(database, query, label)
     if before is not None:
         updated_at, row_id = _resolve_cursor(database, before, sort_column, viewer)
         # Split into two conditions so that the first can use an index range scan.
