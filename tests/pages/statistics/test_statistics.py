@@ -233,3 +233,29 @@ def test_a_disabled_agent_is_in_the_statistics_filter(windows, staff):
     expect(page).to_have_url(re.compile(f"agent={former}"))
     page.reload()
     expect(page.locator("#colleague option:checked")).to_have_text("Fiona")
+
+
+def test_typing_a_date_aborts_the_old_reports_and_asks_once(windows, staff):
+    page = staff.page(
+        windows, staff.hire("Tia", role=Role.ADMIN), "/numbers?from=2026-01-01&to=2026-01-08"
+    )
+    days = page.locator("#days .day")
+    expect(days).to_have_count(8)
+    held = re.compile("overview.*from=2026-01-02")
+    page.route(held, lambda _: None)
+    with page.expect_request(held):
+        page.get_by_label("From").fill("2026-01-02")
+    urls = []
+    page.on("request", lambda request: urls.append(request.url))
+    type_days = """(field) => {
+      for (const day of [3, 4, 5]) {
+        field.value = `2026-01-0${day}`;
+        field.dispatchEvent(new Event("change", { bubbles: true }));
+      }
+    }"""
+    failed = []
+    page.on("requestfailed", lambda request: failed.append(request.url))
+    page.get_by_label("From").evaluate(type_days)
+    expect(days).to_have_count(4)
+    assert any(map(held.search, failed))
+    assert sum("overview" in url and "to=2026-01-08" in url for url in urls) == 1

@@ -52,6 +52,10 @@ export function currentFilters() {
   return { from: fromInput.value, to: toInput.value, ...getMenuValues() };
 }
 
+export function isEditingDate() {
+  return document.activeElement === fromInput || document.activeElement === toInput;
+}
+
 /** @param {string} id */
 export function getTeamName(id) {
   return [...teamMenu.options].find(({ value }) => value === id)?.text ?? id;

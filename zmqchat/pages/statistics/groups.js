@@ -46,6 +46,11 @@ export function activateGroups() {
   for (const button of buttons) button.addEventListener("click", () => select(button));
 }
 
+/** Stop loading the table of outdated filters. */
+export function abortGroups() {
+  view.close();
+}
+
 /**
  * Offer the groupings that this shop uses, and load the table.
  * @param {Report} newReport
@@ -75,10 +80,13 @@ function select(chosen) {
   view.applyFilters();
 }
 
-/** @returns {Promise<Table>} */
-async function load() {
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<Table>}
+ */
+async function load(signal) {
   const query = { ...report.filters, by: grouping };
-  return { report, by: grouping, rows: await fetchData("/api/numbers/groups", query) };
+  return { report, by: grouping, rows: await fetchData("/api/numbers/groups", query, signal) };
 }
 
 /** @param {Table} table */

@@ -138,16 +138,20 @@ function reveal() {
   else panel.show();
 }
 
-/** @returns {Promise<{place: Place, count: number, rows: Row[]}>} */
-async function load() {
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<{place: Place, count: number, rows: Row[]}>}
+ */
+async function load(signal) {
   const place = current;
   if (!place) throw new Error("no figure is selected");
   const { figure, filters, part } = place.selection;
   const query = { ...filters, ...part, figure, offset: place.offset, limit: PAGE_SIZE };
   try {
-    return { place, ...(await fetchData("/api/numbers/conversations", query)) };
+    return { place, ...(await fetchData("/api/numbers/conversations", query, signal)) };
   } catch (error) {
-    if (place === current) closeListing(); // it would show another figure, and cover the error
+    // It would show another figure, and cover the error.
+    if (place === current && !signal.aborted) closeListing();
     throw error;
   }
 }

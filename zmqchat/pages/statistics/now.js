@@ -67,7 +67,7 @@ export function showNow({ auditor = false }) {
   byId("today", HTMLElement).append(waitingTile, overdueTile, ...tiles);
   byId("now", HTMLElement).hidden = updatedLabel.hidden = false;
   view.poll(WORKLOAD_REFRESH_MS);
-  new ReportView(() => fetchReport(lastDays(1)), showToday, clearToday).poll(REPORT_REFRESH_MS);
+  new ReportView((signal) => fetchReport(lastDays(1), signal), showToday, clearToday).poll(REPORT_REFRESH_MS);
   new RatingList(() => lastDays(7)).view.poll(REPORT_REFRESH_MS);
 }
 

@@ -8,8 +8,8 @@ import { byId, make } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { showBusyHours } from "./busy-hours.js";
 import { showChart } from "./chart.js";
-import { activateFilters, allowAgentFilter, currentFilters } from "./filters.js";
-import { activateGroups, showGroups } from "./groups.js";
+import { activateFilters, allowAgentFilter, currentFilters, isEditingDate } from "./filters.js";
+import { abortGroups, activateGroups, showGroups } from "./groups.js";
 import { closeListing, openOnClick } from "./listing.js";
 import {
   CONVERSATIONS,
@@ -25,6 +25,8 @@ import { getPreviousPeriod } from "./periods.js";
 import { csvUrl, fetchReport, ReportView } from "./requests.js";
 import { fillTile } from "./tiles.js";
 
+const TYPING_PAUSE_MS = 400; // a date field changes with every key
+
 const [totals, charts] = ["totals", "charts"].map((id) => byId(id, HTMLElement));
 
 /**
@@ -39,15 +41,21 @@ export async function showOverTime(account, params) {
   await activateFilters(account, params, () => {
     if (!content.hidden) closeListing(); // it belongs to the previous filters
     Object.assign(byId("save", HTMLElement), { href: csvUrl(currentFilters()), hidden: false });
+    abortGroups();
     view.applyFilters();
   });
   controls.hidden = content.hidden = false;
 }
 
-/** @returns {Promise<Report[]>} the selected period, and the previous one */
-function load() {
+/**
+ * @param {AbortSignal} signal
+ * @returns {Promise<Report[]>} the selected period, and the previous one
+ */
+async function load(signal) {
   const filters = currentFilters();
-  return Promise.all([filters, { ...filters, ...getPreviousPeriod(filters) }].map(fetchReport));
+  if (isEditingDate()) await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS));
+  const periods = [filters, { ...filters, ...getPreviousPeriod(filters) }];
+  return Promise.all(periods.map((period) => fetchReport(period, signal)));
 }
 
 /** @param {Report[]} reports */

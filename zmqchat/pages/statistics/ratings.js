@@ -35,7 +35,7 @@ export class RatingList {
   /** @param {() => Filters} getFilters */
   constructor(getFilters) {
     this.view = new ReportView(
-      () => this.#load(getFilters()),
+      (signal) => this.#load(getFilters(), signal),
       (page) => this.#show(page),
       () => this.#clear(),
     );
@@ -62,11 +62,12 @@ export class RatingList {
 
   /**
    * @param {Filters} filters
+   * @param {AbortSignal} signal
    * @returns {Promise<RatingPage>}
    */
-  async #load(filters) {
+  async #load(filters, signal) {
     const query = { ...filters, offset: this.#offset, limit: PAGE_SIZE };
-    return { filters, ...(await fetchData("/api/ratings", query)) };
+    return { filters, ...(await fetchData("/api/ratings", query, signal)) };
   }
 
   #clear() {

@@ -61,19 +61,21 @@ function showLatestError() {
 /**
  * @param {string} path
  * @param {Record<string, string | number>} [query]
+ * @param {AbortSignal} [signal]
  */
-export async function fetchData(path, query) {
-  const request = { path, query: query && { ...query, zone }, timeoutMs: TIMEOUT_MS };
+export async function fetchData(path, query, signal) {
+  const request = { path, query: query && { ...query, zone }, timeoutMs: TIMEOUT_MS, signal };
   return (await requestOwnNode(request)).data;
 }
 
 /**
  * @param {Filters} filters
+ * @param {AbortSignal} signal
  * @returns {Promise<Report>}
  */
-export async function fetchReport(filters) {
+export async function fetchReport(filters, signal) {
   const step = countDays(filters) > MAX_SINGLE_DAYS ? 7 : 1;
-  return { filters, step, ...(await fetchData("/api/numbers/overview", { ...filters, step })) };
+  return { filters, step, ...(await fetchData("/api/numbers/overview", { ...filters, step }, signal)) };
 }
 
 /** @param {Filters} filters */
@@ -87,7 +89,7 @@ export function csvUrl(filters) {
  * @template T
  */
 export class ReportView {
-  /** @type {Resource<T, symbol>} */
+  /** @type {Resource<T, AbortController>} */
   #resource;
   #show;
   #clear;
@@ -95,12 +97,12 @@ export class ReportView {
   #data = null;
 
   /**
-   * @param {() => Promise<T>} load
+   * @param {(signal: AbortSignal) => Promise<T>} load
    * @param {(data: T) => void} show
    * @param {() => void} clear removes the data from the page if it is refused, or belongs to other filters
    */
   constructor(load, show, clear) {
-    this.#resource = new Resource(load, () => this.#onChanged(), { retriesSlowQuery: false });
+    this.#resource = new Resource(({ signal }) => load(signal), () => this.#onChanged(), { retriesSlowQuery: false });
     this.#show = show;
     this.#clear = clear;
     watchLanguage(() => this.render());
@@ -110,9 +112,10 @@ export class ReportView {
     if (this.#data !== null) this.#show(this.#data);
   }
 
-  /** Load the current selection, and drop the responses to earlier requests. */
+  /** Load the current selection, and abort earlier requests, so that the node drops them. */
   refresh() {
-    const loaded = this.#resource.open(Symbol());
+    this.#resource.key?.abort();
+    const loaded = this.#resource.open(new AbortController());
     reportLoad(this.#resource);
     return loaded;
   }
@@ -127,6 +130,7 @@ export class ReportView {
   }
 
   close() {
+    this.#resource.key?.abort();
     this.#resource.close();
     reportLoad(this.#resource);
   }
