@@ -42,6 +42,7 @@ from zmqchat.store.db.records import (
     Stored,
     Upload,
 )
+from zmqchat.store.db.slow_work import SlowWorker
 from zmqchat.store.db.threads import DatabaseThreadPool
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import files, scheduled_claims
@@ -87,6 +88,10 @@ class Store:
         self._database = self._threads.database
         self.link = self._threads.link
         self.probe = self._threads.probe
+        # These are separate, so that neither a search nor a download waits for a yearly report.
+        self.reports = SlowWorker("reports", self._threads)
+        self.exports = SlowWorker("exports", self._threads)
+        self.searches = SlowWorker("searches", self._threads)
         self.is_server = isinstance(self._database, peewee.MySQLDatabase)
         self._chunk_lock = asyncio.Lock()
         self.file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
@@ -154,6 +159,8 @@ class Store:
 
         Raise `StoreUnavailable` if the database does not respond. The function is called again
         after a lost connection, so its arguments must not be iterators.
+
+        The chat needs these threads: slow work belongs in `reports`, `exports` or `searches`.
         """
         return await self._threads.run(lambda: function(self._database, *args, **kwargs))
 

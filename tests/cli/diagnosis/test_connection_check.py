@@ -15,10 +15,10 @@ async def test_warning_if_the_nodes_need_more_than_the_server_allows(reused_mysq
         return next(one for one in findings if "max_connections" in one.text)
 
     async with opened(db) as store:
-        db.run("SET GLOBAL max_connections = 30")
+        db.run("SET GLOBAL max_connections = 36")
         try:
             enough, too_few = await check_with(2), await check_with(3)
         finally:
             db.run(f"SET GLOBAL max_connections = {limit}")
     assert (enough.verdict, too_few.verdict) == (Verdict.OK, Verdict.WARNING)
-    assert too_few.text == "up to 45 connections for 3 nodes; max_connections is 30"
+    assert too_few.text == "up to 54 connections for 3 nodes; max_connections is 36"

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from asyncio import to_thread
-
 import msgspec
 
 from zmqchat.features.assist import prompts, sources
@@ -60,7 +58,7 @@ class GeneratedDraft(GeneratedText):
 
 async def translate_text(model: ModelSession, original: str, language: str) -> GeneratedText:
     text = await translate(model, original, language)
-    return GeneratedText(text, await to_thread(find_unsupported, text, original))
+    return GeneratedText(text, await model.compute(find_unsupported, text, original))
 
 
 async def translate_message(model: ModelSession, original: str, language: str) -> TranslatedMessage:
@@ -88,9 +86,9 @@ async def translate_answer(
 async def summarise(model: ModelSession, topic: CurrentTopic, language: str) -> GeneratedSummary:
     system = prompts.instruct(prompts.SUMMARISE, language)
     budget = model.max_prompt_tokens - estimate_tokens(system)
-    transcript = await to_thread(prompts.write_transcript, topic, budget)
+    transcript = await model.compute(prompts.write_transcript, topic, budget)
     text = await model.complete(system, transcript.text, max_tokens=MAX_OUTPUT_TOKENS)
-    unsupported = await to_thread(find_unsupported, text, transcript.text)
+    unsupported = await model.compute(find_unsupported, text, transcript.text)
     return GeneratedSummary(text, unsupported, transcript.is_partial)
 
 
@@ -99,11 +97,13 @@ async def draft(
 ) -> GeneratedDraft:
     system = prompts.instruct(prompts.DRAFT, language)
     budget = model.max_prompt_tokens - estimate_tokens(system)
-    texts = await to_thread(sources.write, replies, language, budget * 3 // 5)
+    texts = await model.compute(sources.write, replies, language, budget * 3 // 5)
     facts = "".join(texts)
-    transcript = await to_thread(prompts.write_transcript, topic, budget - estimate_tokens(facts))
+    transcript = await model.compute(
+        prompts.write_transcript, topic, budget - estimate_tokens(facts)
+    )
     text = await model.complete(system, facts + transcript.text, max_tokens=MAX_OUTPUT_TOKENS)
     trusted = facts + transcript.answers
-    unsupported = await to_thread(find_unsupported, text, trusted, transcript.text)
+    unsupported = await model.compute(find_unsupported, text, trusted, transcript.text)
     listed = [DraftSource(one.key, one.title(pick_language(one, language))) for one in replies]
     return GeneratedDraft(text, unsupported, transcript.is_partial, listed[: len(texts)])

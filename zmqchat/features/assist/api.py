@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Awaitable, Callable
 
 import msgspec
@@ -51,12 +50,19 @@ class _ActionHandler(CancellingHandler):
     async def _read_topic(
         self, customer: str, *, may_be_empty: bool = False
     ) -> context.CurrentTopic:
-        topic = await self.services.component(context.TopicReader).read(customer)
+        topic = await self.services.store.searches.read(context.read_topic, customer)
         if topic.turns:
             await self.log_read(ReadKind.OPENED, customer)
         elif not may_be_empty:
             raise Refused(ErrorCode.NOT_FOUND, f"there are no current messages with {customer!r}")
         return topic
+
+    async def _parse_text(self, text: str) -> str:
+        check_length(text)
+        if not text.strip():
+            raise InvalidField("text", "expected a text that is not blank")
+        redacting = self.services.store.searches.compute(context.redact, text)
+        return await self.while_connected(redacting)
 
     async def _run(self, action: Callable[[ModelSession], Awaitable[object]]) -> None:
         """``action`` reads its own input, so that a refusal as busy costs little."""
@@ -83,7 +89,7 @@ class MessageTranslationHandler(_ActionHandler):
         language = _parse_tag(body.language)
 
         async def translate(model: ModelSession) -> actions.TranslatedMessage:
-            text = await self.services.store.read(context.read_text, customer, body.seq)
+            text = await self.services.store.searches.read(context.read_text, customer, body.seq)
             check_length(text)
             await self.log_read(ReadKind.OPENED, customer)
             return await actions.translate_message(model, text, language)
@@ -108,7 +114,8 @@ class AnswerTranslationHandler(_ActionHandler):
         """
         customer, body = await self.checked_conversation(user), self.parse_body(AnswerToTranslate)
         language = _parse_tag(body.language) if body.language else None
-        own, text = _parse_tag(body.agent_language, "agentLanguage"), await _parse_text(body.text)
+        own = _parse_tag(body.agent_language, "agentLanguage")
+        text = await self._parse_text(body.text)
 
         async def translate(model: ModelSession) -> actions.TranslatedAnswer:
             topic = await self._read_topic(customer, may_be_empty=True)
@@ -173,7 +180,8 @@ class TextTranslationHandler(_ActionHandler):
     async def post(self) -> None:
         """A long text is translated in parts, or refused with `too_long` in `data.reason`."""
         body = self.parse_body(TextToTranslate)
-        language, text = _parse_tag(body.language), await _parse_text(body.text)
+        language = _parse_tag(body.language)
+        text = await self._parse_text(body.text)
         await self._run(lambda model: actions.translate_text(model, text, language))
 
 
@@ -181,10 +189,3 @@ def _parse_tag(text: str, field: str = "language") -> str:
     if not LANGUAGE.is_valid(tag := normalize_tag(text)):
         raise InvalidField(field, f"expected a language tag such as de or pt-br, got {text[:40]!r}")
     return tag
-
-
-async def _parse_text(text: str) -> str:
-    check_length(text)
-    if not text.strip():
-        raise InvalidField("text", "expected a text that is not blank")
-    return await asyncio.to_thread(context.redact, text)

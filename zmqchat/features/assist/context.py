@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from typing import Any, NamedTuple
 
@@ -12,7 +11,6 @@ from zmqchat.features.email.reading.sign_in_links import remove_links
 from zmqchat.protocol.card_numbers import mask_card_numbers
 from zmqchat.store.cases import topics
 from zmqchat.store.channels import addresses, routes
-from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import PICTURE_PATH
 from zmqchat.store.db.rows import decode_file
@@ -53,19 +51,7 @@ def redact(text: str) -> str:
     return "".join(parts)
 
 
-class TopicReader:
-    """Reads one topic at a time: redacting several would occupy the threads that the chat needs."""
-
-    def __init__(self, store: Store) -> None:
-        self._store = store
-        self._lock = asyncio.Lock()
-
-    async def read(self, customer: str) -> CurrentTopic:
-        async with self._lock:
-            return await self._store.read(_read_topic, customer)
-
-
-def _read_topic(database: Database, customer: str) -> CurrentTopic:
+def read_topic(database: Database, customer: str) -> CurrentTopic:
     conversation = topics.find_conversation(database, customer)
     if conversation is None:
         return CurrentTopic([])

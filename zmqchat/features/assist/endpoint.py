@@ -53,6 +53,7 @@ class ModelSession:
     def __init__(self, store: Store, client: CompletionClient, daily_limit: int) -> None:
         self.context_tokens = client.profile.context_tokens - TEMPLATE_TOKENS
         self.max_prompt_tokens = self.context_tokens * 2 // 3
+        self.compute = store.searches.compute  # for work on the action's texts
         self._store = store
         self._client = client
         self._daily_limit = daily_limit

@@ -1,7 +1,6 @@
 """What this feature adds to a node."""
 
 from zmqchat.features.assist import api, setup_api
-from zmqchat.features.assist.context import TopicReader
 from zmqchat.features.assist.endpoint import LanguageModel
 from zmqchat.features.record import Feature
 from zmqchat.web.rest.services import Services
@@ -13,6 +12,6 @@ async def _stop(services: Services) -> None:
 
 FEATURE = Feature(
     routes={"Assist": [api, setup_api]},
-    components=lambda services: [LanguageModel(services), TopicReader(services.store)],
+    components=lambda services: [LanguageModel(services)],
     stop=_stop,
 )

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import re
 from collections import Counter
 from collections.abc import Sequence
@@ -33,10 +32,10 @@ async def find(
     """Return candidates, best first. If none fits, search again in the replies' main language."""
     replies, suggester = await services.component(Library).read(), services.component(Suggester)
     among = [one for one in replies if not (site and one.public and one.sites) or site in one.sites]
-    asked = await asyncio.to_thread(lambda: [one for one in texts[-MAX_MESSAGES:] if essence(one)])
+    asked = await model.compute(lambda: [one for one in texts[-MAX_MESSAGES:] if essence(one)])
     if not among or not asked:
         return []
-    queries = [await asyncio.to_thread(essence, asked[-1])]
+    queries = [await model.compute(essence, asked[-1])]
     found = await suggester.rank(asked, among, viewer, near_matches=True, limit=MAX_SOURCES)
     if not found:
         ((language, _),) = Counter(tag for one in among for tag in one.texts).most_common(1)
@@ -44,7 +43,7 @@ async def find(
             queries.append(await translate(model, queries[0], language))
             found = await suggester.rank(queries[1:], among, viewer, limit=MAX_SOURCES)
     for query in queries:
-        by_words = await asyncio.to_thread(words.rank, among, keywords(query))
+        by_words = await model.compute(words.rank, among, keywords(query))
         found += [one for one, score in by_words if score >= _MIN_WORD_SCORE and one not in found]
     return found[:MAX_SOURCES]
 

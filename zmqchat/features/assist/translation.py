@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 from collections.abc import Iterator
 
@@ -44,7 +43,7 @@ async def translate(model: ModelSession, text: str, language: str) -> str:
     """Translate a long text in parts. If one of them fails, nothing is returned."""
     system, rest = prompts.instruct(prompts.TRANSLATE, language), text.strip()
     budget = min((model.context_tokens - estimate_tokens(system)) // 3, _MAX_PART_TOKENS)
-    parts = await asyncio.to_thread(lambda: list(prompts.split(text.strip(), budget)))
+    parts = await model.compute(lambda: list(prompts.split(text.strip(), budget)))
     if len(parts) > MAX_PARTS:
         detail = f"expected at most {MAX_PARTS} parts that fit the model, got {len(parts)}"
         raise Untranslatable("text", detail, reason="too_long")

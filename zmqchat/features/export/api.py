@@ -44,7 +44,7 @@ class TranscriptHandler(AttachmentHandler):
         conversation, services = await self.checked_conversation(user), self.services
         extension, zone = self._choice_argument("format", _MEDIA_TYPES), self._zone_argument()
         internal = self._choice_argument("internal", ("false", "true")) == "true"
-        transcript, last_seq = await services.store.read(
+        transcript, last_seq = await services.store.exports.read(
             transcripts.read, conversation, services.clock.now_ms(), internal=internal
         )
         language, config = self.get_query_argument("language", ""), services.config
@@ -95,6 +95,6 @@ class ExportHandler(AttachmentHandler):
             return
         await store.write(audit_log.record, AuditEntry(AUDIT_ACTION, self.caller.user))
         await self.log_read(ReadKind.EXPORTED, detail=name)
-        writer = ArchiveWriter(store.read, self.send, now_ms)
+        writer = ArchiveWriter(store.exports.read, self.send, now_ms)
         with self.streaming():
             await writer.write(self.services.component(FeatureData), self.services.settings.merged)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import AsyncIterator
 
 import msgspec
@@ -19,22 +18,22 @@ class TranscriptStream:
     """A transcript with its messages up to ``last_seq``, in each format."""
 
     def __init__(self, store: Store, transcript: Transcript, last_seq: int) -> None:
-        self._store = store
+        self._worker = store.exports
         self._transcript = transcript
         self._last_seq = last_seq
 
     async def text(self, document: TranscriptDocument) -> AsyncIterator[bytes]:
         yield document.text_head()
         async for page in self._pages():
-            yield await asyncio.to_thread(document.to_text, page)
+            yield await self._worker.compute(document.to_text, page)
 
     async def html(self, document: TranscriptDocument) -> AsyncIterator[bytes]:
         yield document.html_head()
         room = MAX_EMBEDDED_BYTES
         async for page in self._pages():
-            contents = await self._store.read(transcripts.read_files, page.messages, room)
+            contents = await self._worker.read(transcripts.read_files, page.messages, room)
             room -= sum(map(len, contents.values()))
-            yield await asyncio.to_thread(document.to_html, page, contents)
+            yield await self._worker.compute(document.to_html, page, contents)
         yield HTML_END
 
     async def json(self) -> AsyncIterator[bytes]:
@@ -51,7 +50,7 @@ class TranscriptStream:
         """Yield the pages; the last one is empty."""
         first_seq = 1
         while True:
-            page = await self._store.read(
+            page = await self._worker.read(
                 transcripts.read_page, self._transcript, first_seq, self._last_seq
             )
             yield page

@@ -9,7 +9,7 @@ import msgspec
 from zmqchat.config import Retention
 from zmqchat.features.privacy import retention
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import operation
 
 _Days = Annotated[int, msgspec.Meta(ge=1)] | None
@@ -23,7 +23,7 @@ class RetentionPeriods(msgspec.Struct, rename="camel"):
     audit_days: _Days = None
 
 
-class RetentionPreviewHandler(ApiHandler):
+class RetentionPreviewHandler(CancellingHandler):
     """Previews the effect of retention periods before they are saved."""
 
     @operation(
@@ -38,4 +38,5 @@ class RetentionPreviewHandler(ApiHandler):
         """`conversations` is the number of conversations that would lose any messages."""
         periods = Retention(**msgspec.structs.asdict(self.parse_body(RetentionPeriods)))
         now_ms = self.services.clock.now_ms()
-        self.respond(await self.services.store.read(retention.preview, periods, now_ms))
+        preview = self.services.store.reports.read(retention.preview, periods, now_ms)
+        self.respond(await self.while_connected(preview))

@@ -71,16 +71,21 @@ class CustomerRequests:
         self._services = services
         self._erasures: dict[str, asyncio.Task[None]] = {}
         self._one_erasure = asyncio.Lock()
+        # An export writes, and holds a connection between its chunks, so `SlowWorker` does not fit.
+        self._one_export = asyncio.Lock()
 
     async def export(self, name: str, admin: str) -> AsyncGenerator[bytes]:
         """Yield the customer's data as JSON Lines."""
         loop, chunks = asyncio.get_running_loop(), self._read_chunks(name, admin)
         thread = ThreadPoolExecutor(1, "export")  # a connection belongs to one thread
+        await self._one_export.acquire()
         try:
             while chunk := await loop.run_in_executor(thread, next, chunks, b""):
                 yield chunk
         finally:
-            thread.submit(chunks.close)
+            # After a cancellation, the thread may still be reading a chunk.
+            closed = loop.run_in_executor(thread, chunks.close)
+            closed.add_done_callback(lambda _: self._one_export.release())
             thread.shutdown(wait=False)
 
     def _read_chunks(self, name: str, admin: str) -> Generator[bytes]:

@@ -13,6 +13,7 @@ from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import operation
 from zmqchat.web.rest.relay import RelayHandler
 
@@ -31,7 +32,7 @@ class ErasureProgress(msgspec.Struct):
     done: bool
 
 
-class CustomerExportHandler(AttachmentHandler):
+class CustomerExportHandler(AttachmentHandler, CancellingHandler):
     """All data about a customer, as a file."""
 
     @operation(
@@ -50,7 +51,7 @@ class CustomerExportHandler(AttachmentHandler):
             return
         requests = self.services.component(CustomerRequests)
         async with contextlib.aclosing(requests.export(name, self.caller.user)) as chunks:
-            first = await anext(chunks)  # a refusal must precede the headers
+            first = await self.while_connected(anext(chunks))  # a refusal must precede the headers
             for one in await self.services.store.read(contacts.list_all, name):
                 await self.log_read(ReadKind.EXPORTED, one, FILE_NAME)
             self.set_attachment(FILE_NAME, "application/jsonl")
@@ -60,7 +61,7 @@ class CustomerExportHandler(AttachmentHandler):
                     await self.send(chunk)
 
 
-class CustomerErasureHandler(RelayHandler):
+class CustomerErasureHandler(RelayHandler, CancellingHandler):
     """Erases a customer."""
 
     work = "erasures"
@@ -74,7 +75,8 @@ class CustomerErasureHandler(RelayHandler):
     )
     async def get(self, user: str) -> None:
         name = await self.checked_conversation(user)
-        self.respond(await self.services.store.read(customer_requests.preview, name))
+        preview = self.services.store.exports.read(customer_requests.preview, name)
+        self.respond(await self.while_connected(preview))
 
     @operation(
         "/api/customers/{user}/erasure",

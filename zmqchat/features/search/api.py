@@ -9,13 +9,13 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import DisplayNames, bounded_int, operation
 
 SEARCH_DEFAULT, SEARCH_MAX = 20, 100
 
 
-class SearchHandler(ApiHandler):
+class SearchHandler(CancellingHandler):
     """Full-text search."""
 
     @operation(
@@ -64,6 +64,9 @@ class SearchHandler(ApiHandler):
         `subjects` and `contacts` have the subject and the address of each e-mail conversation. An
         address with threads appears once in `customers`, with its newest thread.
         """
+        await self.while_connected(self._search())
+
+    async def _search(self) -> None:
         limit = self.limit_argument(SEARCH_DEFAULT, SEARCH_MAX)
         before = self.get_query_argument("before", None) or None
         # Tornado removes control characters, which the search treats as spaces.
@@ -72,13 +75,13 @@ class SearchHandler(ApiHandler):
         results = await search.messages(query, before, limit, self.viewer)
         await self.log_read(ReadKind.SEARCHED, detail=query)
         store = self.services.store
-        found = [] if before else await store.read(customers.find, query, self.viewer)
+        found = [] if before else await store.searches.read(customers.find, query, self.viewer)
         notes, has_more_notes = (
             ([], False) if before else await search.notes(query, limit, self.viewer)
         )
         named_limit = None if before else self.int_argument("named", 1, SEARCH_MAX)
         named_hits = (
-            await store.read(named_messages.find, query, named_limit, self.viewer)
+            await store.searches.read(named_messages.find, query, named_limit, self.viewer)
             if named_limit
             else []
         )

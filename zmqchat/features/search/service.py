@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable
 from typing import TypeVar
 
@@ -30,7 +29,6 @@ class Search:
             "index messages", self.index_batch, lambda: self._pause_s, min_s=0
         )
         self._store = store
-        self._lock = asyncio.Lock()  # concurrent searches would occupy all processors
         self._pause_s = 0.0
         store.on_close(self.indexer.close)
 
@@ -48,11 +46,10 @@ class Search:
         return await self._run(lambda database: notes.find(database, q, limit, viewer))
 
     async def _run(self, search: Callable[[Database], _Result]) -> _Result:
-        async with self._lock:
-            try:
-                return await self._store.read(search)
-            except QueryTimeout:
-                raise Refused(ErrorCode.TOO_COMMON) from None
+        try:
+            return await self._store.searches.read(search)
+        except QueryTimeout:
+            raise Refused(ErrorCode.TOO_COMMON) from None
 
     async def index_batch(self) -> float:
         """Index a batch; return the seconds to wait before the next call.

@@ -5,7 +5,8 @@ from __future__ import annotations
 import datetime
 import functools
 import zoneinfo
-from typing import Any, Literal, TypeVar, get_args
+from collections.abc import Callable
+from typing import Any, Concatenate, Literal, ParamSpec, TypeVar, get_args
 
 from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.opening_hours import is_date, is_zone
@@ -17,9 +18,11 @@ from zmqchat.features.statistics.facts import Grouping, Period
 from zmqchat.features.statistics.sources import DayRange, ReportScope, days_between
 from zmqchat.protocol.client_events import MAX_NUMBER, Role
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler, check_user_name
+from zmqchat.web.rest.cancelling import CancellingHandler
+from zmqchat.web.rest.handler import check_user_name
 from zmqchat.web.rest.operations import bounded_int, operation
 
 MAX_DAYS = 3660
@@ -31,6 +34,8 @@ MAX_LISTED = 100  # conversations per page
 MAX_OFFSET = 100_000  # the skipped conversations are held in memory
 
 _Choice = TypeVar("_Choice", bound=str)
+_Args = ParamSpec("_Args")
+_Result = TypeVar("_Result")
 
 _FILTERS: dict[str, Any] = {
     "from": datetime.date,
@@ -43,12 +48,21 @@ _FILTERS: dict[str, Any] = {
 }
 
 
-class _ReportHandler(ApiHandler):
+class _ReportHandler(CancellingHandler):
     """Parses the filters that all reports share."""
 
     @property
     def viewer(self) -> Viewer:
         return UNRESTRICTED if self.is_report else super().viewer
+
+    async def _read_report(
+        self,
+        function: Callable[Concatenate[Database, _Args], _Result],
+        *args: _Args.args,
+        **kwargs: _Args.kwargs,
+    ) -> _Result:
+        reports = self.services.store.reports
+        return await self.while_connected(reports.read(function, *args, **kwargs))
 
     def _parse_zone(self) -> zoneinfo.ZoneInfo:
         zone = self.get_query_argument("zone", "") or "UTC"
@@ -164,7 +178,7 @@ class NumbersHandler(_ReportHandler):
             text = f"expected a comma, a semicolon or 'tab': {separator[:20]!r}"
             raise InvalidField("separator", text)
         days, now_ms = self._parse_days(), self.services.clock.now_ms()
-        result = await self.services.store.read(report.read, days, now_ms, self._parse_scope())
+        result = await self._read_report(report.read, days, now_ms, self._parse_scope())
         if output_format == "json":
             await self.respond_large(result)
             return
@@ -215,7 +229,7 @@ class OverviewHandler(_ReportHandler):
         `step` is the number of days that each item of `days` covers; the default is 1.
         """
         period, step = self._parse_period(), self.int_argument("step", 1, MAX_DAYS) or 1
-        await self.respond_large(await self.services.store.read(overview.read, period, step))
+        await self.respond_large(await self._read_report(overview.read, period, step))
 
 
 class GroupsHandler(_ReportHandler):
@@ -236,7 +250,7 @@ class GroupsHandler(_ReportHandler):
         kind of the conversation's channel, and empty for the chat.
         """
         period, by = self._parse_period(), self._parse_grouping()
-        await self.respond_large(await self.services.store.read(overview.read_groups, period, by))
+        await self.respond_large(await self._read_report(overview.read_groups, period, by))
 
 
 class ListingHandler(_ReportHandler):
@@ -271,7 +285,7 @@ class ListingHandler(_ReportHandler):
         period, selection = self._parse_period(), self._parse_selection()
         offset = self.int_argument("offset", 0, MAX_OFFSET) or 0
         limit = self.limit_argument(MAX_LISTED, MAX_LISTED)
-        page = await self.services.store.read(listing.read, period, selection, offset, limit)
+        page = await self._read_report(listing.read, period, selection, offset, limit)
         detail = f"statistics: {selection.figure}, {period.days.first} to {period.days.last}"
         await self.log_read(ReadKind.SEARCHED, detail=detail)
         await self.respond_large(page)
@@ -306,7 +320,7 @@ class RatingsHandler(_ReportHandler):
         """The filters are those of `/api/numbers`. `offset` skips that many ratings."""
         offset = self.int_argument("offset", 0, MAX_NUMBER) or 0
         limit = self.limit_argument(MAX_RATINGS, MAX_RATINGS)
-        rating_page = await self.services.store.read(
+        rating_page = await self._read_report(
             ratings.read, self._parse_days(), self._parse_scope(), offset, limit
         )
         await self.respond_large(rating_page)

@@ -22,6 +22,7 @@ from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
 from zmqchat.protocol.cases import Rating
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.slow_work import stop_if_abandoned
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -123,6 +124,7 @@ def read(
         if fact_kind in kinds:
             query = _select(source, period.scope, by, row_id, since).where(condition)
             for start, end in itertools.pairwise(edges):
+                stop_if_abandoned()
                 rows = fetch_rows(database, query.where(source.timestamp.between(start, end - 1)))
                 yield from (Fact(fact_kind, *row) for row in rows)
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:

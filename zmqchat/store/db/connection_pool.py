@@ -20,8 +20,9 @@ from zmqchat.store.db.dialects.base import Database
 KEPT = 2  # this many are opened without waiting, and stay open
 WAIT_S = 0.025
 SHRINK_INTERVAL_S = 10.0
-# Four threads that read, four that write with two each, the writer, the indexer, and one spare.
-MAX_PER_NODE = 15
+# Four threads that read, four that write with two each, three for slow work, the writer, the
+# indexer, and one spare.
+MAX_PER_NODE = 18
 
 
 class ConnectionPool:

@@ -36,6 +36,20 @@ def lower_priority() -> None:
         os.nice(NICE)
 
 
+async def run_in_pool(pool: ThreadPoolExecutor, work: Callable[[], _Result]) -> _Result:
+    """Raises `StoreUnavailable` if the pool is shut down before the function starts."""
+    try:
+        future = asyncio.get_running_loop().run_in_executor(pool, work)
+    except RuntimeError:  # the pool is shut down
+        raise StoreUnavailable("the store is closed") from None
+    try:
+        return await future
+    except asyncio.CancelledError:
+        if future.cancelled() and not is_cancelled():
+            raise StoreUnavailable("the store is closed") from None
+        raise
+
+
 class DatabaseThreadPool:
     """Runs functions that use ``database``, in one thread pool for reads and one for writes."""
 
@@ -48,20 +62,22 @@ class DatabaseThreadPool:
         self._read_pool = ThreadPoolExecutor(POOL_SIZE, "store-read", lower_priority)
         self._write_pool = ThreadPoolExecutor(POOL_SIZE, "store-write")
         self._connections = ConnectionPool(self.database)
+        self._slow_threads: list[ThreadPoolExecutor] = []
+        self._slow_connections = ConnectionPool(self.database)
 
     async def run(self, work: Callable[[], _Result]) -> _Result:
         """Run a function that takes no locks; raise `StoreUnavailable` on a database error.
 
         A query that took too long raises `QueryTimeout`.
         """
-        await self._check_link()
+        await self.check_link()
         return await self._run_in(self._read_pool, work)
 
     async def probe(self) -> None:
         """Send a query, even while other calls fail fast."""
         await self._run_in(self._read_pool, lambda: self.database.execute_sql("SELECT 1"))
 
-    async def _check_link(self) -> None:
+    async def check_link(self) -> None:
         if self.link.fails_fast:
             await asyncio.sleep(0)  # a caller that retries must not block the event loop
             raise StoreUnavailable(self.link.error)
@@ -72,7 +88,7 @@ class DatabaseThreadPool:
         Temporary errors other than `QueryTimeout` are retried for ``retry_for_s``, without blocking
         a thread in between.
         """
-        await self._check_link()
+        await self.check_link()
         deadline = time.monotonic() + retry_for_s
         delays = retry_delays_s()
         while True:
@@ -89,17 +105,19 @@ class DatabaseThreadPool:
             await asyncio.sleep(wait_s)
 
     async def _run_in(self, pool: ThreadPoolExecutor, work: Callable[[], _Result]) -> _Result:
-        try:
-            loop = asyncio.get_running_loop()
-            future = loop.run_in_executor(pool, self._borrow_and_run, work, time.monotonic())
-        except RuntimeError:  # the pool is shut down
-            raise StoreUnavailable("the store is closed") from None
-        try:
-            return await future
-        except asyncio.CancelledError:
-            if future.cancelled() and not is_cancelled():
-                raise StoreUnavailable("the store is closed") from None
-            raise
+        queued_at = time.monotonic()
+        return await run_in_pool(pool, lambda: self._borrow_and_run(work, queued_at))
+
+    def add_slow_thread(self, name: str) -> ThreadPoolExecutor:
+        """Return a low-priority thread that ends with the others."""
+        thread = ThreadPoolExecutor(1, name, lower_priority)
+        self._slow_threads.append(thread)
+        return thread
+
+    def run_on_slow_connection(self, work: Callable[[], _Result]) -> _Result:
+        """Like `run`, but in this thread, and on a connection that `run` never uses."""
+        with self._slow_connections.borrow(time.monotonic()):
+            return self._run(work)
 
     def _borrow_and_run(self, work: Callable[[], _Result], queued_at: float) -> _Result:
         with self._connections.borrow(queued_at):
@@ -139,7 +157,8 @@ class DatabaseThreadPool:
 
     def close(self) -> None:
         """Wait for running functions, cancel the queued ones, and close all connections."""
-        for wait in (False, True):  # cancel in both pools before waiting for either
-            for pool in (self._read_pool, self._write_pool):
+        for wait in (False, True):  # cancel in all pools before waiting for any
+            for pool in (self._read_pool, self._write_pool, *self._slow_threads):
                 pool.shutdown(wait=wait, cancel_futures=True)
         self._connections.close()
+        self._slow_connections.close()
