@@ -184,7 +184,7 @@ class CaseEntriesHandler(ApiHandler):
         "List the actions and notes of a case",
         query={"after": Number},
         response=list[Entry],
-        extra={"case": Case | None, "needsAnswer": bool},
+        extra={"case": Case | None, "needsAnswer": bool, "readLogEnabled": bool},
     )
     async def get(self, user: str) -> None:
         """`needsAnswer` is true while a question is open, also during a snooze. Thanks is none."""
@@ -196,7 +196,8 @@ class CaseEntriesHandler(ApiHandler):
         needs_answer = await store.read(cases.needs_answer, conversation)
         queue = self.services.chat.queue
         case = await queue.with_deadline(conversation, states[0].case) if states else None
-        await self.respond_large(rows, case=case, needsAnswer=needs_answer)
+        logged = self.services.config.read_log.enabled
+        await self.respond_large(rows, case=case, needsAnswer=needs_answer, readLogEnabled=logged)
 
     @operation(
         "/api/conversations/{user}/entries",
