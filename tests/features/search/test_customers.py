@@ -99,6 +99,25 @@ async def test_current_index_causes_no_writes(db: TempDatabase) -> None:
             await index_customers(store)
 
 
+@pytest.mark.parametrize("prefix", ["u", "v-email-"])
+async def test_the_latest_namesake_comes_first(db: TempDatabase, monkeypatch, prefix) -> None:
+    monkeypatch.setattr(customer_search, "MAX_CANDIDATES", 2)
+    names = [f"{prefix}{number:016x}" for number in range(8)]
+    async with opened(db) as store:
+        for name in names:
+            await add_customer(store, name, "Eva Meier", email=f"{name[-1]}@post.example")
+        await index_customers(store)
+        returning = names[4]  # neither among the first accounts nor among the last
+        db.run(f"UPDATE conversation SET updated_at = id WHERE customer != '{returning}'")
+        assert (await found(store, f"{prefix}00"))[0][0] == returning
+        for first_matches in (100, 3):
+            monkeypatch.setattr(customer_search, "MAX_FIRST_MATCHES", first_matches)
+            for q in ("meier", "eva mei", "post.example"):
+                assert (await found(store, q))[0][0] == returning
+            by_word = await store.read(customer_search.find_by_name_word, "meier", Viewer("ben"))
+            assert by_word[0] == returning
+
+
 async def test_search_uses_indexes(db: TempDatabase) -> None:
     async with opened(db) as store:
         db.fill_people(4000)
@@ -109,9 +128,10 @@ async def test_search_uses_indexes(db: TempDatabase) -> None:
             lambda event: asked.append((event.sql, event.params or ()))
         )
         await found(store, "c12 c1")
-        assert len(asked) == 5  # the third and the fifth read the empty table of addresses
-        scans = [step for one in asked[:2] for step in db.scans(*one, may_walk=False)]
-        assert [step for step in scans if step != "SCAN first"] == []  # which has a limit
+        assert len(asked) == 7  # the later ones read empty tables
+        scans = [step for one in asked[:3] for step in db.scans(*one, may_walk=False)]
+        # Only "first", which has a limit, is read and sorted.
+        assert scans in ([], ["SCAN first", "USE TEMP B-TREE FOR ORDER BY"])
 
 
 async def test_messages_are_found_by_a_name_and_a_word(db: TempDatabase) -> None:

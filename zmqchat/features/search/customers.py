@@ -6,6 +6,7 @@ change. ``tom mei`` finds Tom Meier, and so do ``t.meier@ex`` and ``meier@exampl
 
 from __future__ import annotations
 
+import heapq
 import unicodedata
 from collections.abc import Iterator
 from typing import Any
@@ -15,7 +16,7 @@ import peewee
 from peewee import fn
 
 from zmqchat.features.search.records import FoundCustomer
-from zmqchat.features.search.word_index import MAX_CHAR, WordSource, has_prefix
+from zmqchat.features.search.word_index import MAX_CHAR, WordSource
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import Details
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
@@ -43,7 +44,9 @@ MAX_RESULTS = 20
 MAX_CANDIDATES = 200
 MAX_SUBJECTS = 10_000  # of the newest conversations; subjects have no index
 MAX_FIRST_MATCHES = 10_000  # maximum first-word matches to check against the remaining words
+MAX_RECENT = 2000  # the latest conversations, which are also checked if there are more matches
 
+_LATEST_FIRST = peewee.SQL("latest DESC")
 _decode = msgspec.json.Decoder(Details).decode
 
 
@@ -70,11 +73,14 @@ def _word_starts(chunk: str) -> Iterator[int]:
 
 
 def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[FoundCustomer]:
-    """Find customers who match the query ``q`` and have a conversation, most recent first."""
+    """Find customers who match the query ``q`` and have a conversation, most recent first.
+
+    An account with exactly this name comes before the others.
+    """
     prefixes = sorted(set(map(_strip_separators, fold(q).split())) - {""}, key=len, reverse=True)
     if not prefixes or (len(prefixes[0]) < 2 and prefixes[0].isascii()):
         return []  # would match nearly every customer
-    names = {name for (name,) in _by_account_name(database, q.strip(), viewer)}
+    names = {q.strip(), *_by_account_name(database, q.strip(), viewer)}
     for source, customer in (
         (NAME_SOURCE, UserTable.name),
         (EMAIL_SOURCE, CustomerDetailsTable.customer),
@@ -85,7 +91,9 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=same_customer)
     query = query.where(ConversationTable.customer.in_(sorted(names)), IS_LISTED, visible(viewer))
     found: dict[str, FoundCustomer] = {}
-    for name, details in fetch_rows(database, query.order_by(ConversationTable.updated_at.desc())):
+    is_named = ConversationTable.customer == q.strip()
+    query = query.order_by(is_named.desc(), ConversationTable.updated_at.desc())
+    for name, details in fetch_rows(database, query):
         if (key := contacts.find_address(database, name) or f"\n{name}") not in found:
             # The latest thread may have another display name, or not be indexed yet.
             shown = name if name == q.strip() else contacts.find_latest(database, name, viewer)
@@ -127,11 +135,13 @@ def _strip_separators(chunk: str) -> str:
     return chunk.strip("".join(char for char in chunk if not is_searchable(char)))[:MAX_WORD_CHARS]
 
 
-def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[tuple[str]]:
+def _by_account_name(database: Database, q: str, viewer: Viewer) -> list[str]:
     """Find customers by a case-sensitive prefix of their account name."""
     name = ConversationTable.customer
-    query = ConversationTable.select(name).where(name >= q, name < q + MAX_CHAR, visible(viewer))
-    return fetch_rows(database, query.where(IS_LISTED).order_by(name).limit(MAX_CANDIDATES))
+    query = ConversationTable.select(name, ConversationTable.updated_at)
+    query = query.where(name >= q, name < q + MAX_CHAR, IS_LISTED, visible(viewer))
+    rows = fetch_rows(database, query.order_by(name).limit(MAX_FIRST_MATCHES))
+    return [row[0] for row in heapq.nlargest(MAX_CANDIDATES, rows, key=lambda row: row[1])]
 
 
 def _by_words(
@@ -143,43 +153,64 @@ def _by_words(
     *,
     is_whole_word: bool = False,
 ) -> list[str]:
-    """Find customers by prefixes of words, all of which must match."""
+    """Find the most recent customers by prefixes of words, all of which must match."""
     first, *others = prefixes  # start with the longest word, which is the most selective
     word: Any = source.word
-    first_matches = word.select(word.owner).where(has_prefix(word, first))
-    if is_whole_word:  # allow a hyphen, comma or full stop after it, which all sort before "0"
-        first_matches = first_matches.where(word.word < first + "0")
-    first_matches = (
-        first_matches.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")
-    )
     model = source.model
-    query = model.select(customer).join(first_matches, on=first_matches.c.owner_id == model.id)
+    # After a whole word, allow a hyphen, comma or full stop, which all sort before "0".
+    end = first + ("0" if is_whole_word else MAX_CHAR)
+    query = model.select(customer)
     for prefix in others:
-        other: Any = word.alias()
-        matches = (other.owner == model.id) & has_prefix(other, prefix)
-        # Use COUNT: MySQL would turn EXISTS into a join and sort all matches on either side.
-        query = query.where(other.select(fn.COUNT(other.id)).where(matches) > 0)
-    if viewer.restricted:  # hidden customers must not count towards the limit
-        same_customer = (ConversationTable.customer == customer) & visible(viewer)
-        count: Any = ConversationTable.select(fn.COUNT(ConversationTable.id)).where(same_customer)
-        query = query.where(count > 0)
-    rows = fetch_rows(database, query.limit(MAX_CANDIDATES))
-    is_full = source is NAME_SOURCE and len(rows) == MAX_CANDIDATES
-    if is_full and any(get_customer_channel(name) == EMAIL_CHANNEL for (name,) in rows):
-        query = query.order_by(model.id.desc()) if is_whole_word else _newest_per_contact(query)
-        rows = fetch_rows(database, query.limit(MAX_CANDIDATES))
-    return [name for (name,) in rows]
+        query = query.where(_has_word(source, prefix, prefix + MAX_CHAR))
+    matches = word.select(word.owner).where(word.word >= first, word.word < end)
+    some = matches.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")
+    queries = [query.join(some, on=some.c.owner_id == model.id)]
+    if matches.offset(MAX_FIRST_MATCHES).limit(1).scalar(database) is not None:
+        case = ConversationTable
+        recent = case.select(case.customer).order_by(case.updated_at.desc())
+        recent = recent.limit(MAX_RECENT).alias("recent")
+        query = query.join(recent, on=recent.c.customer == customer)
+        queries.append(query.where(_has_word(source, first, end)))
+    per_contact = source is NAME_SOURCE and not is_whole_word
+    return [
+        name
+        for one in queries
+        for name in _read_latest(database, one, customer, viewer, per_contact=per_contact)
+    ]
 
 
-def _newest_per_contact(accounts: Any) -> Any:
+def _has_word(source: WordSource, start: str, end: str) -> Any:
+    word: Any = source.word.alias()
+    matches = (word.owner == source.model.id) & (word.word >= start) & (word.word < end)
+    # Use COUNT: MySQL would turn EXISTS into a join and sort all matches on either side.
+    return word.select(fn.COUNT(word.id)).where(matches) > 0
+
+
+def _read_latest(
+    database: Database, query: Any, customer: Any, viewer: Viewer, *, per_contact: bool
+) -> list[str]:
+    """Return those of a query's customers whose visible conversations have changed last."""
+    case = ConversationTable
+    own = case.select(case.updated_at).where(case.customer == customer, visible(viewer))
+    changed_at = fn.COALESCE(own, 0)  # also 0 if it has expired
+    latest = query.select(customer, changed_at.alias("latest")).order_by(_LATEST_FIRST)
+    names = [name for name, at in fetch_rows(database, latest.limit(MAX_CANDIDATES)) if at]
+    is_full = per_contact and len(names) == MAX_CANDIDATES
+    if is_full and any(get_customer_channel(name) == EMAIL_CHANNEL for name in names):
+        rows = fetch_rows(database, _newest_per_contact(query, changed_at))
+        # The first names stay, since a contact may have returned to an old thread.
+        return names[:MAX_RESULTS] + [name for (name,) in rows]
+    return names
+
+
+def _newest_per_contact(accounts: Any, changed_at: Any) -> Any:
     """Keep one of each contact's matching threads, so that they do not use up the candidates."""
-    table, case, user = ChannelAddressTable, ConversationTable, UserTable.alias()
+    table, user = ChannelAddressTable, UserTable.alias()
     is_thread = (table.customer == UserTable.name) & (table.thread != "") & (table.address != "")
-    query = accounts.select(fn.MAX(UserTable.id).alias("id"))
+    query = accounts.select(fn.MAX(UserTable.id).alias("id"), fn.MAX(changed_at).alias("latest"))
     query = query.join_from(UserTable, table, peewee.JOIN.LEFT_OUTER, on=is_thread)
-    listed: Any = case.select(fn.COUNT(case.id)).where(case.customer == UserTable.name, IS_LISTED)
-    query = query.where(listed > 0).group_by(fn.COALESCE(table.address, UserTable.name))
-    newest = query.alias("newest")
+    query = query.where(changed_at > 0).group_by(fn.COALESCE(table.address, UserTable.name))
+    newest = query.order_by(_LATEST_FIRST).limit(MAX_CANDIDATES).alias("newest")
     return user.select(user.name).join(newest, on=newest.c.id == user.id)
 
 
