@@ -8,7 +8,7 @@ from typing import Any
 from msgspec.json import decode
 from peewee import fn
 
-from zmqchat.store.channels import addresses, contacts
+from zmqchat.store.channels import addresses, contacts, foreign_mail
 from zmqchat.store.db.bulk import RowChange, scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import IS_LISTED
@@ -37,6 +37,8 @@ def _export_address(database: Database, name: str) -> Iterator[Record]:
     if (found := addresses.find_by_customer(database, name)) is not None:
         record = {"channel": found.channel, "address": found.address, "verified": found.is_verified}
         optional = {key: getattr(found, key) for key in ("handle", "thread", "subject", "via")}
+        if foreign_mail.find_last_seq(database, name):
+            del optional["subject"]
         yield record | {key: value for key, value in optional.items() if value}
 
 
@@ -63,9 +65,12 @@ def _has_old_subject(cutoff_ms: int) -> Any:
 
 def _export_routes(database: Database, name: str) -> Iterator[Record]:
     table = ReplyRouteTable
+    has_foreign_subject = foreign_mail.find_last_seq(database, name) > 0
     for _, seq, route in scan(database, (table.seq, table.route), table.customer == name):
         fields = decode(route)
         fields.get("letter", {}).pop("blind_copies", None)  # the customer must not learn of them
+        if has_foreign_subject:
+            fields.pop("subject", None)
         yield {"afterSeq": seq, "route": fields}
 
 

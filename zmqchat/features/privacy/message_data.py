@@ -12,6 +12,7 @@ from peewee import fn
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import snooze
+from zmqchat.store.channels import foreign_mail
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
@@ -43,7 +44,7 @@ def _export_messages(database: Database, name: str) -> Iterator[Record]:
 
 
 def _iter_conversation(database: Database, name: str) -> Iterator[MessageRow]:
-    last_seq = 0
+    last_seq = foreign_mail.find_last_seq(database, name)
     is_customer = ConversationTable.customer == name
     while page := conversations.message_rows(
         database, is_customer & (MessageTable.seq > last_seq), MessageTable.seq, MAX_PARAMETERS
@@ -137,7 +138,10 @@ OLD_SCHEDULED_MESSAGES = PurgeRule(
 
 def _export_files(database: Database, name: str) -> Iterator[Record]:
     """Yield each file, then its content in parts, so that its size does not affect memory use."""
+    foreign = _find_foreign_messages(database, name)
     for row in files.list_for_person(database, name):
+        if row.message in foreign:
+            continue
         yield {
             "id": row.key,
             "conversation": row.conversation,
@@ -154,6 +158,13 @@ def _export_files(database: Database, name: str) -> Iterator[Record]:
             content = base64.b64encode(chunk).decode()
             yield {"kind": "file part", "file": row.key, "number": number, "base64": content}
             number += 1
+
+
+def _find_foreign_messages(database: Database, name: str) -> set[int]:
+    last_seq = foreign_mail.find_last_seq(database, name)
+    query = MessageTable.select(MessageTable.id).join(ConversationTable)
+    query = query.where(ConversationTable.customer == name, MessageTable.seq <= last_seq)
+    return {message_id for (message_id,) in fetch_rows(database, query)}
 
 
 def _upload_rows(_: Database, person: Person) -> Iterator[RowChange]:

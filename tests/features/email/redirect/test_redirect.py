@@ -10,6 +10,7 @@ from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
 from tests.features.email.reading.mails import file, mail, multipart, part
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.features.email.intake import sender_rules, traces
+from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import addresses
@@ -219,3 +220,25 @@ async def test_a_mail_that_is_no_form_or_forward_stays_its_senders(tmp_path, sen
         assert await shop.store.read(traces.list_letters, DORA) == []  # for her download
         await asyncio.to_thread(erase_and_find, shop.services, new, DORA)
         assert await shop.texts(old) == [f"My order\n\n{text}"]
+
+
+@pytest.mark.parametrize(("sender", "is_hers"), [(TOM, False), (FORM, True)])
+async def test_a_download_has_the_copy_only_if_the_mail_is_hers(tmp_path, sender, is_hers):
+    def export(transactions):
+        return list(privacy.export(transactions, DATA, new))
+
+    body = multipart("mixed", part("Bob's alpaca came back"), file(b"1", "text/csv", "alpaca.csv"))
+    async with open_shop(tmp_path) as shop:
+        await shop.intake.receive(SUPPORT, mail(body, From=sender, Subject="An alpaca"))
+        _, path = await find_latest(shop)
+        new = (await shop.call(path, {"address": DORA}))["conversation"]
+        letters = {"a": {"msg": "Dear Dora"}}
+        letters["f"] = {"forward": (await shop.mails(new))[0]["id"], "to": ANN}
+        for key, fields in letters.items():
+            await shop.call("/api/letters", fields | {"conversation": new, "clientId": key})
+            await shop.call(f"/api/messages/scheduled/{key}", {"act": "deliver"})
+        records = await shop.store.write(export)
+    assert "Dear Dora" in str(records)
+    kinds = {one["kind"] for one in records if "alpaca" in str(one)}
+    copies = {"message", "file", "received e-mail", "forwarded e-mail"}
+    assert kinds == (copies | {"channel address", "reply route"} if is_hers else set())

@@ -13,7 +13,7 @@ from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, is_chunk, list_deletions
 from zmqchat.features.email.intake.queries import in_conversation
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.channels import contacts
+from zmqchat.store.channels import contacts, foreign_mail
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
@@ -41,7 +41,8 @@ def _is_set_aside_for(database: Database, name: str) -> Any:
 
 
 def _export(database: Database, name: str) -> Iterator[Record]:
-    return _read(database, in_conversation(name))
+    is_own = IncomingMailTable.seq > foreign_mail.find_last_seq(database, name)
+    return _read(database, in_conversation(name) & is_own)
 
 
 def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:

@@ -13,7 +13,7 @@ from zmqchat.features.email.letters import draft_data, holding, releasing
 from zmqchat.features.email.letters.records import decode
 from zmqchat.protocol.cases import ReferenceReason
 from zmqchat.store.cases import references
-from zmqchat.store.channels import contacts
+from zmqchat.store.channels import contacts, foreign_mail
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -40,6 +40,11 @@ def _list_copies(database: Database, customer: str, *where: Any) -> _Copies:
             copies += _list_copies(database, forward.other, is_of_copy)
             copies.append((forward.other, back.first_seq, back.last_seq))
     return copies
+
+
+def _list_own_copies(database: Database, name: str) -> _Copies:
+    is_own = CaseReferenceTable.first_seq > foreign_mail.find_last_seq(database, name)
+    return _list_copies(database, name, is_own)
 
 
 def _list_copies_elsewhere(database: Database, name: str) -> _Copies:
@@ -128,7 +133,7 @@ def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
 DATA = FeatureData(
     personal_data=[
         draft_data.DRAFT,
-        PersonalData(_KIND, functools.partial(_export, _list_copies), prepare=_erase),
+        PersonalData(_KIND, functools.partial(_export, _list_own_copies), prepare=_erase),
         PersonalData(
             "letter trace",
             functools.partial(_export, _list_copies_elsewhere),
