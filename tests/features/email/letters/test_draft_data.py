@@ -211,6 +211,16 @@ async def test_retention_erases_old_drafts_and_overdue_letters(tmp_path, db):
     assert states == ["erased", "erased", "held", "draft"]
 
 
+async def test_a_browser_cannot_store_a_draft_of_an_expired_conversation(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        _, answer, forward = await receive(shop)
+        db.run("UPDATE conversation SET updated_at = 1, waiting_since = NULL")
+        assert (await shop.store.write(purge.purge, DATA, days=7))["conversations"] == 1
+        for key, fields in (("a", answer), ("f", forward)):
+            assert (await save(shop, key, fields | {"msg": TEXT}))["state"] == "erased"
+        assert places(db, TEXT) == set()
+
+
 @pytest.mark.parametrize(("period", "days"), [(None, 30), (7, 7), (90, 30)])
 def test_a_shorter_retention_period_shortens_the_lifetime(period, days):
     assert draft_expiry.get_lifetime_ms(Retention(conversations_days=period)) == days * DAY_MS

@@ -16,8 +16,9 @@ from zmqchat.store.cases.case_events import Close
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.db.visibility import Viewer, may_see
+from zmqchat.store.db.visibility import IS_LISTED, Viewer, may_see
 from zmqchat.store.messages import scheduled
+from zmqchat.store.models import ConversationTable
 
 MAX_DRAFTS = 100  # per author; Send and Undo work beyond it
 
@@ -71,11 +72,19 @@ def save(transactions: Transactions, change: Change) -> Outcome:
         before = rows.lock(database, now_ms, change.author, change.id)
         if stopped := _stop(transactions, now_ms, before, change):
             return stopped
+        if before is None and _has_expired(database, change):
+            return Outcome(None, _make_erased(now_ms, change))
         if before is None and rows.count_drafts(database, change.author) >= MAX_DRAFTS:
             problem = f"at most {MAX_DRAFTS} drafts; send or discard one"
             raise NotApplicable("too_many_drafts", problem)
         change = _limit_to_access(database, change)
         return Outcome(before, _put(transactions, now_ms, before, change, LetterState.DRAFT))
+
+
+def _has_expired(database: Database, change: Change) -> bool:
+    """Whether retention has deleted its conversation while the draft was only in a browser."""
+    is_own = ConversationTable.customer == _get_conversation(change)
+    return bool(ConversationTable.select().where(is_own, ~IS_LISTED).exists(database))
 
 
 def _limit_to_access(database: Database, change: Change) -> Change:
@@ -160,13 +169,16 @@ def _stop(
         return Outcome(before, before)
     for name in (change.author, _get_conversation(change)):
         if name and transactions.erased_names.is_erased(transactions.database, name):
-            erased = Row(change.id, LetterState.ERASED, rows.NO_VERSION, None, now_ms, now_ms)
-            return Outcome(before, erased)
+            return Outcome(before, _make_erased(now_ms, change))
     return None
 
 
-def _get_conversation(letter: Change | Row | None) -> str | None:
-    return letter.content.conversation if letter and letter.content else None
+def _make_erased(now_ms: int, change: Change) -> Row:
+    return Row(change.id, LetterState.ERASED, rows.NO_VERSION, None, now_ms, now_ms)
+
+
+def _get_conversation(change: Change) -> str | None:
+    return change.content.conversation if change.content else None
 
 
 def _put(
