@@ -27,6 +27,8 @@ import { letterStore } from "../letters/state/desk-store.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
 
+const RELOAD_DELAY_MS = 100;
+
 const formatTime = dateFormatter({ month: "short", day: "numeric", hour: "numeric", minute: "2-digit" });
 
 /** @param {string} dueAt ISO 8601, of an answer in the open conversation */
@@ -43,9 +45,15 @@ export const getScheduled = () => (instance ??= new ScheduledList());
 const isHeld = (/** @type {ScheduledMessage} */ { letter }) => letter?.later === false;
 const isAnswer = (/** @type {ScheduledMessage} */ { letter }) => !letter || letter.kind === "answer";
 
+/** @param {ScheduledMessage[]} messages */
+function listOpenIds(messages) {
+  return messages.filter(({ receiver }) => receiver === chat.name).map(({ clientId }) => clientId).join();
+}
+
 class ScheduledList {
   #messages = new Resource(() => this.#fetch(), () => this.#onLoaded());
   #loadState = make("div");
+  #reloadTimer = 0;
   /**
    * @type {Set<string>} ids of delivered or cancelled messages, which a late response must not
    *   restore
@@ -80,7 +88,7 @@ class ScheduledList {
       onEvent: ({ key, data }) => {
         if ((key === KEY.WELCOME && this.#messages.key === null) || key === KEY.ERASED) this.reload();
         else if (key === KEY.CASE && data.entry?.reason === "held") this.reload();
-        else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.reload();
+        else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.#reloadSoon();
         else if (key === KEY.MESSAGE) this.#onMessage(data);
       },
     });
@@ -111,7 +119,7 @@ class ScheduledList {
       const current = held.map(({ id, status }) => `${id} ${status}`).join();
       if (current === known) return;
       known = current;
-      this.reload();
+      this.#reloadSoon();
       this.#onChanged();
     });
   }
@@ -123,7 +131,14 @@ class ScheduledList {
     if (others && others.length !== this.#messages.data?.length) this.#messages.set("", others);
   }
 
+  /** One change of a letter is reported by a response and by events, which share a request. */
+  #reloadSoon() {
+    this.#reloadTimer ||= setTimeout(() => this.reload(), RELOAD_DELAY_MS);
+  }
+
   reload() {
+    clearTimeout(this.#reloadTimer);
+    this.#reloadTimer = 0;
     if (!isReadOnly) this.#messages.open("");
   }
 
@@ -213,11 +228,12 @@ class ScheduledList {
 
   #onChanged() {
     const answers = this.#pending.filter(isAnswer).filter(({ clientId, dueAt }) => dueAt && !this.#overtaken.has(clientId));
+    const hasChangedHere = listOpenIds(scheduled.all) !== listOpenIds(this.#pending);
     scheduled.all = this.#pending;
     scheduled.heldAnswers = answers.filter(isHeld);
     answers.reverse(); // the map keeps each customer's earliest time
     lists.setScheduled(new Map(answers.map(({ receiver, dueAt }) => [receiver, dueAt])));
-    if (delivery.getChannel(chat.name)) reportErrors(delivery.reload(chat.name));
+    if (hasChangedHere && delivery.getChannel(chat.name)) reportErrors(delivery.reload(chat.name));
     chat.extraRowsChanged();
     this.#render();
   }
