@@ -24,6 +24,7 @@
  */
 
 import { Changes } from "./changes.js";
+import { Preloads } from "./preloads.js";
 import { refreshAll } from "./resource.js";
 import { fillRoute } from "./routes.js";
 import { ChatApi } from "../client/chat-api.js";
@@ -35,6 +36,15 @@ const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api extends ChatApi {
   changes = new Changes((request) => this.requestOnce(request), refreshAll);
+  preloads = new Preloads();
+
+  /**
+   * @override
+   * @param {Omit<import("../client/rest.js").RestRequest, "body">} request a load
+   */
+  request(request) {
+    return this.preloads.request(request, () => super.request(request));
+  }
 
   /**
    * @template {import("./routes.js").Route<"get">} R

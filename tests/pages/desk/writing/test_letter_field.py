@@ -388,7 +388,7 @@ def test_send_waits_for_the_mail_that_names_another_customer(desk, mailbox, mail
     page, site = desk.page, mail_servers.account("website")
     text = "Name: Gia Rossi\nE-mail: gia@home.example\nMessage: Do you ship to Italy?"
     mailbox.put(site.compose(mailbox.address, text, subject="Shipping"))
-    release = hold(page, "**/mails?*")
+    release = hold(page, "**/mails*")
     desk.select("Shipping")
     expect(page.locator("#letter-customer")).to_have_text(site.address)
     desk.box.fill("We do.")

@@ -38,6 +38,7 @@ import { listHeldAnswers, undoLetter } from "../letters/held.js";
 import { sendOpenLetter } from "../letters/sending.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { findForgotten } from "../mail/threads.js";
+import { preloadNext } from "../preloading.js";
 import { revealUnseenMail } from "../seen/seen.js";
 import { isUnanswered } from "../state/queue.js";
 import { conversationOpened } from "../state/signals.js";
@@ -306,7 +307,10 @@ async function sendLetterThen(target, action) {
   const activityBefore = activityCount;
   // The letter's request changes the case's version.
   const undo = prepareUndo({ ...target, version: undefined }, action);
-  const sent = await sendOpenLetter({ done: action.act === "done" });
+  const done = action.act === "done";
+  const sent = await sendOpenLetter({ done }, () => {
+    if (done && api.changes.isUpgraded) preloadNext(target.conversation);
+  });
   if (sent === null || !["held", "sent"].includes(sent.outcome)) return;
   // Sending has emptied the field, which is no reason to stay.
   const input = activityCount === activityBefore ? getInputState() : "";
@@ -412,6 +416,7 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
   // "Done" may turn into "Reopen" before the response arrives.
   if (chat.name === conversation) actionPause.start();
   forgetEarlierUndo(conversation);
+  preloadNext(conversation);
   await trackAction(target, action.act, caseRequests.send(target, action));
   advance(conversation, action, input, () => undo(letter));
 }

@@ -163,6 +163,11 @@ export class CaseEntries {
     return this.#resource.state;
   }
 
+  /** False once the node has said that the read log is off. */
+  get mayBeLogged() {
+    return this.#resource.data?.readLogEnabled !== false;
+  }
+
   get error() {
     return this.#resource.error;
   }

@@ -21,10 +21,21 @@ const resource = new Resource(load, () => updateEditor());
 async function load(key) {
   /** @type {Record<string, any>[]} */
   const queries = JSON.parse(key);
-  const requests = queries.map((query) =>
-    nullIfNotFound(api.get("/api/letter-defaults", { query })),
-  );
+  const requests = queries.map((query) => nullIfNotFound(loadOne(query)));
   return (await Promise.all(requests)).flatMap((response) => response?.data ?? []);
+}
+
+/**
+ * The current route's defaults are requested before the answer's route is known.
+ * @param {Record<string, any>} query
+ * @returns {Promise<{data: LetterDefaults}>}
+ */
+async function loadOne(query) {
+  const path = "/api/letter-defaults";
+  const { conversation, replyRoute } = query;
+  const preload = replyRoute && api.preloads.take({ path, query: { conversation } });
+  const current = preload && (await nullIfNotFound(preload));
+  return current && current.data.replyRoute === replyRoute ? current : api.get(path, { query });
 }
 
 /**

@@ -33,10 +33,11 @@ const waiting = new Set();
 /**
  * Return null if it was not sent; the agent sees why.
  * @param {{done?: boolean}} [options]
+ * @param {() => void} [onSending] called when it has passed the page's checks
  */
-export async function sendOpenLetter(options = {}) {
+export async function sendOpenLetter(options = {}, onSending = undefined) {
   if (!(await checkLetter())) return null;
-  if (chat.composer.hooks.maySend()) return submitLetter(options);
+  if (chat.composer.hooks.maySend()) return submitLetter(options, onSending);
   byId("letter-sheet", HTMLElement).scrollTop = 0; // most warnings concern the recipients
   return null;
 }
@@ -88,8 +89,9 @@ function isMailLoading() {
 /**
  * Send the open letter, which has passed `checkLetter`.
  * @param {{done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} options
+ * @param {() => void} [onSending]
  */
-export async function submitLetter(options) {
+export async function submitLetter(options, onSending) {
   const letter = getOpenLetter();
   if (!letter || !isEditable(letter)) return null;
   const { id, content } = letter;
@@ -102,6 +104,7 @@ export async function submitLetter(options) {
   if (isAnswer) delivery.keepThread(content.replyTo ?? 0);
   if (getSession(id).uploads.length > 0 && !(await waitForFiles(id, content))) return null;
   ownMessages.onSending({ clientId: id });
+  onSending?.();
   const { outcome, isDone } = await letterStore.send(id, { ...options, seen }, fields);
   if (outcome !== "held" && outcome !== "sent") return null;
   if (isAnswer && chat.name === content.conversation) chat.scrollToEnd();

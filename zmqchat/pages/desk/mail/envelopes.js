@@ -90,11 +90,10 @@ export class Envelopes {
     this.#missing.clear();
   }
 
-  /** @param {number} before */
-  async #loadPage(before) {
-    const params = { user: this.#conversation };
+  /** @param {Promise<{data: unknown}>} request */
+  async #readPage(request) {
     try {
-      const response = await nullIfNotFound(api.get("/api/conversations/{user}/mails", { params, query: { before } }));
+      const response = await nullIfNotFound(request);
       this.error = null;
       return /** @type {MailEnvelope[]} */ (response?.data ?? []);
     } catch (error) {
@@ -108,13 +107,17 @@ export class Envelopes {
   async #load() {
     while (this.#missing.size > 0) {
       const before = Math.max(...this.#missing) + 1;
-      const page = await this.#loadPage(before);
+      const options = { params: { user: this.#conversation }, query: { before } };
+      const preload = api.preloads.take({ path: this.path });
+      const page = await this.#readPage(preload ?? api.get("/api/conversations/{user}/mails", options));
       for (const mail of page) {
         for (let seq = mail.seq; seq <= mail.lastSeq; seq += 1) this.#bySeq.set(seq, mail);
       }
       const start = page.length < PAGE_SIZE ? 0 : page[0].seq;
       for (const seq of this.#missing) {
-        if (this.#bySeq.has(seq) || (seq >= start && seq < before)) this.#missing.delete(seq);
+        // A preloaded page may be older than the message.
+        const hasNone = !preload && seq >= start && seq < before;
+        if (this.#bySeq.has(seq) || hasNone) this.#missing.delete(seq);
       }
       this.#onLoaded();
     }

@@ -13,6 +13,11 @@ class Signal {
     this.#listeners.push(listener);
   }
 
+  /** @param {(value: Value) => void} listener one whose requests must precede the others' */
+  subscribeFirst(listener) {
+    this.#listeners.unshift(listener);
+  }
+
   /** @param {Value} value */
   emit(value) {
     const results = this.#listeners.map((listener) => listener(value));

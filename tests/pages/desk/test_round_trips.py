@@ -1,0 +1,185 @@
+"""A mail opens in one round trip, and the next one loads together with the action."""
+
+import itertools
+import re
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.support.browser.letters import holding_letters
+from tests.support.browser.staff import Staff
+from tests.support.browser.traffic import RequestLog, Traffic, disable_timeouts, wait_for
+from tests.support.cluster_processes import ClusterProcesses
+from zmqchat.protocol.client_events import Key, Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
+
+CONNECTIONS = 6  # of a browser, over HTTP/1.1
+# The clock stands still, so that no preloaded response expires on a busy machine.
+HOLD_RESPONSES = """() => {
+    const now = Date.now();
+    Date.now = () => now;
+    const send = window.fetch;
+    window.held = [];
+    window.fetch = (url, options) => {
+        const response = send(url, options);
+        if (!window.pattern || !String(url).match(pattern)) return response;
+        return new Promise((resolve) => held.push({ response, release: () => resolve(response) }));
+    };
+}"""
+_numbers = itertools.count()
+
+
+@pytest.fixture(scope="module")
+def mailbox(shared_mail_servers):
+    return shared_mail_servers.account("support")
+
+
+@pytest.fixture(scope="module")
+def staff(tmp_path_factory, mailbox):
+    settings = mailbox.settings(since="2020-01-01", conversation_per="thread")
+    keys = {"auth": {"mode": "accounts"}, "mailboxes": [settings], "own_argv": holding_letters}
+    with ClusterProcesses(tmp_path_factory.mktemp("trips"), nodes=1, **keys) as cluster:
+        yield Staff(cluster)
+
+
+class Shop:
+    """A desk with three waiting mails, whose responses can be held back."""
+
+    def __init__(self, windows, staff, mailbox, mail_servers):
+        self.admin = staff.peer(windows, staff.hire("Tom", role=Role.ADMIN))
+        self.traffic = Traffic()
+        self.desk = staff.desk(windows, staff.hire("Mia"), prepare=self.traffic.prepare)
+        self.page = self.desk.page
+        self.desk.open_tab("All")
+        self.subjects = {}
+        for sender in ("ann", "bob", "eva"):
+            subject = f"Tent {next(_numbers)}"
+            account = mail_servers.account(sender)
+            mailbox.put(account.compose(mailbox.address, f"Where is {subject}?", subject=subject))
+            self.subjects[self.desk.person(subject).get_attribute("data-name")] = subject
+        expect(self.page.locator("#mail-new")).to_be_visible()
+        self.requests = RequestLog()
+        self.requests.prepare(self.page)
+        disable_timeouts(self.page)
+        self.page.evaluate(HOLD_RESPONSES)
+
+    def hold(self, name):
+        """From now on, hold only the responses to actions and about this conversation."""
+        self.release()
+        self.page.evaluate("name => { window.pattern = `${name}|/(send|case)$` }", name)
+
+    def wait_for_trip(self):
+        wait_for(self.page, CONNECTIONS, lambda: self.page.evaluate("held.map(() => 0)"))
+        self.page.evaluate("Promise.all(held.map((one) => one.response)).then(() => null)")
+
+    def finish_trip(self):
+        self.wait_for_trip()
+        self.page.evaluate(f"held.splice(0, {CONNECTIONS}).forEach((one) => one.release())")
+
+    def release(self):
+        self.page.evaluate("window.pattern = null; held.splice(0).forEach((one) => one.release())")
+
+    def expect_usable(self, name):
+        question = f"Where is {self.subjects[name]}?"
+        expect(self.desk.log.locator(".letter")).to_contain_text(question)
+        expect(self.page.locator("#letter-quote")).to_contain_text(question)
+        expect(self.page.locator("#letter-customer")).to_be_enabled()
+
+    def open(self, name):
+        self.desk.select(self.subjects[name])
+        self.expect_usable(name)
+
+    def send_and_done(self):
+        self.desk.box.fill("It ships today.")
+        self.desk.box.press("Alt+Enter")
+
+    def add_note(self, name):
+        self.admin.request(f"/api/conversations/{name}/entries", {"msg": "Do not ship."})
+
+    def list_read(self):
+        return [mark["conversation"] for mark in self.traffic.sent(Key.READ)]
+
+
+@pytest.fixture
+def shop(windows, staff, mailbox, mail_servers):
+    shop = Shop(windows, staff, mailbox, mail_servers)
+    yield shop
+    for head in shop.admin.request("/api/conversations?list=waiting"):
+        body = {"act": "done", "seq": head["lastSeq"], "seen": head["case"]["assignee"]}
+        shop.admin.request(f"/api/conversations/{head['conversation']}/case", body)
+
+
+def test_each_mail_is_one_trip_away(shop):
+    first, second, third = shop.subjects
+    shop.hold(first)
+    shop.desk.select(shop.subjects[first])
+    shop.finish_trip()
+    shop.expect_usable(first)
+
+    shop.hold(second)
+    assert not shop.requests.urls(second)
+    shop.send_and_done()
+    shop.finish_trip()
+    shop.expect_usable(second)
+
+    shop.hold(third)
+    expect(shop.page.locator("#case-done")).to_be_enabled()
+    loads = shop.requests.urls(second)
+    assert len(loads) == len(set(loads))
+    shop.page.locator("#case-no-answer").dispatch_event("click")
+    shop.finish_trip()
+    shop.expect_usable(third)
+
+
+def test_the_next_mail_has_what_happened_during_send(shop):
+    first, second, _ = shop.subjects
+    shop.open(first)
+    shop.hold(second)
+    shop.send_and_done()
+    shop.wait_for_trip()
+    shop.page.evaluate("held.splice(1).forEach((one) => one.release())")
+    shop.add_note(second)
+    wait_for(
+        shop.page, 1, lambda: [e for e in shop.traffic.received(Key.CASE) if "Do not" in str(e)]
+    )
+    expect(shop.desk.selected).to_have_text(shop.subjects[first])
+    assert second not in shop.list_read()
+    shop.release()
+    shop.expect_usable(second)
+    expect(shop.desk.log).to_contain_text("Do not ship.")
+
+
+def test_a_mail_that_is_erased_during_send_is_passed_over(shop, staff):
+    first, second, third = shop.subjects
+    shop.open(first)
+    shop.hold(second)
+    shop.send_and_done()
+    shop.wait_for_trip()
+    staff.erase(second)
+    expect(shop.desk.person(shop.subjects[second])).to_have_count(0)
+    shop.release()
+    shop.expect_usable(third)
+
+
+@pytest.fixture
+def read_log(shop):
+    def switch(enabled):
+        shop.admin.request("/api/settings/read_log/-", {"changes": {"enabled": enabled}})
+
+    switch(True)
+    yield
+    switch(False)
+
+
+@pytest.mark.usefixtures("read_log")
+def test_a_refused_send_logs_no_read_of_the_next_mail(shop, windows):
+    first, _, _ = shop.subjects
+    windows.expected_error = re.compile("409.*/send")
+    shop.open(first)
+    shop.traffic.lets_in = lambda _wire, event: event["key"] != Key.CASE
+    shop.add_note(first)
+    shop.send_and_done()
+    expect(shop.desk.log).to_contain_text("Do not ship.")
+    expect(shop.desk.box).to_have_value("It ships today.")
+    assert {one["conversation"] for one in shop.admin.request("/api/read-log")} == {first}

@@ -1,0 +1,80 @@
+/**
+ * Requests in one round trip what an agent needs to read and answer a conversation: when a mail
+ * opens, and together with an action that leads to the next conversation.
+ *
+ * Over HTTP/1.1 a browser runs six requests at a time. Five of these loads and the action fill them,
+ * so one more in front of the read marks costs a trip.
+ */
+
+import { api, observers } from "../chat/session.js";
+import { KEY } from "../client/protocol.js";
+import { chat, entries, isReadOnly, lists, roster } from "./components.js";
+import { getChannelHint, usesMail } from "./conversation/channels.js";
+import { loadOverview } from "./conversation/delivery.js";
+import { hasMailbox } from "./mail/mail-menu.js";
+import { conversationOpened, conversationUnlisted } from "./state/signals.js";
+
+let preloaded = ""; // the conversation that the held loads belong to
+let isAhead = false; // whether it has yet to open
+let isOnline = false;
+
+// These run first: before the side panel takes the connections, and before an event causes a reload.
+conversationOpened.subscribeFirst(onOpened);
+observers.unshift({ onEvent, onState });
+conversationUnlisted.subscribe((name) => {
+  if (name === preloaded) api.preloads.clear();
+});
+
+/** @param {string} finished a conversation that the desk leaves once its action is accepted */
+export function preloadNext(finished) {
+  // Deferred, so that the action's request goes first.
+  setTimeout(() => {
+    // After a refusal, the read log would name a conversation that the agent never saw.
+    if (chat.name !== finished || !isOnline || entries.mayBeLogged) return;
+    const next = lists.nextWaiting(finished, true);
+    if (next === null) return;
+    preloaded = next;
+    isAhead = true;
+    api.preloads.collect(() => [api.history(next), ...loadParts(next), api.getReadState(next)]);
+  });
+}
+
+/** @param {string} name the chat has already asked for its history and its read marks */
+function onOpened(name) {
+  const isRequested = isAhead && name === preloaded && !api.preloads.isEmpty;
+  preloaded = name;
+  isAhead = false;
+  if (!isRequested) api.preloads.collect(() => (isOnline && isMail(name) ? loadParts(name) : []));
+}
+
+/** @param {string} name */
+function isMail(name) {
+  const { newest } = roster.summary(name);
+  return usesMail(name) || (hasMailbox() && newest !== null && getChannelHint(newest) === "email");
+}
+
+/** @param {string} user */
+function loadParts(user) {
+  const params = { user };
+  /** @type {Promise<unknown>[]} */
+  const loads = [api.get("/api/conversations/{user}/entries", { params })];
+  if (!isMail(user)) return loads;
+  loads.push(loadOverview(api, user), api.get("/api/conversations/{user}/mails", { params }));
+  // Upgrade from 0.5: its nodes do not say which route their defaults describe.
+  if (hasMailbox() && !isReadOnly && api.changes.isUpgraded)
+    loads.push(api.get("/api/letter-defaults", { query: { conversation: user } }));
+  return loads;
+}
+
+/** @param {{key: number, data?: any}} event no component would apply it to a held response */
+function onEvent({ key, data }) {
+  if (key === KEY.TYPING || (key === KEY.READ && !isAhead)) return;
+  const concernsAll = key === KEY.ERASED || (key === KEY.HIDDEN && data.conversation === null);
+  if (concernsAll || data?.conversation === preloaded) api.preloads.clear();
+}
+
+/** @param {import("../client/connection.js").State} state */
+function onState({ name }) {
+  isOnline = name === "online";
+  api.preloads.clear();
+}

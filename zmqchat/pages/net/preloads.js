@@ -1,0 +1,67 @@
+/**
+ * Holds loads that were sent just before the components ask for them. This is no cache: each
+ * response serves one request, and only for a moment.
+ *
+ * @typedef {Pick<import("../client/rest.js").RestRequest, "path" | "query">} Load
+ */
+
+const MAX_AGE_MS = 3000; // a stalled connection reports no changes
+
+export class Preloads {
+  /** @type {Map<string, Promise<any>>} by path and query */
+  #responses = new Map();
+  #isCollecting = false;
+  #startedAt = 0;
+  #now;
+
+  constructor(now = () => Date.now()) {
+    this.#now = now;
+  }
+
+  get isEmpty() {
+    return this.#responses.size === 0 || this.#now() - this.#startedAt > MAX_AGE_MS;
+  }
+
+  /**
+   * Replace the held loads.
+   * @param {() => Promise<unknown>[]} sendAll must send them synchronously
+   */
+  collect(sendAll) {
+    this.clear();
+    this.#startedAt = this.#now();
+    this.#isCollecting = true;
+    try {
+      Promise.allSettled(sendAll()); // a failure is handled by whoever takes the response
+    } finally {
+      this.#isCollecting = false;
+    }
+  }
+
+  /**
+   * @param {Load} load
+   * @param {() => Promise<any>} send called unless the load is held
+   */
+  request(load, send) {
+    const response = this.take(load) ?? send();
+    if (this.#isCollecting) this.#responses.set(toKey(load), response);
+    return response;
+  }
+
+  /** @param {Load} load return its response, or undefined if it is not held */
+  take(load) {
+    if (this.isEmpty) this.clear();
+    const key = toKey(load);
+    const response = this.#responses.get(key);
+    this.#responses.delete(key);
+    return response;
+  }
+
+  clear() {
+    this.#responses.clear();
+  }
+}
+
+/** @param {Load} load */
+function toKey({ path, query = {} }) {
+  return JSON.stringify([path, query]);
+}
