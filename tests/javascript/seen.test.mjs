@@ -25,7 +25,8 @@ const entry = (id, kind, fields) => ({
   ...fields,
 });
 const note = (id, fields) => entry(id, "note", { msg: "Wait", ...fields });
-const HELD = [{ clientId: "t1", agent: "Tom" }];
+const HELD = [{ clientId: "t1", agent: "Tom", msg: "Grüße" }];
+const HELD_NAME = "t1:4224938097"; // as zlib computes it
 
 function load({ messages = [], entries = [], held = [], assignee = null, waitingSince = null }) {
   return {
@@ -66,6 +67,7 @@ const EXAMPLES = [
     { messages: [mail(1), mail(3)], entries: [entry(2, "done")] },
     "mail 3",
   ],
+  ["a mailed note counts", { entries: [note(1, { author: "" })] }, "note 1"],
   ["the last answer counts", { messages: [mail(1), answer(2, "Tom")] }, "answer 2"],
   [
     "own rows never count",
@@ -124,7 +126,7 @@ for (const [name, conversation, expected] of EXAMPLES) {
 test("a Send names all parts of a mail, and nothing beyond a gap", () => {
   const conversation = { messages: [[mail(1), mail(2)], mail(4)], entries: [note(7)], held: HELD };
   const seen = nameNewest(load(conversation));
-  assert.deepEqual(seen, { seq: 2, entry: 7, held: ["t1"] });
+  assert.deepEqual(seen, { seq: 2, entry: 7, held: [HELD_NAME] });
   const beyond = list(conversation).filter((row) => isBeyond(row, seen));
   assert.deepEqual(
     beyond.map(({ id }) => id),
@@ -144,11 +146,15 @@ test("a colleague who takes over and answers meanwhile causes one warning", () =
   const taken = { entries: [entry(2, "take")], assignee: "tom", writingSince: 1 };
   const rows = list({ ...taken, held: HELD });
   memory.look(rows, () => true, 1);
-  assert.equal(memory.findUnseen(rows).held, "t1");
+  assert.equal(memory.findUnseen(rows).held, HELD_NAME);
   memory.onWarned(memory.findUnseen(rows), rows);
   memory.look(rows, () => true, 1);
-  const afterLeaving = list({ ...taken, messages: [answer(3, "Tom", { clientId: "t1" })] });
+  const afterLeaving = list({ ...taken, messages: [answer(3, "Tom", HELD[0])] });
   assert.equal(memory.findUnseen(afterLeaving), undefined);
+
+  const rewritten = { ...HELD[0], msg: "No refund" };
+  for (const resent of [{ held: [rewritten] }, { messages: [answer(3, "Tom", rewritten)] }])
+    assert.equal(memory.findUnseen(list({ ...taken, ...resent })).kind, "answer");
 });
 
 test("a warning covers neither a double press nor a row that is out of sight", () => {

@@ -34,7 +34,7 @@ from zmqchat.features.email.letters import drafting
 from zmqchat.features.email.letters.content import LetterContent
 from zmqchat.features.email.letters.records import HeldLetter
 from zmqchat.features.email.letters.sender import Letters
-from zmqchat.features.email.letters.unseen import SeenRows
+from zmqchat.features.email.letters.unseen import SeenRows, name_answer
 from zmqchat.features.email.reading.mail import Mail, MailKind
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy.retention import retention_job
@@ -177,7 +177,8 @@ class Driver:
         """Its author has seen the messages up to ``seq``, and everything else."""
         content = LetterContent("answer", customer, msg=text)
         change = self._make_change(author, self.now_ms)._replace(content=content)
-        held = tuple(one.client_id for one in self._read(scheduled_lists.list_answers, customer))
+        answers = self._read(scheduled_lists.list_answers, customer)
+        held = tuple(name_answer(one.client_id, one.msg) for one in answers)
         sending = drafting.Sending(
             make_draft(Send(text, author, customer, change.id), self._identity(author)),
             HeldLetter(kind="answer", route=ReplyRoute("mailbox-a", "a@b")),

@@ -11,6 +11,7 @@ from zmqchat.config.sections.data import Masking
 from zmqchat.errors import Refused
 from zmqchat.features.email.letters import api, drafting
 from zmqchat.features.email.letters.sender import Letters
+from zmqchat.features.email.letters.unseen import name_answer
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.cases import case_entries
 from zmqchat.store.db import nodes
@@ -30,7 +31,7 @@ def long_hold(monkeypatch):
 
 
 async def begin_answer(shop, mailbox=SUPPORT):
-    await shop.receive(mailbox=mailbox)
+    await shop.receive(mailbox=mailbox, Message_ID=f"<{mailbox.id}@home>")
     name = await shop.customer(mailbox=mailbox)
     content = {"kind": "answer", "conversation": name, "to": ANN, "msg": "It ships today"}
     return name, {"version": "a.1", "content": content, "seen": {"seq": 1}}
@@ -85,8 +86,30 @@ async def test_one_of_two_answers_at_once_is_refused(tmp_path, db):
         await shop.call(f"{HELD}/x", {"act": "deliver"}, by_reason[None])
         slower = by_reason["answer"]
         assert error_of(await shop.ask(f"{PATH}/send", send, slower)) == (409, "unseen")
-        send["seen"]["held"] = ["x"]
+        send["seen"]["held"] = [name_answer("x", "It ships today")]
         assert (await shop.call(f"{PATH}/send", send, slower))["state"] == "held"
+
+
+async def test_a_rewritten_answer_is_unseen_again(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        _, send = await begin_answer(shop)
+        await shop.call(f"{PATH}/send", send, "root")
+        undone = await shop.call(f"{PATH}/undo", send, "root")
+        again = send | {"version": "a.2", "replaces": [undone["version"]]}
+        again["content"] = send["content"] | {"msg": "It is sold out"}
+        await shop.call(f"{PATH}/send", again, "root")
+        send["seen"]["held"] = [name_answer("x", "It ships today")]
+        assert reason_of(await shop.ask(f"{PATH}/send", send, "anna")) == "answer"
+        await shop.call(f"{HELD}/x", {"act": "deliver"}, "root")
+        assert reason_of(await shop.ask(f"{PATH}/send", send, "anna")) == "answer"
+
+
+async def test_a_mailed_note_is_unseen(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.call("/api/team/accounts/sam", {"email": "sam@shop.example"})
+        _, send = await begin_answer(shop)
+        await shop.receive("No refund", From="sam@shop.example", In_Reply_To=f"<{SUPPORT.id}@home>")
+        assert reason_of(await shop.ask(f"{PATH}/send", send, "anna")) == "note"
 
 
 async def test_an_answer_needs_the_rows_of_other_people_seen(tmp_path):

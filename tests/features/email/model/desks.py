@@ -9,6 +9,7 @@ from tests.features.email.model.checks import require
 from tests.features.email.model.ledger import MARK, Letter
 from tests.features.email.model.tabs import Request, Row, Screen, Tab, list_words
 from tests.features.email.model.witness import Witness, make_file
+from zmqchat.features.email.letters.unseen import name_answer
 
 COLLEAGUES = ("sam", "root")
 MAILBOX = "support"
@@ -36,10 +37,11 @@ class Network(story.Story):
 
     async def read_screen(self) -> Screen:
         entries = await self.shop.call(f"{self.path}/entries")
+        answers = await self.shop.call(f"{self.path}/scheduled")
         seen = {
             "seq": self.shop.rows[self.matter.conversation]["lastSeq"],
             "entry": max((one["id"] for one in entries), default=0),
-            "held": [one["clientId"] for one in await self.shop.call(f"{self.path}/scheduled")],
+            "held": [name_answer(one["clientId"], one["msg"]) for one in answers],
         }
         return Screen(seen, frozenset(self.witness.rows))
 

@@ -84,7 +84,7 @@ class Witness:
             require(not unseen, "an answer passed an unseen row", request, unseen)
             self.held[request.id] = request
             if "seen" in request.body:
-                self.rows.add(Row("answer", request.agent, request.id))
+                self.rows.add(_to_row(request))
 
     def _check_undo(self, request: Request, before: Json, after: Json) -> None:
         send = self.held.pop(request.id)
@@ -92,7 +92,7 @@ class Witness:
         require(is_meant, "a Send was stopped by a request that had not seen it", request)
         is_whole = after["state"] == "draft" and after["content"] == before["content"]
         require(is_whole, "a text disappeared with Undo", before, after)
-        self.rows.discard(Row("answer", send.agent, send.id))
+        self.rows.discard(_to_row(send))
 
     def _list_unseen(self, request: Request) -> list[Row]:
         rows = self.rows - request.rows if "seen" in request.body else ()
@@ -129,6 +129,10 @@ class Witness:
 
 def make_file(name: str) -> bytes:
     return f"%PDF-1.4\n{name}".encode()
+
+
+def _to_row(send: Request) -> Row:
+    return Row("answer", send.agent, f"{send.id} {send.content['msg']}")
 
 
 def _essence(record: Json) -> Json:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import zlib
 from typing import Annotated
 
 import msgspec
@@ -21,15 +22,20 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 
-_ClientId = Annotated[str, msgspec.Meta(max_length=64)]
+_AnswerName = Annotated[str, msgspec.Meta(max_length=80)]
 
 
 class SeenRows(msgspec.Struct, frozen=True):
-    """The newest message and entry on screen, and the client ids of scheduled answers."""
+    """The newest message and entry on screen, and each scheduled answer as `CLIENT_ID:CRC32`."""
 
     seq: Number
     entry: Number = 0
-    held: Annotated[tuple[_ClientId, ...], msgspec.Meta(max_length=MAX_LISTED_ANSWERS)] = ()
+    held: Annotated[tuple[_AnswerName, ...], msgspec.Meta(max_length=MAX_LISTED_ANSWERS)] = ()
+
+
+def name_answer(client_id: str, msg: str) -> str:
+    """A letter keeps its id through Undo, so its text is part of the name. As in `seen/rows.js`."""
+    return f"{client_id}:{zlib.crc32(msg.encode())}"
 
 
 def check(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> None:
@@ -52,33 +58,36 @@ def _has_mail(database: Database, case: ConversationTable, seen: SeenRows) -> bo
 
 def _has_answer(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> bool:
     table = MessageTable
-    query = table.select(table.client_id).where(table.conversation == case.id, table.seq > seen.seq)
+    query = table.select(table.client_id, table.msg)
+    query = query.where(table.conversation == case.id, table.seq > seen.seq)
     query = query.where(case_history.is_answer(case.customer), table.author != author)
-    return any(not _was_seen_held(key or "", seen) for (key,) in fetch_rows(database, query))
+    return any(not _was_seen_held(key or "", msg, seen) for key, msg in fetch_rows(database, query))
 
 
-def _was_seen_held(client_id: str, seen: SeenRows) -> bool:
+def _was_seen_held(client_id: str, msg: str, seen: SeenRows) -> bool:
     """The further messages of a letter add a dot and a number to its id."""
-    return any(client_id == one or client_id.startswith(f"{one}.") for one in seen.held)
+    prefixes = tuple(one.rpartition(":")[0] + "." for one in seen.held)
+    return name_answer(client_id, msg) in seen.held or client_id.startswith(prefixes)
 
 
 def _has_held(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> bool:
     """Only as many count as a desk can show."""
     table = ScheduledMessageTable
-    query = table.select(table.author, table.client_id)
+    query = table.select(table.author, table.client_id, table.msg)
     query = query.where(table.receiver == case.customer, case_history.is_scheduled_answer())
     pending = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
     return any(
         # The row of a plain message remains for a moment after its delivery.
         not scheduled.find_delivered(database, colleague, client_id, case.customer)
-        for colleague, client_id in pending
-        if colleague != author and client_id not in seen.held
+        for colleague, client_id, msg in pending
+        if colleague != author and name_answer(client_id, msg) not in seen.held
     )
 
 
 def _classify(entry: Entry, author: str, assignee: str | None) -> str | None:
     """The desk has the same rule, so that it can show the entry."""
-    is_automatic = entry.reason is not None or not entry.author
+    # A note that came by e-mail has no author either.
+    is_automatic = entry.reason is not None or (not entry.author and entry.kind != NOTE)
     if is_automatic and entry.reason != ReferenceReason.FORWARD_ANSWERED:
         return None
     if entry.msg and entry.kind in (NOTE, CaseAction.ASSIGN, CaseAction.WAIT):

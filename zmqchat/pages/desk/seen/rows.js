@@ -12,12 +12,12 @@
  * @property {number} time Infinity for an answer that has not left yet
  * @property {number} [seq] of its first message
  * @property {number} [entry]
- * @property {string} [held] the client id of an answer that has not left yet
+ * @property {string} [held] the name of an answer that has not left yet
  *
  * @typedef {object} Loaded What the page has of one conversation.
  * @property {Message[][]} cards in order; the text and the files of an e-mail are one card
  * @property {CaseEntry[]} entries
- * @property {{clientId: string, agent: string}[]} held colleagues' answers that have not left yet
+ * @property {{clientId: string, agent: string, msg: string}[]} held colleagues' answers that have not left yet
  * @property {{assignee: string | null, waitingSince: string | null} | null} case
  *
  * @typedef {object} Reader
@@ -27,6 +27,7 @@
  */
 
 const MAX_HELD = 20; // the node's limit
+const CRC_POLYNOMIAL = 0xedb88320;
 
 /**
  * @param {Loaded} loaded
@@ -56,7 +57,7 @@ export function nameNewest({ cards, entries, held }) {
   return {
     seq: beforeGap ?? 0,
     entry: entries.reduce((newest, { id }) => Math.max(newest, id), 0),
-    held: held.slice(0, MAX_HELD).map(({ clientId }) => clientId),
+    held: held.slice(0, MAX_HELD).map(({ clientId, msg }) => nameAnswer(clientId, msg)),
   };
 }
 
@@ -90,11 +91,12 @@ function findOpenPart({ cards, entries, case: state }) {
  */
 function fromMessage(message, reader) {
   if (!counts(message)) return null;
-  const { id, seq, agent, clientId } = message;
+  const { id, seq, agent, clientId, msg } = message;
   const row = { seq, name: agent ?? "", time: getTime(message) };
   if (!isAnswer(message)) return { ...row, id: `mail ${id}`, kind: "mail" };
+  if (reader.isOwn(message)) return null;
   // An answer keeps the id that it had while it was held.
-  return reader.isOwn(message) ? null : { ...row, id: `answer ${clientId ?? id}`, kind: "answer" };
+  return { ...row, id: `answer ${nameAnswer(clientId ?? id, msg)}`, kind: "answer" };
 }
 
 /**
@@ -105,10 +107,12 @@ function fromMessage(message, reader) {
  */
 function fromEntry(entry, user, assignee) {
   const { id, kind, author, agent, to, reason, msg } = entry;
-  const isByPerson = reason ? reason === "forward_answered" : author !== "";
+  // A note that came by e-mail has no author.
+  const isByPerson = reason ? reason === "forward_answered" : author !== "" || kind === "note";
   if (!isByPerson || author === user) return null;
   const time = getTime(entry);
-  const row = { id: `entry ${id} ${time}`, entry: id, name: agent, time }; // a restore reuses ids
+  const name = author ? agent : "";
+  const row = { id: `entry ${id} ${time}`, entry: id, name, time }; // a restore reuses ids
   if (msg && ["note", "give", "wait"].includes(kind)) return { ...row, kind: "note" };
   if (assignee === null || assignee === user) return null;
   const isTakeover = kind === "take" ? author === assignee : kind === "give" && to === assignee;
@@ -119,8 +123,23 @@ function fromEntry(entry, user, assignee) {
  * @param {Loaded["held"][number]} answer
  * @returns {Row}
  */
-function fromHeld({ clientId, agent }) {
-  return { id: `answer ${clientId}`, kind: "answer", name: agent, time: Infinity, held: clientId };
+function fromHeld({ clientId, agent, msg }) {
+  const held = nameAnswer(clientId, msg);
+  return { id: `answer ${held}`, kind: "answer", name: agent, time: Infinity, held };
+}
+
+/**
+ * A letter keeps its id through Undo, so the CRC-32 of its text is part of the name.
+ * @param {string} clientId
+ * @param {string} msg
+ */
+function nameAnswer(clientId, msg) {
+  let crc = -1;
+  for (const byte of new TextEncoder().encode(msg)) {
+    crc ^= byte;
+    for (let bit = 0; bit < 8; bit += 1) crc = (crc >>> 1) ^ (crc & 1 ? CRC_POLYNOMIAL : 0);
+  }
+  return `${clientId}:${~crc >>> 0}`;
 }
 
 /** @param {Message} message */
