@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import click
 
+from tests.compat.releases import V0_5
 from tests.support.databases import MariaServer
+from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.filled import fill, fill_url
-from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION
-from tests.tools.growth import instructions, searches
+from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, BenchError
+from tests.tools.growth import desk, instructions, searches
 from tests.tools.growth.counted_node import BATCH
+from tests.tools.growth.history import fill_history
 
 MAX_INCREASE = 0.05
 
@@ -85,6 +89,29 @@ def count_instructions(folder: Path, stored: int, batches: int, returning: bool)
     sys.exit(large.total > empty.total * (1 + MAX_INCREASE))
 
 
+@main.command("desk")
+@_folder
+@click.option("--conversations", type=click.IntRange(100, 10**6), default=200_000, help="[200000]")
+@click.option("--runs", type=click.IntRange(0, 10), default=3, help="Per build; 0 only fills. [3]")
+def compare_desks(folder: Path, conversations: int, runs: int) -> None:
+    """Compare the desk with that of release 0.5, in Chromium at 100 ms latency.
+
+    Each build runs on a temporary copy of the store, and their runs alternate. The chat's p99 is
+    measured without that latency.
+    """
+    store = folder.resolve() / f"history-{conversations}.db"
+    _fill_once(store, lambda path: fill_history(path, conversations, like_0_5=True))
+    if not runs:
+        return
+    with tempfile.TemporaryDirectory(dir=store.parent) as name:
+        try:
+            builds = [Build.prepare(V0_5, Path(name)), CHECKOUT]
+            results = asyncio.run(desk.compare(builds, store, Path(name), runs))
+        except (BenchError, ValueError) as error:
+            raise click.ClickException(str(error)) from None
+    click.echo("\n".join(desk.format_table(("0.5", "this checkout"), results)))
+
+
 def _report(results: Iterator[searches.Result]) -> bool:
     """Print the results, and return whether any failed."""
     click.echo(f"{'search':28}{'first ms':>9}{'median ms':>10}{'hits':>5}  words")
@@ -98,13 +125,17 @@ def _report(results: Iterator[searches.Result]) -> bool:
 
 def _file(folder: Path, stored: int) -> Path:
     path = folder.resolve() / f"sqlite-{stored}.db"
+    _fill_once(path, lambda new: fill(new, stored, stored // MESSAGES_PER_CONVERSATION))
+    return path
+
+
+def _fill_once(path: Path, write: Callable[[Path], object]) -> None:
     if not path.exists():
-        folder.mkdir(parents=True, exist_ok=True)
+        path.parent.mkdir(parents=True, exist_ok=True)
         partial = path.with_suffix(".partial")
         partial.unlink(missing_ok=True)
-        fill(partial, stored, stored // MESSAGES_PER_CONVERSATION)
+        write(partial)
         partial.rename(path)
-    return path
 
 
 @contextlib.contextmanager
