@@ -12,8 +12,9 @@ from tests.compat.releases import V0_5, by_release
 from tests.compat.write_stores import restore
 from tests.features.email.model.sink import Sink
 from tests.store.stores import TempSqlite
-from tests.support.accounts import ask, data_of, error_of, sign_in
+from tests.support.accounts import address_for, ask, connected_at, data_of, error_of, sign_in
 from tests.support.cluster_processes import ClusterProcesses
+from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -66,6 +67,17 @@ async def run_program(agent, prefix, writing, acting):
     return responses
 
 
+async def check_drafts_reach_the_other_node(cluster, agent, conversation):
+    person = await sign_in(cluster.url_of["n2"], "anna")
+    desk = await connected_at(await address_for(cluster.url_of["n2"], person) + "&batch=1", person)
+    content = {"kind": "answer", "conversation": conversation, "msg": "Soon"}
+    await agent.call("n1", "/api/drafts/b", DRAFT | {"content": content})
+    await agent.call("n1", "/api/drafts/b/discard", {"version": "page.2"})
+    events = await desk.wait_for(Key.DRAFTS, 2)
+    assert [len(one["data"]["drafts"]) for one in events] == [1, 0]
+    await desk.close()
+
+
 def upgrade(cluster, upgraded, node):
     cluster.stop(node)
     upgraded.add(node)
@@ -104,6 +116,8 @@ async def test_letters_arrive_whole_and_programs_get_the_same_responses(tmp_path
         upgrade(cluster, upgraded, "n2")
         assert (await anna.call("n1", "/api/drafts/a", DRAFT))["state"] == "draft"
         assert list(differences(expected, await run_program(anna, "zz4", "n1", "n2"))) == []
+        customer = next(one["receiver"] for one in listed if one["clientId"] == HELD)
+        await check_drafts_reach_the_other_node(cluster, anna, customer)
         await anna.call("n2", f"{SCHEDULED}/{HELD}", {"act": "deliver"})
         db.run("UPDATE scheduled_message SET due_at = 1 WHERE letter IS NOT NULL")
         await await_mails(db, sink, 8 + len(RECIPIENTS))
