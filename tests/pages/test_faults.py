@@ -48,6 +48,12 @@ DEFECTS = {
         BrowserPlan(SEED, 0, [], ["look-away", "answer"], rounds=6),
         r"(Carla|David)'s page marked mk\d+x as read",
     ),
+    "wrong mail": Defect(  # a letter gets a blind copy that is not on screen
+        "body:{...options,version,replaces,content,",
+        'body:{...options,version,replaces,content:{...content,bcc:["boss@mill.example"]},',
+        BrowserPlan(SEED, 0, [], ["send-letter"]),
+        r"Letter\(.*envelope='boss@mill.example .*\) left, but the screen had \[Letter.*",
+    ),
 }
 
 

@@ -1,12 +1,27 @@
 """The checker of ``scripts/faults --browsers``."""
 
+import json
+
 import pytest
 
 from tests.tools.faults.browsers.checker import FinalState, Observation, StoredText, check
+from tests.tools.faults.browsers.letter_checker import Letter, check_mails, list_vanished
 
 MARK = "mk10x"
 MESSAGE = StoredText(MARK, "message", "Carla", "carla/1")
 NOTE = StoredText(MARK, "note", "Carla")
+ON_SCREEN = {
+    "text": f" {MARK}",
+    "forwarded": "",
+    "subject": [],
+    "files": ["a.txt"],
+    "to": ["eva@home.example"],
+    "cc": [],
+    "envelope": ["eva@home.example", "boss@mill.example"],
+}
+MAIL = Letter.of(**ON_SCREEN)
+SEND = Observation("Anna", "mailed", json.dumps(ON_SCREEN))
+UNDO = Observation("Anna", "undone", MARK)
 
 
 def observe(events, person="Anna", kind="message", customer="Carla"):
@@ -66,3 +81,27 @@ def test_a_side_must_see_a_message_before_its_read_mark():
     read = [Observation("Anna", "read", MESSAGE.position, "Carla")]
     assert find(sent + seen + read, texts=[MESSAGE]) == []
     assert find(sent + read + seen, texts=[MESSAGE]) == ["read unseen"]
+
+
+@pytest.mark.parametrize(
+    ("observations", "mails", "expected"),
+    [
+        ([SEND], [MAIL], []),
+        ([SEND, UNDO], [], []),
+        ([SEND, UNDO, SEND], [MAIL], []),
+        ([SEND, UNDO], [MAIL], ["left after undo"]),
+        ([SEND, SEND], [MAIL, MAIL], ["left twice"]),
+        ([], [MAIL], ["wrong mail"]),
+        *(([SEND], [MAIL._replace(**{part: "other"})], ["wrong mail"]) for part in Letter._fields),
+    ],
+)
+def test_each_mail_equals_one_send(observations, mails, expected):
+    assert [one.kind for one in check_mails(observations, mails)] == expected
+
+
+def test_a_letter_leaves_as_a_mail_or_stays_with_its_author():
+    typed = observe("typed", kind="letter", customer="")
+    assert list_vanished(typed, [MAIL], set()) == []
+    assert list_vanished(typed, [], {("Anna", MARK)}) == []
+    assert list_vanished(typed, [], {("Ben", MARK)}) == [f"Anna's letter {MARK}"]
+    assert find(typed, texts=[MESSAGE], chat_customers=["Carla"]) == ["wrong recipient"]

@@ -169,6 +169,7 @@ def main(
 
     With --browsers, customers and agents use the pages of two nodes. Every text shown as sent must
     be stored once, for the recipient shown, and no other text may be. No typed text may vanish.
+    Each mail must equal one Send, and none may leave twice or after a confirmed Undo.
     Afterwards, each screen must equal a freshly loaded one.
     """
     if browsers:

@@ -57,12 +57,16 @@ def note(step: Step) -> None:
     step.tab.page.press("#note-text", "Enter")
 
 
-def attach(step: Step) -> None:
+def choose_file(step: Step) -> None:
     page = step.tab.page
     page.locator("#composer").wait_for()
     name = f"{step.file_mark}.txt"
     page.set_input_files("#picker", {"name": name, "mimeType": "text/plain", "buffer": b"Invoice"})
-    page.locator("#tray li", has_text=step.file_mark).wait_for(state="attached")
+
+
+def attach(step: Step) -> None:
+    choose_file(step)
+    step.tab.page.locator("#tray li", has_text=step.file_mark).wait_for(state="attached")
     chat(step)
 
 

@@ -10,6 +10,7 @@ from typing import NamedTuple
 STORED_AS = {"file": "message", "case note": "note"}
 # These drafts are behind a closed panel or list entry, so they need only be in browser storage.
 FOLDED_KINDS = ("case note", "reply")
+LETTER_KINDS = ("letter", "letter file")
 
 
 class Observation(NamedTuple):
@@ -17,7 +18,7 @@ class Observation(NamedTuple):
 
     The subject is a mark for the events typed, discarded, submitted, cancelled, shown (as stored)
     and seen. It is a case action for pressed, a `StoredText.position` for read, and the page's
-    claim for empty.
+    claim for empty. It is a letter's parts as JSON for mailed, and its text for undone.
     """
 
     person: str
@@ -47,6 +48,7 @@ class Violation(NamedTuple):
 class FinalState:
     """The database and the browsers after a run."""
 
+    chat_customers: Collection[str] = ()
     texts: list[StoredText] = field(default_factory=list)
     case_actions: list[tuple[str, str]] = field(default_factory=list)  # person, action
     on_screen: set[tuple[str, str]] = field(default_factory=set)  # person, mark
@@ -85,6 +87,10 @@ def _find_problems(
     copies = [text for text in state.texts if text.mark == origin.subject]
     customers = {one.customer for one in history if one.event in {"typed", "submitted", "shown"}}
     customers.update(text.customer for text in copies)
+    if origin.kind in LETTER_KINDS:  # `letter_checker` follows them; none belongs in a chat
+        if any(text.customer in state.chat_customers for text in copies):
+            yield "wrong recipient"
+        return
     kind = STORED_AS.get(origin.kind, origin.kind)
     is_leaked = kind == "note" and any(one.person == one.customer for one in history)
     if len(customers - {""}) > 1 or is_leaked or any(text.kind != kind for text in copies):

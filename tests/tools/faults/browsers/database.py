@@ -26,6 +26,22 @@ CASE_ACTIONS = """
     SELECT agent, kind FROM case_entry WHERE kind IN ('done', 'reopen') AND agent != ''
     UNION ALL SELECT agent, 'unsnooze' FROM case_entry WHERE reason = 'unsnoozed'
 """
+# A held letter that is due soon is left out, because it must still arrive. The desk shows a
+# mail that a fault interrupted as unknown, and offers to send it again.
+KEPT_LETTERS = """
+    SELECT agent, content FROM letter WHERE state = 'draft'
+    UNION ALL SELECT agent, msg || letter FROM scheduled_message
+        WHERE letter IS NOT NULL AND (is_held OR due_at > (strftime('%s') + 300) * 1000)
+    UNION ALL SELECT agent, msg FROM message JOIN delivery_state ON message.id = message_id
+        WHERE state = 'unknown'
+"""
+
+
+def read_kept_letters(file: Path) -> set[tuple[str, str]]:
+    """Return each mark with its author."""
+    with closing(sqlite3.connect(file)) as database:
+        rows = database.execute(KEPT_LETTERS)
+        return {(agent, mark) for agent, text in rows for mark in MARK.findall(text)}
 
 
 def read_texts(file: Path, names: dict[str, str]) -> list[StoredText]:

@@ -9,11 +9,13 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
+from tests.features.email.model.sink import Sink
 from tests.support.cluster_processes import ClusterProcesses, Config
-from tests.tools.faults.links import Link, Network, RequestFault, Way
+from tests.tools.faults.browsers.post_office import make_mailbox
+from tests.tools.faults.links import HOST, Link, Network, RequestFault, Way
 
 REQUEST_FAULTS = ("delay-request", "delay-response", "lose-request", "lose-response")
-BROWSER_FAULTS = (*REQUEST_FAULTS, "reload", "kill-node")
+BROWSER_FAULTS = (*REQUEST_FAULTS, "reload", "kill-node", "smtp-outage")
 DELAYS_S = (0.7, 1.5, 5.0)  # the last exceeds the pages' timeout
 # Pages and scripts are spared: without them, there is only the browser's error page to test.
 CHANCES = {
@@ -42,9 +44,20 @@ class Journal:
 class FaultyCluster:
     """Each node's public URL is that of its proxy, so a failover bypasses no fault."""
 
-    def __init__(self, folder: Path, network: Network, journal: Journal, seed: int) -> None:
+    def __init__(
+        self, folder: Path, network: Network, mail_server: Sink, journal: Journal, seed: int
+    ) -> None:
+        self.mail_server = mail_server
+        self._smtp = network.link(f"{HOST}:{mail_server.port}")
+        self._is_smtp_down = False
+        self._direct_urls: dict[str, str] = {}
         self.processes = ClusterProcesses(
-            folder, keep_ports=True, own_config=self._behind_proxies, auth={"mode": "accounts"}
+            folder,
+            keep_ports=True,
+            own_config=self._behind_proxies,
+            auth={"mode": "accounts"},
+            mail={"internal": True},
+            mailboxes=[make_mailbox(self._smtp.address)],
         )
         self.dead_node: str | None = None
         self._network = network
@@ -68,6 +81,22 @@ class FaultyCluster:
             self._journal.add(f"    {self.dead_node} is back")
             self.dead_node = None
 
+    def set_smtp(self, *, is_down: bool) -> None:
+        if is_down == self._is_smtp_down:
+            return
+        self._is_smtp_down = is_down
+        if is_down:
+            self._smtp.cut()
+            self._journal.add_fault("smtp-outage", "the mail server")
+        else:
+            self._smtp.heal()
+            self._journal.add("    the mail server is back")
+
+    @property
+    def direct_url(self) -> str:
+        """A running node, without its proxy."""
+        return next(url for name, url in self._direct_urls.items() if name != self.dead_node)
+
     def serves(self, url: str) -> bool:
         return self.dead_node is None or self._links[self.dead_node].address not in url
 
@@ -75,6 +104,7 @@ class FaultyCluster:
         for node in config["nodes"]:
             name = node["name"]
             if name not in self._links:
+                self._direct_urls[name] = f"http://{node['http']}"
                 self._links[name] = self._network.link(node["http"])
                 self._links[name].choose_fault = self._choose_fault
             node["url"] = f"http://{self._links[name].address}"

@@ -12,11 +12,13 @@
   const MESSAGES = "#log .message[data-state=stored]";
   const ENTRIES = "#log .aside";
   const PENDING = `
-    html.starting, [aria-busy=true], .pending-changes:not(:empty),
+    html.starting, [aria-busy=true], .pending-changes:not(:empty), #composer.is-sending,
     #status[data-state]:not([data-state=online]),
     [data-load-state]:not([data-load-state=loaded]),
     #log .message:not([data-state=stored], [data-state=lost], [data-state=refused])`;
   const FIELD_KINDS = {
+    ".is-letter #text": "letter",
+    "body:has(#composer.is-letter) #picker": "letter file",
     "#text": "message",
     "#picker": "file",
     "#note-text": "note",
@@ -92,6 +94,50 @@
     );
   });
 
+  const EDITABLE = "#composer.is-letter:not(.is-sending)";
+  const undoing = new Set(); // the texts of the letters whose "Undo" was pressed
+
+  function readLetter() {
+    const recipients = (field) => texts(`.recipients:has(+ #letter-${field}) .recipient`);
+    // "Send" also takes an address that is still in its input.
+    const addresses = (field) =>
+      [...new Set([...recipients(field), text(`#letter-${field}`)])].filter(Boolean);
+    const to = [...texts("#letter-customer:not([hidden])"), ...addresses("to")];
+    return {
+      text: text("#text"),
+      subject: text("#letter-subject").match(/Offer \d+/g) ?? [],
+      forwarded: text("#letter-forwarded:not([hidden])"),
+      files: texts("#letter-files .name"),
+      to,
+      cc: addresses("cc"),
+      envelope: [...to, ...addresses("cc"), ...addresses("bcc")],
+    };
+  }
+
+  listen("keydown", ({ key, ctrlKey, altKey, target }) => {
+    if (key !== "Enter" || !(ctrlKey || altKey)) return;
+    if (altKey) report("pressed", ["done"]);
+    if (target.closest(EDITABLE)) report("mailed", [JSON.stringify(readLetter())]);
+  });
+
+  listen("click", ({ target }) => {
+    if (!target.closest("#letter-undo, .held-foot button")) return;
+    const body = target.closest(".held")?.querySelector(".text").textContent ?? text("#text");
+    undoing.add(marksIn(body).join(" "));
+    report("pressed", ["reopen"]); // after "Send and done"
+  });
+
+  /** "Undo" is confirmed when the letter is back in the editor, or the node calls it a draft. */
+  function reportUndone(draft) {
+    const marks = marksIn(draft).join(" ");
+    if (undoing.delete(marks)) report("undone", [marks]);
+  }
+
+  async function readUndoResponse(response) {
+    const body = await response.json().catch(() => null); // a fault may cut it off
+    if (body?.data?.state === "draft") reportUndone(body.data.content.msg);
+  }
+
   let mayBeWarned = false;
 
   listen("click", ({ target }) => {
@@ -112,6 +158,7 @@
   window.fetch = async (...args) => {
     const response = await realFetch(...args);
     hasList ||= response.ok && response.url.includes("/api/conversations?");
+    if (response.url.endsWith("/undo")) readUndoResponse(response.clone());
     return response;
   };
 
@@ -171,6 +218,7 @@
       reportOnce(event, lasting);
     }
     previous = current;
+    reportUndone(text(`${EDITABLE} #text`));
     if (isVisible) reportSeen();
   }
 
@@ -207,8 +255,12 @@
       rows: all(`${MESSAGES}, ${ENTRIES}`).slice(-COMPARED_ROWS).map(describeRow),
       scheduled: marksAt("#scheduled").sort(),
       actions: texts("#case > button:not([hidden]) [id$=-text]"),
-      counts: texts("#waiting-count, #mine-count, #all-count"),
-      people: all("#all-panel .person").map(describePerson).sort(),
+      counts: texts("#waiting-count, #mine-count, #all-count, #drafts-count"),
+      // The recipients of new e-mails would exceed the first page of the list.
+      people: all("#all-panel .person")
+        .filter((row) => !/^to\d/.test(row.querySelector(".name").textContent))
+        .map(describePerson)
+        .sort(),
       replies: texts(".reply-rows li").sort(),
       settings: marksAt(".field input"),
     };

@@ -17,6 +17,7 @@ from typing import Any, NamedTuple
 from playwright.sync_api import Browser, BrowserContext, Error
 from playwright.sync_api import TimeoutError as BrowserTimeout
 
+from tests.features.email.model.sink import Sink
 from tests.support.browser.contexts import new_context
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.staff import Staff
@@ -25,8 +26,12 @@ from tests.tools.faults.browsers import database, screens
 from tests.tools.faults.browsers.actions import ACTIONS, Step, add_reply, chat
 from tests.tools.faults.browsers.checker import FinalState, Observation, Violation, check
 from tests.tools.faults.browsers.faults import BROWSER_FAULTS, DELAYS_S, FaultyCluster, Journal
-from tests.tools.faults.browsers.tabs import AGENTS, CUSTOMERS, BrowserUser, Tab
+from tests.tools.faults.browsers.letter_actions import LETTER_ACTIONS
+from tests.tools.faults.browsers.letter_checker import Letter, check_mails, list_vanished
+from tests.tools.faults.browsers.post_office import Inbox, read_letter
+from tests.tools.faults.browsers.tabs import AGENTS, CORRESPONDENTS, CUSTOMERS, BrowserUser, Tab
 from tests.tools.faults.links import Network
+from zmqchat.outbound.gate import MAX_PAUSE_S
 from zmqchat.protocol.client_events import Role
 
 STEP_TIMEOUT_S = 4  # then a person gives up on a control, and does something else
@@ -35,6 +40,9 @@ PAUSE_MS = 200
 RELOAD_CHANCE = 0.15
 KILL_EVERY_STEPS = 20
 DEAD_STEPS = range(8, 12)  # of these
+OUTAGE_EVERY_STEPS = 35
+OUTAGE_STEPS = range(5, 15)  # of these
+MAIL_ACTIONS = ("receive-mail", *LETTER_ACTIONS)
 SECONDS_PER_REQUIRED_ROUND = 120
 MIN_STORED_SHARE = 1 / 3  # the others may be refused, replaced or cancelled
 
@@ -45,7 +53,7 @@ class BrowserPlan(NamedTuple):
     seed: int
     seconds: float
     faults: Sequence[str] = BROWSER_FAULTS
-    actions: Sequence[str] = tuple(ACTIONS)
+    actions: Sequence[str] = (*ACTIONS, *MAIL_ACTIONS)
     rounds: int = 1  # each action and fault must happen this often, and more often in a long run
     prepare: Callable[[BrowserContext], None] = lambda _context: None
 
@@ -68,7 +76,9 @@ class BrowserOutcome(NamedTuple):
 def run_browsers(plan: BrowserPlan, browser: Browser, folder: Path) -> BrowserOutcome:
     journal = Journal()
     with ExitStack() as stack:
-        cluster = FaultyCluster(folder, stack.enter_context(Network()), journal, plan.seed)
+        mail_server = stack.enter_context(Sink())
+        network = stack.enter_context(Network())
+        cluster = FaultyCluster(folder, network, mail_server, journal, plan.seed)
         stack.enter_context(cluster.processes)
         contexts = {}
         for name in (*CUSTOMERS, *AGENTS):
@@ -76,6 +86,10 @@ def run_browsers(plan: BrowserPlan, browser: Browser, folder: Path) -> BrowserOu
             contexts[name] = stack.enter_context(context)
             plan.prepare(context)
         return BrowserRun(plan, cluster, journal, contexts).outcome()
+
+
+def _list_tab_kinds(action: str) -> tuple[str, ...]:
+    return ("desk",) if action in MAIL_ACTIONS else ACTIONS[action][1]
 
 
 class BrowserRun:
@@ -102,7 +116,8 @@ class BrowserRun:
         self._names: dict[str, str] = {}  # of the customers, by account
         self._completed: Counter[str] = Counter()
         self._abandoned: Counter[str] = Counter()
-        self._state = FinalState()
+        self._state = FinalState(CUSTOMERS)
+        self._correspondents = CORRESPONDENTS if set(plan.actions) & set(MAIL_ACTIONS) else ()
 
     def outcome(self) -> BrowserOutcome:
         violations: list[Violation] = []
@@ -127,6 +142,7 @@ class BrowserRun:
             "observed": dict(Counter(one.event for one in self._observations)),
             "stored": dict(Counter(text.kind for text in self._state.texts)),
             "case_actions": dict(Counter(action for _, action in self._state.case_actions)),
+            "mails": len(self._cluster.mail_server.sent),
             "good": not violations,
         }
         return BrowserOutcome(figures, violations, self._journal.lines)
@@ -153,10 +169,13 @@ class BrowserRun:
             link = staff.link(staff.hire(name, role=Role.ADMIN))
             request = self._users[name].context.request
             request.post(f"{url}/api/sign-in", data={"link": link}, fail_on_status_code=True)
+        self._inbox = Inbox(self._users["Anna"].context.request, staff.urls[0])
+        for name in self._correspondents:
+            self._inbox.receive(self._cluster.direct_url, name, next(self._numbers))
         self._open("Anna", "desk", f"{staff.urls[0]}/desk")
         self._open("Anna", "desk", f"{staff.urls[0]}/desk")
         self._open("Ben", "desk", f"{staff.urls[1]}/desk")
-        kinds = {kind for name in self._plan.actions for kind in ACTIONS[name][1]}
+        kinds = {kind for name in self._plan.actions for kind in _list_tab_kinds(name)}
         if "settings" in kinds:
             self._open("Ben", "settings", f"{staff.urls[1]}/settings/appearance")
         if "replies" in kinds:
@@ -173,6 +192,14 @@ class BrowserRun:
         plan = self._plan
         required = max(plan.rounds, plan.seconds // SECONDS_PER_REQUIRED_ROUND)
         actions = [name for name in plan.actions if self._completed[name] < required]
+        # A press proves little: a warning may have stopped it.
+        results = {
+            "send-letter": len(self._cluster.mail_server.sent),
+            "undo-letter": len(
+                {one.subject for one in self._observations if one.event == "undone"}
+            ),
+        }
+        actions += [name for name in plan.actions if results.get(name, required) < required]
         return actions + [name for name in plan.faults if self._journal.faults[name] < required]
 
     def _choose_actions(self) -> Iterator[str]:
@@ -196,7 +223,11 @@ class BrowserRun:
                 self._cluster.restart()
             elif "kill-node" in faults and self._cluster.dead_node is None:
                 self._cluster.kill(next(nodes))
-            tab = self._chance.choice([one for one in self._tabs if one.kind in ACTIONS[action][1]])
+            is_outage = index % OUTAGE_EVERY_STEPS in OUTAGE_STEPS
+            self._cluster.set_smtp(is_down=is_outage and "smtp-outage" in faults)
+            tab = self._chance.choice(
+                [one for one in self._tabs if one.kind in _list_tab_kinds(action)]
+            )
             self._act(action, tab)
             tab.page.wait_for_timeout(PAUSE_MS)
             wants_reload = self._chance.random() < RELOAD_CHANCE and "reload" in faults
@@ -206,14 +237,20 @@ class BrowserRun:
 
     def _act(self, action: str, tab: Tab) -> None:
         step = Step(tab, next(self._numbers))
-        customer = self._chance.choice(CUSTOMERS) if tab.kind == "desk" else ""
+        customers = CORRESPONDENTS if action in MAIL_ACTIONS else CUSTOMERS
+        customer = self._chance.choice(customers) if tab.kind == "desk" else ""
         self._journal.add(f"{tab.name}: {action} {step.mark} {customer}")
         tab.bring_to_front()
         try:
             if customer:
                 tab.leave_panel()
                 tab.open_conversation(customer)
-            ACTIONS[action][0](step)
+            if action in ACTIONS:
+                ACTIONS[action][0](step)
+            elif action in LETTER_ACTIONS:
+                LETTER_ACTIONS[action](step)
+            else:
+                self._inbox.receive(self._cluster.direct_url, customer, step.number)
         except BrowserTimeout as error:
             self._abandoned[action] += 1
             self._journal.add(f"    abandoned: {' '.join(error.message.split())[:160]}")
@@ -224,21 +261,38 @@ class BrowserRun:
         self._journal.add("the faults stop")
         self._cluster.disturb(())
         self._cluster.restart()
+        self._cluster.set_smtp(is_down=False)
         self._set_timeout(screens.RECOVERY_S)
         self._tabs[0].page.wait_for_timeout(max(DELAYS_S) * 1000)  # delayed requests still arrive
 
+    def _list_mails(self) -> list[Letter]:
+        return [read_letter(one) for one in self._cluster.mail_server.sent]
+
+    def _wait_for_letters(self) -> list[Violation]:
+        """Wait until each text has left as a mail, or is a draft on the node."""
+        deadline = time.monotonic() + MAX_PAUSE_S + PATIENCE_S
+        while True:
+            kept = database.read_kept_letters(self._cluster.processes.database)
+            missing = list_vanished(self._observations, self._list_mails(), kept)
+            if not missing or time.monotonic() > deadline:
+                return [Violation("vanished", one) for one in missing]
+            self._tabs[0].page.wait_for_timeout(screens.POLL_MS)
+
     def _check(self) -> Iterator[Violation]:
+        customers = (*CUSTOMERS, *self._correspondents)
         for tab in self._tabs:
             yield from screens.wait_for_recovery(tab)
+        yield from self._wait_for_letters()
         for tab in self._tabs:
-            yield from screens.compare_with_fresh(tab)
+            yield from screens.compare_with_fresh(tab, customers)
         # Texts move from the screen to the database, so read them in this order.
         for tab in self._tabs:
-            screens.collect_drafts(tab, self._state)
+            screens.collect_drafts(tab, customers, self._state)
         file = self._cluster.processes.database
         self._state.texts = database.read_texts(file, self._names)
         self._state.case_actions = database.read_case_actions(file)
         yield from check(self._observations, self._state)
+        yield from check_mails(self._observations, self._list_mails())
         for name in self._list_missing():
             yield Violation("too little", f"{name} happened too seldom")
         submitted = {one.subject for one in self._observations if one.event == "submitted"}

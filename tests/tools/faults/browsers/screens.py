@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from tests.support.processes import PATIENCE_S
 from tests.tools.faults.browsers.checker import FinalState, Violation
-from tests.tools.faults.browsers.tabs import CUSTOMERS, Tab
+from tests.tools.faults.browsers.tabs import Tab
 
 POLL_MS = 300
 RECOVERY_S = 30 + PATIENCE_S  # a page pauses up to 30 s between attempts
@@ -34,19 +34,21 @@ def _save_held_setting(tab: Tab) -> None:
         tab.page.locator(".field[data-state=saved]").wait_for()
 
 
-def compare_with_fresh(tab: Tab) -> list[Violation]:
+def compare_with_fresh(tab: Tab, customers: Sequence[str]) -> list[Violation]:
     tab.bring_to_front()
     tab.leave_panel()
     if tab.kind == "settings":
         _save_held_setting(tab)
     fresh = Tab(tab.user, tab.kind, tab.url)
     if tab.kind == "desk":
+        if tab.ask("readScreen()")["customer"] not in customers:
+            tab.open_conversation(customers[0])
         tab.show_all()
         fresh.show_all()
 
     def find_differences() -> list[str]:
         used = tab.ask("readScreen()")
-        if used["customer"] in CUSTOMERS:
+        if used["customer"] in customers:
             fresh.open_conversation(used["customer"])
         # Two screens that have loaded nothing are equal too.
         differences = [f"a fresh tab waits for {one}" for one in fresh.ask("listPending()")]
@@ -60,13 +62,13 @@ def compare_with_fresh(tab: Tab) -> list[Violation]:
     return violations
 
 
-def collect_drafts(tab: Tab, state: FinalState) -> None:
+def collect_drafts(tab: Tab, customers: Sequence[str], state: FinalState) -> None:
     """Record the marks that the user can still find in a tab."""
     person = tab.user.name
     tab.bring_to_front()
     state.in_storage.update((person, mark) for mark in tab.ask("listInStorage()"))
     state.on_screen.update((person, mark) for mark in tab.ask("listOnScreen()"))
-    for customer in CUSTOMERS if tab.kind == "desk" else ():
+    for customer in customers if tab.kind == "desk" else ():
         tab.open_conversation(customer)
         tab.page.locator("#log[aria-busy=false] .message").first.wait_for()
         state.on_screen.update((person, mark) for mark in tab.ask("listOnScreen()"))

@@ -13,6 +13,7 @@ from tests.support.processes import PATIENCE_S
 from tests.tools.faults.browsers.checker import Observation
 
 CUSTOMERS = ("Carla", "David")
+CORRESPONDENTS = ("Eva", "Finn")  # they write e-mails
 AGENTS = ("Anna", "Ben")
 OBSERVER = Path(__file__).with_name("observer.js").read_text(encoding="utf-8")
 REPORT_PREFIX = "observed "
