@@ -12,7 +12,6 @@ from pathlib import Path
 
 import click
 
-from tests.compat.releases import V0_5
 from tests.support.databases import MariaServer
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.filled import fill, fill_url
@@ -22,6 +21,7 @@ from tests.tools.growth.counted_node import BATCH
 from tests.tools.growth.history import fill_history
 
 MAX_INCREASE = 0.05
+V0_5 = "b7955d5e"
 
 _SERVER_OPTIONS = (
     "--innodb-buffer-pool-size=4G",

@@ -14,10 +14,11 @@ from email.message import EmailMessage
 from pathlib import Path
 
 import click
+from aiosmtpd.handlers import Sink
+from aiosmtpd.smtp import SMTP
 from playwright.async_api import Browser, BrowserContext, async_playwright
 
-from tests.features.email.model.sink import Sink
-from tests.support.accounts import PASSWORD, data_of, sign_in
+from tests.support.accounts import PASSWORD, ask, data_of, sign_in
 from tests.support.browser import ARGUMENTS, PROGRAMS
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.ports import free_ports
@@ -26,7 +27,6 @@ from tests.tools.bench.builds import Build
 from tests.tools.bench.servers import BenchError
 from tests.tools.growth import chat_delay, desk_steps, history
 from tests.tools.growth.slow_line import HOST, SlowLine
-from tests.web.api.posting import post
 
 AGENT = "ben"  # sees only his team, which gets new chats and mail
 METERS = {"ms": desk_steps.time_ms, "trips": desk_steps.count_trips}
@@ -61,7 +61,8 @@ class _MeasuredDesk:
         self._admin = await sign_in(self._url, history.ADMIN)
         self._agent = await sign_in(self._url, AGENT)
         mailbox = f"{self._url}/api/mailboxes/support"
-        token = data_of(await post(f"{mailbox}/token", self._admin, {}))["token"]
+        xsrf = {"X-XSRF-Token": self._admin.xsrf}
+        token = data_of(await ask(f"{mailbox}/token", self._admin, {}, **xsrf))["token"]
         headers = {"Authorization": f"Bearer {token}", "Content-Type": "message/rfc822"}
         send = self._context.request.post
         for number in range(runs * len(METERS) + 2):
@@ -115,17 +116,20 @@ def _move_to_top(path: Path, number: int) -> None:
 async def _open_desk(
     build: Build, store: Path, folder: Path, browser: Browser, runs: int
 ) -> AsyncIterator[_MeasuredDesk]:
-    port, node_port = free_ports(2)
+    port, node_port, smtp_port = free_ports(3)
     line = SlowLine(port, node_port)
     node = {"name": "n1", "http": f"{HOST}:{node_port}", "url": line.url}
     await asyncio.to_thread(folder.mkdir)
     async with contextlib.AsyncExitStack() as stack:
+        loop = asyncio.get_running_loop()
+        smtp = await loop.create_server(lambda: SMTP(Sink(), hostname="sink"), HOST, smtp_port)
+        stack.callback(smtp.close)
         cluster = ClusterProcesses(
             folder,
             nodes=1,
             own_config=lambda _, config: config | {"nodes": [node]},
             own_argv=lambda _, argv: build.command(("-m", "zmqchat", *argv[len(ZMQCHAT) :])),
-            **history.settings(stack.enter_context(Sink()).port),
+            **history.settings(smtp_port),
         )
         shutil.copyfile(store, cluster.database)
         await stack.enter_async_context(line.listening())
