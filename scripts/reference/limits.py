@@ -59,7 +59,7 @@ from zmqchat.protocol import (
 from zmqchat.settings import editing, parsing
 from zmqchat.store.accounts import devices, factors, passwords, pictures
 from zmqchat.store.cases import case_rules
-from zmqchat.store.messages import edits
+from zmqchat.store.messages import edits, list_filters
 from zmqchat.web.api import conversations, desk, messages
 from zmqchat.web.api import devices as devices_api
 from zmqchat.web.api import pictures as pictures_api
@@ -207,6 +207,7 @@ SECTIONS = {
         "snooze": _days(case_rules.MAX_SNOOZE_MS),
         "time until a deadline": f"{_days(open_time.HORIZON_MS)}; a later one is capped",
         "conversations named in a request for a list": f"{conversations.MAX_NAMED_CONVERSATIONS}",
+        "filters in a request for a list": f"{list_filters.MAX_FILTERS}",
         "search query": _chars(ngrams.MAX_CHARS),
         "range of a report": f"{statistics.MAX_DAYS:,} days",
         "conversations skipped in the list behind a figure": f"{statistics.MAX_OFFSET:,}",

@@ -24,6 +24,7 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ("getHistoryChat/{}", None, AGENTS_TOO),
     ("getUserList", None, AGENTS),
     ("/api/online", None, AGENTS),
+    ("/api/conversation-count", None, AGENTS),
     ("/api/conversations", None, AGENTS),
     ("/api/search?q=hello", None, AGENTS),
     ("/api/team", None, AGENTS),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import collections
 import hashlib
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 import peewee
@@ -35,7 +35,7 @@ _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
 # A subquery with ">= 0" makes the database use the index on `snoozed_at`, instead of scanning all
 # conversations in list order. COALESCE hides the other columns, whose indexes SQLite would prefer.
-_SNOOZED_IDS = ConversationTable.select(ConversationTable.id).where(
+SNOOZED_IDS = ConversationTable.select(ConversationTable.id).where(
     ConversationTable.snoozed_at >= 0, fn.COALESCE(IS_SNOOZED, 0)
 )
 
@@ -201,6 +201,7 @@ def list_heads(
     only_snoozed: bool = False,
     customers: Any = None,
     label: int | None = None,
+    conditions: Sequence[Any] = (),
     viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
     """List conversations, most recent first; ``before`` is a pagination cursor.
@@ -209,14 +210,14 @@ def list_heads(
     or a query of names.
     """
     sort_column = ConversationTable.updated_at
-    query = _heads_query(viewer, label).where(IS_LISTED)
+    query = _heads_query(viewer, label).where(IS_LISTED, *conditions)
     query = query.order_by(sort_column.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
     if customers is not None:
         query = query.where(ConversationTable.customer.in_(customers))
     if only_snoozed:
-        query = query.where(ConversationTable.id.in_(_SNOOZED_IDS))
+        query = query.where(ConversationTable.id.in_(SNOOZED_IDS))
     elif label is not None:
         query = narrow_to_rare_label(database, query, label)
     if before is not None:
@@ -234,11 +235,12 @@ def list_waiting(
     before: str | None,
     limit: int,
     label: int | None = None,
+    conditions: Sequence[Any] = (),
     viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
     """List conversations whose customers are waiting for a reply, longest wait first."""
     since = ConversationTable.waiting_since
-    query = _heads_query(viewer, label).where(since.is_null(False))
+    query = _heads_query(viewer, label).where(since.is_null(False), *conditions)
     query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _resolve_cursor(database, before, since, viewer)

@@ -60,6 +60,7 @@ class QueueFilter(NamedTuple):
     channel: str | None = None  # a kind; "" for the chat
     names: Collection[str] | None = None
     with_dormant: bool = True
+    conditions: Sequence[Any] = ()  # on `ConversationTable`
 
 
 WHOLE_QUEUE = QueueFilter()
@@ -230,6 +231,7 @@ def _make_entry(context: QueueContext, row: Sequence[Any]) -> QueueEntry:
 
 def _conditions(selection: QueueFilter) -> Iterator[Any]:
     yield visible(selection.viewer)
+    yield from selection.conditions
     if selection.label is not None:
         yield has_label(selection.label)
     # COALESCE also avoids the indexes of these columns, which include all closed cases.

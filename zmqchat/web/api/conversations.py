@@ -14,11 +14,12 @@ from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.records import ConversationHead
-from zmqchat.store.messages import changes, conversations
+from zmqchat.store.messages import changes, conversations, list_filters
 from zmqchat.store.queue import listing
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.store.queue.reader import QueueFilter
@@ -103,6 +104,7 @@ class ConversationsHandler(ApiHandler):
             "conversation": list[str],
             "contact": str,
             "only": list[str],
+            "filter": list[str],
         },
         response=list[ConversationHead],
         extra={
@@ -119,7 +121,7 @@ class ConversationsHandler(ApiHandler):
         that are assigned to the caller and not done, and `snoozed` those that are snoozed.
 
         `order=queue` implies `waiting`, uses [the desk's order](../owners/queue.md#the-order), and
-        fills each row's `queue`. Only this order has further filters: `team` and `assignee` (empty
+        fills each row's `queue`. Only this order takes `team` and `assignee` (empty
         for none), `channel` (`chat`, `email`, `telegram` and so on), and `conversation`, which can
         be repeated 50 times. A row whose place changes between two pages can be missed or
         repeated. `rulesVersion` changes with the targets and opening hours, and so do deadlines.
@@ -127,7 +129,12 @@ class ConversationsHandler(ApiHandler):
         The row of an e-mail conversation has its address as `contact`, and a thread has a
         `subject`. The lists `all`, `mine` and `snoozed` can be limited to one `contact`, or else to
         the conversations named by `only`, which can be repeated 50 times.
+
+        `filter` narrows any list, and can be repeated 90 times: `assignee:NAME` and `team:ID`
+        (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`
+        and `status:done`. A leading `-` negates it. Nodes before 0.6 ignore it.
         """
+        conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
         limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
         label = self.int_argument("label", 1, MAX_NUMBER)
@@ -137,6 +144,7 @@ class ConversationsHandler(ApiHandler):
         rules_version = queue.rules_version
         if self._wants_queue_order():
             context, selection = queue.context(self.services.clock.now_ms()), self._filter(label)
+            selection = selection._replace(conditions=conditions)
             results = await store.read(
                 listing.list_heads, context, selection, before=before, limit=limit + 1
             )
@@ -146,6 +154,7 @@ class ConversationsHandler(ApiHandler):
                 before=before,
                 limit=limit + 1,
                 label=label,
+                conditions=conditions,
                 viewer=self.viewer,
             )
         elif list_name in ("all", "mine", "snoozed"):
@@ -157,6 +166,7 @@ class ConversationsHandler(ApiHandler):
                 assignee=assignee,
                 only_snoozed=list_name == "snoozed",
                 customers=self._select_customers(),
+                conditions=conditions,
                 label=label,
                 viewer=self.viewer,
             )
@@ -212,6 +222,36 @@ class ConversationsHandler(ApiHandler):
             channel="" if channel == "chat" else channel,
             names=names or None,
         )
+
+
+class ConversationCountHandler(ApiHandler):
+    """The length of a list, of which the desk loads only a part."""
+
+    @operation(
+        "/api/conversation-count",
+        Right.AGENT,
+        "Count the waiting conversations, or the caller's own",
+        query={
+            "list": Literal["waiting", "mine"],
+            "label": bounded_int(MAX_NUMBER),
+            "filter": list[str],
+        },
+        response=int,
+    )
+    async def get(self) -> None:
+        """The arguments are those of `/api/conversations`, but `list` defaults to `waiting`."""
+        conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
+        label = self.int_argument("label", 1, MAX_NUMBER)
+        if label is not None:
+            conditions.append(has_label(label))
+        list_name = self.get_query_argument("list", "waiting")
+        read = self.services.store.read
+        if list_name == "waiting":
+            self.respond(await read(list_filters.count_waiting, self.viewer, conditions))
+        elif list_name == "mine":
+            self.respond(await read(list_filters.count_assigned, self.caller.user, conditions))
+        else:
+            raise InvalidField("list", f"expected waiting or mine: {list_name[:MAX_NAME_CHARS]!r}")
 
 
 class ReadMarks(msgspec.Struct, rename="camel"):

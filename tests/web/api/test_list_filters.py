@@ -1,0 +1,27 @@
+"""Filters and counts of the conversation lists."""
+
+from tests.support.accounts import error_of
+from tests.web.teams import call, request, start_conversation, two_teams
+
+COUNT = "/api/conversation-count"
+
+
+async def test_filters_and_counts_cover_only_what_the_caller_may_see(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ben", "sales")
+        cases = (
+            ("root", "team:sales", 1),
+            ("root", "-team:sales", 0),
+            ("sam", "team:sales", 0),
+        )
+        for who, text, count in cases:
+            assert await call(here, who, f"{COUNT}?filter={text}") == count
+            for query in ("list=all", "list=waiting", "order=queue"):
+                rows = await call(here, who, f"/api/conversations?{query}&filter={text}")
+                assert len(rows) == count
+        for query in ("list=mine", "label=7"):
+            assert await call(here, "root", f"{COUNT}?{query}") == 0
+        too_much = ("filter=team:" + "x" * 65, "filter=team:&" * 91)
+        for query in ("list=all", "filter=team", "filter=status:late", *too_much):
+            response = await request(here, "root", f"{COUNT}?{query}")
+            assert error_of(response) == (400, "bad_argument")
