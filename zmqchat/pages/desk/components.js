@@ -16,6 +16,7 @@ import { CaseEntries } from "./conversation/entries.js";
 import { Inbox } from "./state/inbox.js";
 import { letterStore, startLetterStore } from "./letters/state/desk-store.js";
 import { isDraft } from "./letters/state/store.js";
+import { listLocalConversations } from "../compose/clear-local-data.js";
 import { Lists } from "./lists/lists.js";
 import { QueueDetails } from "./state/queue-details.js";
 import { AttentionReporter } from "./status/attention.js";
@@ -65,14 +66,13 @@ export const roster = new Roster();
 const requestedNames = new Set();
 export const presence = new Presence((node) => api.listOnline(node), names, render);
 export const queueDetails = new QueueDetails(api, roster, presence, render);
-export const inbox = new Inbox(
-  api,
-  roster,
-  names,
-  render,
-  (removed) => removal.onFullLoad(removed),
-  (page) => queueDetails.restart(page),
-);
+/** @type {Inbox} */
+export const inbox = new Inbox(api, roster, names, render, {
+  onLoaded: (removed) => removal.onFullLoad(removed),
+  onQueue: (page, isTop) => queueDetails.onPage(page, isTop),
+  listInUse: () => [...listRowsInUse(), ...listLocalConversations(account?.user ?? desk)],
+});
+inbox.preview(account?.user ?? desk);
 export const typingTracker = new TypingTracker(account?.user ?? desk, render);
 /** @type {CustomerDetails} */
 export const details = new CustomerDetails(api, render, () => chat.messages);
@@ -143,7 +143,7 @@ export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable,
 renderers.push(() => noteForm.refreshPicker());
 /** @type {Lists} */
 export const lists = new Lists(
-  { roster, presence, names, typingTracker, queueDetails, team, directory, mentions },
+  { inbox, roster, presence, names, typingTracker, queueDetails, team, directory, mentions },
   {
     desk,
     isReadOnly,
@@ -153,7 +153,6 @@ export const lists = new Lists(
     onPicked: (name) => {
       if (name !== chat.name && byId("chat", HTMLElement).clientHeight > 0) openConversation(name);
     },
-    onMore: () => reportErrors(inbox.loadMore()),
     onChanged: render,
   },
 );
@@ -347,6 +346,13 @@ export function openConversation(name, from) {
 /** @param {string} conversation list the agent's unsent answers and forwards in it */
 export function listLetterDrafts(conversation) {
   return letterStore.list().filter((one) => isDraft(one) && one.content.conversation === conversation);
+}
+
+/** @returns {string[]} the conversations that the roster needs, even if no loaded page has them */
+export function listRowsInUse() {
+  const withLetters = letterStore.list().map(({ content }) => content.conversation);
+  const used = [chat.name, ...lists.selection.picked.keys(), ...(mentions?.conversations ?? []), ...withLetters];
+  return used.flatMap((name) => name || []);
 }
 
 export function currentCase() {

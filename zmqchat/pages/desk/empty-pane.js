@@ -36,7 +36,7 @@ export function showEmptyPane(waiting) {
   setText(byId("empty-pane-text", HTMLElement), text);
   byId("first-steps", HTMLElement).hidden = state !== "setup";
   byId("open-waiting", HTMLElement).hidden = state !== "waiting";
-  const snoozed = isOpen || waiting > 0 ? [] : lists.snoozed.slice(0, MAX_SNOOZED_ROWS);
+  const snoozed = isOpen || waiting > 0 ? [] : lists.followSnoozed().slice(0, MAX_SNOOZED_ROWS);
   byId("coming-back", HTMLElement).hidden = snoozed.length === 0;
   snoozedRows.show(snoozed);
 }

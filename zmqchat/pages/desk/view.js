@@ -9,6 +9,7 @@ import { getOpenLetter } from "./letters/open-letter.js";
 import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation/conversation-head.js";
 import { activateCustomerPanel, showCustomer } from "./conversation/customer-panel.js";
+import { QUEUE } from "./state/inbox.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import {
   buttons,
@@ -18,6 +19,7 @@ import {
   entries,
   inbox,
   isReadOnly,
+  listRowsInUse,
   lists,
   presence,
   queueDetails,
@@ -38,7 +40,7 @@ export function startRendering() {
 }
 
 function renderNow() {
-  lists.show(chat.name, inbox);
+  lists.show(chat.name);
   byId("all-panel", HTMLElement).setAttribute("aria-busy", String(!inbox.isLoaded));
   showSelected(chat.name);
   const logFrame = /** @type {HTMLElement} */ (byId("log", HTMLElement).parentElement);
@@ -49,12 +51,15 @@ function renderNow() {
   const { waiting: queue, notified } = lists;
   const pending = [...new Set([...notified, ...queue.filter((name) => !lists.getAnswerTime(name))])];
   buttons.next.disabled = !pending.some((name) => name !== chat.name);
-  showEmptyPane(queue.length);
+  const { unloadedCount } = lists;
+  showEmptyPane(queue.length + unloadedCount);
   const title = t("desk.name");
-  document.title = pending.length > 0 ? `(${pending.length}) ${title}` : title;
+  const pendingCount = pending.length + unloadedCount;
+  document.title = pendingCount > 0 ? `(${pendingCount}) ${title}` : title;
   if (!inbox.isLoaded) return;
-  reportErrors(queueDetails.follow([...lists.waits.keys()], () => inbox.reload()));
-  if (!isReadOnly) closeStaleNotifications(chat.name, roster);
+  reportErrors(queueDetails.follow([...lists.waits.keys()], inbox));
+  reportErrors(inbox.include([...listRowsInUse(), ...lists.neededOnline]));
+  if (!isReadOnly) closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
 }
 
 /** @param {string | null} name */

@@ -219,7 +219,9 @@ def keeps_scroll_position(desk: DeskPage, reorder: Callable[[], object]) -> None
     """Assert that the visible rows stay in place when another one moves to the top."""
     panel = desk.page.locator("#all-panel")
     count = desk.page.locator("#all-count")
-    expect(count).to_have_text(re.compile(r"\+$"))  # all that it loads automatically
+    expect(count).to_have_text("50+")
+    panel.get_by_role("button", name="Load more").dispatch_event("click")
+    expect(count).to_have_text("250+")
     known = int(str(count.text_content())[:-1])
     panel.evaluate("panel => { panel.scrollTop = 2300; }")
     row = desk.person("customer 48")
@@ -253,7 +255,7 @@ def test_thousands_of_conversations_scroll_smoothly(
     """Scrolling is stable and smooth, few rows are in the DOM, and all can be reached."""
     desk = windows.desk(crowded)
     desk.open_tab("All")
-    unloaded = f"customer {2900 + steps}"  # beyond the 2,000 newest and the rest of their page
+    unloaded = f"customer {2900 + steps}"  # beyond the loaded pages
     keeps_scroll_position(desk, lambda: windows.peers.customer(crowded, unloaded, "hello"))
     load_all_rows(desk)
     panel = desk.page.locator("#all-panel")
@@ -289,7 +291,7 @@ def test_thousands_of_conversations_scroll_smoothly(
 
 @pytest.mark.stable
 def test_thousands_of_waiting_customers_are_listed_cheaply(crowded: str, windows: Windows) -> None:
-    """All are listed, however old their conversations are, and a message costs the page little."""
+    """All are counted, however old their conversations are, and a message costs the page little."""
     desk = windows.desk(crowded)
     desk.open_tab("Waiting")
     expect(desk.page.locator("#waiting-count")).to_have_text(re.compile(f"^{WAITING // 10}"))

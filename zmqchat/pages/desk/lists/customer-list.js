@@ -29,7 +29,7 @@ export class CustomerList {
   constructor(panel, { updateRow, handlers, onMore, onRelease }) {
     const list = make("ul", "people");
     this.#moreButton.type = "button";
-    panel.prepend(list, this.#footer, this.#moreButton);
+    panel.prepend(list, this.#moreButton, this.#footer);
     this.#order = new StableOrder(panel, onRelease);
     this.#list = new VirtualList(panel, list, {
       make: makeRow,
@@ -61,6 +61,11 @@ export class CustomerList {
     setText(this.#footer, hasFrozenRows ? "" : footer);
     setText(this.#moreButton, moreLabel);
     this.#moreButton.hidden = moreLabel === "";
+  }
+
+  /** @param {HTMLElement} element */
+  addBelowFooter(element) {
+    this.#footer.after(element);
   }
 
   /** The rows that still belong in the list, in display order. */

@@ -20,7 +20,7 @@ import { kindName, listUsedKinds } from "../../shell/channel-kinds.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { Popover } from "../../ui/popover.js";
-import { account, directory, inbox, lists, renderers, reportErrors, search, team } from "../components.js";
+import { account, directory, lists, renderers, search, team } from "../components.js";
 import { labels } from "../state/label-directory.js";
 
 const button = byId("filter-open", HTMLButtonElement);
@@ -65,7 +65,6 @@ function applyFilter(filter) {
 function setFilter(filter) {
   history.replaceState({ ...history.state, filter }, "");
   lists.setFilter(filter);
-  if (filter.label && inbox.hasMore) reportErrors(inbox.loadLabelled(Number(filter.label)));
 }
 
 function dropDeletedLabel() {

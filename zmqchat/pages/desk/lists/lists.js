@@ -9,8 +9,10 @@
  * @typedef {"waiting" | "mine" | "all" | "online"} ListName
  * @typedef {import("../state/queue-order.js").Wait} Wait
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
+ * @typedef {import("../state/list-ranges.js").ListQuery} ListQuery
  *
  * @typedef {object} ListSources the last three properties are null if all agents share one account
+ * @property {import("../state/inbox.js").Inbox} inbox
  * @property {import("../state/roster.js").Roster} roster
  * @property {import("../state/presence.js").Presence} presence
  * @property {import("../../chat/display-names.js").DisplayNames} names
@@ -23,11 +25,13 @@
 
 import { serverNow } from "../../client/clock.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
-import { byId, setText } from "../../ui/dom.js";
+import { byId, make, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";
 import { getCustomerChannel } from "../conversation/channels.js";
 import { getRank, RANK, sortWaits } from "../state/queue-order.js";
+import { makeQuery, Paging } from "./paging.js";
+import { QUEUE } from "../state/inbox.js";
 import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
 import { isUnanswered, isWoken, SkippedCustomers, sortSnoozed } from "../state/queue.js";
@@ -36,9 +40,12 @@ import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 
 /** @type {readonly ListName[]} */
 const LISTS = Object.freeze(["waiting", "mine", "all", "online"]);
+const MAX_ONLINE_ROWS = 2000;
+const MAX_ARRIVALS = 50;
 
 export class Lists {
   rows;
+  unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   /** @type {ListFilter} */
   filter = {};
   #sources;
@@ -52,6 +59,10 @@ export class Lists {
   #lists = {};
   /** @type {Record<string, string[]>} the accounts in each list */
   #accountsByList = {};
+  /** @type {Record<string, ListQuery | undefined>} what "Load more" continues in each list */
+  #nextQueries = {};
+  #paging;
+  #reservedToggle = make("button", "more");
   #heading;
   #isReadOnly;
   #toReveal = ""; // a row to scroll to after the next render
@@ -73,14 +84,14 @@ export class Lists {
    * @param {(name: string) => boolean} options.hasDraft whether a reply is drafted
    * @param {(name: string, byPointer?: boolean) => void} options.onSelect
    * @param {(name: string) => void} options.onPicked
-   * @param {() => void} options.onMore loads older conversations
    * @param {() => void} options.onChanged requests a render
    */
-  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onPicked, onMore, onChanged }) {
+  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onPicked, onChanged }) {
     this.#isReadOnly = isReadOnly;
     this.#sources = sources;
     this.#onChanged = onChanged;
     this.rows = new RowRenderer(sources, desk, hasDraft);
+    this.#paging = new Paging(sources.inbox, (name) => (this.#getCase(name)?.waitingSince ? this.waits.get(name) : undefined));
     const onViewChange = () => sources.mentions?.showCount();
     const onPick = (/** @type {string} */ name, /** @type {boolean} */ isRange) => {
       if (isRange) this.selection.extend(name, this.#lists[this.#currentList].rows);
@@ -96,10 +107,16 @@ export class Lists {
       this.#lists[list] = new CustomerList(panel, {
         updateRow: (item, name) => this.#updateRow(item, name, list),
         handlers,
-        onMore: list === "waiting" ? () => this.showReserved(!this.#showsReserved) : onMore,
+        onMore: () => {
+          const query = this.#nextQueries[list];
+          if (query) sources.inbox.loadMore(query, this.#accountsByList[list].length);
+        },
         onRelease: onChanged,
       });
     }
+    this.#reservedToggle.type = "button";
+    this.#reservedToggle.addEventListener("click", () => this.showReserved(!this.#showsReserved));
+    this.#lists.waiting.addBelowFooter(this.#reservedToggle);
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
     byId("tabs", HTMLElement).addEventListener("change", () => this.endSelection());
     this.#heading = new QueueHeading(this.#lists.waiting, (name) => {
@@ -137,19 +154,22 @@ export class Lists {
     this.endSelection();
   }
 
-  /**
-   * @param {string | null} selected
-   * @param {import("../state/inbox.js").Inbox} inbox
-   */
-  show(selected, inbox) {
-    const { roster, presence } = this.#sources;
+  /** @param {string | null} selected */
+  show(selected) {
+    const { inbox, roster, presence } = this.#sources;
     const { people } = presence;
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#findWaiting();
-    const count = this.#showsReserved ? 0 : others.length;
+    this.#followNext(waiting);
+    const unloaded = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting);
+    const allUnloaded = this.#countUnloaded(QUEUE, [...waiting, ...others]) ?? 0;
+    this.unloadedCount = unloaded ?? 0;
+    const reservedCount = others.length + Math.max(0, allUnloaded - (unloaded ?? allUnloaded));
+    const count = this.#showsReserved ? 0 : reservedCount;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
-    const toggleText = t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs");
+    setText(this.#reservedToggle, t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs"));
+    this.#reservedToggle.hidden = reservedCount === 0;
     const empty = {
       waiting: `${t("desk.nobody_waiting")} ${othersText}`,
       mine: t("desk.mine_empty"),
@@ -159,24 +179,24 @@ export class Lists {
     const unfiltered = this.#buildLists(this.#showsReserved ? [...this.waits.keys()] : waiting);
     for (const list of LISTS) {
       const filter = list === "all" || list === this.#currentList ? this.filter : { ...this.filter, status: undefined, assignee: undefined };
-      const shown = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
+      const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
+      const sections = this.#split(list, filter, known);
+      const { rows: shown, next } = list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList);
       this.#accountsByList[list] = shown;
-      const hasMore = inbox.isLoaded && inbox.hasMore && list === "all";
+      this.#nextQueries[list] = next;
       const isFiltered = (list === "all" ? roster.names : unfiltered[list]).length > 0;
       const emptyText = isFiltered ? t("people.no_match") : empty[list];
       const reservedNote = list === "waiting" ? othersText : "";
-      const { isLoaded, loadState } = list === "online" ? presence : inbox;
+      const source = list === "online" ? presence : inbox;
+      const loadState = (next && inbox.getPageState(next)) ?? source.loadState;
       // A line of progress would move the rows that have already arrived.
       const isFilling = inbox.hasQueue && shown.length > 0 && loadState.state === "loading";
       showLoadState(byId(`${list}-panel`, HTMLElement), isFilling ? LOADED : loadState, t(`desk.${list}`));
-      const footer = shown.length > 0 || !isLoaded ? reservedNote : emptyText;
-      const toggleLabel = list === "waiting" && others.length > 0 ? toggleText : "";
-      const moreLabel = hasMore ? t("people.more") : toggleLabel;
+      const footer = shown.length > 0 || !source.isLoaded || next ? reservedNote : emptyText;
+      const moreLabel = next ? t("people.more") : "";
       const firstGroup = list === "waiting" ? shown.filter((name) => presence.isHere(name)) : [];
       this.#lists[list].show(shown, { selected, footer, moreLabel, firstGroup, isHeld: this.selection.isActive });
-      const counted = list === "mine" ? shown.filter((name) => !this.#getCase(name)?.snoozed) : shown;
-      const countText = formatCount(counted.length) + (hasMore ? "+" : "");
-      setText(byId(`${list}-count`, HTMLElement), isLoaded ? countText : "");
+      setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? this.#formatTotal(list, filter, known) : "");
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";
@@ -187,6 +207,86 @@ export class Lists {
     const waits = waiting.flatMap((name) => this.waits.get(name) ?? []);
     this.#heading.show(waits, isSeen, this.#isReadOnly || !inbox.isLoaded);
     this.#sources.mentions?.showCount();
+  }
+
+  /** The filters that leave out the customers of available colleagues. */
+  get #unreserved() {
+    return this.#sources.team?.reserving.map((user) => `-assignee:${user}`) ?? [];
+  }
+
+  /**
+   * Split a list into the parts that the node lists separately.
+   * @param {ListName} list
+   * @param {ListFilter} filter
+   * @param {string[]} rows
+   * @returns {import("./paging.js").Section[]}
+   */
+  #split(list, filter, rows) {
+    if (list === "waiting") return [{ query: makeQuery(list, filter, this.#showsReserved ? [] : this.#unreserved), rows }];
+    if (filter.status === "snoozed") return [{ query: makeQuery("snoozed", filter), rows }];
+    if (list !== "mine" && filter.status !== "open") return [{ query: makeQuery("all", filter), rows }];
+    const own = list === "mine" ? [`assignee:${this.#sources.team?.user}`] : [];
+    return [
+      { query: makeQuery("waiting", filter, own), rows: rows.filter((name) => this.waits.has(name)) },
+      { query: makeQuery(list === "mine" ? list : "all", filter), rows: rows.filter((name) => !this.waits.has(name)) },
+    ];
+  }
+
+  /**
+   * @param {ListName} list
+   * @param {ListFilter} filter
+   * @param {string[]} known its rows in the roster
+   */
+  #formatTotal(list, filter, known) {
+    let total = this.#nextQueries[list] ? undefined : known.length;
+    if (list === "mine") {
+      const awake = known.filter((name) => !this.#getCase(name)?.snoozed);
+      total = this.#sources.inbox.getTotal(makeQuery(list, { ...filter, status: "open" }), awake.length);
+    } else if (list === "waiting") {
+      const unloaded = this.#countUnloaded(this.#split(list, filter, known)[0].query, known);
+      if (unloaded !== undefined) total = known.length + unloaded;
+    }
+    return total === undefined ? `${formatCount(this.#accountsByList[list].length)}+` : formatCount(total);
+  }
+
+  /**
+   * @param {ListQuery} query a part of the queue
+   * @param {string[]} known its rows in the roster, with tasks, which the node does not count
+   */
+  #countUnloaded(query, known) {
+    const count = known.filter((name) => this.#getCase(name)?.waitingSince).length;
+    const total = this.#sources.inbox.getTotal(query, count);
+    return total === undefined ? undefined : total - count;
+  }
+
+  /**
+   * Keep the customers loaded among whom `nextWaiting` chooses, whatever list is shown.
+   * @param {string[]} waiting
+   */
+  #followNext(waiting) {
+    const { inbox, team, directory } = this.#sources;
+    if (!inbox.hasMore(QUEUE)) return;
+    const fresh = waiting.filter((name) => !this.#skipped.has(name, performance.now()) && !this.getAnswerTime(name));
+    const follow = (/** @type {string[]} */ filters, /** @type {string[]} */ rows) =>
+      this.#paging.follow([{ query: makeQuery("waiting", {}, filters), rows }], this.#selected);
+    const otherTeams = directory?.all.filter(({ id }) => directory.isOtherTeam(id)) ?? [];
+    const ofMyTeams = fresh.filter((name) => !directory?.isOtherTeam(this.#getCase(name)?.team));
+    follow(this.#unreserved, fresh);
+    follow([...this.#unreserved, ...otherTeams.map(({ id }) => `-team:${id}`)], ofMyTeams);
+    if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.#isMine(name)));
+  }
+
+  /** Return `snoozed`, and load what it lacks. */
+  followSnoozed() {
+    const query = makeQuery("snoozed", {}, this.#unreserved);
+    return this.#paging.follow([{ query, rows: this.snoozed }], null).rows;
+  }
+
+  /** The online customers whose rows are needed. One who returns may rise from the end of the queue. */
+  get neededOnline() {
+    const { inbox, presence } = this.#sources;
+    if (this.#currentList === "online") return [...presence.people.keys()].slice(-MAX_ONLINE_ROWS);
+    return inbox.hasMore(QUEUE) ? [...presence.people.keys()].slice(-MAX_ARRIVALS) : [];
   }
 
   /** @param {Map<string, string>} scheduled due times of this agent's answers, by customer */

@@ -1,61 +1,97 @@
 /**
- * Loads the conversation list into the roster (the desk's summary of each conversation), newest
- * first, up to the requested number of rows.
+ * Loads the conversation lists into the roster (the desk's summary of each conversation): the first
+ * page of each, and more on demand.
  *
  * Changes during a load arrive as events, which the roster merges. A full load replaces the
- * roster's contents. Partial loads (`loadMore` and `catchUp`) are merged into the roster. In the
- * API, a row of the list is called a "head".
+ * roster's contents, and all other loads are merged into it. In the API, a row is called a "head".
  *
  * @typedef {import("../../net/api.js").Api} Api
+ * @typedef {import("../../net/api.js").HeadPage} HeadPage
+ * @typedef {import("./list-ranges.js").ListQuery} ListQuery
  * @typedef {import("./roster.js").Roster} Roster
  * @typedef {import("../../chat/display-names.js").DisplayNames} DisplayNames
+ *
+ * @typedef {object} InboxHooks
+ * @property {(removed: string[]) => void} [onLoaded] called after a full load
+ * @property {(page: HeadPage, isTop: boolean) => void} [onQueue] gets each page of the queue
+ * @property {() => string[]} [listInUse] the rows that a full load must include, however old
  */
 
 import { CoalescedLoad } from "../../client/coalesced-load.js";
+import { rethrowUnexpected } from "../../client/rest.js";
+import { ListRanges } from "./list-ranges.js";
+import { fetchPage, fetchTotal } from "./list-requests.js";
+import { ListTotals } from "./list-totals.js";
+import { requestStarted } from "./signals.js";
 
-const BATCH_SIZE = 2000; // conversations per batch
-const PAGE_SIZE = 500;
+const PAGE_ROWS = 50;
+const QUEUE_ROWS = 150; // most queues fit, and then need neither totals nor further pages
+const MORE_ROWS = 200;
+const MAX_AUTOMATIC_ROWS = 2000; // per query
+const MAX_KEPT_ROWS = 200; // beyond the pages of a full load
 const CATCH_UP_ROWS = 50; // the most conversations that a request may name
+
+/** @type {ListQuery} */
+export const QUEUE = { list: "waiting", filters: [] };
+/** @type {ListQuery} */
+const MINE = { list: "mine", filters: [] };
+/** @type {ListQuery} */
+const ALL = { list: "all", filters: [] };
 
 export class Inbox {
   hasQueue = false; // before that, only events add rows
+  isLoaded = false; // whether a full load has finished
   #api;
   #roster;
   #names;
   #onChanged;
-  #onLoaded;
-  #onQueue;
-  #targetCount = BATCH_SIZE; // number of conversations to load
-  #count = 0;
-  /** @type {string | undefined} where the next page begins */
-  #cursor;
-  #isAtEnd = false; // no older conversations exist
-  #needsRestart = true;
-  /** @type {("waiting" | "mine")[]} lists to load completely before the rest */
-  #priorityLists = [];
-  #isFullLoad = false; // a full load is in progress
+  #hooks;
+  #ranges = new ListRanges();
+  /** The ranges of the newest full load. Responses for any others are dropped. */
+  #newestRanges = this.#ranges;
+  #loadCount = 0;
   #discardOld = false;
+  /** @type {{query: ListQuery, count: number} | null} the list that the agent last made longer */
+  #extended = null;
+  /** @type {Map<string, CoalescedLoad>} further pages that are loading, or were refused */
+  #pageLoaders = new Map();
   /** @type {Set<string>} the rows that `catchUp` has yet to request */
   #wanted = new Set();
+  /** @type {Set<string>} the rows that `include` has requested */
+  #included = new Set();
   #loader = new CoalescedLoad(() => this.#load(), () => this.#onChanged());
-  #catchUpLoader = new CoalescedLoad(() => this.#catchUp());
+  #catchUpLoader = new CoalescedLoad(() => this.#loadNamed(this.#wanted));
+  #totals = new ListTotals((query) => fetchTotal(this.#api, query), () => this.#onChanged());
 
   /**
    * @param {Api} api
    * @param {Roster} roster
    * @param {DisplayNames} names
    * @param {() => void} onChanged
-   * @param {(conversations: string[]) => void} [onLoaded] called after a full load, with the rows
-   *   that it removed
-   * @param {(page: import("../../net/api.js").HeadPage) => void} [onQueue] gets the top of the queue
+   * @param {InboxHooks} [hooks]
    */
-  constructor(api, roster, names, onChanged, onLoaded, onQueue) {
-    this.#onQueue = onQueue;
+  constructor(api, roster, names, onChanged, hooks = {}) {
     this.#api = api;
     this.#roster = roster;
     this.#names = names;
     this.#onChanged = onChanged;
-    this.#onLoaded = onLoaded;
+    this.#hooks = hooks;
+  }
+
+  /**
+   * Load the top of the queue while the page connects. The full load must wait for the connection,
+   * or it would miss changes.
+   * @param {string} user colleagues' customers are left out, since nobody knows yet who is available
+   */
+  async preview(user) {
+    try {
+      const page = await fetchPage(this.#api, QUEUE, PAGE_ROWS);
+      if (this.#loadCount > 0) return;
+      const heads = page.heads.filter((head) => (head.case.assignee ?? user) === user);
+      this.#mergePage(QUEUE, { ...page, heads }, true);
+    } catch (error) {
+      rethrowUnexpected(error); // the full load retries and reports
+    }
   }
 
   /**
@@ -63,19 +99,9 @@ export class Inbox {
    * @param {boolean} [discardOld] whether to discard the data loaded earlier
    */
   reload(discardOld = false) {
-    this.#needsRestart = true;
+    this.#newestRanges = new ListRanges();
     this.#discardOld ||= discardOld;
     return this.#loader.request();
-  }
-
-  /** Whether older conversations remain to be loaded. */
-  get hasMore() {
-    return !this.#isAtEnd && !this.#isFullLoad;
-  }
-
-  /** Whether the list has been loaded at least once. */
-  get isLoaded() {
-    return this.#count > 0 || this.#isAtEnd;
   }
 
   /** @returns {import("../../net/load-state.js").LoadState} */
@@ -83,10 +109,66 @@ export class Inbox {
     return this.#loader.getState(this.isLoaded);
   }
 
-  /** Load older conversations. */
-  loadMore() {
-    this.#targetCount = this.#count + BATCH_SIZE;
-    return this.#loader.request();
+  /**
+   * @param {ListQuery} query
+   * @returns {import("../../net/load-state.js").LoadState | undefined} that of its next page
+   */
+  getPageState(query) {
+    return this.#pageLoaders.get(JSON.stringify(query))?.getState(false);
+  }
+
+  /** @param {ListQuery} query */
+  hasMore(query) {
+    return this.isLoaded && !this.#ranges.isComplete(query);
+  }
+
+  /** @param {ListQuery} query return the position up to which it is loaded */
+  getEnd(query) {
+    return (this.isLoaded ? this.#ranges : this.#newestRanges).find(query)?.end;
+  }
+
+  /** @param {string} name return the time by which the node sorts all lists but the queue */
+  getChangeTime(name) {
+    const { listedAt, lastTime, case: state } = this.#roster.summary(name);
+    return Math.max(listedAt, Date.parse(lastTime) || 0, state?.version ?? 0);
+  }
+
+  /**
+   * Return the length of a list, or undefined while it is unknown.
+   * @param {ListQuery} query
+   * @param {number} known how many of its rows the roster has
+   */
+  getTotal(query, known) {
+    if (!this.hasMore(query)) return known;
+    // A change concerns either a known row, or makes the roster add or hide one.
+    const { names, removalCount } = this.#roster;
+    const total = this.#totals.get(query, [known, names.length, removalCount, this.#loadCount].join());
+    return total === undefined ? undefined : Math.max(total, known);
+  }
+
+  /**
+   * Load the next page at the agent's request.
+   * @param {ListQuery} query
+   * @param {number} shownCount
+   */
+  loadMore(query, shownCount) {
+    this.#extended = { query, count: Math.min(shownCount + MORE_ROWS, MAX_AUTOMATIC_ROWS) };
+    if (this.getPageState(query)?.state !== "loading") this.#startPage(query, MORE_ROWS);
+  }
+
+  /** @param {ListQuery} query a list that has too few rows */
+  topUp(query) {
+    const count = this.#ranges.count(query);
+    if (this.getPageState(query) || count >= MAX_AUTOMATIC_ROWS) return;
+    this.#startPage(query, count > 0 ? MORE_ROWS : PAGE_ROWS);
+  }
+
+  /** @param {string[]} conversations rows that are needed even if no loaded page has them */
+  async include(conversations) {
+    if (!this.hasMore(ALL)) return;
+    const missing = conversations.filter((name) => !this.#roster.has(name) && !this.#included.has(name));
+    for (const name of missing) this.#included.add(name);
+    await this.catchUp(missing);
   }
 
   /** @param {string[]} conversations rows to load, for the data that events do not include */
@@ -96,90 +178,115 @@ export class Inbox {
   }
 
   /**
-   * @param {number} label a label id; the newest page of conversations with this label is loaded
+   * @param {ListQuery} query
+   * @param {number} limit
    */
-  loadLabelled(label) {
-    const load = async () => this.#merge(await this.#api.conversations(undefined, PAGE_SIZE, undefined, label));
-    return new CoalescedLoad(load).request();
-  }
-
-  async #load() {
-    if (this.#needsRestart) this.#startFullLoad();
-    while (this.#priorityLists.length > 0) {
-      await this.#loadAllPages(this.#priorityLists[0]);
-      if (this.#needsRestart) return; // a new full load follows
-      this.#priorityLists.shift();
-    }
-    while (!this.#isAtEnd && this.#count < this.#targetCount) {
-      const page = await this.#api.conversations(this.#cursor, PAGE_SIZE);
-      if (this.#needsRestart) return; // a new full load follows
-      this.#merge(page);
-      this.#count += page.heads.length;
-      this.#cursor = page.heads[page.heads.length - 1]?.cursor;
-      this.#isAtEnd = !page.hasMore;
-    }
-    // Snoozed conversations can be older than the loaded rows.
-    if (this.#isFullLoad && !this.#isAtEnd) await this.#loadAllPages("snoozed");
-    if (this.#needsRestart) return;
-    if (this.#isFullLoad) this.#finishFullLoad();
+  #startPage(query, limit) {
+    const ranges = this.#ranges;
+    if (ranges !== this.#newestRanges) return; // a full load is running
+    const key = JSON.stringify(query);
+    const load = async () => {
+      await this.#loadPage(ranges, query, limit);
+      if (this.#pageLoaders.get(key) === loader) this.#pageLoaders.delete(key);
+      this.#onChanged();
+    };
+    const loader = new CoalescedLoad(load, this.#onChanged);
+    this.#pageLoaders.get(key)?.stop();
+    this.#pageLoaders.set(key, loader);
+    requestStarted.emit(loader.request());
     this.#onChanged();
   }
 
-  /**
-   * Load every page of a list, so that even very old conversations are included.
-   * @param {"waiting" | "mine" | "snoozed"} list
-   */
-  async #loadAllPages(list) {
-    if (list === "waiting") {
-      // The top of the queue comes first. The rest is paged by time, because a row that rises in
-      // the queue between two pages would be missed.
-      const top = await this.#api.queue(PAGE_SIZE);
-      this.hasQueue = true;
-      this.#onQueue?.(top);
-      this.#merge(top);
-      if (!top.hasMore) return;
-    }
-    /** @type {string | undefined} */
-    let cursor;
-    for (;;) {
-      /** @type {import("../../net/api.js").HeadPage} */
-      const page = await this.#api.conversations(cursor, PAGE_SIZE, list);
-      this.#merge(page);
-      if (!page.hasMore) return;
-      cursor = page.heads[page.heads.length - 1].cursor;
+  async #load() {
+    const ranges = new ListRanges();
+    this.#newestRanges = ranges;
+    this.#loadCount += 1;
+    this.#roster.startFullLoad(this.#discardOld);
+    // The others are merged after the queue, or their waiting rows would briefly be its top.
+    const queue = this.#loadPage(ranges, QUEUE, QUEUE_ROWS);
+    await Promise.all([queue, ...[MINE, ALL].map((query) => this.#loadPage(ranges, query, PAGE_ROWS, queue))]);
+    await this.#restoreExtended(ranges);
+    if (!ranges.isComplete(ALL)) await this.#loadNamed(this.#listKept());
+    if (ranges !== this.#newestRanges) return; // a new full load follows
+    this.#ranges = ranges;
+    this.#finishFullLoad();
+  }
+
+  /** @param {ListRanges} ranges */
+  async #restoreExtended(ranges) {
+    if (!this.#extended) return;
+    const { query, count } = this.#extended;
+    while (ranges === this.#newestRanges && !ranges.isComplete(query) && ranges.count(query) < count) {
+      await this.#loadPage(ranges, query, MORE_ROWS);
     }
   }
 
-  #startFullLoad() {
-    this.#roster.startFullLoad(this.#discardOld);
-    this.#needsRestart = this.#isAtEnd = false;
-    this.#isFullLoad = true;
-    this.#priorityLists = ["waiting", "mine"];
-    this.#cursor = undefined;
-    this.#count = 0;
+  /** A row that the first pages lack may be only older, so the node is asked for it by name. */
+  #listKept() {
+    const isMissing = (/** @type {string} */ name) => !this.#roster.isReloaded(name);
+    const inUse = this.#hooks.listInUse?.() ?? [];
+    return new Set([...inUse.filter(isMissing), ...this.#roster.names.filter(isMissing).slice(0, MAX_KEPT_ROWS)]);
   }
 
   #finishFullLoad() {
     const removed = this.#roster.finishFullLoad();
     if (this.#discardOld) for (const name of removed) this.#names.forget(name);
-    this.#onLoaded?.(removed);
-    this.#isFullLoad = this.#discardOld = false;
+    this.#discardOld = false;
+    this.isLoaded = true;
+    this.#pageLoaders.clear();
+    this.#included.clear();
+    this.#hooks.onLoaded?.(removed);
+    this.#onChanged();
   }
 
-  async #catchUp() {
-    while (this.#wanted.size > 0) {
-      const only = [...this.#wanted].slice(0, CATCH_UP_ROWS);
-      for (const name of only) this.#wanted.delete(name); // an event during the request adds it again
+  /**
+   * @param {ListRanges} ranges
+   * @param {ListQuery} query
+   * @param {number} limit
+   * @param {Promise<void>} [earlier] a load to merge first
+   */
+  async #loadPage(ranges, query, limit, earlier) {
+    if (ranges.isComplete(query)) return;
+    const cursor = ranges.find(query)?.cursor;
+    const page = await fetchPage(this.#api, query, limit, cursor);
+    await earlier;
+    if (ranges !== this.#newestRanges) return;
+    ranges.add(query, page);
+    this.#mergePage(query, page, cursor === undefined);
+  }
+
+  /** @param {Set<string>} wanted is emptied */
+  async #loadNamed(wanted) {
+    while (wanted.size > 0) {
+      const only = [...wanted].slice(0, CATCH_UP_ROWS);
+      for (const name of only) wanted.delete(name); // an event during the request adds it again
+      let rest = only;
       try {
-        this.#merge(await this.#api.conversations(undefined, CATCH_UP_ROWS, undefined, undefined, only));
-      } catch (error) {
-        for (const name of only) this.#wanted.add(name);
-        throw error;
+        const page = await this.#api.conversations(undefined, CATCH_UP_ROWS, undefined, undefined, only);
+        this.#merge(page);
+        rest = only.filter((name) => page.heads.every((head) => head.conversation !== name));
+        // Only a page of long messages, which ends early, leaves something to ask for again.
+        if (!page.hasMore || rest.length === only.length) rest = [];
+      } finally {
+        for (const name of rest) wanted.add(name);
       }
     }
   }
 
-  /** @param {import("../../net/api.js").HeadPage} page */
+  /**
+   * @param {ListQuery} query
+   * @param {HeadPage} page
+   * @param {boolean} isTop
+   */
+  #mergePage(query, page, isTop) {
+    if (query.list === "waiting") {
+      this.hasQueue = true;
+      this.#hooks.onQueue?.(page, isTop);
+    }
+    this.#merge(page);
+  }
+
+  /** @param {HeadPage} page */
   #merge({ heads, displayNames }) {
     for (const head of heads) {
       this.#roster.merge(head);

@@ -4,7 +4,7 @@ import { usesMessenger } from "../conversation/channels.js";
 import { conversationErased } from "./signals.js";
 
 const REFRESH_MS = 60_000;
-const REFRESH_ROWS = 20;
+const REFRESH_ROWS = 50;
 const MAX_NAMES = 50; // per request
 const MIN_INTERVAL_MS = 1000;
 
@@ -34,11 +34,16 @@ export class QueueDetails {
     conversationErased.subscribe((name) => void this.windows.delete(name));
   }
 
-  /** @param {import("../../net/api.js").HeadPage} page the top of the queue, from a full load */
-  restart({ heads, rulesVersion }) {
-    this.#rulesVersion = rulesVersion;
-    this.#refreshedAt = performance.now();
-    this.windows.clear();
+  /**
+   * @param {import("../../net/api.js").HeadPage} page a page of the queue
+   * @param {boolean} isTop whether it begins a full load
+   */
+  onPage({ heads, rulesVersion }, isTop) {
+    if (isTop) {
+      this.#rulesVersion = rulesVersion;
+      this.#refreshedAt = performance.now();
+      this.windows.clear();
+    }
     for (const head of heads) {
       this.#setWindow(head);
       if (head.queue?.here) this.#presence.markRecent(head.conversation);
@@ -47,9 +52,9 @@ export class QueueDetails {
 
   /**
    * @param {string[]} waiting
-   * @param {() => Promise<void>} reload loads all conversations again
+   * @param {import("./inbox.js").Inbox} inbox
    */
-  async follow(waiting, reload) {
+  async follow(waiting, inbox) {
     if (this.#isPaused || waiting.length === 0) return;
     const getSeq = (/** @type {string} */ name) => this.#roster.summary(name).lastSeq;
     const stale = waiting
@@ -72,7 +77,9 @@ export class QueueDetails {
         this.#setWindow(head);
       }
       this.#onChanged();
-      if (rulesVersion !== this.#rulesVersion) await reload();
+      if (rulesVersion !== this.#rulesVersion) await inbox.reload();
+      // A closing window moves a row up without an event, also from beyond the loaded pages.
+      await inbox.include(heads.map(({ conversation }) => conversation));
     } finally {
       setTimeout(() => {
         this.#isPaused = false;

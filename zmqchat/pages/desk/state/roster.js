@@ -18,6 +18,7 @@
  * @property {number | null} deskReadSeq null until a list or a read mark event provides it
  * @property {number[]} withdrawnSeqs withdrawn messages, which do not count as unread
  * @property {string} lastTime ISO 8601
+ * @property {number} listedAt the time of the last change that a list has reported, in milliseconds
  * @property {Message | null} newest the newest known message
  * @property {Message | null} preview the newest known message that is not an automatic reply
  * @property {number} newestSeq the value of `lastSeq` when `newest` was recorded
@@ -37,6 +38,7 @@ const EMPTY = Object.freeze({
   deskReadSeq: null,
   withdrawnSeqs: [],
   lastTime: "",
+  listedAt: 0,
   newest: null,
   preview: null,
   newestSeq: 0,
@@ -46,6 +48,7 @@ const EMPTY = Object.freeze({
 });
 
 export class Roster {
+  removalCount = 0; // also counts conversations that were not loaded
   /** @type {Map<string, Summary>} */
   #summaries = new Map();
   /** @type {Map<string, Summary> | null} everything received since the full load began */
@@ -73,6 +76,11 @@ export class Roster {
     this.#discardOld = discardOld;
   }
 
+  /** @param {string} name whether the running full load has it */
+  isReloaded(name) {
+    return this.#staged?.has(name) ?? false;
+  }
+
   /**
    * Finish a full load.
    * @returns {string[]} the removed conversations
@@ -91,6 +99,7 @@ export class Roster {
 
   /** @param {string} name an erased or hidden conversation */
   forget(name) {
+    this.removalCount += 1;
     this.#summaries.delete(name);
     this.#staged?.delete(name);
     this.#failures.delete(name);
@@ -124,7 +133,8 @@ export class Roster {
     const isReply = lastMessage !== null && isByDesk(lastMessage);
     const { withdrawnSeqs = [], subject = "", contact = "" } = head;
     const read = { deskReadSeq: isReply ? lastSeq : deskReadSeq, withdrawnSeqs };
-    this.#update(conversation, { lastSeq, ...read, lastTime, ...newest, case: head.case, subject, contact });
+    const listedAt = Date.parse(updatedAt);
+    this.#update(conversation, { lastSeq, ...read, lastTime, listedAt, ...newest, case: head.case, subject, contact });
     this.#setFailure(conversation, lastSeq, head.failure ?? (head.unconfirmed ? UNCONFIRMED : null));
   }
 
@@ -314,6 +324,7 @@ function mergeSummaries(current, summary) {
     deskReadSeq: maxOrNull(current.deskReadSeq, deskReadSeq),
     withdrawnSeqs: [...new Set([...current.withdrawnSeqs, ...incoming.withdrawnSeqs])],
     lastTime: current.lastTime > lastTime ? current.lastTime : lastTime,
+    listedAt: Math.max(current.listedAt, incoming.listedAt),
     newest: isEdit || newestSeq > current.newestSeq ? newest : current.newest,
     preview: pickNewer(current.preview, incoming.preview),
     newestSeq: Math.max(current.newestSeq, newestSeq),

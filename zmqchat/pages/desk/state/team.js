@@ -38,6 +38,15 @@ export class Team {
     this.#onChanged = onChanged;
   }
 
+  get user() {
+    return this.#currentUser;
+  }
+
+  /** The colleagues whose conversations are reserved. */
+  get reserving() {
+    return [...this.#recentlyActive].filter((user) => user !== this.#currentUser).sort();
+  }
+
   get state() {
     return this.#resource.state;
   }

@@ -8,8 +8,9 @@ let lastState = "";
 /**
  * @param {string | null} shown the open conversation
  * @param {import("../state/roster.js").Roster} roster
+ * @param {boolean} isPartial whether customers who are not in the roster may be waiting
  */
-export async function closeStaleNotifications(shown, roster) {
+export async function closeStaleNotifications(shown, roster, isPartial) {
   const waiting = roster.names.filter((name) => roster.summary(name).case?.waitingSince);
   // A desk in the background may be out of date, and would close new notifications.
   const state = document.hasFocus() ? `${waiting.length}/${shown}` : "";
@@ -21,6 +22,7 @@ export async function closeStaleNotifications(shown, roster) {
   for (const notification of notifications ?? []) {
     const { page: path, isPush } = notification.data;
     const conversation = conversationFromPath(path);
+    if (isPartial && conversation !== null && !roster.has(conversation)) continue;
     const isWaiting = conversation === null ? waiting.length > 0 : waiting.includes(conversation);
     if ((isPush && !isWaiting) || (shown !== null && conversation === shown)) notification.close();
   }

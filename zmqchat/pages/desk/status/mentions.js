@@ -64,6 +64,12 @@ export class Mentions {
     return this.#bell.unread.filter(({ kind }) => !["rating", "comment", "service"].includes(kind)).reverse();
   }
 
+  /** The conversations that a notification can put into "Waiting", or before it. */
+  get conversations() {
+    const fromColleagues = this.#bell.items.filter(({ kind }) => COLLEAGUE_KINDS.includes(kind));
+    return [...this.unread, ...fromColleagues].map(({ conversation }) => conversation);
+  }
+
   reload() {
     this.#hasRequestedAll = true;
     return this.#bell.reload();

@@ -1,0 +1,186 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { Refused } from "../../zmqchat/pages/client/rest.js";
+import { makeQuery, Paging } from "../../zmqchat/pages/desk/lists/paging.js";
+import { Inbox, QUEUE } from "../../zmqchat/pages/desk/state/inbox.js";
+import { RECOUNT_MS } from "../../zmqchat/pages/desk/state/list-totals.js";
+import { Roster } from "../../zmqchat/pages/desk/state/roster.js";
+import { requestStarted } from "../../zmqchat/pages/desk/state/signals.js";
+
+const settle = () => new Promise(setImmediate);
+const range = (first, last) => Array.from({ length: last - first + 1 }, (_, i) => `c${first + i}`);
+
+/** All conversations wait: "c1" leads the queue, and the last one leads the other lists. */
+class SimulatedNode {
+  requestCount = 0;
+  isOld = false;
+  maxRows = Infinity;
+
+  constructor(size) {
+    this.heads = range(1, size).map((conversation, index) => ({
+      conversation,
+      time: index + 1,
+      lastSeq: 1,
+      deskReadSeq: 0,
+      lastMessage: null,
+      updatedAt: new Date(index + 1).toISOString(),
+      case: { version: 0, assignee: null, team: index % 100 === 99 ? "rare" : null },
+    }));
+  }
+
+  async request({ path, query }) {
+    this.requestCount += 1;
+    const isFiltered = path.includes("filter=team%3Arare") && !this.isOld;
+    const heads = this.heads.filter((head) => !isFiltered || head.case.team);
+    if (path.startsWith("/api/conversation-count")) {
+      if (this.isOld) throw new Refused("no such route", "not_found");
+      return { data: heads.length };
+    }
+    const sign = query.order ? 1 : -1;
+    const after = query.before ? sign * query.before.split("-")[1] : -Infinity;
+    const rest = (query.order ? heads : heads.reverse()).filter(({ time }) => sign * time > after);
+    const data = rest.slice(0, query.limit).map((head) => {
+      const cursor = `${head.time}-${head.time}`;
+      return { ...head, cursor: query.order ? `q4-${cursor}-00` : cursor };
+    });
+    return { data, hasMore: rest.length > data.length };
+  }
+
+  async conversations(_before, _limit, _list, _label, only) {
+    this.requestCount += 1;
+    const heads = this.heads.filter(({ conversation }) => only.includes(conversation));
+    return { heads: heads.slice(0, this.maxRows), hasMore: heads.length > this.maxRows };
+  }
+}
+
+function makeDesk(size, hooks) {
+  const node = new SimulatedNode(size);
+  const roster = new Roster();
+  const inbox = new Inbox(node, roster, { update() {}, forget() {} }, () => {}, hooks);
+  const paging = new Paging(inbox, (name) => {
+    const time = Number(name.slice(1));
+    return { channel: "email", since: time, deadline: time };
+  });
+  /** Render a list until it requests nothing more. */
+  async function show(list, filter = {}, selected = null) {
+    const before = node.requestCount;
+    const rows = roster.names.filter((name) => !filter.team || roster.summary(name).case.team);
+    if (list === "waiting") rows.reverse();
+    const shown = paging.follow([{ query: makeQuery(list, filter), rows }], selected);
+    await settle();
+    return node.requestCount === before ? shown.rows : show(list, filter, selected);
+  }
+  return { node, roster, inbox, show };
+}
+
+test("a start is three parallel requests, and no list shows rows beyond a gap", async () => {
+  const { node, inbox, show } = makeDesk(40_000);
+  const loaded = inbox.reload();
+  assert.equal(node.requestCount, 3);
+  await loaded;
+  assert.deepEqual(await show("waiting"), range(1, 150));
+  assert.deepEqual(await show("mine"), range(39_951, 40_000).reverse());
+  assert.equal(node.requestCount, 3);
+});
+
+test("a short queue is filtered and counted without a request", async () => {
+  const { node, inbox, show } = makeDesk(120);
+  await inbox.reload();
+  assert.deepEqual(await show("waiting", { team: "rare" }), ["c100"]);
+  assert.equal(inbox.getTotal(QUEUE, 120), 120);
+  assert.equal(node.requestCount, 3);
+});
+
+test("the queue continues before the agent reaches its end", async () => {
+  const { inbox, roster, show } = makeDesk(1000);
+  await inbox.reload();
+  assert.deepEqual(await show("waiting", {}, "c140"), range(1, 350));
+  for (const name of range(1, 340)) roster.forget(name);
+  assert.deepEqual(await show("waiting"), range(341, 550));
+});
+
+for (const isOld of [false, true]) {
+  test(`a filter finds rows beyond the first page; node of 0.5: ${isOld}`, async () => {
+    const { node, inbox, show } = makeDesk(400);
+    node.isOld = isOld;
+    await inbox.reload();
+    assert.deepEqual(await show("all", { team: "rare" }), ["c400", "c300", "c200", "c100"]);
+  });
+}
+
+test("a full load keeps added pages and older rows, and removes only what is gone", async () => {
+  const removed = [];
+  const hooks = { onLoaded: (names) => removed.push(...names), listInUse: () => ["c600"] };
+  const { node, inbox, roster, show } = makeDesk(1000, hooks);
+  await inbox.reload();
+  assert.ok(roster.has("c600"));
+  inbox.loadMore(QUEUE, 150);
+  await inbox.include(range(700, 705));
+  await settle();
+  node.maxRows = 2; // long messages
+  node.heads = node.heads.filter(({ time }) => time !== 702);
+  await inbox.reload();
+  assert.deepEqual(removed, ["c702"]);
+  assert.deepEqual(await show("waiting"), range(1, 350));
+});
+
+test("responses from before a full load restore nothing", async () => {
+  const { node, inbox, roster } = makeDesk(1000);
+  inbox.preview("mia");
+  node.heads.shift();
+  await inbox.reload();
+  assert.ok(!roster.has("c1"));
+  inbox.topUp(QUEUE);
+  await inbox.reload();
+  assert.ok(!roster.has("c200"));
+});
+
+test("the preview omits colleagues' customers", async () => {
+  const { node, inbox, roster } = makeDesk(3);
+  node.heads[0].case.assignee = "tom";
+  node.heads[1].case.assignee = "mia";
+  await inbox.preview("mia");
+  assert.deepEqual(roster.names, ["c3", "c2"]);
+});
+
+test("a refused page is repeated only at the agent's request", async (context) => {
+  const { node, inbox, show } = makeDesk(1000);
+  await inbox.reload();
+  requestStarted.subscribe((request) => void request.catch(() => {}));
+  const { mock } = context.mock.method(node, "request", () =>
+    Promise.reject(new Refused("no", "forbidden")),
+  );
+  await show("waiting", {}, "c150");
+  await show("waiting", {}, "c150");
+  assert.equal(mock.callCount(), 1);
+  mock.restore();
+  inbox.loadMore(QUEUE, 150);
+  await settle();
+  assert.equal((await show("waiting")).length, 350);
+});
+
+test("a total is counted again only after a change and a pause", async (context) => {
+  const timers = [];
+  context.mock.method(globalThis, "setTimeout", (run, ms) => ms === RECOUNT_MS && timers.push(run));
+  const { node, inbox, roster } = makeDesk(1000);
+  const count = async (known) => {
+    inbox.getTotal(QUEUE, known);
+    await settle();
+    return inbox.getTotal(QUEUE, known);
+  };
+  await inbox.reload();
+  assert.equal(await count(200), 1000);
+  node.heads.pop();
+  assert.equal(await count(199), 1000);
+  timers.pop()();
+  assert.equal(await count(199), 999);
+  timers.pop()();
+  node.heads.pop();
+  assert.equal(await count(199), 999);
+  roster.hide("c500"); // it was never loaded
+  assert.equal(await count(199), 998);
+  timers.pop()();
+  node.isOld = true;
+  assert.equal(await count(198), undefined);
+});

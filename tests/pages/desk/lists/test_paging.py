@@ -1,0 +1,55 @@
+"""Lists that are longer than a page. The rules are tested in desk-paging.test.mjs."""
+
+import time
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.desk.lists.backlog import HOUR_MS, first_row
+from tests.support.waits import StoredWait, store_waits
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_counts_and_next_reach_beyond_the_loaded_rows(windows, start_cluster):
+    staff = start_cluster()
+    anna = staff.hire("Anna")
+    greta = staff.hire("Greta")
+    start = int(time.time() * 1000) - HOUR_MS
+    assignees = [greta] * 200 + [None] * 400 + [anna] * 300
+    waits = [
+        StoredWait(f"c{n}", start + n, start + n, assignee=one) for n, one in enumerate(assignees)
+    ]
+    with staff.transactions() as transactions:
+        store_waits(transactions, waits)
+    colleague = staff.peer(windows, greta)
+    desk = staff.desk(windows, anna)
+    page = desk.page
+    desk.open_tab("Waiting")
+    panel = page.locator("#waiting-panel")
+    expect(page.locator("#waiting-count")).to_have_text("700")
+    expect(page.locator("#mine-count")).to_have_text("300")
+    expect(page).to_have_title("(700) Inbox")
+    expect(panel.locator(".empty")).to_contain_text("200")
+    expect(first_row(page)).to_have_attribute("data-name", "c200")
+    expect(panel.locator("li").first).to_have_attribute("aria-setsize", "50")
+    panel.get_by_role("button", name="Load more").dispatch_event("click")
+    expect(panel.locator("li").first).to_have_attribute("aria-setsize", "250")
+
+    colleague.request("/api/conversations/c500/case", {"act": "give", "to": greta})
+    expect(page.locator("#waiting-count")).to_have_text("699")
+    page.locator("#open-waiting").click()
+    expect(desk.selected).to_have_text("c200")
+    desk.open_tab("Mine")
+    expect(page.locator("#mine-panel [aria-posinset='1'] .name")).to_have_text("c600")
+
+
+def test_the_queue_shows_before_the_connection_opens(windows, start_cluster):
+    def hold_connection(page):
+        page.route("**/getWebSocketAddress/**", lambda route: route.abort())
+
+    staff = start_cluster()
+    windows.expect_outage()
+    windows.peers.customer(staff.urls[0], "Eva", "a tent, please")
+    page = staff.page(windows, staff.hire("Anna"), "/desk", prepare=hold_connection)
+    expect(first_row(page)).to_contain_text("a tent, please")

@@ -1,0 +1,74 @@
+/**
+ * Knows how far each list has been loaded. Events keep a loaded range complete, and the range of a
+ * list also holds for every narrower one. So a short list needs no request when it is filtered.
+ *
+ * @typedef {object} ListQuery
+ * @property {"waiting" | "mine" | "snoozed" | "all"} list
+ * @property {string[]} filters as in the API, and "label:ID"
+ *
+ * @typedef {object} Range
+ * @property {ListQuery} query
+ * @property {string} cursor that of the last loaded row; "" at the end of the list
+ * @property {number[]} end that row's position, see `comparePositions`
+ * @property {number} count the rows that were loaded for this query
+ */
+
+export class ListRanges {
+  /** @type {Map<string, Range>} */
+  #ranges = new Map();
+
+  /**
+   * @param {ListQuery} query
+   * @param {import("../../net/api.js").HeadPage} page it continues what `find` has returned
+   */
+  add(query, { heads, hasMore }) {
+    const cursor = hasMore ? heads[heads.length - 1].cursor : "";
+    const count = this.count(query) + heads.length;
+    this.#ranges.set(JSON.stringify(query), { query, cursor, end: getPosition(cursor), count });
+  }
+
+  /** @param {ListQuery} query */
+  count(query) {
+    return this.#ranges.get(JSON.stringify(query))?.count ?? 0;
+  }
+
+  /**
+   * @param {ListQuery} query
+   * @returns {Range | undefined} the longest range that holds for it
+   */
+  find(query) {
+    const ranges = [...this.#ranges.values()].filter((range) => holdsFor(range, query));
+    return ranges.sort((left, right) => comparePositions(right.end, left.end))[0];
+  }
+
+  /** @param {ListQuery} query */
+  isComplete(query) {
+    return this.find(query)?.cursor === "";
+  }
+}
+
+/**
+ * A position is [rank, time, start of the wait] in the queue, and otherwise [-time of last change].
+ * @param {number[]} left
+ * @param {number[]} right
+ */
+export function comparePositions(left, right) {
+  const index = left.findIndex((value, i) => value !== right[i]);
+  return index < 0 ? 0 : left[index] - right[index];
+}
+
+/** @param {string} cursor from store/queue/listing.py or store/messages/conversations.py */
+function getPosition(cursor) {
+  if (cursor === "") return [Infinity];
+  if (cursor.startsWith("q")) return cursor.slice(1).split("-", 3).map(Number);
+  return [-Number.parseInt(cursor, 10)];
+}
+
+/**
+ * @param {Range} range
+ * @param {ListQuery} other
+ */
+function holdsFor({ query, cursor }, other) {
+  const hasRows = query.list === other.list || (query.list === "all" && cursor === "");
+  return hasRows && query.filters.every((filter) => other.filters.includes(filter));
+}
