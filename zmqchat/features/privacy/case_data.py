@@ -49,6 +49,12 @@ def _export_conversation(database: Database, name: str) -> Iterator[Record]:
         }
 
 
+def _belongs_to(database: Database, name: str, model: Any) -> Any:
+    """Match a customer's rows by the id, since no index serves an OR that spans two tables."""
+    query = ConversationTable.select(ConversationTable.id).where(ConversationTable.customer == name)
+    return model.conversation == (query.scalar(database) or 0)
+
+
 def _assignment_rows(_: Database, person: Person) -> Iterator[RowChange]:
     table = ConversationTable
     values = {"assignee": None, "case_version": table.case_version + 1}
@@ -94,7 +100,7 @@ def _export_case_entries(database: Database, name: str) -> Iterator[Record]:
     query = CaseEntryTable.select(CaseEntryTable, ConversationTable.customer).join(
         ConversationTable
     )
-    involves_person = (ConversationTable.customer == name) | (CaseEntryTable.author == name)
+    involves_person = _belongs_to(database, name, CaseEntryTable) | (CaseEntryTable.author == name)
     query = query.where(involves_person | (CaseEntryTable.assignee == name))
     for row in query.order_by(CaseEntryTable.create_time, CaseEntryTable.id).bind(database):
         yield {
@@ -164,7 +170,9 @@ def _export_waits(database: Database, name: str) -> Iterator[Record]:
     query = EndedWaitTable.select(EndedWaitTable, ConversationTable.customer).join(
         ConversationTable
     )
-    query = query.where((ConversationTable.customer == name) | (EndedWaitTable.agent == name))
+    query = query.where(
+        _belongs_to(database, name, EndedWaitTable) | (EndedWaitTable.agent == name)
+    )
     for row in query.order_by(EndedWaitTable.id).bind(database):
         yield {
             "conversation": row.conversation.customer,

@@ -55,7 +55,7 @@ class AuditTable(Table):
     at = peewee.BigIntegerField(index=True)
     node = no_names(peewee.CharField(64))  # "" for a CLI command
     action = no_names(peewee.CharField(32))
-    actor = peewee.CharField(64)
+    actor = peewee.CharField(64, index=True)
     subject = peewee.CharField(64, null=True, index=True)
     address = peewee.CharField(64, null=True)  # the client's IP address
     detail = free_text(peewee.CharField(255, null=True), may_be_name=True)

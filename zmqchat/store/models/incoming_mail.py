@@ -12,7 +12,8 @@ class IncomingMailTable(Table):
     """A mail that became messages, was set aside, or, with neither, is still being stored."""
 
     id = peewee.BigAutoField()
-    key = no_names(peewee.CharField(32))  # random, because SQLite reuses the ids of deleted rows
+    # Random, because SQLite reuses the ids of deleted rows.
+    key = no_names(peewee.CharField(32, index=True))
     # Its row in ``channel_key``. A restore takes a key without a mail for that of an erased one.
     key_hash = no_names(peewee.CharField(64, null=True))
     mailbox = no_names(peewee.CharField(32))

@@ -35,8 +35,9 @@ def list_letters(database: Database, address: str) -> list[tuple[Any, ...]]:
     table, own = IncomingMailTable, IncomingMailTable.alias()
     keys = own.select(own.key).where(own.address == address)
     # JSON escapes the quotation marks of a text, so no subject can match.
-    is_earlier_copy = table.key.in_(keys) & table.envelope.contains('"redirected":true')
+    is_earlier_copy = table.envelope.contains('"redirected":true')
     query = table.select(table.id, table.customer, table.seq, table.last_seq).where(
+        table.key.in_(keys),  # outside the OR, so that its index is used
         (table.address == address) | is_earlier_copy,
         table.seq.is_null(False),
         table.customer.not_in(contacts.select_customers(address)),
