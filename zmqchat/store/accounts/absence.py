@@ -27,5 +27,5 @@ def list_absent(database: Database) -> dict[str, bool]:
 
 @PreparedQuery
 def _select_absent() -> Any:
-    is_absent = UserTable.away_at.is_null(False)
+    is_absent = UserTable.away_at >= 0  # SQLite would scan the table for IS NOT NULL
     return UserTable.select(UserTable.name, UserTable.is_bot).where(is_absent)

@@ -120,9 +120,10 @@ def list_page(
     query = table.select(table.id, table.at).where(where)
     if mailbox:
         query = query.where(table.mailbox == mailbox)
+    position = table.id + 0  # so that the database reads by `expires_at`, and not all mail by id
     if before is not None:
-        query = query.where(table.id < before)
-    times = dict(fetch_rows(database, query.order_by(table.id.desc()).limit(limit + 1)))
+        query = query.where(position < before)
+    times = dict(fetch_rows(database, query.order_by(position.desc()).limit(limit + 1)))
     ids = list(times)[:limit]
     next_id = ids[-1] if len(times) > limit else None
     if words:
