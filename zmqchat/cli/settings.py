@@ -83,7 +83,7 @@ def _confirm_deletion(transactions: Transactions, periods: Retention, *, yes: bo
 
     now_ms = transactions.now_ms()
     with transactions.database.connection_context():
-        expired = retention.preview(transactions.database, periods, now_ms)
+        expired = retention.preview(transactions.database, periods, now_ms, is_exact=True)
     counts = {
         "conversation": expired.conversations,
         "file": expired.files,

@@ -37,6 +37,20 @@ def count(db: TempDatabase, table: str) -> int:
     return db.run(f"SELECT COUNT(*) FROM {table}")[0][0]
 
 
+async def test_the_preview_stops_counting_at_its_limit(db: TempDatabase, monkeypatch) -> None:
+    periods = Retention(conversations_days=1)
+    async with opened(db) as store:
+        db.fill(7, 7)
+        for limit, is_exact, expected in (
+            (7, False, (7, False)),
+            (3, False, (3, True)),
+            (3, True, (7, False)),
+        ):
+            monkeypatch.setattr(retention, "MAX_PREVIEWED", limit)
+            counts = await store.read(retention.preview, periods, NOW_MS, is_exact=is_exact)
+            assert (counts.conversations, counts.more_conversations) == expected
+
+
 async def test_each_period_deletes_its_own_data_once_a_day(db: TempDatabase) -> None:
     await fill(db)
     periods = Retention(conversations_days=70, files_days=30, audit_days=40)

@@ -35,7 +35,10 @@ class RetentionPreviewHandler(CancellingHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """`conversations` is the number of conversations that would lose any messages."""
+        """`conversations` is the number of conversations that would lose any messages.
+
+        Above 10,000, counting stops, and `moreConversations` is true.
+        """
         periods = Retention(**msgspec.structs.asdict(self.parse_body(RetentionPeriods)))
         now_ms = self.services.clock.now_ms()
         preview = self.services.store.reports.read(retention.preview, periods, now_ms)

@@ -10,9 +10,11 @@ Progress is stored by the names of the rules, so nodes with different features c
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqchat.config import Retention
 from zmqchat.features.privacy import purge
@@ -32,6 +34,7 @@ from zmqchat.store.models import ConversationTable, MessageTable
 
 BATCH_ROWS = 200
 SCAN_ROWS = 5000  # rows scanned per step, to stay within the query timeout
+MAX_PREVIEWED = 10_000  # conversations; somebody is waiting for the count
 _KEY = "retention_progress"  # nodes of release 0.3 store their runs under another key
 _COUNT_PREFIX = "retention_count:"  # one key per rule, since a value holds only 255 characters
 _NO_RUN = "{}"
@@ -46,12 +49,13 @@ class _Run(msgspec.Struct):
     after: int = -1  # the last id checked for that rule
 
 
-class RetentionPreview(msgspec.Struct, frozen=True, rename="camel"):
+class RetentionPreview(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     """How much data would be deleted if retention ran now."""
 
     conversations: int  # conversations that would lose some or all of their messages
     files: int
     audit_entries: int
+    more_conversations: bool = False  # counting has stopped at `conversations`
 
 
 def retention_job(
@@ -121,13 +125,19 @@ def _scan(
     """Return the next expired ids, and the last id scanned, which is None at the table's end."""
     if not cutoff_ms:
         return [], None
-    window = rule.model.id > after_id
-    following = rule.model.select(rule.model.id).where(window).order_by(rule.model.id)
-    end_id: int | None = following.offset(SCAN_ROWS).limit(1).bind(database).scalar()
-    if end_id is not None:
-        window &= rule.model.id <= end_id
+    window, end_id = _next_window(database, rule.model, after_id)
     ids = purge.next_batch(database, rule, window & rule.older_than(cutoff_ms), BATCH_ROWS)
     return ids, ids[-1] if ids else end_id
+
+
+def _next_window(database: Database, model: Any, after_id: int) -> tuple[Any, int | None]:
+    """Return a condition for the next rows to scan, and their last id unless the table ends."""
+    window = model.id > after_id
+    following = model.select(model.id).where(window).order_by(model.id)
+    end_id: int | None = following.offset(SCAN_ROWS).limit(1).bind(database).scalar()
+    if end_id is not None:
+        window &= model.id <= end_id
+    return window, end_id
 
 
 def _move_counts_to_audit_log(transactions: Transactions, now_ms: int) -> None:
@@ -140,22 +150,33 @@ def _move_counts_to_audit_log(transactions: Transactions, now_ms: int) -> None:
         audit_log.add(transactions, now_ms, entry)
 
 
-def preview(database: Database, periods: Retention, now_ms: int) -> RetentionPreview:
+def preview(
+    database: Database, periods: Retention, now_ms: int, *, is_exact: bool = False
+) -> RetentionPreview:
     def count(rule: PurgeRule) -> int:
         cutoff_ms = _cutoff_ms(rule, periods, now_ms)
         return purge.count_expired(database, rule, cutoff_ms) if cutoff_ms else 0
 
     cutoff_ms = _cutoff_ms(OLD_MESSAGES, periods, now_ms)
-    conversations = _count_conversations(database, cutoff_ms) if cutoff_ms else 0
-    return RetentionPreview(conversations, count(OLD_FILES), count(OLD_AUDIT_ENTRIES))
+    counts = RetentionPreview(0, count(OLD_FILES), count(OLD_AUDIT_ENTRIES))
+    total = 0
+    for found in _count_conversations(database, cutoff_ms) if cutoff_ms else ():
+        total += found
+        if total > MAX_PREVIEWED and not is_exact:
+            return replace(counts, conversations=MAX_PREVIEWED, more_conversations=True)
+    return replace(counts, conversations=total)
 
 
-def _count_conversations(database: Database, cutoff_ms: int) -> int:
-    """Count the conversations whose first message has expired, without reading later ones."""
+def _count_conversations(database: Database, cutoff_ms: int) -> Iterator[int]:
+    """Count, window by window, the conversations whose first message has expired."""
     same_conversation = MessageTable.conversation == ConversationTable.id
     first = (
         MessageTable.select(MessageTable.create_time)
         .where(same_conversation)
         .order_by(MessageTable.seq)
     )
-    return int(ConversationTable.select().where(first.limit(1) < cutoff_ms).bind(database).count())
+    expired = ConversationTable.select().where(first.limit(1) < cutoff_ms)
+    after_id: int | None = -1
+    while after_id is not None:
+        window, after_id = _next_window(database, ConversationTable, after_id)
+        yield int(expired.where(window).count(database))

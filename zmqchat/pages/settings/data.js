@@ -91,7 +91,8 @@ export function makeRetentionField(kind, label) {
     if (days === null) return true;
     const counts = await request("/api/retention/preview", { [`${kind}Days`]: days });
     if (!Object.values(counts).some(Boolean)) return true;
-    const question = t("data.question", { ...counts, period: describePeriod(days) });
+    const conversations = counts.moreConversations ? `> ${counts.conversations}` : counts.conversations;
+    const question = t("data.question", { ...counts, conversations, period: describePeriod(days) });
     return confirmDialog(question, { yes: t("data.confirm"), no: t("form.cancel") });
   }
 }
