@@ -39,7 +39,7 @@ def repeated_jobs(request):
 async def running(*arguments, **options):
     """Like `node.running`, without timers, and with the jobs of its start already finished."""
     async with node.running(*arguments, **options, **_options) as started:
-        await _finish_first_runs(started.jobs)
+        await finish_woken_jobs(started.jobs)
         tasks = Tasks()
         tasks.spawn(repeat(lambda: started.jobs.tasks))
         _nodes.append(started)
@@ -52,7 +52,7 @@ async def running(*arguments, **options):
             await tasks.cancel()
 
 
-async def _finish_first_runs(jobs):
+async def finish_woken_jobs(jobs):
     for task in jobs.tasks:
         while task._wake.is_set() and not task._one_run.locked():  # noqa: ASYNC110 - it has no event
             await asyncio.sleep(0.002)
