@@ -26,6 +26,14 @@ test("a response does not outlast a slow action", async () => {
   assert.equal(await ask(), "fresh");
 });
 
+test("a response that was fresh at the opening lasts through a slow render", async () => {
+  const { ask, clock, preloads } = preload();
+  clock.time = 2900;
+  preloads.renew();
+  clock.time = 4000;
+  assert.equal(await ask(), "held");
+});
+
 test("new loads do not prolong the earlier ones", async () => {
   const { ask, preloads } = preload();
   preloads.collect(() => []);

@@ -44,7 +44,8 @@ function onOpened(name) {
   const isRequested = isAhead && name === preloaded && !api.preloads.isEmpty;
   preloaded = name;
   isAhead = false;
-  if (!isRequested) api.preloads.collect(() => (isOnline && isMail(name) ? loadParts(name) : []));
+  if (isRequested) api.preloads.renew();
+  else api.preloads.collect(() => (isOnline && isMail(name) ? loadParts(name) : []));
 }
 
 /** @param {string} name */

@@ -56,6 +56,11 @@ export class Preloads {
     return response;
   }
 
+  /** The components have begun to take the responses, so give them time for the rest. */
+  renew() {
+    this.#startedAt = this.#now();
+  }
+
   clear() {
     this.#responses.clear();
   }
