@@ -29,7 +29,7 @@ export class CustomerList {
   constructor(panel, { updateRow, handlers, onMore, onRelease }) {
     const list = make("ul", "people");
     this.#moreButton.type = "button";
-    panel.prepend(list, this.#moreButton, this.#footer);
+    panel.prepend(list, this.#footer, this.#moreButton);
     this.#order = new StableOrder(panel, onRelease);
     this.#list = new VirtualList(panel, list, {
       make: makeRow,
