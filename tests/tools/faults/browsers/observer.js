@@ -245,7 +245,9 @@
 
   /** The parts of a screen that depend neither on the time nor on the tab's past. */
   function readScreen() {
-    const describeRow = (row) => marksIn(row.textContent).join() || row.textContent;
+    // A fresh page folds older mails, which adds a summary to their rows.
+    const describeRow = ({ textContent }) =>
+      marksIn(textContent).sort().join() || textContent.match(/order \d+\?/)?.[0] || textContent;
     const describePerson = (row) =>
       [".name", ".line", ".assignee .unseen"]
         .map((part) => row.querySelector(part).textContent)
