@@ -258,7 +258,7 @@
       scheduled: marksAt("#scheduled").sort(),
       actions: texts("#case > button:not([hidden]) [id$=-text]"),
       counts: texts("#waiting-count, #mine-count, #all-count, #drafts-count"),
-      // The recipients of new e-mails would exceed the first page of the list.
+      // The recipients of new e-mails reach beyond the rendered rows.
       people: all("#all-panel .person")
         .filter((row) => !/^to\d/.test(row.querySelector(".name").textContent))
         .map(describePerson)
@@ -266,6 +266,16 @@
       replies: texts(".reply-rows li").sort(),
       settings: marksAt(".field input"),
     };
+  }
+
+  /** Return false beyond the end of the list, which has only the rows near the screen. */
+  async function scrollList(screens) {
+    const [list] = all("#all-panel");
+    if (!list) return false;
+    const top = screens * list.clientHeight;
+    list.scrollTop = top;
+    await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+    return top < list.scrollHeight;
   }
 
   function listPending() {
@@ -276,6 +286,7 @@
 
   window.observer = {
     setVisible,
+    scrollList,
     readScreen,
     listPending,
     listOnScreen: () => marksAt("#log, #pending-texts, textarea, input"),

@@ -47,9 +47,11 @@ def compare_with_fresh(tab: Tab, customers: Sequence[str]) -> list[Violation]:
         fresh.show_all()
 
     def find_differences() -> list[str]:
+        tab.ask("scrollList(0)")
         used = tab.ask("readScreen()")
         if used["customer"] in customers:
             fresh.open_conversation(used["customer"])
+        fresh.ask("scrollList(0)")
         # Two screens that have loaded nothing are equal too.
         differences = [f"a fresh tab waits for {one}" for one in fresh.ask("listPending()")]
         for part, value in fresh.ask("readScreen()").items():

@@ -93,7 +93,12 @@ class Tab:
         heading = f"#selected:text-is('{customer}')"
         if not self.has(heading):
             self.show_all()
-            self.page.click(f"#all-panel .person:has(.name:text-is('{customer}'))")
+            self.page.locator("#all-panel .person").first.wait_for()
+            row = f"#all-panel .person:has(.name:text-is('{customer}'))"
+            screens = 0
+            while not self.has(row) and self.ask(f"scrollList({screens})"):
+                screens += 1
+            self.page.click(row)
             self.page.locator(heading).wait_for()
 
     def leave_panel(self) -> None:
