@@ -1,16 +1,10 @@
-"""An SMTP server that records who really gets each mail."""
+"""An SMTP server that finds the model's marks in each mail."""
 
-import asyncio
-import email.policy
 from email.message import EmailMessage
 from typing import NamedTuple
 
-from aiosmtpd.smtp import SMTP
-
 from tests.features.email.model.ledger import MARK
-from tests.support.loop_thread import LoopThread
-from tests.support.processes import PATIENCE_S
-from tests.support.resource import Resource
+from tests.support import smtp_sink
 
 
 class Sent(NamedTuple):
@@ -21,37 +15,10 @@ class Sent(NamedTuple):
     mail: EmailMessage
 
 
-class Sink(Resource):
-    """Runs in a separate thread."""
+class Sink(smtp_sink.Sink):
+    """Records each mail with its marks."""
 
-    def __init__(self) -> None:
-        self.sent: list[Sent] = []
-        self.port = 0
-
-    def held(self):
-        with LoopThread("sink", PATIENCE_S) as thread:
-            thread.wait(self._listen())
-            try:
-                yield
-            finally:
-                thread.wait(self._close())
-
-    async def _listen(self) -> None:
-        loop = asyncio.get_running_loop()
-        self._server = await loop.create_server(lambda: SMTP(self, hostname="sink"), "127.0.0.1", 0)
-        self.port = self._server.sockets[0].getsockname()[1]
-
-    async def _close(self) -> None:
-        self._server.close()
-        sessions = asyncio.all_tasks() - {asyncio.current_task()}
-        for session in sessions:
-            session.cancel()
-        await asyncio.gather(*sessions, return_exceptions=True)
-        await self._server.wait_closed()
-
-    async def handle_DATA(self, _server, _session, envelope) -> str:  # noqa: N802 - aiosmtpd's name
-        mail = email.message_from_bytes(envelope.content, policy=email.policy.default)
+    def record(self, recipients: list[str], mail: EmailMessage) -> None:
         texts = [one.get_content() for one in mail.walk() if one.get_content_maintype() == "text"]
         marks = set(MARK.findall(" ".join([*mail.values(), *texts])))
-        self.sent.append(Sent(envelope.rcpt_tos, marks, mail))
-        return "250 taken"
+        self.sent.append(Sent(recipients, marks, mail))

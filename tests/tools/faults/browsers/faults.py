@@ -9,8 +9,8 @@ from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
 
-from tests.features.email.model.sink import Sink
 from tests.support.cluster_processes import ClusterProcesses, Config
+from tests.support.smtp_sink import Sink
 from tests.tools.faults.browsers.post_office import make_mailbox
 from tests.tools.faults.links import HOST, Link, Network, RequestFault, Way
 

@@ -9,8 +9,8 @@ from email.message import EmailMessage
 
 from playwright.sync_api import APIRequestContext
 
-from tests.features.email.model.sink import Sent
 from tests.support.mail_servers import text_of
+from tests.support.smtp_sink import Sent
 from tests.tools.faults.browsers.letter_checker import Letter
 
 ADDRESS = "support@shop.example"

@@ -17,11 +17,11 @@ from typing import Any, NamedTuple
 from playwright.sync_api import Browser, BrowserContext, Error
 from playwright.sync_api import TimeoutError as BrowserTimeout
 
-from tests.features.email.model.sink import Sink
 from tests.support.browser.contexts import new_context
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S
+from tests.support.smtp_sink import Sink
 from tests.tools.faults.browsers import database, screens
 from tests.tools.faults.browsers.actions import ACTIONS, Step, add_reply, chat
 from tests.tools.faults.browsers.checker import FinalState, Observation, Violation, check
