@@ -31,6 +31,7 @@ LIMITS = {
 # Patterns for the operations that may grow, with the reasons.
 EXCEPTIONS = {
     r"GET /api/export\?": "its job is the whole store",
+    r"export a chat": "is rare, and an index of authors would slow down every message",
     r"erase a ": "is rare, and looks for the person in other people's texts",
     r"GET /api/search\?q=warehouse": "sorts all notes with the word: 0.2 s after three years",
     r"GET /api/numbers/now\?": "takes 50 ms after three years",

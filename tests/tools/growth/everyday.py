@@ -181,9 +181,11 @@ class _Day:
             ("add a note to", f"{case}/entries", {"msg": f"@{AGENT} for you"}),
             ("tag", f"{case}/labels", {"add": [1]}),
             ("close", f"{case}/case", {"act": "done", "seq": 3}),
+            ("export", f"/api/customers/{customer}/export", None),
             ("erase", f"/api/customers/{customer}/erasure", {"confirm": "erase"}),
         ):
-            await self._count(f"{name} a {kind}", self._shop.call(path, body))
+            response = await self._count(f"{name} a {kind}", self._shop.ask(path, body))
+            assert response.code == 200, response.body
 
     async def _create_parameters(self, thread: str) -> dict[str, dict[str, object]]:
         """Return values for the parameters of paths, by the start of the path. Later ones win."""
