@@ -40,9 +40,10 @@ export class Node {
     const row = this.rows.get(id);
     const { version, content = null } = body;
     if (act === "undo") {
-      if (row.state !== "held" || row.version !== version) return row;
+      const isEarly = content && (!row || (row.state === "draft" && descends(body, row.version)));
+      if (!isEarly && (row.state !== "held" || row.version !== version)) return row;
       return this.#put({
-        ...row,
+        ...(isEarly ? { id, content } : row),
         state: "draft",
         version: `${this.#world.newId()}.1`,
         dueAt: null,

@@ -222,3 +222,17 @@ async def test_limits_and_masking(tmp_path, db, monkeypatch):
             assert (await shop.ask(PATH, FIRST | {"content": NEW | wrong}, "root")).code == 400
         monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FEATURE_LEVEL + 1)
         assert error_of(await shop.ask(PATH, FIRST, "root")) == (409, "old_nodes")
+
+
+async def test_one_undo_stops_a_send_in_either_order(tmp_path):
+    orders = [("/send", "/undo"), ("/undo", "/send"), ("", "/undo", "/send", "/undo")]
+    send = {"version": "b.1", "replaces": ["a.1"], "content": NEW | {"msg": "Wrong"}}
+    async with open_shop(tmp_path) as shop:
+        for number, actions in enumerate(orders):
+            for action in actions:
+                body = send if action else FIRST
+                record = await shop.call(f"{PATH}{number}{action}", body, "anna")
+            assert (record["state"], record["content"]["msg"]) == ("draft", "Wrong")
+        assert await shop.call(HELD, None, "anna") == []
+        other = await shop.call(PATH, FIRST | {"version": "phone.1"}, "anna")
+        assert await shop.call(f"{PATH}/undo", send, "anna") == other

@@ -67,7 +67,7 @@ class Network(story.Story):
         if record is None:
             tab.screen = await self.read_screen()
             await self.submit(tab, tab.change("save"))
-        elif request.act in ("save", "send") and record["version"] != request.version:
+        elif request.is_missing_from(record):
             tab.begin(self.new_id(), tab.content)
             await self.submit(tab, tab.change("save"))
         else:
@@ -197,6 +197,12 @@ class DeskStory(Network):
             await self.submit(tab, tab.ask("undo", {"version": version}))
 
     @step(4)
+    async def undo_before_the_response(self):
+        tab = self.pick(one for one in self.tabs if one.pending and one.pending.act == "send")
+        body = {name: tab.pending.body[name] for name in ("version", "replaces", "content")}
+        await self.submit(tab, tab.ask("undo", body))
+
+    @step(6)
     async def discard(self):
         tab = self._pick_writing()
         self.witness.finished |= list_words(tab.content)

@@ -56,6 +56,12 @@ class Request:
     def version(self) -> str | None:
         return self.body.get("version")
 
+    def is_missing_from(self, record: Json) -> bool:
+        """Whether its tab must keep the content under a new id."""
+        if "content" not in self.body or record["version"] == self.version:
+            return False
+        return self.act != "undo" or list_words(record["content"]) != list_words(self.content)
+
     def __str__(self) -> str:
         fields = {name: value for name, value in self.body.items() if name != "content"}
         return f"{self.agent} {self.act} {int(self.id)} {fields} {sorted(list_words(self.content))}"

@@ -23,6 +23,7 @@ class Witness:
         self.held: dict[str, Request] = {}  # the Send of each letter that must leave
         self.rows: set[Row] = set()
         self.finished: set[str] = set()  # words that have left, or were discarded on screen
+        self.undone: set[str | None] = set()  # the versions that an Undo has named
         self.outcomes: list[str] = []
 
     async def read(self, request: Request) -> Json:
@@ -54,6 +55,10 @@ class Witness:
             state = "held" if request.act in ("undo", "cancel") else "draft"
             is_current = before["state"] == state and before["version"] in (None, *request.known)
             require(not is_current, "a request was ignored without a conflict", request, before)
+        if request.act == "undo":
+            self.undone.add(request.version)
+        is_undone = after["state"] == "held" and after["version"] in self.undone
+        require(not is_undone, "a letter leaves after its Undo", request)
         outcome = "refused" if is_refused else "ignored" if after == before else "acted"
         self.outcomes.append(f"{request.act} {outcome}")
         request.has_acted |= outcome == "acted"
@@ -75,7 +80,7 @@ class Witness:
         if request.act == "discard":
             require(after["state"] == "discarded", "a discarded letter stays", after)
             return
-        require(request.act in ("save", "send"), "a late Undo changed a draft", request)
+        require("content" in request.body, "a late Undo changed a draft", request)
         stored = {name: after["content"][name] for name in request.content}
         require(stored == request.content, "a draft differs from the screen", request, stored)
         if after["state"] != "draft":

@@ -74,11 +74,15 @@ def save(transactions: Transactions, change: Change) -> Outcome:
             return stopped
         if before is None and _has_expired(database, change):
             return Outcome(None, _make_erased(now_ms, change))
-        if before is None and rows.count_drafts(database, change.author) >= MAX_DRAFTS:
-            problem = f"at most {MAX_DRAFTS} drafts; send or discard one"
-            raise NotApplicable("too_many_drafts", problem)
+        if before is None:
+            _check_count(database, change.author, MAX_DRAFTS)
         change = _limit_to_access(database, change)
         return Outcome(before, _put(transactions, now_ms, before, change, LetterState.DRAFT))
+
+
+def _check_count(database: Database, author: str, most: int) -> None:
+    if rows.count_drafts(database, author) >= most:
+        raise NotApplicable("too_many_drafts", f"at most {most} drafts; send or discard one")
 
 
 def _has_expired(database: Database, change: Change) -> bool:
@@ -145,6 +149,8 @@ def undo(transactions: Transactions, change: Change) -> Outcome:
     with transactions.serialized() as now_ms:
         due = scheduled.lock(database, change.author, change.id)
         before = rows.lock(database, now_ms, change.author, change.id)
+        if change.content is not None and (before is None or change.acts_on(before)):
+            return _undo_early(transactions, now_ms, before, change)
         if before is None:
             raise Refused(ErrorCode.NOT_FOUND, "unknown letter")
         is_named = before.version in (change.version, rows.NO_VERSION)
@@ -159,6 +165,21 @@ def undo(transactions: Transactions, change: Change) -> Outcome:
         row = _put(transactions, now_ms, before, undone, LetterState.DRAFT)
     holding.delete_copies(transactions, decode(due.letter).copied)
     return Outcome(before, row, updates)
+
+
+def _undo_early(
+    transactions: Transactions, now_ms: int, before: Row | None, change: Change
+) -> Outcome:
+    """Store the draft that Send and Undo would have left, so that the late Send cannot act."""
+    if stopped := _stop(transactions, now_ms, before, change):
+        return stopped
+    if before is None and _has_expired(transactions.database, change):
+        return Outcome(None, _make_erased(now_ms, change))
+    if before is None:
+        _check_count(transactions.database, change.author, 2 * MAX_DRAFTS)
+    undone = change._replace(version=versions.after_hold(change.version))
+    undone = _limit_to_access(transactions.database, undone)
+    return Outcome(before, _put(transactions, now_ms, before, undone, LetterState.DRAFT))
 
 
 def _stop(

@@ -45,17 +45,18 @@ class LetterList(msgspec.Struct):
     colleagues: list[rows.ColleagueDraft]
 
 
-class LetterVersion(msgspec.Struct, kw_only=True, rename="camel"):
-    """Names one version of a letter."""
+class LetterChange(msgspec.Struct, kw_only=True, rename="camel"):
+    """A version, and those that it descends from."""
 
     version: Version
     sender: str | None = None  # defaults to the caller
-
-
-class LetterChange(LetterVersion, kw_only=True):
-    """A new version, and those that it descends from."""
-
     replaces: Replaced = ()
+
+
+class LetterUndo(LetterChange, kw_only=True):
+    """The Send to take back. With its `replaces` and `content`, it need not have arrived."""
+
+    content: LetterContent | None = None
 
 
 class LetterSave(LetterChange, kw_only=True):
@@ -80,7 +81,7 @@ class _RecordHandler(messages.SenderHandler):
             raise Refused(ErrorCode.FORBIDDEN, "only agents can write e-mails")
         return identity
 
-    async def make_change(self, author: Identity, letter_id: str, body: LetterVersion) -> Change:
+    async def make_change(self, author: Identity, letter_id: str, body: LetterChange) -> Change:
         store = self.services.store
         if author.role is Role.BOT:
             raise Refused(ErrorCode.FORBIDDEN, "a bot has no drafts; use /api/letters")
@@ -89,9 +90,8 @@ class _RecordHandler(messages.SenderHandler):
         if outdated := await store.read(nodes.list_outdated, nodes.FEATURE_LEVEL):
             raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
         change = Change(author.user, author.display_name, self.viewer, letter_id, body.version)
-        if isinstance(body, LetterChange):
-            change = change._replace(replaces=body.replaces)
-        if isinstance(body, LetterSave):
+        change = change._replace(replaces=body.replaces)
+        if isinstance(body, LetterSave | LetterUndo) and body.content is not None:
             _check_conversation(body.content)
             masked = await asyncio.to_thread(mask_content, body.content, store.mask)
             change = change._replace(content=masked)
@@ -204,12 +204,12 @@ class DraftUndoHandler(_RecordHandler):
         "/api/drafts/{id}/undo",
         Right.AGENT,
         "Make a held letter a draft again",
-        request=LetterVersion,
+        request=LetterUndo,
         response=LetterRecord,
     )
     async def post(self, letter_id: str) -> None:
         """`version` is that of the Send. If it is too late, the state is `sent`."""
-        body = self.parse_body(LetterVersion)
+        body = self.parse_body(LetterUndo)
         change = await self.make_change(self.identify_author(body.sender), letter_id, body)
         await self.conclude(await self.services.store.write(drafting.undo, change))
 

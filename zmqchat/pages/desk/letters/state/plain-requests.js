@@ -74,22 +74,29 @@ export async function sendPlain(api, sender, change, isExpired) {
 export async function cancelPlain(api, sender, change, isExpired) {
   const { id, sentAs = "", startedAt } = change;
   const record = { id, version: sentAs, content: null, startedAt };
-  if (change.options) {
-    // Upgrade from 0.5: its nodes would accept a Send that arrives after its cancellation.
-    await sendPlain(api, sender, change, isExpired).catch((error) => {
-      if (!(error instanceof Refused) || isSignedOut(error)) throw error;
-    });
-  }
-  try {
-    await api.changes.send("/api/messages/scheduled/{clientId}", {
+  const cancel = () =>
+    api.changes.send("/api/messages/scheduled/{clientId}", {
       params: { clientId: id },
       body: { act: "cancel", sender },
       repeat: "until-done",
       isExpired,
     });
+  if (change.options) {
+    // Upgrade from 0.5: its nodes would accept a Send that arrives after its cancellation, so
+    // cancel at once, and again when the Send is confirmed.
+    const requests = [sendPlain(api, sender, change, isExpired), cancel()];
+    await Promise.all(requests.map((request) => request.catch(ignoreRefusal)));
+  }
+  try {
+    await cancel();
   } catch (error) {
     if (error instanceof Refused && error.code === "delivered") return { ...record, state: "sent" };
     throw error;
   }
   return { ...record, state: "cancelled" };
+}
+
+/** @param {unknown} error */
+function ignoreRefusal(error) {
+  if (!(error instanceof Refused) || isSignedOut(error)) throw error;
 }

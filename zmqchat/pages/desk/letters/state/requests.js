@@ -103,15 +103,12 @@ export class LetterRequests {
   }
 
   /** @type {LetterRequests["submit"]} */
-  async #undo(change, isExpired) {
-    if (change.options) {
-      // The Send may still be on its way. A higher version stops it.
-      const record = await this.#save(change, isExpired);
-      if (record.state !== "held") return record;
-    }
+  async #undo({ id, sentAs = "", replaces, content, options }, isExpired) {
+    // With these, the node also stops a Send that is still on its way.
+    const unconfirmed = options ? { replaces, content } : {};
     const { data } = await this.#api.changes.send("/api/drafts/{id}/undo", {
-      params: { id: change.id },
-      body: { version: change.sentAs ?? "", sender: this.#sender },
+      params: { id },
+      body: { ...unconfirmed, version: sentAs, sender: this.#sender },
       repeat: "until-done",
       isExpired,
     });
