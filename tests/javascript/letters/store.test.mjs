@@ -139,3 +139,37 @@ test("the drafts of 0.5 are converted whole, and once", () => {
   ]);
   assert.deepEqual(chats.conversations, ["visitor"]);
 });
+
+for (const isUpgraded of [true, false]) {
+  test(`Undo waits for no response: ${isUpgraded ? "upgraded" : "beside 0.5"}`, async () => {
+    const { world, tab, store, id } = start(isUpgraded);
+    world.responseDelayMs = 14_000;
+    store.send(id, {}, { msg: "Wrong" });
+    await world.pass(2000);
+    store.undo(id);
+    await world.pass(20_000);
+    world.responseDelayMs = 0;
+    await world.pass(20_000);
+    assert.deepEqual(world.node.mails, []);
+    assert.deepEqual(tab.texts, ["Wrong"]);
+  });
+}
+
+for (const msg of ["Price 40", "Price 50"]) {
+  test(`a Send that another device has overtaken is reported: ${msg}`, async () => {
+    const { world, tab, store, id } = start();
+    store.change(id, { msg: "Price" });
+    await world.pass(2000);
+    const phone = world.open("phone");
+    await world.pass(100);
+    phone.store.change(id, { msg });
+    await world.pass(2000);
+    store.send(id, {}, { msg: "Price 40" });
+    await world.pass(20_000);
+    assert.deepEqual(world.node.mails, []);
+    assert.deepEqual(
+      tab.notices.map(({ kind }) => kind),
+      ["stopped"],
+    );
+  });
+}

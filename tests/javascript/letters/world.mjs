@@ -16,6 +16,7 @@ export class World {
   tabs = [];
   /** The share of requests that are late, lost or repeated. */
   faultRate = 0;
+  responseDelayMs = 0;
   isUpgraded = true;
   #timers = [];
   #seed;
@@ -165,7 +166,7 @@ class Tab {
     this.#world.after(this.#getDelay(), () => {
       try {
         const data = structuredClone(act());
-        this.#after(this.#getDelay(), () => resolve({ data }));
+        this.#after(this.#getDelay() + this.#world.responseDelayMs, () => resolve({ data }));
       } catch (error) {
         if (!(error instanceof Refused)) throw error;
         this.#after(this.#getDelay(), () => reject(error));

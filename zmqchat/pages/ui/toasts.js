@@ -11,15 +11,17 @@ const MAX_TOASTS = 3;
 /**
  * @param {string} text
  * @param {"good" | "bad"} kind
- * @param {number} [durationMs]
+ * @param {number} [durationMs] with Infinity, the caller removes it
  */
 export function showToast(text, kind, durationMs = DURATION_MS) {
   const container = byId("toasts", HTMLElement);
   const toast = make("p", "toast", text);
   toast.dataset.kind = kind;
-  while (container.childElementCount >= MAX_TOASTS) container.firstElementChild?.remove();
+  const passing = [...container.querySelectorAll(".toast:not(.lasting)")];
+  for (const old of passing.slice(0, 1 - MAX_TOASTS)) old.remove();
   container.append(toast);
-  setTimeout(() => toast.remove(), durationMs);
+  if (durationMs === Infinity) toast.classList.add("lasting");
+  else setTimeout(() => toast.remove(), durationMs);
   return toast;
 }
 
@@ -29,6 +31,11 @@ export function showToast(text, kind, durationMs = DURATION_MS) {
  */
 export function showError(text, durationMs = DURATION_MS) {
   showToast(text, "bad", durationMs);
+  announceError(text);
+}
+
+/** @param {string} text */
+export function announceError(text) {
   const liveRegion = byId("failure", HTMLElement);
   liveRegion.textContent = "";
   setTimeout(() => (liveRegion.textContent = text)); // deferred so that repeats are announced

@@ -136,3 +136,47 @@ def test_a_draft_is_listed_and_colleagues_know_of_it(windows, staff, desk, mailb
     expect(page.locator("#drafts-open")).to_be_hidden()
     expect(desk.box).to_have_value("")
     expect(tom.page.locator("#colleague-drafts")).to_be_hidden()
+
+
+def test_a_slow_send_is_undone_or_its_refusal_stays(windows, staff, desk, mailbox, mail_servers):
+    page = desk.page
+    name = open_mail(desk, mailbox, mail_servers.account("kim"), "Stove")
+    slow = []
+
+    def delay(route):
+        slow.append(route)
+
+    page.route("**/api/drafts/*/send", delay)
+    desk.box.fill("It ships today.")
+    with page.expect_request("**/send"):
+        desk.box.press("Control+Enter")
+    with page.expect_response("**/undo"):
+        desk.box.press("Alt+r")
+    expect(desk.box).to_be_editable()
+    slow.pop().continue_()
+
+    with page.expect_request("**/send"):
+        desk.box.press("Control+Enter")
+    open_mail(desk, mailbox, mail_servers.account("lea"), "Lamp")
+    expect(page.locator(".toast", has_text="Sending to")).to_be_visible()
+    tom = staff.peer(windows, staff.hire("Tom"))
+    tom.request(f"/api/conversations/{name}/entries", {"msg": "Do not ship."})
+    windows.expected_error = re.compile(r"409.*/send")
+    page.unroute("**/api/drafts/*/send")  # lets the delayed request continue
+    failure = page.locator(".toast.lasting", has_text="was not sent")
+    failure.get_by_text("Open").click()
+    expect(page.locator("#unseen-line")).to_contain_text("has left a note")
+    expect(failure).to_have_count(0)
+
+
+def test_a_phone_shows_the_mail_of_a_listed_draft(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("ole"), "Boots")
+    desk.box.fill("They ship today.")
+    open_mail(desk, mailbox, mail_servers.account("pia"), "Laces")
+    page.set_viewport_size({"width": 390, "height": 740})
+    page.locator("#back").click()
+    page.locator("#drafts-open").click()
+    page.locator("#drafts .draft").click()
+    expect(desk.box).to_have_value("They ship today.")
+    expect(desk.log.get_by_text("Is it in stock?")).to_be_in_viewport()

@@ -20,7 +20,7 @@ import {
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
-import { undoLetter } from "./held.js";
+import { isLeaving, offerEarlyUndo, undoLetter } from "./held.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 
@@ -30,7 +30,7 @@ const field = byId("text", HTMLTextAreaElement);
 
 export function activateFrame() {
   renderers.unshift(updateEditor);
-  renderers.push(showLiveChats);
+  renderers.push(showLiveChats, offerEarlyUndo);
   field.addEventListener("paste", pasteTable);
   conversationOpened.subscribe(() => updateEditor()); // at once, or Enter would still send
   conversationClosed.subscribe(() => updateEditor());
@@ -84,7 +84,7 @@ export function showFrame(letter) {
   pane.dataset.letter = letter?.content.kind ?? "";
   byId("note-mode", HTMLElement).hidden = isSeparate();
   part("discard").hidden = !letter || (letter.status === "blank" && !isSeparate());
-  part("undo").hidden = letter?.status !== "sending";
+  part("undo").hidden = !letter || !isLeaving(letter);
   const progress = t(letter?.status === "undoing" ? "pending.cancelling" : "message.sending");
   setText(part("keys"), isBusy ? progress : getKeycaps("Control+Enter").join("+"));
   // A refused "Send" has its own line.

@@ -15,12 +15,15 @@ import { showResult } from "../actions/action-result.js";
 import { chat, noteForm, renderWithThread } from "../components.js";
 import { describeRecipients } from "../mail/headers.js";
 import { getOpenLetter, openLetter } from "./open-letter.js";
+import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 
 const TICK_MS = 1000;
 
 /** @type {Map<string, ReturnType<typeof showResult>>} by client id */
 const results = new Map();
+/** @type {typeof results} the same for letters whose Send has no response yet */
+const earlyResults = new Map();
 let timer = 0;
 
 /** Kept current by the list of scheduled messages. */
@@ -30,6 +33,34 @@ export const scheduled = {
   /** @type {ScheduledMessage[]} the letters that answer a customer's last message, and can be undone */
   heldAnswers: [],
 };
+
+/** @param {import("./state/content.js").LetterContent} content */
+export function nameRecipient({ kind, conversation, to }) {
+  return kind === "answer" && conversation ? names.get(conversation) : to;
+}
+
+/** From "Send" on, "Undo" means this letter, even if the agent moves on before the response. */
+export function offerEarlyUndo() {
+  const sending = letterStore.list().filter(isLeaving);
+  for (const [id, { dismiss }] of earlyResults) {
+    if (sending.some((letter) => letter.id === id)) continue;
+    dismiss();
+    earlyResults.delete(id);
+  }
+  for (const { id, content } of sending) {
+    const text = t("letter.sending", { name: nameRecipient(content) });
+    const result =
+      earlyResults.get(id) ??
+      showResult(content.conversation ?? "", text, () => undoLetter(id), "good", Infinity);
+    result.toast.classList.toggle("has-card", id === getOpenLetter()?.id);
+    earlyResults.set(id, result);
+  }
+}
+
+/** @param {import("./state/entry.js").Letter} letter */
+export function isLeaving({ id, status }) {
+  return status === "sending" || getSession(id).isPreparing;
+}
 
 /**
  * @param {ScheduledMessage[]} held earliest first
@@ -49,7 +80,7 @@ export function offerUndo(held) {
     result.toast.classList.toggle("has-card", receiver === chat.name);
     results.set(clientId, result);
   }
-  if (timer || !held.some(({ receiver }) => receiver === chat.name)) return;
+  if (timer || !held.some(({ receiver }) => chat.name === null || receiver === chat.name)) return;
   timer = setTimeout(() => {
     timer = 0;
     renderWithThread();
@@ -63,11 +94,10 @@ export function offerUndo(held) {
 export function makeHeldRow(message) {
   const date = new Date(message.dueAt);
   const decorate = (/** @type {HTMLElement} */ item) => {
-    const seconds = Math.ceil((date.getTime() - serverNow()) / 1000);
     const label =
       /** @type {HTMLElement | null} */ (item.querySelector(".countdown")) ??
       addCard(item, message);
-    const progress = seconds > 0 ? t("letter.leaves", { seconds }) : t("message.sending");
+    const progress = describeCountdown(message.dueAt);
     setText(label, isUndoing(message.clientId) ? t("pending.cancelling") : progress);
   };
   return {
@@ -108,6 +138,12 @@ function addCard(item, message) {
   return countdown;
 }
 
+/** @param {string} dueAt */
+export function describeCountdown(dueAt) {
+  const seconds = Math.ceil((Date.parse(dueAt) - serverNow()) / 1000);
+  return seconds > 0 ? t("letter.leaves", { seconds }) : t("message.sending");
+}
+
 /** @param {ScheduledMessage} message */
 export function describeLetter({ letter }) {
   return letter ? describeRecipients([letter.to], letter.cc, letter.bcc) : "";
@@ -146,6 +182,11 @@ export function listHeldLetters() {
 /** @param {string} id take a letter back, and open it unless the agent has moved on meanwhile */
 export async function undoLetter(id) {
   if (isUndoing(id)) return null;
+  if (getSession(id).isPreparing) {
+    getSession(id).isPreparing = false; // its Send still waits for uploads
+    openLetter(id);
+    return letterStore.get(id);
+  }
   const getInput = () => JSON.stringify([chat.name, chat.composer.text, noteForm.text]);
   const input = getInput();
   const row = scheduled.all.find(({ clientId }) => clientId === id);

@@ -1,21 +1,55 @@
 /** Tells the agent what became of a letter, also if its request was resumed after a reload. */
 
+import { Refused } from "../../client/rest.js";
 import { describeError } from "../../net/failures.js";
+import { button } from "../../shell/forms/parts.js";
+import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { showError, showToast } from "../../ui/toasts.js";
-import { chat } from "../components.js";
+import { announceError, showToast } from "../../ui/toasts.js";
+import { chat, renderers } from "../components.js";
+import { conversationErased } from "../state/signals.js";
+import { nameRecipient } from "./held.js";
+import { openLetter } from "./open-letter.js";
 import { showProblem } from "./parts.js";
 import { letterStore } from "./state/desk-store.js";
+import { isDraft } from "./state/store.js";
+
+/** @type {Map<string, {toast: HTMLElement, conversation?: string | null}>} by letter */
+const toasts = new Map();
+/** @type {Map<string, string>} the line that each unsent letter gets when it is opened */
+const problems = new Map();
 
 export function activateNotices() {
-  letterStore.onNotice(({ kind, id, error }) => {
-    if (kind === "copied") showToast(t("letter.copied"), "bad");
-    else if (kind === "too-late") showError(t("letter.too_late"));
-    else if (kind === "undo-failed") showError(describeError(error));
-    // For "unseen", the thread shows the row itself.
-    else if (kind === "refused" && error?.code !== "unseen")
-      showFailure(id, error?.code === "no_file" ? t("letter.files_expired") : describeError(error));
+  letterStore.onNotice(onNotice);
+  renderers.push(followUnsent);
+  conversationErased.subscribe((erased) => {
+    for (const [id, { conversation }] of toasts) if (conversation === erased) dismiss(id);
   });
+  document.addEventListener("keydown", ({ key, defaultPrevented }) => {
+    if (key !== "Escape" || defaultPrevented || document.querySelector("dialog[open]")) return;
+    for (const id of toasts.keys()) dismiss(id);
+  });
+}
+
+/** @param {import("./state/store.js").Notice} notice */
+function onNotice({ kind, id, newId, error, content }) {
+  if (kind === "copied") showToast(t("letter.copied"), "bad");
+  else if (kind === "undone") dismiss(id);
+  else if (kind === "too-late") showLasting(id, t("letter.too_late"), content);
+  else if (kind === "undo-failed")
+    showLasting(id, `${t("letter.undo_failed")} ${error ? describeError(error) : ""}`, content);
+  else if (kind === "stopped" && newId)
+    showFailure(isShown(id) ? id : newId, t("message.refused", { reason: t("letter.copied") }));
+  else if (kind === "stopped") showFailure(id, t("composer.send_anyway"));
+  else if (kind === "refused" && error?.code !== "unseen") showFailure(id, describeRefusal(error));
+  // In the open conversation, the thread shows the unseen row itself.
+  else if (kind === "refused" && !isShown(id)) reportUnsent(id, t("composer.send_anyway"));
+}
+
+/** @param {unknown} error */
+export function describeRefusal(error) {
+  if (error instanceof Refused && error.code === "no_file") return t("letter.files_expired");
+  return t("message.refused", { reason: describeError(error) });
 }
 
 /**
@@ -23,6 +57,55 @@ export function activateNotices() {
  * @param {string} text
  */
 export function showFailure(id, text) {
-  if (id === chat.composer.letter?.id) showProblem(text);
-  else showError(`${t("route.email")} · ${text}`);
+  if (isShown(id)) showProblem(text);
+  else reportUnsent(id, text, text);
+}
+
+/**
+ * @param {string} id a letter that is not on screen
+ * @param {string} text
+ * @param {string} [problem] for the editor, once the letter is open
+ */
+function reportUnsent(id, text, problem = "") {
+  problems.set(id, problem);
+  showLasting(id, text);
+}
+
+/**
+ * The agent is working on something else, so this toast stays until she reacts.
+ * @param {string} id
+ * @param {string} text
+ */
+function showLasting(id, text, content = letterStore.get(id)?.content) {
+  dismiss(id);
+  const line = content ? t("people.preview", { name: nameRecipient(content), text }) : text;
+  const buttons = [button(t("files.close"), () => dismiss(id), "quiet")];
+  if (problems.has(id)) buttons.unshift(button(t("others.open"), () => openLetter(id), "quiet"));
+  for (const one of buttons) one.tabIndex = -1; // toasts are hidden from screen readers
+  const toast = showToast(line, "bad", Infinity);
+  toast.classList.add("letter-failure");
+  toast.append(make("span", "", ...buttons));
+  toasts.set(id, { toast, conversation: content?.conversation });
+  announceError(line);
+}
+
+function followUnsent() {
+  for (const [id, problem] of problems) {
+    const isUnsent = isDraft(letterStore.get(id));
+    if (isUnsent && !isShown(id)) continue;
+    if (isUnsent) showProblem(problem);
+    problems.delete(id);
+    dismiss(id);
+  }
+}
+
+/** @param {string} id */
+function dismiss(id) {
+  toasts.get(id)?.toast.remove();
+  toasts.delete(id);
+}
+
+/** @param {string} id a phone may show the lists instead of the open letter */
+function isShown(id) {
+  return id === chat.composer.letter?.id && byId("chat", HTMLElement).clientHeight > 0;
 }

@@ -87,13 +87,16 @@ export function forwardMail({ seq, id, foldedSeqs = [] }) {
 export function openLetter(id) {
   const content = letterStore.get(id)?.content;
   if (!content) return;
+  // On a phone, writing would hide an e-mail that the agent has not seen on this device.
+  const isThreadShown =
+    content.conversation === chat.name && byId("chat", HTMLElement).clientHeight > 0;
   if (content.kind === "new" || content.conversation === null) closeConversation();
   else if (content.conversation !== chat.name) navigation.goTo(content.conversation);
   noteForm.mode.show(false);
   chat.composer.setVisible(true);
   panes.showChat();
   updateEditor(id);
-  expand(getOpenLetter() !== null);
+  expand(getOpenLetter() !== null && (isThreadShown || content.kind !== "answer"));
   byId(content.to || content.kind === "answer" ? "text" : "letter-to", HTMLElement).focus();
   render();
 }

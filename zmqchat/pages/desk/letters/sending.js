@@ -6,11 +6,11 @@
 
 import { hasFormatting } from "../../chat/formatting/parse.js";
 import { toWellFormed } from "../../client/protocol.js";
-import { describeError } from "../../net/failures.js";
 import { addMarks } from "../../shell/replies/reply-text.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { actionPause, chat, delivery, ownMessages } from "../components.js";
+import { forgetResult } from "../actions/action-result.js";
+import { actionPause, chat, delivery, ownMessages, render } from "../components.js";
 import { listMailboxes } from "../mail/mail-menu.js";
 import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
 import { confirmSeen } from "../seen/seen.js";
@@ -18,7 +18,7 @@ import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
 import { expand, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
 import { finishUploads } from "./files.js";
 import { revealQuote } from "./foot.js";
-import { showFailure } from "./notices.js";
+import { describeRefusal, showFailure } from "./notices.js";
 import { commitAddresses, showProblem } from "./parts.js";
 import { getSession } from "./sessions.js";
 import { isSame } from "./state/content.js";
@@ -29,6 +29,8 @@ const POLL_MS = 50;
 
 /** @type {Set<string>} the letters whose "Send" waits for the conversation to load */
 const waiting = new Set();
+/** @type {WeakMap<object, symbol>} the last "Send" that waited for uploads, by session */
+const lastAttempts = new WeakMap();
 
 /**
  * Return null if it was not sent; the agent sees why.
@@ -52,19 +54,21 @@ export async function checkLetter() {
   const sawSubject =
     byId("letter-subject", HTMLElement).offsetParent !== null && !areDefaultsLoading();
   const isLoading = () => getOpenLetter()?.id === id && kind === "answer" && isMailLoading();
+  if (isLoading()) forgetResult(null); // meanwhile, "Undo" must not reverse the action before
   waiting.add(id);
   for (let ms = 0; ms < LOAD_WAIT_MS && isLoading(); ms += POLL_MS)
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   waiting.delete(id);
   const current = getOpenLetter();
-  if (current?.id !== id || current.content.msg !== msg || actionPause.blocksSending || isLoading())
-    showFailure(id, t("route.check"));
+  if (current?.id !== id || current.content.msg !== msg || isLoading())
+    showFailure(id, t("route.loading"));
+  else if (actionPause.blocksSending) showProblem(t("route.check"));
   else if (kind !== "answer" && !to) showProblem(t("new_mail.bad_address"), "to");
   else if (kind === "new" && !subject.trim()) showProblem(t("letter.no_subject"), "subject");
   else if (kind === "new" && listMailboxes().length === 0) showProblem(t("new_mail.no_mailbox"));
   else if (kind === "forward" && !getDefaults(current.content)) showProblem(t("letter.not_loaded"));
   else if (kind === "answer" && hasNewReader(current.content) && revealWords(sawSubject))
-    showProblem(t("route.check"));
+    showProblem(t("letter.new_reader"));
   else return true;
   return false;
 }
@@ -95,7 +99,7 @@ export async function submitLetter(options, onSending) {
   const letter = getOpenLetter();
   if (!letter || !isEditable(letter)) return null;
   const { id, content } = letter;
-  showProblem(content.to ? "" : t("route.check"));
+  showProblem(content.to ? "" : t("route.loading"));
   if (!content.to) return null;
   const isAnswer = content.kind === "answer";
   const seen = isAnswer ? confirmSeen() : undefined;
@@ -119,15 +123,19 @@ export async function submitLetter(options, onSending) {
 async function waitForFiles(id, content) {
   const session = getSession(id);
   const count = content.files.length + session.uploads.length;
+  const attempt = Symbol();
+  lastAttempts.set(session, attempt);
   session.isPreparing = true;
   updateEditor();
   const error = await finishUploads(session);
+  if (!session.isPreparing || lastAttempts.get(session) !== attempt) return false; // undone
   session.isPreparing = false;
   const current = letterStore.get(id)?.content;
   if (current?.files.length === count && isSame({ ...current, files: content.files }, content))
     return true;
   updateEditor();
-  showFailure(session.id, error ? describeError(error) : t("route.check"));
+  render();
+  showFailure(session.id, error ? describeRefusal(error) : t("composer.send_anyway"));
   return false;
 }
 

@@ -24,6 +24,7 @@ import { t } from "../../ui/i18n.js";
 import { kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { getChannelHint, getCustomerChannel, usesMail } from "../conversation/channels.js";
 import { describeFailure } from "../conversation/delivery-failures.js";
+import { letterStore } from "../letters/state/desk-store.js";
 import { isWoken } from "../state/queue.js";
 import { UNCONFIRMED } from "../state/roster.js";
 import { describeColleagueDrafts } from "./colleague-drafts.js";
@@ -155,7 +156,7 @@ export class RowRenderer {
 
   /** @param {string} name */
   #getTag(name) {
-    if (this.#hasDraft(name)) return t("people.draft");
+    if (this.#hasDraft(name)) return t(letterStore.findAnswer(name)?.error ? "pending.returned" : "people.draft");
     return this.#sources.roster.summary(name).case?.status === "done" ? t("people.done") : "";
   }
 

@@ -215,7 +215,7 @@ const YOU = [
     when: () => away,
     isCommon: true,
   },
-  { text: "shortcuts.undo", icon: "undo", keys: "Alt+R", button: "case-undo" },
+  { text: "shortcuts.undo", icon: "undo", keys: "Alt+R", button: "case-undo", when: () => !findUndo().closest("[hidden]"), run: () => findUndo().click() },
   theme("dark", "settings.theme_dark"),
   theme("light", "settings.theme_light"),
   theme("system", "settings.theme_system"),
@@ -378,4 +378,10 @@ function listLabelChanges() {
       run: () => showFailure(changeLabel(conversation, change, label)),
     });
   });
+}
+
+/** While the open letter is on its way, a late result of an earlier action must not get the key. */
+function findUndo() {
+  const isSending = byId("composer", HTMLElement).classList.contains("is-sending");
+  return byId(isSending ? "letter-undo" : "case-undo", HTMLElement);
 }

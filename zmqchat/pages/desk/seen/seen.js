@@ -7,13 +7,12 @@
  */
 
 import { locateFirstLine } from "../../chat/first-line.js";
-import { desk, names } from "../../chat/session.js";
+import { desk } from "../../chat/session.js";
 import { staffName } from "../../shell/staff-name.js";
 import { tabStorage } from "../../ui/browser/storage.js";
 import { isPageVisible } from "../../ui/browser/visibility.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { showResult } from "../actions/action-result.js";
 import {
   account,
   actionPause,
@@ -200,10 +199,7 @@ function onRefused(id, reason) {
     entries.open(conversation);
     colleagueAnswers.refresh();
     update();
-    if (isAnswerShown()) return;
   }
-  const parts = { name: names.get(conversation), text: t("composer.send_anyway") };
-  showResult(conversation, t("people.preview", parts), null, "bad");
 }
 
 /**

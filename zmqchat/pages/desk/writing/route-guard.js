@@ -23,6 +23,7 @@ const notice = byId("route-changed", HTMLElement);
 const draftRoutes = new Map();
 /** @type {string | null} the conversation whose draft was blocked */
 let blocked = null;
+let wasLoading = false; // when it was blocked
 /** @type {{name: string | null, copies: string[], chosen: string[], parts: ReturnType<typeof listParts>} | null} what the agent knows */
 let seen = null;
 
@@ -41,7 +42,7 @@ export function watchRoute() {
   // The line above the field already shows an obstacle; only screen readers need it again.
   notice.classList.toggle("unseen", getObstacle(delivery.getChannel(name)) !== null);
   if (usesMessenger(name)) setText(notice, blocked === null ? "" : describeLimit());
-  else setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t("route.check"));
+  else setText(notice, hasChanged() ? t("route.changed") : blocked === null ? "" : t(wasLoading ? "route.loading" : "route.check"));
 }
 
 /**
@@ -82,6 +83,7 @@ export function maySendOnRoute() {
   if (usesMessenger(chat.name)) return fitsChannel(); // its recipient never changes
   const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel();
   if (seen) seen.parts = listParts();
+  wasLoading = isUnknown && delivery.getChannel(chat.name) === null;
   if (!isUnknown && !hasChanged()) return fitsChannel();
   blocked = chat.name;
   if (hasChanged() && chat.composer.hasContent) acceptRoute(blocked);

@@ -22,7 +22,7 @@ import { plainText } from "../../chat/formatting/parse.js";
 import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
-import { describeLetter, isUndoing, listHeldLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
+import { describeCountdown, describeLetter, isUndoing, listHeldLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
@@ -285,7 +285,8 @@ function updateRow(row, message) {
   const { clientId, dueAt, letter } = message;
   const route = (!letter?.bcc.length && describeScheduledRoute(clientId)) || describeLetter(message);
   const [time, deliver, cancel] = /** @type {HTMLElement[]} */ ([...row.querySelectorAll("strong, button")]);
-  const due = dueAt ? dueText(dueAt) : t("schedule.held");
+  const describeDue = isHeld(message) ? describeCountdown : dueText;
+  const due = dueAt ? describeDue(dueAt) : t("schedule.held");
   setText(time, joinParts(isUndoing(clientId) ? t("pending.cancelling") : due, route));
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));

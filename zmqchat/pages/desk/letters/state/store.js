@@ -12,10 +12,12 @@
  * @typedef {{record?: LetterRecord, error?: Refused}} Outcome empty if the change was replaced
  *
  * @typedef {object} Notice
- * @property {"copied" | "moved" | "refused" | "undone" | "too-late" | "undo-failed"} kind
+ * @property {"copied" | "moved" | "refused" | "stopped" | "undone" | "too-late" | "undo-failed"} kind
+ *   "stopped": a change from elsewhere has kept a Send from acting
  * @property {string} id
  * @property {string} [newId] where the content is now
  * @property {Refused} [error]
+ * @property {LetterContent} [content] of a letter that may be gone
  */
 
 import { Resource } from "../../../net/resource.js";
@@ -366,17 +368,20 @@ export class LetterStore {
    * @param {LetterRecord} record
    */
   #onRecord(change, record) {
-    const { id, act } = change;
+    const { id, act, content } = change;
     const entry = this.#entries.findShowing(change);
     const isStale = !entry || entry.isStale;
     if (record.state === "cancelled") this.#copy(change, "moved");
     else if (wouldBeLost(change, record)) this.#copy(change, "copied");
+    else if (entry && act === "send" && record.state === "draft")
+      this.#notify({ kind: "stopped", id });
     this.#pending.remove(change);
     if (entry) this.#entries.settle(id, record);
     if (entry && act === "undo") {
       if (record.state === "draft") this.#notify({ kind: "undone", id });
       if (record.state === "cancelled") this.#notify({ kind: "undone", id: getSpareId(change) });
-      if (record.state === "sent") this.#notify({ kind: "too-late", id });
+      if (record.state === "sent") this.#notify({ kind: "too-late", id, content });
+      if (record.state === "held") this.#notify({ kind: "undo-failed", id, content });
     }
     if (isStale) this.resource.refresh();
     this.#waiters.get(change.version)?.resolve({ record });
@@ -400,7 +405,7 @@ export class LetterStore {
     } else if (!isOnlyCopy) {
       this.#drop(change);
       this.resource.refresh();
-      if (act === "undo") this.#notify({ kind, id, error });
+      if (act === "undo") this.#notify({ kind, id, error, content: change.content });
     } else if (error.code === "client_id_reused") {
       this.#copy(change, "copied");
       this.#drop(change);
@@ -429,8 +434,10 @@ export class LetterStore {
       copy.defaults = entry?.defaults ?? copy.defaults;
       this.#write(copy, { act: "save" });
     }
+    if (!this.#entries.has(newId)) return;
     // An editor that shows another version of the letter must stay with it.
-    if (this.#entries.has(newId)) this.#notify({ kind, id: entry ? change.id : newId, newId });
+    const id = entry ? change.id : newId;
+    this.#notify({ kind: change.act === "send" ? "stopped" : kind, id, newId });
   }
 
   /** @param {Change} change */
