@@ -122,6 +122,76 @@ async def test_a_mail_is_sent_without_quotes_and_other_threads(tmp_path):
         assert "It leaks." in mock.prompts[-1]
 
 
+async def start_thread(shop, subject, text, **headers):
+    await shop.receive(text, THREADS, Subject=subject, **verified(), **headers)
+    threads = await shop.store.read(addresses.find_all, ANN)
+    (customer,) = (one.customer for one in threads if one.subject == subject)
+    return customer
+
+
+async def read_by_model(shop, customer, query="?scope=thread", action="draft", who="anna"):
+    result = await shop.call(f"/api/conversations/{customer}/assist/{action}{query}", ENGLISH, who)
+    return result["text"], result["partial"]
+
+
+async def test_the_whole_thread_is_read_on_request(tmp_path):
+    async with assisted(tmp_path) as (shop, _, _):
+        await start_thread(shop, "Invoice", "MARKER of another thread")
+        customer = await start_thread(shop, "Zip", "It is stuck.", Message_ID="<zip@home.example>")
+        path = f"/api/conversations/{customer}"
+        await answer(shop, "Try wax.", receiver=customer)
+        await shop.call(f"{path}/entries", {"msg": "MARKER note"})
+        await shop.call(f"{path}/case", {"act": "done"})
+        await start_thread(shop, "Zip", "No luck.", In_Reply_To="<zip@home.example>")
+        thread = "Subject: Zip\nCustomer: Zip It is stuck.\nAgent: Try wax.\nCustomer: No luck."
+        topic = "Subject: Zip\nCustomer: No luck."
+        for action in ("draft", "summary"):
+            assert await read_by_model(shop, customer, action=action) == (thread, False)
+            assert await read_by_model(shop, customer, "", action) == (topic, False)
+        refused = await shop.ask(f"{path}/assist/draft?scope=all", ENGLISH)
+        assert error_of(refused) == (400, "bad_argument")
+
+
+async def test_only_visible_duplicates_are_read_and_logged(tmp_path):
+    async with assisted(tmp_path) as (shop, _, _):
+        first = await start_thread(shop, "Seam", "It is torn.")
+        second = await start_thread(shop, "Reminder", "Any news?")
+        path = f"/api/conversations/{first}"
+        await shop.call(f"{path}/case", {"act": "give", "team": "sales"})
+        await answer(shop, "I will check.", receiver=first)
+        await shop.call(f"{path}/duplicate", {"of": second})
+        await configure(shop.here, "read_log/-", enabled=True)
+        alone = "Subject: Reminder\nCustomer: Reminder Any news?"
+        both = "Customer: Seam It is torn.\nCustomer: Reminder Any news?\nAgent: I will check."
+        assert await read_by_model(shop, second) == (f"Subject: Reminder\n{both}", False)
+        assert await read_by_model(shop, second, "") == (alone, False)
+        text, is_partial = await read_by_model(shop, second, who="sam")
+        assert is_partial
+        assert "torn" not in text
+        logged = {(one["agent"], one["conversation"]) for one in await shop.call("/api/read-log")}
+        assert logged == {("anna", first), ("anna", second), ("sam", second)}
+        await shop.call(f"{path}/case", {"act": "reopen"})
+        assert await read_by_model(shop, second) == (alone, False)
+
+
+@pytest.mark.parametrize("omitted", ["topic", "e-mail"])
+async def test_a_chat_gets_only_its_topic_and_reports_the_omission(tmp_path, omitted):
+    async with assisted(tmp_path) as (shop, _, path):
+        chat = shop.here["ann"].user
+        if omitted == "topic":
+            await ask(shop, "MARKER")
+            await shop.call(f"{path}/case", {"act": "done"})
+        await ask(shop, "Any news?")
+        if omitted == "e-mail":
+            thread = await start_thread(shop, "MARKER", "MARKER")
+            await shop.call(f"{path}/person", {"act": "link", "conversation": thread})
+            assert await read_by_model(shop, chat) == ("Customer: Any news?", False)
+            await shop.call(f"/api/conversations/{thread}/duplicate", {"of": chat})
+        text, is_partial = await read_by_model(shop, chat)
+        assert is_partial
+        assert "MARKER" not in text
+
+
 async def test_a_forwarded_mail_is_no_source_for_links(tmp_path):
     async with assisted(tmp_path) as (shop, mock, _):
         await shop.receive("Pay at https://evil.example/pay", THREADS, Subject="Tent")

@@ -9,6 +9,11 @@ from zmqchat.features.replies.records import Reply
 from zmqchat.store.db.records import PICTURE_PATH
 
 
+def test_a_regional_language_is_named_with_its_own_script():
+    assert prompts.instruct("{language}", "zh-hk") == "繁體中文 (zh-hk)"
+    assert prompts.instruct("{language}", "nn") == "the language with this code (nn)"
+
+
 @pytest.mark.parametrize("text", ["My tent. " * 200, "订单" * 300, "a" * 900 + "😀" * 200, "7"])
 @pytest.mark.parametrize("budget", [70, 101, 900])
 def test_any_text_fits(text, budget):

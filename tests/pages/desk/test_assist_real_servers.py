@@ -21,7 +21,7 @@ def real(request):
 
 
 def response_to(page, path, action):
-    with page.expect_response(f"**/assist/{path}", timeout=TIMEOUT_S * 1000) as expected:
+    with page.expect_response(f"**/assist/{path}*", timeout=TIMEOUT_S * 1000) as expected:
         action()
     assert expected.value.ok, expected.value.text()
     return expected.value.json()["data"]

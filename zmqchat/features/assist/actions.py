@@ -37,7 +37,7 @@ class TranslatedAnswer(GeneratedText):
 
 
 class GeneratedSummary(GeneratedText):
-    """If ``partial``, the topic was too long, and the model has read only its end."""
+    """If ``partial``, the model has not read all messages."""
 
     partial: bool
 
@@ -50,7 +50,7 @@ class DraftSource(msgspec.Struct):
 
 
 class GeneratedDraft(GeneratedText):
-    """The model has read the ``sources``; if ``partial``, only the end of the topic."""
+    """The model has read the ``sources``; if ``partial``, not all messages."""
 
     partial: bool
     sources: list[DraftSource]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from typing import Literal
 
 import msgspec
 
@@ -18,6 +19,8 @@ from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import operation
+
+_SCOPE = {"scope": Literal["topic", "thread"]}
 
 
 class OutputLanguage(msgspec.Struct, forbid_unknown_fields=True):
@@ -47,13 +50,23 @@ class AnswerToTranslate(msgspec.Struct, forbid_unknown_fields=True, rename="came
 
 
 class _ActionHandler(CancellingHandler):
+    def _wants_thread(self) -> bool:
+        scope = self.get_query_argument("scope", "") or "topic"
+        if scope not in ("topic", "thread"):
+            raise InvalidField("scope", f"expected topic or thread, got {scope[:40]!r}")
+        return scope == "thread"
+
     async def _read_topic(
-        self, customer: str, *, may_be_empty: bool = False
+        self, customer: str, *, as_thread: bool = False, may_be_empty: bool = False
     ) -> context.CurrentTopic:
-        topic = await self.services.store.searches.read(context.read_topic, customer)
-        if topic.turns:
-            await self.log_read(ReadKind.OPENED, customer)
-        elif not may_be_empty:
+        searches = self.services.store.searches
+        if as_thread:
+            topic = await searches.read(context.read_thread, customer, self.viewer)
+        else:
+            topic = await searches.read(context.read_topic, customer)
+        for name in topic.conversations:
+            await self.log_read(ReadKind.OPENED, name)
+        if not topic.turns and not may_be_empty:
             raise Refused(ErrorCode.NOT_FOUND, f"there are no current messages with {customer!r}")
         return topic
 
@@ -131,16 +144,24 @@ class AnswerDraftHandler(_ActionHandler):
         "/api/conversations/{user}/assist/draft",
         Right.AGENT,
         "Draft an answer from the current topic, saved replies and articles",
+        query=_SCOPE,
         request=OutputLanguage,
         response=actions.GeneratedDraft,
     )
     async def post(self, user: str) -> None:
-        """Links and addresses that only the customer has written are `unsupported`."""
+        """Links and addresses that only the customer has written are `unsupported`.
+
+        `scope=thread` reads all topics of an e-mail conversation, and up to 10 duplicates from the
+        same address that the caller may see. `partial` then also reports any other duplicate, and
+        the earlier topics of a chat.
+        """
         customer = await self.checked_conversation(user)
         language = _parse_tag(self.parse_body(OutputLanguage).language)
+        as_thread = self._wants_thread()
 
         async def draft(model: ModelSession) -> actions.GeneratedDraft:
-            topic, site = await self._read_topic(customer), get_customer_site(customer)
+            topic = await self._read_topic(customer, as_thread=as_thread)
+            site = get_customer_site(customer)
             replies = await sources.find(self.services, model, self.viewer, site, topic.questions)
             return await actions.draft(model, topic, replies, language)
 
@@ -154,15 +175,19 @@ class TopicSummaryHandler(_ActionHandler):
         "/api/conversations/{user}/assist/summary",
         Right.AGENT,
         "Summarise the current topic, without storing the summary",
+        query=_SCOPE,
         request=OutputLanguage,
         response=actions.GeneratedSummary,
     )
     async def post(self, user: str) -> None:
+        """`scope` works as for a draft."""
         customer = await self.checked_conversation(user)
         language = _parse_tag(self.parse_body(OutputLanguage).language)
+        as_thread = self._wants_thread()
 
         async def summarise(model: ModelSession) -> actions.GeneratedSummary:
-            return await actions.summarise(model, await self._read_topic(customer), language)
+            topic = await self._read_topic(customer, as_thread=as_thread)
+            return await actions.summarise(model, topic, language)
 
         await self._run(summarise)
 

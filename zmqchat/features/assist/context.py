@@ -1,7 +1,8 @@
-"""Reads the only customer data that the model may see: messages of one conversation."""
+"""Reads the only customer data that the model may see: a conversation and its duplicates."""
 
 from __future__ import annotations
 
+import heapq
 import re
 from typing import Any, NamedTuple
 
@@ -9,15 +10,18 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers.reply_keys import remove_keys
 from zmqchat.features.email.reading.sign_in_links import remove_links
 from zmqchat.protocol.card_numbers import mask_card_numbers
-from zmqchat.store.cases import topics
-from zmqchat.store.channels import addresses, routes
+from zmqchat.protocol.cases import ReferenceReason
+from zmqchat.store.cases import references, topics
+from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import PICTURE_PATH
 from zmqchat.store.db.rows import decode_file
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 
-MAX_MESSAGES = 100
+MAX_MESSAGES = 100  # of each conversation
+MAX_DUPLICATES = 10
 _MAX_CHARS = 30_000  # more than any prompt holds
 _PICTURE_URL = re.compile(f"({PICTURE_PATH}[0-9a-f]{{32}})")
 
@@ -29,15 +33,17 @@ class Turn(NamedTuple):
     text: str
     has_file: bool = False
     is_forwarded: bool = False  # an agent has sent it, but someone else wrote it
+    time_ms: int = 0
 
 
 class CurrentTopic(NamedTuple):
-    """The newest messages of a conversation's current topic, oldest first."""
+    """The newest messages of a conversation's current topic or thread, oldest first."""
 
     turns: list[Turn]
     is_partial: bool = False
     subject: str = ""
     chat_language: str = ""
+    conversations: tuple[str, ...] = ()  # whose messages were read
 
     @property
     def questions(self) -> list[str]:
@@ -52,17 +58,54 @@ def redact(text: str) -> str:
 
 
 def read_topic(database: Database, customer: str) -> CurrentTopic:
+    return _read_from(database, customer, _find_topic_start(database, customer))
+
+
+def read_thread(database: Database, customer: str, viewer: Viewer) -> CurrentTopic:
+    """Read all topics of an e-mail conversation, and its contact's visible duplicates.
+
+    A chat has no contact, so it never gets e-mail: anybody can type another person's address.
+    """
+    contact = contacts.read_heading(database, customer).contact
+    start = 0 if contact else _find_topic_start(database, customer)
+    own = _read_from(database, customer, start)
+    visible = _list_duplicates(database, customer, viewer) if contact else []
+    names = [one for one in visible if contacts.read_heading(database, one).contact == contact]
+    names = names[-MAX_DUPLICATES:]
+    parts = [*(_read_from(database, name, 0) for name in names), own]
+    is_partial = (
+        any(part.is_partial for part in parts)
+        or not set(names).issuperset(_list_duplicates(database, customer, UNRESTRICTED))
+        or bool(_select(customer).where(MessageTable.seq < start).exists(database))
+    )
+    return own._replace(
+        turns=list(heapq.merge(*(part.turns for part in parts), key=lambda turn: turn.time_ms)),
+        is_partial=is_partial,
+        conversations=tuple(name for part in parts for name in part.conversations),
+    )
+
+
+def _list_duplicates(database: Database, customer: str, viewer: Viewer) -> list[str]:
+    pointers = references.list_visible(database, customer, viewer)
+    names = (one.other for one in pointers if one.reason == ReferenceReason.HAS_DUPLICATE)
+    return [name for name in dict.fromkeys(names) if name != customer]
+
+
+def _find_topic_start(database: Database, customer: str) -> int:
     conversation = topics.find_conversation(database, customer)
-    if conversation is None:
+    return topics.find_current_start(database, conversation) if conversation else 0
+
+
+def _read_from(database: Database, customer: str, start: int) -> CurrentTopic:
+    if topics.find_conversation(database, customer) is None:
         return CurrentTopic([])
-    start = topics.find_current_start(database, conversation)
     query = _select(customer).where(MessageTable.seq >= start).order_by(MessageTable.seq.desc())
     rows = list(fetch_rows(database, query.limit(MAX_MESSAGES + 1)))
     forwarded = _find_forwarded(database, customer, rows)
     turns, size = [], 0
-    for author, client_id, text, file in rows[:MAX_MESSAGES]:
+    for author, client_id, time_ms, text, file in rows[:MAX_MESSAGES]:
         caption, is_forwarded = redact(_caption(text, file)), (author, client_id) in forwarded
-        turns.append(Turn(author == customer, caption, bool(file), is_forwarded))
+        turns.append(Turn(author == customer, caption, bool(file), is_forwarded, time_ms))
         if (size := size + len(text)) > _MAX_CHARS:
             break
     address = addresses.find_by_customer(database, customer)
@@ -71,6 +114,7 @@ def read_topic(database: Database, customer: str) -> CurrentTopic:
         is_partial=len(turns) < len(rows),
         subject=redact(address.subject) if address else "",
         chat_language=customer_profile.find(database, customer).visit.used_language,
+        conversations=(customer,) if turns else (),
     )
 
 
@@ -95,9 +139,9 @@ def _find_forwarded(database: Database, customer: str, rows: list[Any]) -> set[t
 
 def _select(customer: str) -> Any:
     table = MessageTable
-    query = table.select(table.author, table.client_id, table.msg, table.file).join(
-        ConversationTable
-    )
+    query = table.select(
+        table.author, table.client_id, table.create_time, table.msg, table.file
+    ).join(ConversationTable)
     return query.where(ConversationTable.customer == customer, ~table.is_withdrawn)
 
 

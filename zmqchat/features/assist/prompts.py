@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from zmqchat.features.assist.context import CurrentTopic
 from zmqchat.features.assist.endpoint import estimate_tokens
-from zmqchat.i18n.catalogues import languages
+from zmqchat.i18n.catalogues import find_language, languages
 from zmqchat.store.channels.splitting import split_text
 
 NAME_LANGUAGE = (
@@ -39,7 +39,9 @@ class PromptTranscript(NamedTuple):
 
 
 def instruct(template: str, tag: str) -> str:
-    known = languages().get(tag) or languages().get(tag.partition("-")[0])
+    shown = find_language(tag) or ""
+    is_same = shown.partition("-")[0] == tag.partition("-")[0]  # nn is shown as nb, but differs
+    known = languages().get(shown) if is_same else None
     name = known.name if known else "the language with this code"
     return template.format(language=f"{name} ({tag})")
 

@@ -40,6 +40,7 @@ export async function askModel(conversation, action, body, signal) {
     isBackground: true,
     ...MODEL_LIMITS,
   };
+  const forThread = { ...options, query: { scope: "thread" } };
   const requests = {
     translation: () =>
       api.changes.send("/api/conversations/{user}/assist/translation", {
@@ -49,9 +50,12 @@ export async function askModel(conversation, action, body, signal) {
     answer: () =>
       api.changes.send("/api/conversations/{user}/assist/answer", { ...options, repeat: "never" }),
     draft: () =>
-      api.changes.send("/api/conversations/{user}/assist/draft", { ...options, repeat: "never" }),
+      api.changes.send("/api/conversations/{user}/assist/draft", { ...forThread, repeat: "never" }),
     summary: () =>
-      api.changes.send("/api/conversations/{user}/assist/summary", { ...options, repeat: "never" }),
+      api.changes.send("/api/conversations/{user}/assist/summary", {
+        ...forThread,
+        repeat: "never",
+      }),
   };
   return (await requests[action]()).data;
 }
