@@ -52,11 +52,37 @@ def test_exact_host_and_longer_rule_win():
         ("zh-tw", "zh-Hant-TW", True),
         ("zh-hans", "zh-TW", False),
         ("zh-hk", "zh-TW", False),
+        ("zh-tw", "zh-HK", True),
+        ("zh-tw", "zh-Hant-MO", True),
+        ("zh-tw", "zh-Hans-HK", False),
+        ("zh-tw", "zh", False),
         ("pt-br", "pt", False),
     ],
 )
 def test_language_rule(rule, language, matches):
     assert bool(select(Route(language=language), team={"languages": [rule]})) == matches
+
+
+@pytest.mark.parametrize(
+    ("language", "order"),
+    [
+        ("zh-HK", ["zh-hk", "zh-hant", "zh-tw", "zh"]),
+        ("zh-Hant", ["zh-hk", "zh-hant", "zh-tw", "zh"]),
+        ("zh-Hant-HK", ["zh-hant", "zh-hk", "zh-tw", "zh"]),
+    ],
+)
+def test_the_shown_language_ranks_just_above_the_bare_one(language, order):
+    route = Route(language=language, browser_language="zh-HK")
+    for index, best in enumerate(order):
+        assert select(route, **{tag: {"languages": [tag]} for tag in order[index:]}) == best
+
+
+def test_the_fallback_of_an_untranslated_language_counts_last():
+    route = Route(site="shop", language="sw", browser_language="sw", shown_language="en")
+    english = {"languages": ["en"]}
+    assert select(route, english=english) == "english"
+    assert select(route, english=english, swahili={"languages": ["sw"]}) == "swahili"
+    assert select(route, english=english, shop={"sites": ["shop"]}) == "shop"
 
 
 def test_browser_language_counts_if_no_team_has_that_of_the_chat():

@@ -90,17 +90,20 @@ def with_browser_region(language: str, browser_language: str) -> str:
 def match_language(rules: Iterable[str], language: str) -> int | None:
     """Return the rank of the best match; a greater value is better.
 
-    A rule with a region is for that region only, even if another shares its language file.
-    A language without a region has that of its file: zh-Hant is shown as zh-TW.
+    A rule with a region is for that region, and for chats that are shown in its language file:
+    zh-TW covers zh-HK, but not the reverse. A language without a region has that of its file.
     """
-    matching = matching_tags(language)
+    shown = find_language(language) or ""
     regions = set(_REGION.findall(normalize_tag(language)))
     if _SCRIPT_ONLY.fullmatch(normalize_tag(language)):
-        regions.update(_REGION.findall(find_language(language) or ""))
+        regions.update(_REGION.findall(shown))
+    matching = [tag for tag in matching_tags(language) if regions.issuperset(_REGION.findall(tag))]
+    if shown and shown not in matching:
+        matching.insert(-1, shown)  # it is closer only than the bare language
     ranks = (
         len(matching) - matching.index(rule)
         for rule in map(normalize_tag, rules)
-        if rule in matching and regions.issuperset(_REGION.findall(rule))
+        if rule in matching
     )
     return max(ranks, default=None)
 

@@ -153,6 +153,8 @@ class Route(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaults
     team: Annotated[str, msgspec.Meta(max_length=64)] = ""  # id of the team the customer chose
     # Used if no team matches by ``language``.
     browser_language: Annotated[str, msgspec.Meta(max_length=64)] = ""
+    # Used if no team matches at all. It differs if the chat is not translated into ``language``.
+    shown_language: Annotated[str, msgspec.Meta(max_length=64)] = ""
 
 
 class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):

@@ -22,4 +22,5 @@ def test_only_the_url_parts_that_rules_name_are_sent(windows, own_shop):
     route = traffic.sent(Key.MESSAGE)[0]["route"]
     assert route["page"] == f"{address}?page=billing#%2Fcaf%C3%A9"
     assert (route["language"], route["browserLanguage"][:2]) == ("de", "en")
+    assert route["shownLanguage"] == "de"
     assert admin.request("/api/conversations")[0]["case"]["team"] == "billing"

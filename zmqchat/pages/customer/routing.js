@@ -18,7 +18,7 @@ import { Resource } from "../net/resource.js";
 import { byId, make, metaContent, setText } from "../ui/dom.js";
 import { LANGUAGE_KEY, preferredTags } from "../ui/language-choice.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
-import { watchLanguage } from "../ui/i18n.js";
+import { currentLanguage, watchLanguage } from "../ui/i18n.js";
 import { siteText } from "./site-settings.js";
 import { describeVisit, hostPage } from "./visit.js";
 
@@ -80,6 +80,7 @@ export class Routing {
       page: address,
       language: chatLanguage ?? language,
       browserLanguage: browserStorage.get(LANGUAGE_KEY) ? undefined : language, // a choice holds
+      shownLanguage: currentLanguage(),
       team: this.#selectedTeam,
     };
     return { ...event, data: { ...event.data, route } };

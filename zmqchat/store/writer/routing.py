@@ -34,6 +34,8 @@ class Router:
         matches = self._find_matches(site, route.page, language)
         if route.browser_language and not any(self._teams[team].languages for team in matches):
             matches = self._find_matches(site, route.page, route.browser_language)
+        if route.shown_language and not matches:
+            matches = self._find_matches(site, route.page, route.shown_language)
         best = max(matches, key=lambda team: matches[team], default=self._routing.default_team)
         return best if best in self._teams else None
 
