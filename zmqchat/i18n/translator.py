@@ -85,6 +85,10 @@ class Translator:
         is_soon = day - today < datetime.timedelta(weeks=1)
         return format_date(day, "EEEE" if is_soon else "long", _locale(self.language))
 
+    def format_weekday(self, weekday: int) -> str:
+        """Return the name of a weekday, with 0 for Monday."""
+        return str(_locale(self.language).days["format"]["wide"][weekday])
+
 
 class ChatTranslator(Translator):
     """Returns the chat's texts, for customers on other channels."""

@@ -70,8 +70,15 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
         page.get_by_role("link", name="Export CSV").click()
     with download.value.path().open(encoding="utf-16", newline="") as file:
         rows = list(csv.DictReader(file, delimiter="\t"))
-    agents = [one for one in rows if (one["by"], one["name"]) == ("agent", "Petra")]
-    assert {"answers": "1", "good": "1", "bad": "0"}.items() <= agents[0].items()
+    agents = [one for one in rows if (one["Group by"], one["Name"]) == ("Agent", "Petra")]
+    assert [agents[0][name] for name in ("All answers", "Good ratings", "Bad ratings")] == [
+        "1",
+        "1",
+        "0",
+    ]
+    tiles = page.locator("#totals button > :first-child").all_text_contents()
+    assert tiles
+    assert set(tiles) <= {heading.removesuffix(" (%)") for heading in rows[0]}
     row.get_by_role("button", name="1 of 1").click()
     page.reload()  # the list stays open
     page.get_by_role("dialog", name="1 rating").get_by_role("link", name="quick & kind").click()

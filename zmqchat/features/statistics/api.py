@@ -12,9 +12,10 @@ from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.opening_hours import is_date, is_zone
 from zmqchat.config.site_hours import site_hours
 from zmqchat.errors import ErrorCode, InvalidField, Refused
-from zmqchat.features.statistics import current, listing, overview, ratings, report
-from zmqchat.features.statistics.csv_format import CSV_FORMATS, to_csv
-from zmqchat.features.statistics.facts import Grouping, Period
+from zmqchat.features.statistics import current, export, listing, overview, ratings, report
+from zmqchat.features.statistics.csv_format import CSV_FORMATS, CsvFormat, encode_rows, to_csv
+from zmqchat.features.statistics.export_table import ExportTable
+from zmqchat.features.statistics.facts import Counting, Grouping, Period
 from zmqchat.features.statistics.sources import DayRange, ReportScope, days_between
 from zmqchat.protocol.client_events import MAX_NUMBER, Role
 from zmqchat.store.accounts.read_log import ReadKind
@@ -105,7 +106,13 @@ class _ReportHandler(CancellingHandler):
         open_times = SiteOpenTimes(functools.partial(site_hours, self.services.config))
         days, now_ms = self._parse_days(), self.services.clock.now_ms()
         rules = self.services.store.deadline_rules
-        return Period(days, self._parse_zone(), now_ms, self._parse_scope(), open_times, rules)
+        zone = self._parse_zone()
+        scope = self._parse_scope()
+        return Period(days, zone, now_ms, scope, open_times, rules, self._parse_counting())
+
+    def _parse_counting(self) -> Counting:
+        counting: Counting = self._parse_choice("counting", get_args(Counting))
+        return counting
 
     def _parse_choice(self, name: str, choices: tuple[_Choice, ...]) -> _Choice:
         text = self.get_query_argument(name, "") or choices[0]
@@ -153,7 +160,13 @@ class NumbersHandler(_ReportHandler):
         "/api/numbers",
         Right.LEAD,
         "Get team statistics",
-        query={**_FILTERS, "separator": Literal[",", ";", "tab"], "format": Literal["json", "csv"]},
+        query={
+            **_FILTERS,
+            "separator": Literal[",", ";", "tab"],
+            "format": Literal["json", "csv"],
+            "counting": Counting,
+            "language": str,
+        },
         response=report.StatisticsReport,
         for_reports=True,
     )
@@ -168,7 +181,10 @@ class NumbersHandler(_ReportHandler):
         label's id, and `agent` is an account name. If `desk.agent_statistics` is off, `agent` is
         refused and `agents` is empty. `channel` is `chat` or a kind of channel, such as `email`.
 
-        `format=csv` returns [a file](../owners/statistics.md#csv); use `separator=tab` for Excel.
+        `format=csv` returns [a file](../owners/statistics.md#figures-for-programs);
+        use `separator=tab` for Excel.
+        With `counting=team`, the file has the figures of the statistics page, and a `language` such
+        as `de` gives it the page's headings. Unknown languages fall back to English.
         """
         output_format = self.get_query_argument("format", "json")
         if output_format not in ("json", "csv"):
@@ -177,18 +193,38 @@ class NumbersHandler(_ReportHandler):
         if separator not in CSV_FORMATS:
             text = f"expected a comma, a semicolon or 'tab': {separator[:20]!r}"
             raise InvalidField("separator", text)
+        variant = CSV_FORMATS[separator]
+        if self._parse_counting() == "team":
+            if output_format != "csv":
+                raise InvalidField("counting", "expected format=csv, or use /api/numbers/overview")
+            await self._export_page(variant)
+            return
         days, now_ms = self._parse_days(), self.services.clock.now_ms()
         result = await self._read_report(report.read, days, now_ms, self._parse_scope())
         if output_format == "json":
             await self.respond_large(result)
             return
-        name, variant = f"numbers-{days.first}-{days.last}.csv", CSV_FORMATS[separator]
+        await self._send_file(to_csv(result, self._team_names(), variant), days, variant)
+
+    async def _export_page(self, variant: CsvFormat) -> None:
+        period = self._parse_period()
+        figures = await self._read_report(export.read, period)
+        kinds = self.services.outbound.channels.describe_kinds()
+        titles = {name: str(kind["title"]) for name, kind in kinds.items()}
+        language = self.get_query_argument("language", "")
+        table = ExportTable(variant, language, self._team_names(), titles)
+        await self._send_file(encode_rows(table.rows(figures), variant), period.days, variant)
+
+    def _team_names(self) -> dict[str, str]:
+        return {team.id: team.name for team in self.services.config.teams}
+
+    async def _send_file(self, content: bytes, days: DayRange, variant: CsvFormat) -> None:
+        name = f"numbers-{days.first}-{days.last}.csv"
         if not self.is_report:  # the read log is about staff
             await self.log_read(ReadKind.EXPORTED, detail=name)
         self.set_header("Content-Type", f"text/csv; charset={variant.charset}")
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
-        team_names = {team.id: team.name for team in self.services.config.teams}
-        self.finish(to_csv(result, team_names, variant))
+        self.finish(content)
 
 
 class QueueFiguresHandler(_ReportHandler):
@@ -219,7 +255,7 @@ class OverviewHandler(_ReportHandler):
         "/api/numbers/overview",
         Right.LEAD,
         "Get the main figures, with waits in opening hours, and the busy hours",
-        query={**_FILTERS, "step": bounded_int(MAX_DAYS)},
+        query={**_FILTERS, "step": bounded_int(MAX_DAYS), "counting": Counting},
         response=overview.Overview,
         for_reports=True,
     )
@@ -227,6 +263,9 @@ class OverviewHandler(_ReportHandler):
         """The filters are those of `/api/numbers`. Weekdays and hours are those of `zone`.
 
         `step` is the number of days that each item of `days` covers; the default is 1.
+
+        `counting=team` counts [as the page does](../owners/statistics.md#figures-for-programs),
+        here and in `/api/numbers/groups` and `/api/numbers/conversations`. The default is `all`.
         """
         period, step = self._parse_period(), self.int_argument("step", 1, MAX_DAYS) or 1
         await self.respond_large(await self._read_report(overview.read, period, step))
@@ -239,7 +278,7 @@ class GroupsHandler(_ReportHandler):
         "/api/numbers/groups",
         Right.LEAD,
         "Get the main figures by label, agent, team, site or channel",
-        query={**_FILTERS, "by": Grouping},
+        query={**_FILTERS, "by": Grouping, "counting": Counting},
         response=list[overview.Summary],
         for_reports=True,
     )
@@ -269,6 +308,7 @@ class ListingHandler(_ReportHandler):
             "hour": int,
             "offset": int,
             "limit": bounded_int(MAX_LISTED),
+            "counting": Counting,
         },
         response=listing.ConversationListing,
     )

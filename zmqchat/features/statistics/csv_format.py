@@ -7,7 +7,7 @@ import csv
 import io
 import re
 import unicodedata
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import NamedTuple
 
 from zmqchat.features.statistics.report import Figures, StatisticsReport
@@ -38,23 +38,27 @@ CSV_FORMATS = {
 
 
 def to_csv(report: StatisticsReport, team_names: Mapping[str, str], variant: CsvFormat) -> bytes:
-    text = io.StringIO()
-    writer = csv.writer(text, delimiter=variant.delimiter)
-    writer.writerow(_COLUMNS)
+    rows: list[Iterable[object]] = [_COLUMNS]
     names = {"agent": report.display_names, "team": team_names}
     topics = _topic_counts(report)
     for grouping, row in _rows(report):
         name = (
             row.name
             if grouping == "day"
-            else _escape_for_spreadsheet(names.get(grouping, {}).get(row.name, row.name))
+            else escape_for_spreadsheet(names.get(grouping, {}).get(row.name, row.name))
         )
         counts = row.conversations, row.answers, row.good, row.bad
         waits = row.median_ms, row.p90_ms  # the median and the 90th percentile
         seconds = [None if ms is None else variant.format_seconds(ms / 1000) for ms in waits]
         done, still_open = topics.get((grouping, row.name), (None, None))
         # `prompt` and `late` count the answers within and after two minutes.
-        writer.writerow([grouping, name, *counts, *seconds, row.prompt, row.late, done, still_open])
+        rows.append([grouping, name, *counts, *seconds, row.prompt, row.late, done, still_open])
+    return encode_rows(rows, variant)
+
+
+def encode_rows(rows: Iterable[Iterable[object]], variant: CsvFormat) -> bytes:
+    text = io.StringIO()
+    csv.writer(text, delimiter=variant.delimiter).writerows(rows)
     return variant.bom + text.getvalue().encode(variant.charset)
 
 
@@ -79,10 +83,10 @@ def _topic_counts(report: StatisticsReport) -> dict[tuple[str, str], tuple[int, 
     }
 
 
-def _escape_for_spreadsheet(name: str) -> str:
+def escape_for_spreadsheet(name: str) -> str:
     """Prefix an apostrophe if a spreadsheet would read a name as a formula or a number.
 
-    >>> [_escape_for_spreadsheet(name) for name in ("Anna", " =1+1", "＠SUM(A1)", "007")]
+    >>> [escape_for_spreadsheet(name) for name in ("Anna", " =1+1", "＠SUM(A1)", "007")]
     ['Anna', "' =1+1", "'＠SUM(A1)", "'007"]
     """
     normalized = unicodedata.normalize("NFKC", name).lstrip()

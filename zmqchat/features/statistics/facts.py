@@ -28,10 +28,12 @@ from zmqchat.store.models import (
     ConversationTable,
     EndedWaitTable,
     TopicLabelTable,
+    UserTable,
     fetch_rows,
 )
 
 Grouping = Literal["label", "agent", "team", "site", "channel"]
+Counting = Literal["all", "team"]  # the page asks for "team"
 
 _DAYS_PER_QUERY = 7  # limits the rows in memory
 _QUARTER_MS = 15 * 60_000  # every time zone's hours begin on a quarter of a UTC hour
@@ -65,6 +67,7 @@ class Fact(NamedTuple):
     site: str
     agent: str | None
     group: str | int | None  # see `group_key`
+    has_bot: bool  # its agent is a bot
 
     @property
     def group_key(self) -> str:
@@ -82,7 +85,14 @@ class Period:
     scope: ReportScope
     open_times: SiteOpenTimes
     deadlines: DeadlineRules
+    counting: Counting = "all"
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
+
+    def counts(self, fact: Fact, by: Grouping | None = None) -> bool:
+        """Whether a fact is part of the figures. For the team, a bot's work has only its row."""
+        if self.counting == "all" or by == "agent" or self.scope.agent is not None:
+            return True
+        return not fact.has_bot or fact.kind is FactKind.WAITING  # the bot has not answered
 
     def waited_ms(self, fact: Fact) -> int:
         site = fact.site or self.deadlines.get_site(fact.customer)
@@ -150,6 +160,14 @@ def _select(
     }
     agent = source.agent if scope.per_agent else SQL("NULL")
     conversation = ConversationTable.id, ConversationTable.customer
+    bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
     return query.select(
-        row_id, since, source.timestamp, *conversation, source.site, agent, groups[by]
+        row_id,
+        since,
+        source.timestamp,
+        *conversation,
+        source.site,
+        agent,
+        groups[by],
+        fn.EXISTS(bots),
     )

@@ -81,6 +81,8 @@ def read(
         for fact in facts.read(database, period, _KINDS[figure], by)
         if fact.group_key == key and hour_of_week in (None, period.hour_of_week(fact.since))
     )
+    if figure != "busy":  # the busy hours are about customers, whoever answered them
+        found = (fact for fact in found if period.counts(fact, by))
     if figure in ("conversations", "busy"):
         found = _latest_per_conversation(found)
     count = 0

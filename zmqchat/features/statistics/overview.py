@@ -32,6 +32,7 @@ class Summary(msgspec.Struct, rename="camel"):
     helped: int  # waits that ended because the customer said that an article helped
     answers: int
     within_target: int  # the answers that came within their channel's target
+    is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
 
 
 class BusyHour(msgspec.Struct, rename="camel"):
@@ -58,6 +59,7 @@ class _Tally:
         self._answered: set[int] = set()
         self._waits = array.array("q")
         self._late = 0
+        self.is_bot = False
 
     def add(self, fact: Fact, waited_ms: int | None, *, is_late: bool) -> None:
         self._late += is_late
@@ -80,6 +82,7 @@ class _Tally:
             helped=counts[FactKind.HELPED],
             answers=counts[FactKind.ANSWERED],
             within_target=counts[FactKind.ANSWERED] - self._late,
+            is_bot=self.is_bot,
         )
 
 
@@ -88,13 +91,16 @@ def read(database: Database, period: Period, step: int = 1) -> Overview:
     days = [_Tally() for _ in starts]
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
     for fact in facts.read(database, period):
+        if fact.kind in QUESTIONS:
+            asked[period.hour_of_week(fact.since)].add(fact.conversation)
+        if not period.counts(fact):
+            continue
         waited_ms = period.waited_ms(fact) if fact.kind in TIMED else None
         is_late = period.is_late(fact)
         total.add(fact, waited_ms, is_late=is_late)
         days[bisect.bisect_right(starts, fact.at) - 1].add(fact, waited_ms, is_late=is_late)
+        total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
         has_sites = has_sites or fact.site != ""
-        if fact.kind in QUESTIONS:
-            asked[period.hour_of_week(fact.since)].add(fact.conversation)
     open_hours, dates = _find_open_hours(period), period.days.dates()
     return Overview(
         total=total.summarize("", ""),
@@ -128,8 +134,9 @@ def read_groups(database: Database, period: Period, by: Grouping) -> list[Summar
     """Return the figures of each group that has any, the one with most conversations first."""
     tallies: dict[str, _Tally] = collections.defaultdict(_Tally)
     for fact in facts.read(database, period, by=by):
-        if by == "agent" and fact.kind is FactKind.HELPED:
+        if not period.counts(fact, by) or (by == "agent" and fact.kind is FactKind.HELPED):
             continue
+        tallies[fact.group_key].is_bot = by == "agent" and bool(fact.has_bot)
         waited_ms = period.waited_ms(fact) if fact.kind in TIMED else None
         tallies[fact.group_key].add(fact, waited_ms, is_late=period.is_late(fact))
     names: dict[str, str] = {}

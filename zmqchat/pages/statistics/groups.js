@@ -22,7 +22,7 @@ import {
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
-import { fetchData, ReportView } from "./requests.js";
+import { fetchFigures, ReportView } from "./requests.js";
 
 const METRICS = [CONVERSATIONS, USUAL_WAIT, WITHIN_TARGET, UNANSWERED, SATISFACTION];
 const GROUPINGS = /** @type {const} */ ({
@@ -86,7 +86,7 @@ function select(chosen) {
  */
 async function load(signal) {
   const query = { ...report.filters, by: grouping };
-  return { report, by: grouping, rows: await fetchData("/api/numbers/groups", query, signal) };
+  return { report, by: grouping, rows: await fetchFigures("/api/numbers/groups", query, signal) };
 }
 
 /** @param {Table} table */
@@ -117,13 +117,14 @@ function makeRow({ report: { filters, total }, by }, row) {
       ? openOnClick(make("button", "", text), () => ({ figure, filters, part: { by, key }, partName }))
       : make("span", "plain", metric === SATISFACTION ? "" : text);
     const cell = make("div", "figure", value);
-    if (metric === CONVERSATIONS) cell.prepend(makeShare(row.conversations, total.conversations));
+    if (metric === CONVERSATIONS) cell.prepend(makeShare(row.isBot ? 0 : row.conversations, total.conversations));
     if (metric === SATISFACTION) {
       cell.append(" ", make("span", "basis", describeRatings(row, "metric.of_ratings")));
     }
     return make("td", "", cell);
   });
   const header = Object.assign(make("th", "", make("bdi", "", partName)), { scope: "row" });
+  if (row.isBot && !filters.agent) header.append(" ", make("span", "about", t("table.bot")));
   return make("tr", "", header, ...cells);
 }
 

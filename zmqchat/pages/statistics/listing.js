@@ -34,7 +34,7 @@ import { dateFormatter, t } from "../ui/i18n.js";
 import { formatDuration } from "./metrics.js";
 import { formatPeriod } from "./periods.js";
 import { makeThumb, ratingUrl } from "./ratings.js";
-import { fetchData, ReportView, setError } from "./requests.js";
+import { fetchFigures, ReportView, setError } from "./requests.js";
 
 const PAGE_SIZE = 50;
 const WEEKDAY_MS = 6 * 24 * 3600_000; // an older weekday could be taken for today
@@ -148,7 +148,7 @@ async function load(signal) {
   const { figure, filters, part } = place.selection;
   const query = { ...filters, ...part, figure, offset: place.offset, limit: PAGE_SIZE };
   try {
-    return { place, ...(await fetchData("/api/numbers/conversations", query, signal)) };
+    return { place, ...(await fetchFigures("/api/numbers/conversations", query, signal)) };
   } catch (error) {
     // It would show another figure, and cover the error.
     if (place === current && !signal.aborted) closeListing();
@@ -164,6 +164,8 @@ function show({ place, count, rows }) {
   setText(title, t(TITLES[figure], { count }));
   subtitle.replaceChildren(formatPeriod(filters));
   if (partName) subtitle.append(" · ", make("bdi", "", partName));
+  if (figure === "conversations") subtitle.append(" · ", t("metric.conversations"));
+  if (figure === "busy") subtitle.append(" · ", t("busy.about"));
   list.replaceChildren(...rows.map((row) => makeRow(row, figure)));
   const isPaged = rows.length > 0 && rows.length < count;
   setText(range, isPaged ? t("feedback.range", { first, last, count }) : "");

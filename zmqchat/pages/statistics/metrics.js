@@ -7,6 +7,7 @@
  * @typedef {object} Metric
  * @property {import("./listing.js").Figure} figure selects the conversations behind it
  * @property {Key} name
+ * @property {Key} about says what it counts
  * @property {(summary: Summary) => number | null} getValue null if there is no data
  * @property {(value: number) => string} format
  * @property {boolean} [isLowerBetter]
@@ -21,6 +22,7 @@ const MIN_CHANGE = 0.05; // smaller changes are neither good nor bad
 export const CONVERSATIONS = {
   figure: "conversations",
   name: "metric.conversations",
+  about: "metric.about_conversations",
   getValue: ({ conversations }) => conversations,
   format: formatCount,
 };
@@ -29,6 +31,7 @@ export const CONVERSATIONS = {
 export const UNANSWERED = {
   figure: "unanswered",
   name: "metric.unanswered",
+  about: "metric.about_unanswered",
   getValue: ({ unanswered }) => unanswered,
   format: formatCount,
   isLowerBetter: true,
@@ -38,6 +41,7 @@ export const UNANSWERED = {
 export const HELPED = {
   figure: "helped",
   name: "metric.helped",
+  about: "metric.about_helped",
   getValue: ({ helped }) => helped,
   format: formatCount,
 };
@@ -46,6 +50,7 @@ export const HELPED = {
 export const USUAL_WAIT = {
   figure: "wait",
   name: "metric.usual_wait",
+  about: "metric.about_wait",
   getValue: ({ usualWaitMs }) => (usualWaitMs === null ? null : Math.round(usualWaitMs / 1000)),
   format: formatDuration,
   isLowerBetter: true,
@@ -55,6 +60,7 @@ export const USUAL_WAIT = {
 export const WITHIN_TARGET = {
   figure: "target",
   name: "metric.within_target",
+  about: "metric.about_target",
   getValue: ({ answers, withinTarget }) => (answers ? Math.floor((100 * withinTarget) / answers) : null),
   format: (value) => (value / 100).toLocaleString(currentLocale(), { style: "percent" }),
 };
@@ -63,6 +69,7 @@ export const WITHIN_TARGET = {
 export const SATISFACTION = {
   figure: "ratings",
   name: "metric.happy",
+  about: "metric.about_happy",
   getValue: ({ good, bad }) => (good + bad < MIN_RATINGS ? null : good / (good + bad)),
   format: (value) => value.toLocaleString(currentLocale(), { style: "percent" }),
 };

@@ -76,11 +76,13 @@ function showToday({ total }) {
   const [target, satisfaction] = tiles;
   fillTile(target, {
     name: "now.within_target",
+    about: WITHIN_TARGET.about,
     value: total.answers ? t("metric.good_of", { good: total.withinTarget, count: total.answers }) : "–",
     detail: t("now.of_answers"),
   });
   fillTile(satisfaction, {
     name: "now.happy",
+    about: SATISFACTION.about,
     value: formatMetric(SATISFACTION, total),
     detail: describeRatings(total),
   });
@@ -108,8 +110,18 @@ function showWorkload([{ agents, others, unassigned }, queue]) {
   showChannels(queue.channels);
   const here = queue.here ? t("now.here", { count: queue.here }) : "";
   const dueSoon = queue.dueSoon ? t("now.due_soon", { count: queue.dueSoon }) : "";
-  fillTile(waitingTile, { name: "now.waiting", value: formatCount(queue.waiting), detail: here });
-  fillTile(overdueTile, { name: "now.overdue", value: formatCount(queue.overdue), detail: dueSoon });
+  fillTile(waitingTile, {
+    name: "now.waiting",
+    about: "now.about_waiting",
+    value: formatCount(queue.waiting),
+    detail: here,
+  });
+  fillTile(overdueTile, {
+    name: "now.overdue",
+    about: "now.about_overdue",
+    value: formatCount(queue.overdue),
+    detail: dueSoon,
+  });
   overdueTile.classList.toggle("overdue", Boolean(queue.overdue));
   setText(updatedLabel, t("now.updated", { time: formatTime(serverDate()) }));
 }

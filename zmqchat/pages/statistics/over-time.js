@@ -4,7 +4,7 @@
  * @typedef {import("./requests.js").Report} Report
  */
 
-import { byId, make } from "../ui/dom.js";
+import { byId, make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { showBusyHours } from "./busy-hours.js";
 import { showChart } from "./chart.js";
@@ -21,13 +21,14 @@ import {
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
-import { getPreviousPeriod } from "./periods.js";
+import { formatPeriod, getPreviousPeriod } from "./periods.js";
 import { csvUrl, fetchReport, ReportView } from "./requests.js";
 import { fillTile } from "./tiles.js";
 
 const TYPING_PAUSE_MS = 400; // a date field changes with every key
 
 const [totals, charts] = ["totals", "charts"].map((id) => byId(id, HTMLElement));
+const compared = byId("compared", HTMLElement);
 
 /**
  * @param {import("../client/protocol.js").Account} account
@@ -65,7 +66,9 @@ function show([current, previous]) {
   if (current.total.helped || previous.total.helped) metrics.push(HELPED);
   totals.replaceChildren(...metrics.map((metric) => makeTile(metric, current, previous)));
   charts.hidden = false;
-  byId("save", HTMLElement).title = t("trend.export");
+  setText(compared, t("change.compared", { period: formatPeriod(previous.filters) }));
+  // The file follows the page's language.
+  Object.assign(byId("save", HTMLElement), { title: t("trend.export"), href: csvUrl(currentFilters()) });
   showChart(current, previous);
   showBusyHours(current);
   showGroups(current);
@@ -73,6 +76,7 @@ function show([current, previous]) {
 
 function clear() {
   totals.replaceChildren();
+  compared.replaceChildren();
   charts.hidden = byId("groups", HTMLElement).hidden = true;
 }
 
@@ -85,6 +89,7 @@ function makeTile(metric, { filters, total, hasHours }, previous) {
   const tile = make("button");
   fillTile(tile, {
     name: metric === USUAL_WAIT && hasHours ? "metric.usual_wait_open" : metric.name,
+    about: total.isBot ? null : metric.about, // the explanations are about people
     value: formatMetric(metric, total),
     ...describeChange(metric, total, previous.total),
   });

@@ -14,6 +14,7 @@
  * @property {number | null} usualWaitMs
  * @property {number} good
  * @property {number} bad
+ * @property {boolean} [isBot]
  *
  * @typedef {object} Report
  * @property {Filters} filters
@@ -30,7 +31,7 @@ import { requestOwnNode } from "../net/account.js";
 import { describeError } from "../net/failures.js";
 import { QueryTimeout, Refused } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
-import { watchLanguage } from "../ui/i18n.js";
+import { currentLanguage, watchLanguage } from "../ui/i18n.js";
 import { countDays } from "./periods.js";
 import { Resource } from "../net/resource.js";
 import { reportLoad } from "../shell/forms/loading.js";
@@ -38,6 +39,8 @@ import { reportLoad } from "../shell/forms/loading.js";
 export const TIMEOUT_MS = 30_000; // queries that span years are slow
 const MAX_SINGLE_DAYS = 14; // longer periods are reported by week
 const OLD_FIGURES_MS = 1000; // a quicker response replaces them without flicker
+// Upgrade from 0.5: such a node ignores this, and returns its own figures in the same fields.
+const counting = "team";
 const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 /** @type {Map<unknown, () => string>} */
@@ -69,18 +72,29 @@ export async function fetchData(path, query, signal) {
 }
 
 /**
+ * Ask for figures, or for their conversations, counted in the same way everywhere on the page.
+ * @param {string} path
+ * @param {Record<string, string | number>} query
+ * @param {AbortSignal} signal
+ */
+export function fetchFigures(path, query, signal) {
+  return fetchData(path, { ...query, counting }, signal);
+}
+
+/**
  * @param {Filters} filters
  * @param {AbortSignal} signal
  * @returns {Promise<Report>}
  */
 export async function fetchReport(filters, signal) {
   const step = countDays(filters) > MAX_SINGLE_DAYS ? 7 : 1;
-  return { filters, step, ...(await fetchData("/api/numbers/overview", { ...filters, step }, signal)) };
+  return { filters, step, ...(await fetchFigures("/api/numbers/overview", { ...filters, step }, signal)) };
 }
 
 /** @param {Filters} filters */
 export function csvUrl(filters) {
-  const query = new URLSearchParams({ ...filters, zone, format: "csv", separator: "tab" });
+  const file = { format: "csv", separator: "tab", language: currentLanguage() };
+  const query = new URLSearchParams({ ...filters, zone, counting, ...file });
   return `/api/numbers?${query}`;
 }
 

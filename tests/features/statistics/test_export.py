@@ -1,0 +1,89 @@
+"""The page's way of counting, and its export."""
+
+from __future__ import annotations
+
+import csv
+import dataclasses
+import io
+
+import pytest
+
+from tests.features.statistics.history import ms
+from tests.features.statistics.test_overview import assert_lists_match, make_period
+from tests.store.stores import draft, opened, store_draft
+from tests.web.teams import call, configure, request, start_conversation, two_teams
+from zmqchat.features.statistics import export, overview
+from zmqchat.features.statistics.csv_format import CSV_FORMATS
+from zmqchat.features.statistics.export_table import ExportTable
+from zmqchat.features.statistics.sources import ReportScope
+from zmqchat.protocol.cases import Rating
+from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Close
+
+MINUTE_MS = 60_000
+
+
+def to_rows(figures, language=""):
+    headings, *rows = ExportTable(CSV_FORMATS["tab"], language, {}, {}).rows(figures)
+    return {(row[0], row[1]): dict(zip(headings, row, strict=True)) for row in rows}
+
+
+async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
+    now = ms("2026-12-12")  # Saturday
+    async with opened(db, clock=lambda: now) as store:
+        await store.write(accounts.save_customer, "robo", "=Robo")
+        db.run("UPDATE user SET is_bot = 1 WHERE name = 'robo'")
+        for customer in "shop:1", "shop:2", "shop:3":
+            await store_draft(store, draft(customer, "?"))
+        now += 1000
+        for customer in "shop:1", "shop:2":
+            await store_draft(store, draft(customer, "!", agent="robo"))
+        await store.write(cases.act, "shop:1", Close(("robo", "Robo")))
+        await store.write(cases.rate, "shop:1", Rating.BAD, "")
+        now = ms("2026-12-14") + (9 * 60 + 10) * MINUTE_MS
+        await store_draft(store, draft("shop:3", "!", agent="anna"))
+
+        default = make_period("2026-12-12", "2026-12-14", "UTC", now)
+        total = (await store.read(overview.read, default)).total
+        assert (total.answers, total.usual_wait_ms, total.bad) == (3, 0, 1)
+
+        period = dataclasses.replace(default, counting="team")
+        figures = await store.read(export.read, period)
+        await assert_lists_match(store, period, figures.overview.total)
+        for by in "agent", "site":
+            for row in await store.read(overview.read_groups, period, by):
+                await assert_lists_match(store, period, row, by)
+        only_bot = dataclasses.replace(period, scope=ReportScope(agent="robo"))
+        assert (await store.read(overview.read, only_bot)).total.answers == 2
+
+    rows = to_rows(figures)
+    expected = {"answers": 1, "usual_wait_s": 600, "usual_wait": "10 min", "bad": 0}
+    for key in ("total", "2026-12-12 – 2026-12-14"), ("day", "2026-12-14"), ("channel", "chat"):
+        assert expected.items() <= rows[key].items()
+    assert {"answers": 2, "bad": 1}.items() <= rows["bot", "'=Robo"].items()
+    assert rows["previous", "2026-12-05 – 2026-12-07"]["usual_wait"] is None
+    assert rows["hour", "Saturday 00:00"]["conversations_with_question"] == 3
+    assert to_rows(figures, "de")["Tag", "2026-12-14"]["Beantwortete Unterhaltungen"] == 1
+
+
+@pytest.mark.long
+async def test_the_export_respects_teams_and_the_per_agent_switch(tmp_path):
+    async with two_teams(tmp_path) as here:
+
+        async def read_answers(user, by):
+            file = (await request(here, user, "/api/numbers?format=csv&counting=team")).body
+            rows = csv.DictReader(io.StringIO(file.decode("utf-8-sig")))
+            return [row["answers"] for row in rows if row["by"] == by]
+
+        for customer, team, agent in ("ann", "sales", "lea"), ("ben", "support", "sam"):
+            await start_conversation(here, customer, team)
+            await call(here, agent, "/api/messages", {"msg": "hi", "receiver": here[customer].user})
+        assert await read_answers("root", "agent") == ["1", "1"]
+        assert await read_answers("lea", "total") == ["1"]
+        await configure(here, "desk/-", agent_statistics=False)
+        assert await read_answers("root", "agent") == []
+        for path in "/api/numbers?counting=team", "/api/numbers/overview?counting=people":
+            response = await request(here, "root", path)
+            assert response.code == 400
+            assert b"counting" in response.body
