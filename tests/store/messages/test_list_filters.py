@@ -50,3 +50,18 @@ async def test_filters_select_and_count(db):
             assigned = await store.read(count_assigned, "mia", conditions)
             assert assigned == len(names & {MAIL, "snoozed"}), text
         assert await store.read(count_waiting, Viewer("tom", frozenset()), []) == 2
+
+
+async def test_snoozed_conversations_are_paged_by_wake_up_time(db):
+    times = {SITE_USER: 7001, VISITOR: 8001, MAIL: 8001, "done": None, "snoozed": None}
+    async with opened(db) as store:
+        await store.write(store_waits, WAITS)
+        for name, until in times.items():
+            snooze = {"snoozed_at": 1, "snoozed_until": until, "reminder": ""}
+            await store.write(end_wait, name, snooze)
+        cursor = None
+        for name in times:
+            (head,) = await store.read(conversations.list_snoozed, before=cursor, limit=1)
+            assert head.conversation == name
+            cursor = head.cursor
+        assert await store.read(conversations.list_snoozed, before=cursor, limit=1) == []

@@ -41,6 +41,8 @@ QUERIES = {
             "label=4",
             "list=waiting&label=1",
             "list=snoozed&label=1",
+            "order=wake",
+            "order=wake&label=1",
             "order=queue",
             "order=queue&label=1",
             "order=queue&team=orders",

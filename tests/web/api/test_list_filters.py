@@ -25,3 +25,17 @@ async def test_filters_and_counts_cover_only_what_the_caller_may_see(tmp_path):
         for query in ("list=all", "filter=team", "filter=status:late", *too_much):
             response = await request(here, "root", f"{COUNT}?{query}")
             assert error_of(response) == (400, "bad_argument")
+
+
+async def test_an_excerpt_is_plain_text_and_only_sent_on_request(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ben", "sales")
+        text = "**Your tent has left** our warehouse."
+        answer = {"msg": text, "receiver": here["ben"].user, "formatted": True}
+        await call(here, "root", "/api/messages", answer)
+        for query, expected in (("", text), ("excerpt=99", text), ("excerpt=9", "Your tent")):
+            (row,) = await call(here, "root", f"/api/conversations?{query}")
+            assert row["lastMessage"]["msg"] == expected
+        for query in ("excerpt=0", "excerpt=1001", "order=wake&list=all", "order=wake&before=1-1"):
+            response = await request(here, "root", f"/api/conversations?{query}")
+            assert error_of(response) == (400, "bad_argument")

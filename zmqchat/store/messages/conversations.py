@@ -6,6 +6,7 @@ import collections
 import hashlib
 import re
 from collections.abc import Collection, Iterator, Sequence
+from datetime import datetime
 from typing import Any
 
 import peewee
@@ -33,6 +34,8 @@ from zmqchat.store.models import (
 OWN_MESSAGES = 200
 _BATCH_ROWS = 50  # kept small, since each row can hold 64 KiB of text
 _CURSOR = re.compile("([0-9]{1,18})-([0-9]{1,18})")  # each fits a BIGINT
+_WAKE_CURSOR = re.compile("w([0-9]{1,18})-(.+)")  # the time, and the conversation
+_NEVER_MS = 2**53 - 1  # for a snooze without a time; the desk's ``inbox.js`` must agree
 # A subquery with ">= 0" makes the database use the index on `snoozed_at`, instead of scanning all
 # conversations in list order. COALESCE hides the other columns, whose indexes SQLite would prefer.
 SNOOZED_IDS = ConversationTable.select(ConversationTable.id).where(
@@ -248,6 +251,36 @@ def list_waiting(
         if row_id is not None:
             query = query.where((since > from_ms) | (ConversationTable.id > row_id))
     return _read_heads(database, query, since, viewer)
+
+
+def list_snoozed(
+    database: Database,
+    *,
+    before: str | None,
+    limit: int,
+    label: int | None = None,
+    conditions: Sequence[Any] = (),
+    viewer: Viewer = UNRESTRICTED,
+) -> list[ConversationHead]:
+    """List snoozed conversations by wake-up time. Those without one come last."""
+    table = ConversationTable
+    wakes_at = fn.COALESCE(table.snoozed_until, _NEVER_MS)
+    query = _heads_query(viewer, label).where(table.id.in_(SNOOZED_IDS), IS_LISTED, *conditions)
+    query = query.order_by(wakes_at, table.customer).limit(limit)
+    if before is not None:
+        match = _WAKE_CURSOR.fullmatch(before)
+        if match is None:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"before: invalid cursor {before!r}")
+        from_ms = int(match[1])
+        query = query.where(wakes_at >= from_ms, (wakes_at > from_ms) | (table.customer > match[2]))
+    heads = _read_heads(database, query, table.updated_at, viewer)
+    return [replace(head, cursor=_wake_cursor(head)) for head in heads]
+
+
+def _wake_cursor(head: ConversationHead) -> str:
+    until = head.case.snoozed_until
+    wakes_at = round(datetime.fromisoformat(until).timestamp() * 1000) if until else _NEVER_MS
+    return f"w{wakes_at}-{head.conversation}"
 
 
 def get_heads(

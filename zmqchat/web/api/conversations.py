@@ -20,6 +20,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.messages import changes, conversations, list_filters
+from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
 from zmqchat.store.queue import listing
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.store.queue.reader import QueueFilter
@@ -31,6 +32,7 @@ from zmqchat.web.rest.operations import DisplayNames, Only, bounded_int, operati
 LIST_DEFAULT, LIST_MAX = 200, 1000
 MAX_NAMED_CONVERSATIONS = 50
 _QUEUE_FILTERS = ("team", "assignee", "channel")
+_LIST_BY_ORDER = {"queue": "waiting", "wake": "snoozed"}
 
 
 class OnlineHandler(ApiHandler):
@@ -97,13 +99,14 @@ class ConversationsHandler(ApiHandler):
             "limit": bounded_int(LIST_MAX),
             "label": bounded_int(MAX_NUMBER),
             "list": Literal["all", "waiting", "mine", "snoozed"],
-            "order": Literal["queue"],
+            "order": Literal["queue", "wake"],
             "team": str,
             "assignee": str,
             "channel": str,
             "conversation": list[str],
             "contact": str,
             "only": list[str],
+            "excerpt": bounded_int(MAX_EXCERPT_CHARS),
             "filter": list[str],
         },
         response=list[ConversationHead],
@@ -133,7 +136,15 @@ class ConversationsHandler(ApiHandler):
         `filter` narrows any list, and can be repeated 90 times: `assignee:NAME` and `team:ID`
         (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`
         and `status:done`. A leading `-` negates it. Nodes before 0.6 ignore it.
+
+        `order=wake` implies `snoozed`, starts with the next to wake up, and takes neither `contact`
+        nor `only`. Nodes before 0.6 refuse it.
+
+        `excerpt` cuts longer messages to this many characters of plain text, at most 1,000. Nodes
+        before 0.6 ignore it.
         """
+        order = self._order_argument()
+        excerpt_chars = self.int_argument("excerpt", 1, MAX_EXCERPT_CHARS)
         conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
         limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
         before = self.get_query_argument("before", None) or None
@@ -142,15 +153,15 @@ class ConversationsHandler(ApiHandler):
         list_name, store = self.get_query_argument("list", "all"), self.services.store
         queue = self.services.chat.queue
         rules_version = queue.rules_version
-        if self._wants_queue_order():
+        if order == "queue":
             context, selection = queue.context(self.services.clock.now_ms()), self._filter(label)
             selection = selection._replace(conditions=conditions)
             results = await store.read(
                 listing.list_heads, context, selection, before=before, limit=limit + 1
             )
-        elif list_name == "waiting":
+        elif order == "wake" or list_name == "waiting":
             results = await store.read(
-                conversations.list_waiting,
+                conversations.list_snoozed if order == "wake" else conversations.list_waiting,
                 before=before,
                 limit=limit + 1,
                 label=label,
@@ -175,6 +186,8 @@ class ConversationsHandler(ApiHandler):
             raise InvalidField("list", f"expected all, waiting, mine or snoozed: {excerpt!r}")
         cases = await with_deadlines(store, {row.conversation: row.case for row in results})
         results = [msgspec.structs.replace(row, case=cases[row.conversation]) for row in results]
+        if excerpt_chars is not None:
+            results = [shorten_messages(row, excerpt_chars) for row in results]
         rows, has_more = first_page(results, limit)
         rows, names = await store.read(_describe, rows)
         await self.respond_large(
@@ -185,14 +198,17 @@ class ConversationsHandler(ApiHandler):
             rulesVersion=rules_version,
         )
 
-    def _wants_queue_order(self) -> bool:
+    def _order_argument(self) -> str:
         order = self.get_query_argument("order", "")
-        if order not in ("", "queue"):
+        if not order:
+            return ""
+        if order not in _LIST_BY_ORDER:
             excerpt = order[:MAX_NAME_CHARS]
-            raise InvalidField("order", f"expected queue: {excerpt!r}")
-        if order and self.get_query_argument("list", "waiting") != "waiting":
-            raise Refused(ErrorCode.BAD_ARGUMENT, "order: queue requires list=waiting")
-        return bool(order)
+            raise InvalidField("order", f"expected queue or wake: {excerpt!r}")
+        implied = _LIST_BY_ORDER[order]
+        if self.get_query_argument("list", implied) != implied:
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"order: {order} requires list={implied}")
+        return order
 
     def _select_customers(self) -> Any:
         if (contact := self.get_query_argument("contact", None)) is None:
