@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { Refused } from "../../zmqchat/pages/client/rest.js";
 import { makeQuery, Paging } from "../../zmqchat/pages/desk/lists/paging.js";
 import { Inbox, QUEUE } from "../../zmqchat/pages/desk/state/inbox.js";
+import { ListRanges } from "../../zmqchat/pages/desk/state/list-ranges.js";
 import { RECOUNT_MS } from "../../zmqchat/pages/desk/state/list-totals.js";
 import { Roster } from "../../zmqchat/pages/desk/state/roster.js";
 import { requestStarted } from "../../zmqchat/pages/desk/state/signals.js";
@@ -42,6 +43,7 @@ class SimulatedNode {
     const rest = (query.order ? heads : heads.reverse()).filter(({ time }) => sign * time > after);
     const data = rest.slice(0, query.limit).map((head) => {
       const cursor = `${head.time}-${head.time}`;
+      if (query.order === "wake") return { ...head, cursor: `w${cursor}` };
       return { ...head, cursor: query.order ? `q4-${cursor}-00` : cursor };
     });
     return { data, hasMore: rest.length > data.length };
@@ -66,7 +68,7 @@ function makeDesk(size, hooks) {
   async function show(list, filter = {}, selected = null) {
     const before = node.requestCount;
     const rows = roster.names.filter((name) => !filter.team || roster.summary(name).case.team);
-    if (list === "waiting") rows.reverse();
+    if (list === "waiting" || list === "snoozed") rows.reverse();
     const shown = paging.follow([{ query: makeQuery(list, filter), rows }], selected);
     await settle();
     return node.requestCount === before ? shown.rows : show(list, filter, selected);
@@ -183,4 +185,22 @@ test("a total is counted again only after a change and a pause", async (context)
   timers.pop()();
   node.isOld = true;
   assert.equal(await count(198), undefined);
+});
+
+for (const isUpgraded of [true, false]) {
+  test(`the next snoozed rows take one page, except beside 0.5; upgraded: ${isUpgraded}`, async () => {
+    const { node, inbox, show } = makeDesk(1000);
+    node.changes = { isUpgraded };
+    for (const head of node.heads) head.case.snoozedUntil = head.updatedAt;
+    await inbox.reload();
+    assert.deepEqual(await show("snoozed"), range(1, isUpgraded ? 50 : 1000));
+  });
+}
+
+test("a filtered list advances through rows that share one time", () => {
+  const ranges = new ListRanges();
+  const filtered = makeQuery("all", { team: "rare" });
+  ranges.add(makeQuery("all", {}), { heads: [{ cursor: "7-900" }], hasMore: true });
+  ranges.add(filtered, { heads: [{ cursor: "7-800" }], hasMore: true });
+  assert.equal(ranges.find(filtered).cursor, "7-800");
 });

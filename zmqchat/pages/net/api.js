@@ -30,6 +30,8 @@ import { fillRoute } from "./routes.js";
 import { ChatApi } from "../client/chat-api.js";
 import { Unreachable, sendRequest } from "../client/rest.js";
 
+export const EXCERPT_CHARS = 200; // of a message in a list, whose rows show one line
+
 const LIST_PAGE_SIZE = 500;
 const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
@@ -121,7 +123,7 @@ export class Api extends ChatApi {
    */
   async conversations(before, limit, list, label, names = []) {
     const filter = new URLSearchParams(names.map((name) => ["only", name]));
-    const query = { before, limit, list, label };
+    const query = { excerpt: EXCERPT_CHARS, before, limit, list, label };
     const result = await this.request({ path: `/api/conversations?${filter}`, query });
     const { data, displayNames = {}, hasMore } = result;
     return { heads: data, displayNames, hasMore };
@@ -136,7 +138,8 @@ export class Api extends ChatApi {
   async queue(limit, names = []) {
     const filter = new URLSearchParams(names.map((name) => ["conversation", name]));
     const path = `/api/conversations?${filter}`;
-    const result = await this.request({ path, query: { limit, list: "waiting", order: "queue" } });
+    const query = { excerpt: EXCERPT_CHARS, limit, list: "waiting", order: "queue" };
+    const result = await this.request({ path, query });
     return { ...result, heads: result.data };
   }
 

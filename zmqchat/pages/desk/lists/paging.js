@@ -55,8 +55,7 @@ export class Paging {
       rows = rows.concat(this.#cut(section));
       if (!this.#inbox.hasMore(query)) continue;
       const index = rows.indexOf(selected ?? "");
-      // The node does not sort snoozed conversations by wake-up time, so all are needed.
-      const isShort = query.list === "snoozed" || rows.length - index <= ROWS_AHEAD;
+      const isShort = this.#lacksWakeOrder(query) || rows.length - index <= ROWS_AHEAD;
       if (isShort && mayLoad) this.#inbox.topUp(query);
       if (selected && index < 0 && section.rows.includes(selected)) rows.push(selected);
       return { rows, next: query };
@@ -64,12 +63,20 @@ export class Paging {
     return { rows };
   }
 
+  /** @param {ListQuery} query whether any snoozed row that is not loaded may be the next to wake up */
+  #lacksWakeOrder(query) {
+    const end = this.#inbox.getEnd(query);
+    // Upgrade from 0.5: its nodes sort by the last change, which is a negative position.
+    return query.list === "snoozed" && (!end || end[0] < 0);
+  }
+
   /** @param {Section} section */
   #cut({ query, rows }) {
     const end = this.#inbox.getEnd(query);
-    if (!end || end[0] === Infinity || query.list === "snoozed") return rows;
+    if (!end || end[0] === Infinity || this.#lacksWakeOrder(query)) return rows;
     const now = serverNow();
     return rows.filter((name) => {
+      if (query.list === "snoozed") return this.#inbox.getWakeTime(name) <= end[0];
       if (query.list !== "waiting") return -this.#inbox.getChangeTime(name) <= end[0];
       const wait = this.#getWait(name);
       if (!wait) return true;

@@ -127,10 +127,16 @@ export class Inbox {
     return (this.isLoaded ? this.#ranges : this.#newestRanges).find(query)?.end;
   }
 
-  /** @param {string} name return the time by which the node sorts all lists but the queue */
+  /** @param {string} name return the time by which the node sorts "all" and "mine" */
   getChangeTime(name) {
     const { listedAt, lastTime, case: state } = this.#roster.summary(name);
     return Math.max(listedAt, Date.parse(lastTime) || 0, state?.version ?? 0);
+  }
+
+  /** @param {string} name return the time by which the node sorts "snoozed" */
+  getWakeTime(name) {
+    const until = this.#roster.summary(name).case?.snoozedUntil;
+    return until ? Date.parse(until) : Number.MAX_SAFE_INTEGER;
   }
 
   /**

@@ -38,6 +38,8 @@ export class ListRanges {
    */
   find(query) {
     const ranges = [...this.#ranges.values()].filter((range) => holdsFor(range, query));
+    // Many rows can share a position. The query's own range then wins, or it would never advance.
+    ranges.sort((left, right) => right.query.filters.length - left.query.filters.length);
     return ranges.sort((left, right) => comparePositions(right.end, left.end))[0];
   }
 
@@ -48,7 +50,8 @@ export class ListRanges {
 }
 
 /**
- * A position is [rank, time, start of the wait] in the queue, and otherwise [-time of last change].
+ * A position is [rank, time, start of the wait] in the queue, [wake-up time] among the snoozed,
+ * and otherwise [-time of last change].
  * @param {number[]} left
  * @param {number[]} right
  */
@@ -61,6 +64,7 @@ export function comparePositions(left, right) {
 function getPosition(cursor) {
   if (cursor === "") return [Infinity];
   if (cursor.startsWith("q")) return cursor.slice(1).split("-", 3).map(Number);
+  if (cursor.startsWith("w")) return [Number.parseInt(cursor.slice(1), 10)];
   return [-Number.parseInt(cursor, 10)];
 }
 

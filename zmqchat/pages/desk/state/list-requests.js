@@ -9,6 +9,7 @@
  */
 
 import { nullIfNotFound } from "../../client/rest.js";
+import { EXCERPT_CHARS } from "../../net/api.js";
 
 const MAX_FILTERS = 90; // per request
 const LABEL = "label:";
@@ -21,9 +22,12 @@ const LABEL = "label:";
  * @returns {Promise<import("../../net/api.js").HeadPage>}
  */
 export async function fetchPage(api, query, limit, before) {
-  const order = query.list === "waiting" ? "queue" : undefined;
+  const order = chooseOrder(api, query, before);
   const path = `/api/conversations?${encode(query)}`;
-  const result = await api.request({ path, query: { order, limit, before } });
+  const result = await api.request({
+    path,
+    query: { excerpt: EXCERPT_CHARS, order, limit, before },
+  });
   return { ...result, heads: result.data };
 }
 
@@ -36,6 +40,19 @@ export async function fetchTotal(api, query) {
   if (query.filters.length > MAX_FILTERS) return undefined;
   const path = `/api/conversation-count?${encode(query)}`;
   return (await nullIfNotFound(api.request({ path })))?.data;
+}
+
+/**
+ * @param {Api} api
+ * @param {ListQuery} query
+ * @param {string} [before]
+ */
+function chooseOrder(api, { list }, before) {
+  if (list === "waiting") return "queue";
+  if (list !== "snoozed") return undefined;
+  // Upgrade from 0.5: its nodes refuse this order. A list continues in the order of its cursor.
+  const isByWakeTime = before ? before.startsWith("w") : api.changes.isUpgraded;
+  return isByWakeTime ? "wake" : undefined;
 }
 
 /** @param {ListQuery} query */
