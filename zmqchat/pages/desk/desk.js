@@ -60,7 +60,7 @@ activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
 activateAssist();
 activateCommands();
-activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length });
+activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length + lists.myUnloadedCount });
 if (account) staySignedIn(account, credentials);
 activateDevice(account);
 panes.followHistory((name) => {

@@ -42,6 +42,9 @@ def test_counts_and_next_reach_beyond_the_loaded_rows(windows, start_cluster):
     expect(desk.selected).to_have_text("c200")
     desk.open_tab("Mine")
     expect(page.locator("#mine-panel [aria-posinset='1'] .name")).to_have_text("c600")
+    page.get_by_role("button", name="Personal settings").click()
+    page.locator("#sign-out").click()
+    expect(page.get_by_text("300 of your customers are waiting")).to_be_visible()
 
 
 def test_the_queue_shows_before_the_connection_opens(windows, start_cluster):

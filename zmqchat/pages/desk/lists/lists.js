@@ -46,6 +46,7 @@ const MAX_ARRIVALS = 50;
 export class Lists {
   rows;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
+  myUnloadedCount = 0; // the same for `myWaiting`
   /** @type {ListFilter} */
   filter = {};
   #sources;
@@ -156,7 +157,7 @@ export class Lists {
 
   /** @param {string | null} selected */
   show(selected) {
-    const { inbox, roster, presence } = this.#sources;
+    const { inbox, roster, presence, team } = this.#sources;
     const { people } = presence;
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
@@ -165,6 +166,10 @@ export class Lists {
     const unloaded = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting);
     const allUnloaded = this.#countUnloaded(QUEUE, [...waiting, ...others]) ?? 0;
     this.unloadedCount = unloaded ?? 0;
+    if (team) {
+      const myQueue = makeQuery("waiting", { assignee: team.user });
+      this.myUnloadedCount = this.#countUnloaded(myQueue, this.myWaiting) ?? 0;
+    }
     const reservedCount = others.length + Math.max(0, allUnloaded - (unloaded ?? allUnloaded));
     const count = this.#showsReserved ? 0 : reservedCount;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
@@ -276,7 +281,7 @@ export class Lists {
     if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.#isMine(name)));
   }
 
-  /** Return `snoozed`, and load what it lacks. */
+  /** Return the start of `snoozed`, and load what it lacks. */
   followSnoozed() {
     const query = makeQuery("snoozed", {}, this.#unreserved);
     return this.#paging.follow([{ query, rows: this.snoozed }], null).rows;
