@@ -96,7 +96,8 @@ function fromMessage(message, reader) {
   if (!isAnswer(message)) return { ...row, id: `mail ${id}`, kind: "mail" };
   if (reader.isOwn(message)) return null;
   // An answer keeps the id that it had while it was held.
-  return { ...row, id: `answer ${nameAnswer(clientId ?? id, msg)}`, kind: "answer" };
+  const held = nameAnswer(clientId ?? id, msg);
+  return { ...row, id: `answer ${held}`, kind: "answer" };
 }
 
 /**
