@@ -258,6 +258,7 @@ class _Writer:
             entries="has_note + (state = 'done')",
             labels="',' || label || ','",
             snoozed_at="IIF(state = 'snoozed', ended, NULL)",
+            reminder="IIF(state = 'snoozed', '', NULL)",
             snoozed_until=f"IIF(state = 'snoozed', {self._now_ms + 20 * DAY_MS}, NULL)",
         )
 
