@@ -136,3 +136,11 @@ async def test_case_closes_without_a_reminder_that_its_messenger_does_not_allow(
         assert await shop.after(DELAY_S) == [(names[-1], Translator("en")("chat.reminder"))]
         assert await shop.after(DELAY_S - 1) == []
         assert await shop.after(1) == sorted((name, "inactive") for name in names)
+
+
+async def test_a_customer_who_never_wrote_gets_no_reminder_and_no_mailed_rating(db):
+    async with closing_shop(db) as shop:
+        await send(shop.store, draft("u1", "your order has left", agent="anna"))
+        assert await shop.after(DELAY_S) == []
+        assert await shop.after(DELAY_S) == [("u1", "inactive")]
+        assert not await shop.store.read(cases.awaits_rating, "u1", 1)

@@ -4,7 +4,8 @@ The job stores no state apart from the reminder message. It sends the reminder o
 only if the conversation is unchanged since it was read. Each step therefore happens once, and a new
 message from the customer always keeps the case open.
 
-If a channel does not allow the reminder, the case is closed without one, after both delays.
+If a channel does not allow the reminder, or the customer has never asked anything, the case is
+closed without one, after both delays.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from zmqchat.i18n.catalogues import choose_text
 from zmqchat.i18n.translator import Translator
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.settings.live import LiveSettings
-from zmqchat.store.cases import cases, closing
+from zmqchat.store.cases import askers, cases, closing
 from zmqchat.store.cases.case_events import CloseInactive
 from zmqchat.store.cases.case_rules import is_typing
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
@@ -68,18 +69,17 @@ class AutoCloser:
         self._checked_at_ms = now_ms
         find = functools.partial(closing.find_inactive, stays_open=threads.has_skipped_mail)
         read, messengers = self._store.read, self._store.messengers
-        is_barred = allowance.has_bot_obstacle(messengers, now_ms)
+        is_barred = allowance.has_bot_obstacle(messengers, now_ms) | ~askers.is_asker()
         due_ms = now_ms - settings.remind_after_s * 1000
         self._to_remind = await read(
             find, due_ms - MAX_REMINDER_LAG_MS, due_ms, ~is_barred, is_reminded=False
         )
         due_ms = now_ms - settings.close_after_s * 1000
         self._to_close = await read(find, due_ms - MAX_CLOSING_LAG_MS, due_ms, is_reminded=True)
-        if messengers or self._store.has_channels:
-            due_ms -= settings.remind_after_s * 1000
-            self._to_close += await read(
-                find, due_ms - MAX_CLOSING_LAG_MS, due_ms, is_barred, is_reminded=False
-            )
+        due_ms -= settings.remind_after_s * 1000
+        self._to_close += await read(
+            find, due_ms - MAX_CLOSING_LAG_MS, due_ms, is_barred, is_reminded=False
+        )
         return bool(self._to_remind or self._to_close) and not await read(restore_hold.is_held)
 
     async def _apply(self) -> None:

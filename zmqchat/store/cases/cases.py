@@ -16,6 +16,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_history, case_rules, repeats, topics
+from zmqchat.store.cases.askers import has_asked
 from zmqchat.store.cases.case_entries import (
     add_entry,
     check_access,
@@ -258,7 +259,7 @@ def needs_answer(database: Database, conversation: str) -> bool:
 def awaits_rating(database: Database, customer: str, seq: int) -> bool:
     """Whether a case was closed with the answer ``seq`` as its last, and has no rating yet."""
     row = topics.find_conversation(database, customer)
-    if row is None or not row.is_done:
+    if row is None or not row.is_done or not has_asked(database, customer):
         return False
     last = find_rating_or_closing(database, customer)
     if last is not None and (last.kind != CaseAction.DONE or last.reason in UNRATED_REASONS):
