@@ -33,7 +33,7 @@ from zmqchat.protocol.cases import (
 from zmqchat.protocol.client_events import Rate
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
-from zmqchat.store.cases import cases, duplicates, snooze
+from zmqchat.store.cases import cases, duplicates, forwards, snooze
 from zmqchat.store.cases.case_events import (
     Action,
     Block,
@@ -50,6 +50,7 @@ from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.channels import blocking
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import ConversationState
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.tasks import Tasks
 
@@ -110,11 +111,18 @@ class Cases:
         self.publish(conversation, *change)
         if isinstance(action, Reopen):
             self.publish_all(await self._store.write(duplicates.undo, conversation, action.by))
-        elif isinstance(action, Give | GiveBack | Take) and (
-            names := await self._store.read(duplicates.list_pending, conversation, viewer)
-        ):
-            self.publish_all(await self._store.write(duplicates.follow, conversation, names))
+        elif isinstance(action, Give | GiveBack | Take):
+            await self._hand_over_related(conversation, action, viewer)
         return change
+
+    async def _hand_over_related(self, conversation: str, action: Action, viewer: Viewer) -> None:
+        store = self._store
+        pending = await store.read(duplicates.list_pending, conversation, viewer)
+        if pending:
+            self.publish_all(await store.write(duplicates.follow, conversation, pending))
+        names = await store.read(forwards.list_following, [conversation, *pending], action, viewer)
+        if names:
+            self.publish_all(await store.write(forwards.follow, conversation, names, action))
 
     async def note(
         self,

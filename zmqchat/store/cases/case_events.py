@@ -269,6 +269,13 @@ class TargetMoved(Event, frozen=True):
     assignee: str | None
 
 
+class SourceMoved(Event, frozen=True):
+    """The conversation from which this one was forwarded has another team or assignee."""
+
+    team: str | None
+    assignee: str | None
+
+
 class DuplicateRemoved(Event, frozen=True):
     """The duplicate was reopened."""
 

@@ -81,6 +81,10 @@ def _forwarded(case: CaseState, event: events.Forwarded, _now_ms: int) -> Change
     return Change(case, NewEntry(NOTE, event.by, reason=reason))
 
 
+def _source_moved(case: CaseState, event: events.SourceMoved, _now_ms: int) -> Change:
+    return Change(replace(case, team=event.team, assignee=event.assignee))
+
+
 def _expire_snooze(case: CaseState, now_ms: int) -> CaseState:
     """`SnoozeDue` follows."""
     if case.snooze and waits.is_snoozed(case):
@@ -108,6 +112,7 @@ RULES: Final[steps.Rules] = {
     events.Redirected: _redirected,
     events.RedirectedHere: _redirected_here,
     events.Forwarded: _forwarded,
+    events.SourceMoved: _source_moved,
     events.ForwardAnswered: _forward_answered,
     events.ForwardFailed: _forward_failed,
 }

@@ -126,3 +126,16 @@ def test_our_mail_is_recognised_without_its_message_id():
     assert find_own_key("new@provider", [reference, "one@home"]) == key
     assert find_own_key("addition@phone", [reference, original]) is None
     assert find_own_key("answer@phone", [reference, original, "one@home"]) is None
+
+
+@pytest.mark.long
+async def test_the_mail_behind_a_note_follows_a_handover(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await shop.receive("Refund?", SALES, To=SALES.address, Message_ID="<one@home>")
+        path = f"/api/conversations/{await shop.customer(ANN, SALES)}/case"
+        await shop.intake.receive(SALES, answer(From=SALES.address, To=SALES.address))
+        (entry,) = await shop.set_aside("sam")
+        assert await shop.set_aside("anna") == []
+        await shop.call(path, {"act": "give", "team": "sales"})
+        assert await shop.set_aside("sam") == []
+        assert (await shop.ask(f"/api/set-aside/{entry['id']}/original", who="anna")).code == 200

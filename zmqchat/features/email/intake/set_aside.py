@@ -16,6 +16,7 @@ from zmqchat.features.email.intake.queries import decode_envelope
 from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.reading.automatic import has_response_subject
 from zmqchat.features.email.reading.mail import MailAddress, MailProblem
+from zmqchat.protocol.cases import NOTE
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import one_line
 from zmqchat.protocol.search_text import fold_letters
@@ -23,7 +24,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_see, visible
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.models import ConversationTable, fetch_rows
+from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable, SetAsideMarkTable
 
 KEPT_DAYS = 30
@@ -86,7 +87,12 @@ def visible_to(viewer: Viewer, mailboxes: Iterable[MailboxConfig]) -> Any:
     )
     in_mailbox = table.mailbox.in_(allowed)
     responds = fn.EXISTS(conversation) & (in_mailbox | table.aside_reason.in_(_RESPONSES))
-    return where & ((table.customer.is_null() & in_mailbox) | responds)
+    # A colleague's mail that became a note has the note's time, and the files that it names.
+    note = conversation.join(CaseEntryTable).where(
+        CaseEntryTable.create_time == table.at, CaseEntryTable.kind == NOTE
+    )
+    is_noted = (table.aside_reason == str(AsideReason.OWN)) & fn.EXISTS(note)
+    return where & ((table.customer.is_null() & in_mailbox) | responds | is_noted)
 
 
 def is_absence_note(customer: str) -> Any:
