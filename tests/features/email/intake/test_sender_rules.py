@@ -156,3 +156,31 @@ async def test_always_lets_no_absence_notes_in(tmp_path):
         assert await put(shop, "Purchase order 2", **marked)
         assert await put(shop, "Abwesenheitsnotiz: News", **marked) is None
         assert await put(shop, "Lomalla", In_Reply_To="<news@x>", **marked) is None
+
+
+async def test_forged_spam_does_not_silence_the_real_sender(tmp_path, db):
+    forged = {"Authentication_Results": "mx; dmarc=fail header.from=home.example"}
+    async with open_threads(tmp_path, database=db.url) as shop:
+        await shop.call(f"/api/conversations/{await put(shop, 'Watches', **forged)}/spam", {})
+        assert await put(shop, "More watches", **forged) is None
+        assert await put(shop, "Pegs", Reply_To=TOM, **verified())
+        real = await put(shop, "Tent", **verified())
+        await shop.call(f"/api/conversations/{real}/spam", {})
+        assert await put(shop, "Another tent", **verified()) is None
+
+
+@pytest.mark.parametrize("sender", [ANN, "@home.example"])
+async def test_an_agent_does_not_override_the_rule_of_an_admin(tmp_path, sender):
+    async with open_threads(tmp_path) as shop:
+        await shop.call(RULES, {"sender": sender, "action": "let_in"})
+        assert (await mark_spam(shop, **verified()))["rule"] is None
+
+        await shop.call(RULES, {"sender": sender, "action": "set_aside"})
+        assert await put(shop, "Tent") is None
+        (entry,) = await shop.set_aside()
+        taken = await shop.call(f"/api/set-aside/{entry['id']}/take", {"always": True}, "anna")
+        (mail,) = await shop.mails(taken["conversation"])
+        path = f"/api/conversations/{taken['conversation']}/mails/{mail['id']}/redirect"
+        assert (await shop.ask(path, {"address": TOM, "always": True}, "anna")).code == 403
+        assert await list_rules(shop) == {sender: "set_aside"}
+        assert await always_let_in(shop, "Pegs")

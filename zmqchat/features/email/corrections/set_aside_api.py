@@ -15,7 +15,7 @@ from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.features.email.intake.set_aside import SetAsideMail, SetAsideText
 from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter, SetAsideCounts
-from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import bounded_int, operation
@@ -191,10 +191,20 @@ class TakeMailHandler(_SetAsideHandler):
             raise Refused(ErrorCode.BUSY, str(error)) from None
         services.component(SetAsideCounter).announce()
         rule = None
-        if is_always and entry.can_always and entry.sender:
+        if is_always and entry.can_always and entry.sender and await self._may_add_rule(entry):
             chosen = self._choose_rule(entry, entry.sender.address)
             rule = await services.store.write(sender_rules.let_in, mailbox.id, *chosen)
         self.respond(TakenMail(conversation, rule))
+
+    async def _may_add_rule(self, entry: SetAsideMail) -> bool:
+        """Only an admin overrides an admin's rule."""
+        if self.caller.role is Role.ADMIN:
+            return True
+        is_set_aside = sender_rules.is_set_aside_by_admin
+        for one in filter(None, (entry.sender, entry.via)):
+            if await self.services.store.read(is_set_aside, entry.mailbox, one.address):
+                return False
+        return True
 
     def _choose_rule(self, entry: SetAsideMail, writer: str) -> tuple[str, SenderAction]:
         """A relay gets the rule only if its own headers were the reason, or if it is our form."""

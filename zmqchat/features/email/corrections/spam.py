@@ -20,8 +20,8 @@ def add_rule(transactions: Transactions, customer: str, own: OwnAddresses) -> Se
         if known is None or not _has_written_directly(database, known):
             return None
         mailbox_id, address = known.channel.removeprefix(CHANNEL_PREFIX), _get_sender(known)
-        is_form = sender_rules.find_action(database, mailbox_id, address) is SenderAction.FORM
-        if not address or is_form or address in own or own.has_domain(address):
+        is_decided = sender_rules.find_chosen_action(database, mailbox_id, address) is not None
+        if not address or is_decided or address in own or own.has_domain(address):
             return None
         action = SenderAction.SET_ASIDE
         return sender_rules.add(database, now_ms, mailbox_id, address, action, is_spam=True)

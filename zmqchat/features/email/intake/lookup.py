@@ -56,11 +56,16 @@ def hash_id(message_id: str) -> str:
 def complete(database: Database, arrival: Arrival) -> Arrival:
     """Add the settings that only the database has."""
     sender, named, mailbox_id = arrival.mail.sender, arrival.reply_address, arrival.mailbox.id
+    is_verified = bool(arrival.check(sender))
     rule = None
     if sender and named:
-        rule = sender_rules.find_relayed_action(database, mailbox_id, sender.address, named.address)
+        rule = sender_rules.find_relayed_action(
+            database, mailbox_id, sender.address, named.address, is_verified=is_verified
+        )
     elif sender:
-        rule = sender_rules.find_action(database, mailbox_id, sender.address)
+        rule = sender_rules.find_action(
+            database, mailbox_id, sender.address, is_verified=is_verified
+        )
     return arrival._replace(rule=rule)
 
 

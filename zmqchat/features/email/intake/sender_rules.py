@@ -8,13 +8,16 @@ from typing import Any
 import msgspec
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused
+from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.email.reading.relays import is_no_reply
+from zmqchat.protocol.cases import ClosingReason
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.customer_profile import clean_email
+from zmqchat.store.cases import references
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import fetch_rows
-from zmqchat.store.models.incoming_mail import SenderRuleTable
+from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
+from zmqchat.store.models.incoming_mail import IncomingMailTable, SenderRuleTable
 
 MAX_RULES = 2000  # per mailbox
 
@@ -52,16 +55,29 @@ def parse_sender(text: str) -> str:
         raise InvalidField("sender", expected) from None
 
 
-def find_action(database: Database, mailbox_id: str, address: str) -> SenderAction | None:
-    rule = _find(database, mailbox_id, address)
+def find_action(
+    database: Database, mailbox_id: str, address: str, *, is_verified: bool = False
+) -> SenderAction | None:
+    rule = _find_for_mail(database, mailbox_id, address, is_verified=is_verified)
     return rule.action if rule else None
 
 
+def find_chosen_action(database: Database, mailbox_id: str, address: str) -> SenderAction | None:
+    """Like `find_action`, without the rules that marking spam has added."""
+    rule = _find(database, mailbox_id, address, with_spam=False)
+    return rule.action if rule else None
+
+
+def is_set_aside_by_admin(database: Database, mailbox_id: str, address: str) -> bool:
+    """Agents set a sender aside only by marking spam, so any other such rule is an admin's."""
+    return find_chosen_action(database, mailbox_id, address) is SenderAction.SET_ASIDE
+
+
 def find_relayed_action(
-    database: Database, mailbox_id: str, sender: str, writer: str
+    database: Database, mailbox_id: str, sender: str, writer: str, *, is_verified: bool = False
 ) -> SenderAction | None:
     """Return the action for a mail that names its ``writer`` in Reply-To."""
-    rule = _find(database, mailbox_id, sender)
+    rule = _find_for_mail(database, mailbox_id, sender, is_verified=is_verified)
     # A marketplace sends its advertising and its buyers' questions from one address.
     action = rule.action if rule and not (rule.spam and is_no_reply(sender)) else None
     own_rules = _read(database, _is_for(mailbox_id, writer))
@@ -69,11 +85,41 @@ def find_relayed_action(
     return SenderAction.LET_IN if is_let_in and action is not SenderAction.FORM else action
 
 
-def _find(database: Database, mailbox_id: str, address: str) -> SenderRule | None:
+def _find_for_mail(
+    database: Database, mailbox_id: str, address: str, *, is_verified: bool
+) -> SenderRule | None:
+    """Spam that failed the sender check must not silence the real owner of its address."""
+    rule = _find(database, mailbox_id, address)
+    if rule and rule.spam and is_verified and _may_be_forged(database, mailbox_id, address):
+        return _find(database, mailbox_id, address, with_spam=False)
+    return rule
+
+
+def _may_be_forged(database: Database, mailbox_id: str, address: str) -> bool:
+    """Whether the address's mail that was last marked as spam failed the check, or is deleted."""
+    if is_no_reply(address):  # a failed check adds no rule for it
+        return False
+    mail = IncomingMailTable
+    entry = CaseEntryTable
+    query = (
+        mail.select(mail.envelope)
+        .join(ConversationTable, on=ConversationTable.customer == mail.customer)
+        .join(entry, on=entry.conversation == ConversationTable.id)
+        .where(mail.address == address, mail.mailbox == mailbox_id, mail.seq <= entry.seq)
+        .where(references.has_reason(ClosingReason.SPAM))
+    )
+    envelope = query.order_by(entry.id.desc(), mail.seq.desc()).limit(1).scalar(database)
+    return envelope is None or msgspec.json.decode(envelope, type=Envelope).verified is False
+
+
+def _find(
+    database: Database, mailbox_id: str, address: str, *, with_spam: bool = True
+) -> SenderRule | None:
     """Return the most specific rule: for the address, its domain, or a parent domain."""
     table, labels = SenderRuleTable, address.rpartition("@")[2].split(".")
     senders = [address, *(f"@{'.'.join(labels[start:])}" for start in range(len(labels) - 1))]
     rules = _read(database, (table.mailbox == mailbox_id) & table.sender.in_(senders))
+    rules = [rule for rule in rules if with_spam or not rule.spam]
     return max(rules, key=lambda rule: len(rule.sender), default=None)
 
 

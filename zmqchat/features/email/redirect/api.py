@@ -13,6 +13,7 @@ from zmqchat.features.email.answers.channel import MailboxChannel
 from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
 from zmqchat.features.email.reading.mail import MailAddress
 from zmqchat.features.email.redirect import file_copies, letters, storing
+from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import clean_name
 from zmqchat.web.api import messages
 from zmqchat.web.auth.rights import Right
@@ -66,7 +67,8 @@ class RedirectMailHandler(messages.SenderHandler):
         address = MailboxChannel(services, mailbox).check_address(body.address)
         to = MailAddress(address, clean_name(store.mask(body.name)))
         by = (agent.user, agent.display_name)
-        return storing.Redirection(letter, to, body.always, mailbox, by, self.viewer)
+        is_admin = self.caller.role is Role.ADMIN
+        return storing.Redirection(letter, to, body.always, mailbox, by, self.viewer, is_admin)
 
     async def _redirect(self, request: storing.Redirection) -> storing.Redirected:
         services, store, letter = self.services, self.services.store, request.letter

@@ -42,6 +42,7 @@ class Redirection(NamedTuple):
     mailbox: MailboxConfig
     by: Author
     viewer: Viewer
+    is_admin: bool
 
     @property
     def thread(self) -> str:
@@ -74,7 +75,17 @@ def check(database: Database, request: Redirection) -> Redirected | None:
         raise Refused(ErrorCode.BAD_ARGUMENT, "address: answers already go there")
     if contacts.is_blocked(database, address):
         raise Refused(ErrorCode.FORBIDDEN, "this address is blocked; unblock it first")
+    if _overrides_admin(database, request):
+        raise Refused(ErrorCode.FORBIDDEN, "always: an admin's rule sets this sender aside")
     return None
+
+
+def _overrides_admin(database: Database, request: Redirection) -> bool:
+    envelope = request.letter.mail.envelope
+    sender = envelope.via or envelope.sender
+    if sender is None or request.is_admin or not request.always:
+        return False
+    return sender_rules.is_set_aside_by_admin(database, request.mailbox.id, sender.address)
 
 
 def commit(
