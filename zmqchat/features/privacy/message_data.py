@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import base64
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any
 
 import msgspec
@@ -37,7 +37,9 @@ _MESSAGE_CHARS = fn.LENGTH(MessageTable.msg).coerce(False)  # otherwise peewee c
 
 def _export_messages(database: Database, name: str) -> Iterator[Record]:
     """Yield the person's conversation, then the person's messages in other conversations."""
-    yield from (_message_record(database, row) for row in _iter_conversation(database, name))
+    of_others = foreign_mail.find_third_party_seqs(database, name)
+    for row in _iter_conversation(database, name):
+        yield foreign_mail.mark(_message_record(database, row), is_third_party=row.seq in of_others)
     for batch in batched(_find_sent_messages(database, name)):
         rows = conversations.message_rows(database, MessageTable.id.in_(batch), MessageTable.id)
         yield from (_message_record(database, row) for row in rows)
@@ -138,11 +140,13 @@ OLD_SCHEDULED_MESSAGES = PurgeRule(
 
 def _export_files(database: Database, name: str) -> Iterator[Record]:
     """Yield each file, then its content in parts, so that its size does not affect memory use."""
-    foreign = _find_foreign_messages(database, name)
+    foreign = _find_ids(database, name, range(1, foreign_mail.find_last_seq(database, name) + 1))
+    of_others = _find_ids(database, name, foreign_mail.find_third_party_seqs(database, name))
     for row in files.list_for_person(database, name):
         if row.message in foreign:
             continue
-        yield {
+        is_third_party = row.message in of_others
+        record = {
             "id": row.key,
             "conversation": row.conversation,
             "name": row.name,
@@ -151,20 +155,25 @@ def _export_files(database: Database, name: str) -> Iterator[Record]:
             "createTime": iso_time(row.created_at),
             "message": None if row.message is None else format_id(row.message),
         }
+        yield foreign_mail.mark(record, is_third_party=is_third_party)
         if row.conversation != name or (row.message is None and row.uploader != name):
             continue  # it is about another customer, or an agent has not sent it
         stored, number = StoredFile(row.id, row.to_file()), 0
         while chunk := files.read_chunk(database, stored, number):
             content = base64.b64encode(chunk).decode()
-            yield {"kind": "file part", "file": row.key, "number": number, "base64": content}
+            part = {"kind": "file part", "file": row.key, "number": number, "base64": content}
+            yield foreign_mail.mark(part, is_third_party=is_third_party)
             number += 1
 
 
-def _find_foreign_messages(database: Database, name: str) -> set[int]:
-    last_seq = foreign_mail.find_last_seq(database, name)
+def _find_ids(database: Database, name: str, seqs: Iterable[int]) -> set[int]:
     query = MessageTable.select(MessageTable.id).join(ConversationTable)
-    query = query.where(ConversationTable.customer == name, MessageTable.seq <= last_seq)
-    return {message_id for (message_id,) in fetch_rows(database, query)}
+    query = query.where(ConversationTable.customer == name)
+    return {
+        message_id
+        for batch in batched(seqs)
+        for (message_id,) in fetch_rows(database, query.where(MessageTable.seq.in_(batch)))
+    }
 
 
 def _upload_rows(_: Database, person: Person) -> Iterator[RowChange]:

@@ -21,7 +21,7 @@ from zmqchat.outbound.text import inline
 from zmqchat.protocol import formatted_text
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message
-from zmqchat.store.channels import contacts, routes
+from zmqchat.store.channels import contacts, foreign_mail, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import conversations, customer_profile
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
@@ -45,17 +45,13 @@ class QuoteSource(msgspec.Struct, rename="camel"):
     to: list[str] = []
     cc: list[str] = []
     via: MailAddress | None = None
-    original_bytes: int = 0
     folded_seqs: list[int] = []
     folded: str = ""  # the text that its messages leave out
+    is_redirected_copy: bool = False
     is_foreign: bool = False  # a redirected copy that the contact has not written
     mailbox: str = ""  # its id
     recipient: str = ""  # only if the team wrote it
     messages: list[Message] = []
-
-    @property
-    def is_redirected_copy(self) -> bool:
-        return self.via is not None and not self.original_bytes
 
 
 def find_mail(database: Database, customer: str, seq: int) -> QuoteSource | None:
@@ -68,7 +64,9 @@ def find_mail(database: Database, customer: str, seq: int) -> QuoteSource | None
     query = query.order_by(table.seq.desc()).limit(1)
     for envelope, mailbox, owner, folded, *seqs in fetch_rows(database, query):
         mail = msgspec.json.decode(envelope, type=QuoteSource)
-        if mail.is_redirected_copy and mail.sender and mail.sender.address != owner:
+        authorship = foreign_mail.read_authorship(envelope)
+        mail.is_redirected_copy = authorship.is_redirected_copy
+        if authorship.is_foreign(owner):
             mail.is_foreign = True
             mail.sender = mail.via
         messages = _read_messages(database, customer, MessageTable.seq.between(*seqs))

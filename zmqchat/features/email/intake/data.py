@@ -11,7 +11,7 @@ from peewee import fn
 from zmqchat.features.email.intake import traces
 from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, is_chunk, list_deletions
-from zmqchat.features.email.intake.queries import in_conversation
+from zmqchat.features.email.intake.queries import decode_envelope, in_conversation
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.channels import contacts, foreign_mail
 from zmqchat.store.db.bulk import RowChange
@@ -42,14 +42,29 @@ def _is_set_aside_for(database: Database, name: str) -> Any:
 
 def _export(database: Database, name: str) -> Iterator[Record]:
     is_own = IncomingMailTable.seq > foreign_mail.find_last_seq(database, name)
-    return _read(database, in_conversation(name) & is_own)
+    of_others = foreign_mail.find_third_party_seqs(database, name)
+    for record in _read(database, in_conversation(name) & is_own):
+        yield foreign_mail.mark(record, is_third_party=record["seq"] in of_others)
+
+
+def is_passed_on(database: Database, row_id: int, contact: str) -> bool:
+    """Whether another sender passed the contact's text on in this mail, perhaps with remarks."""
+    table = IncomingMailTable
+    for (stored,) in fetch_rows(database, table.select(table.envelope).where(table.id == row_id)):
+        envelope = decode_envelope(stored)
+        is_own = envelope.sender is not None and envelope.sender.address == contact
+        return envelope.redirected and not is_own
+    return False
 
 
 def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
     yield from _read(database, _is_set_aside_for(database, name))
     table, owned = IncomingMailTable, list_owned(database, name)
-    letters = traces.list_letters(database, contacts.read_heading(database, name).contact)
-    for row_id, *_ in letters:  # their seqs belong to other conversations
+    contact = contacts.read_heading(database, name).contact
+    for row_id, *_ in traces.list_letters(database, contact):
+        if is_passed_on(database, row_id, contact):  # its copy has the text, and a note the remarks
+            continue
+        # Its seq belongs to another conversation.
         yield from (one | {"seq": None} for one in _read(database, table.id == row_id))
     for address in owned:
         for row_id, is_alone in traces.list_notices(database, address).items():

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import functools
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from typing import Any
 
 import msgspec
 
 from zmqchat.features.email.intake import traces
+from zmqchat.features.email.intake.data import is_passed_on
+from zmqchat.features.email.intake.originals import list_deletions
 from zmqchat.features.email.letters import draft_data, holding, releasing
 from zmqchat.features.email.letters.records import decode
 from zmqchat.protocol.cases import ReferenceReason
@@ -21,6 +22,7 @@ from zmqchat.store.declarations import FeatureData, PersonalData, Record
 from zmqchat.store.messages import conversations, files
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
 from zmqchat.store.models.desk import CaseReferenceTable
+from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.store.models.sent_copies import SentCopyTable
 from zmqchat.store.person import Person
 
@@ -42,11 +44,6 @@ def _list_copies(database: Database, customer: str, *where: Any) -> _Copies:
     return copies
 
 
-def _list_own_copies(database: Database, name: str) -> _Copies:
-    is_own = CaseReferenceTable.first_seq > foreign_mail.find_last_seq(database, name)
-    return _list_copies(database, name, is_own)
-
-
 def _list_copies_elsewhere(database: Database, name: str) -> _Copies:
     """List the forwards of what a contact wrote in other people's conversations."""
     letters = traces.list_letters(database, contacts.read_heading(database, name).contact)
@@ -57,10 +54,28 @@ def _list_copies_elsewhere(database: Database, name: str) -> _Copies:
     ]
 
 
-def _export(
-    list_copies: Callable[[Database, str], _Copies], database: Database, name: str
-) -> Iterator[Record]:
-    for customer, first, last in list_copies(database, name):
+def _export(database: Database, name: str) -> Iterator[Record]:
+    seq = CaseReferenceTable.first_seq
+    of_others = foreign_mail.find_third_party_seqs(database, name)
+    is_forward = references.has_reason(ReferenceReason.FORWARDED)
+    is_exported = seq > foreign_mail.find_last_seq(database, name)
+    forwards = references.read(database, name, is_forward, is_exported, limit=_ALL)
+    for source in dict.fromkeys(one.first_seq for one in forwards):
+        for record in _read_copies(database, name, source):
+            yield foreign_mail.mark(record, is_third_party=source in of_others)
+
+
+def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
+    contact = contacts.read_heading(database, name).contact
+    for row_id, customer, seq, _ in traces.list_letters(database, contact):
+        is_third_party = is_passed_on(database, row_id, contact)
+        for record in _read_copies(database, customer, seq):
+            yield foreign_mail.mark(record, is_third_party=is_third_party)
+
+
+def _read_copies(database: Database, source: str, source_seq: int) -> Iterator[Record]:
+    is_of_mail = CaseReferenceTable.first_seq == source_seq
+    for customer, first, last in _list_copies(database, source, is_of_mail):
         to, seq = contacts.read_heading(database, customer).contact, MessageTable.seq
         where = (ConversationTable.customer == customer) & seq.between(first, last)
         for row in conversations.message_rows(database, where & ~MessageTable.is_withdrawn, seq):
@@ -69,12 +84,15 @@ def _export(
 
 
 def _erase_copies(transactions: Transactions, copies: _Copies) -> int:
-    """The agent's remarks and the subject go too, since they are about the copy."""
+    """The agent's remarks, the subject, bounces and absence notes go too: they are about it."""
     for customer, _, last in copies:
         draft_data.erase_forwards(transactions, customer, last)
         for row in _list_held(transactions.database, ScheduledMessageTable.receiver == customer):
             if 0 < decode(row[2]).source_seq <= last:
                 _discard(transactions, *row)
+        is_aside = IncomingMailTable.aside_reason.is_null(False)
+        for change in list_deletions((IncomingMailTable.customer == customer) & is_aside):
+            change.apply_gradually(transactions)
         traces.erase_letter(transactions, 0, customer, range(1, last + 1))
         messages = MessageTable.select(MessageTable.id).join(ConversationTable)
         messages = messages.where(ConversationTable.customer == customer, MessageTable.seq <= last)
@@ -133,10 +151,10 @@ def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
 DATA = FeatureData(
     personal_data=[
         draft_data.DRAFT,
-        PersonalData(_KIND, functools.partial(_export, _list_own_copies), prepare=_erase),
+        PersonalData(_KIND, _export, prepare=_erase),
         PersonalData(
             "letter trace",
-            functools.partial(_export, _list_copies_elsewhere),
+            _export_elsewhere,
             prepare=_erase_elsewhere,
             after="scheduled message",  # so it is prepared before the letters themselves are erased
             per_contact=True,
