@@ -80,12 +80,13 @@ def count(
         for wait in record.waits:
             is_imported = record.was_dormant(wait.since_ms)
             if wait.answer and not is_imported and is_counted(wait.answer.author):
-                answered.append((customer, wait.ended_ms - wait.since_ms))
-            unanswered += wait.closed_as == "done" and is_counted(wait.closed_by)
+                answered.append((customer, record.waited_ms(wait.since_ms, wait.ended_ms)))
+            is_unanswered = wait.closed_as == "done" and not record.is_follow_up(wait)
+            unanswered += is_unanswered and is_counted(wait.closed_by)
         if is_counted(views[customer].assignee):
             waiting += record.is_waiting
             if record.since_ms and not record.was_dormant(record.since_ms):
-                ongoing.append(now_ms - record.since_ms)
+                ongoing.append(record.waited_ms(record.since_ms, now_ms))
         ratings += [rating.kind for rating in record.ratings if is_counted(rating.agent)]
     helped = sum(wait.closed_as == "helped" for one in records.values() for wait in one.waits)
     durations = sorted([ms for _, ms in answered] + ongoing)

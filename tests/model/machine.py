@@ -483,7 +483,10 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
     )
     def mark(self, by, customer, action):
         self.product.act(by, customer, action)
-        if action != "MarkNotUrgent":
+        if action == "MarkUrgent":
+            self.records[customer].mark_urgent(self.now_ms)
+        elif action == "MarkUnanswered":
+            self.records[customer].demanded_ms.append(self.now_ms)
             self.records[customer].mark_unanswered(self.now_ms)
 
     @event(1, by=people, customer=customers)
@@ -547,7 +550,8 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if record.owed_ms:
             target.before_duplicate = self.now_ms, target.since_ms
             target.queued_ms.append(self.now_ms)
-            target.inherit_wait(record.owed_ms)
+            target.demanded_ms.append(self.now_ms)
+            target.inherit_wait(record.owed_ms, record)
         record.close(self.now_ms, by, needs_none=True)
         if undo:
             self.product.now_ms += 1000
@@ -575,7 +579,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if self.product.notes(name) or self._last_seq(name) > 1:
             raise NothingToDo
         self.product.redirect(ADMIN, customer, name, self._last_seq(customer))
-        new.inherit_wait(record.since_ms or self.now_ms)
+        new.inherit_wait(record.since_ms or self.now_ms, record)
         if not record.is_done:
             record.close(self.now_ms, ADMIN, needs_none=True)
 

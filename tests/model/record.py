@@ -41,6 +41,15 @@ class Wait:
     closed_by: str | None = None
 
 
+@dataclasses.dataclass(frozen=True)
+class Restart:
+    """Organising work queued an answered customer, at the place of ``since_ms``."""
+
+    since_ms: int
+    at_ms: int
+    is_owed: bool = False  # only a bot had answered
+
+
 @dataclasses.dataclass
 class Scheduled:
     """An answer that has not been sent yet."""
@@ -75,6 +84,8 @@ class Record:
     # When the customer needed an answer, each with the time of the message; they differ for edits.
     asked_ms: dict[int, int] = dataclasses.field(default_factory=dict)
     queued_ms: list[int] = dataclasses.field(default_factory=list)  # by a person's decision
+    restarts: set[Restart] = dataclasses.field(default_factory=set)
+    demanded_ms: list[int] = dataclasses.field(default_factory=list)  # an agent demanded an answer
     since_ms: int | None = None  # the start of the current wait, which a snooze doesn't end
     woken_ms: int | None = None  # when a snooze ended, until an answer or Done
     snoozed_until_ms: float | None = None  # infinite for "until the customer writes"
@@ -141,7 +152,30 @@ class Record:
         """The start of the current wait, unless it has only thanks."""
         return None if self._waits_with_thanks() else self.since_ms
 
-    def inherit_wait(self, since_ms: int) -> None:
+    def _restarts_of(self, since_ms: int, until_ms: float) -> set[Restart]:
+        return {one for one in self.restarts if one.since_ms == since_ms and one.at_ms <= until_ms}
+
+    def waited_ms(self, since_ms: int, until_ms: int) -> int:
+        starts = (one.at_ms for one in self._restarts_of(since_ms, until_ms))
+        return until_ms - max(starts, default=since_ms)
+
+    def is_follow_up(self, wait: Wait) -> bool:
+        """Whether only the team's own organising had queued the customer."""
+        said = [m for m in self.messages if m.kind != "answer"]
+        times = [ms for m in said for ms in (m.sent_ms, m.written_ms)] + self.demanded_ms
+        return any(
+            not one.is_owed and not any(one.at_ms <= ms <= wait.ended_ms for ms in times)
+            for one in self._restarts_of(wait.since_ms, wait.ended_ms)
+        )
+
+    def _queue_after_answer(self, now_ms: int) -> None:
+        last = self.waits[-1]
+        self.start_wait(last.since_ms)
+        by_bot = last.answer is not None and last.answer.author == BOT
+        self.restarts.add(Restart(last.since_ms, now_ms, by_bot))
+
+    def inherit_wait(self, since_ms: int, source: Record) -> None:
+        self.restarts |= {one for one in source.restarts if one.since_ms == since_ms}
         self.since_ms, self.woken_ms = min(since_ms, self.since_ms or since_ms), None
         self.start_wait(since_ms)
 
@@ -236,6 +270,9 @@ class Record:
             return
         following = self.waits[self.waits.index(wait) + 1 :]
         next_wait_ms = following[0].since_ms if following else self.since_ms or math.inf
+        relying = {r for r in self._restarts_of(wait.since_ms, math.inf) if r.at_ms > wait.ended_ms}
+        of_next = {r for r in relying if not following or r.at_ms <= following[0].ended_ms}
+        next_wait_ms = min((restart.at_ms for restart in of_next), default=next_wait_ms)
         for other in others:
             if other.sent_ms < next_wait_ms and not self._first_missed_ms(other):
                 wait.answer, wait.ended_ms = other, other.sent_ms
@@ -245,6 +282,7 @@ class Record:
         has_other = not all(map(self._first_missed_ms, others))
         if is_only_closed and not has_other and self.since_ms is None:
             self.waits, following = self.waits[: len(self.waits) - len(following)], []
+        self.restarts -= of_next if following else relying
         if following:
             following[0].since_ms = wait.since_ms
         elif self.since_ms is not None:
@@ -335,14 +373,28 @@ class Record:
 
     def mark_unanswered(self, now_ms: int) -> None:
         self.queued_ms.append(now_ms)
-        last = self.messages[-1] if self.messages else None
-        ended_ms = self.waits[-1].ended_ms if self.waits else 0
         if self.is_waiting:
             return
-        if last and last.kind in ("thanks", "waived") and last.sent_ms > ended_ms and self.is_done:
-            self.start_wait(last.sent_ms)
+        if self._ends_with_thanks():
+            self.start_wait(self.messages[-1].sent_ms)
         else:
             self.resume_wait(now_ms)
+
+    def _ends_with_thanks(self) -> bool:
+        last = self.messages[-1] if self.messages and self.is_done else None
+        ended_ms = self.waits[-1].ended_ms if self.waits else 0
+        return last is not None and last.kind in ("thanks", "waived") and last.sent_ms > ended_ms
+
+    def mark_urgent(self, now_ms: int) -> None:
+        was_follow_up = self._last_wait_closed_as("done") and self.is_follow_up(self.waits[-1])
+        if self._ends_with_thanks() or self._last_wait_closed_as("thanks") or was_follow_up:
+            self.mark_unanswered(now_ms)
+            self.restarts.add(Restart(self.since_ms, now_ms))
+        elif self._last_wait_closed_as("", "helped") and not self.is_waiting:
+            self.queued_ms.append(now_ms)
+            self._queue_after_answer(now_ms)
+        else:
+            self.mark_unanswered(now_ms)
 
     def hand_over(self, now_ms: int, to: str | None) -> None:
         self.reopen_by_agent(now_ms)
@@ -352,8 +404,10 @@ class Record:
         if self.is_waiting:
             return
         if self.since_ms is None and last_answer and last_answer.author == BOT:
-            self.resume_wait(now_ms)
+            self._queue_after_answer(now_ms)
         elif to is None or self.since_ms is not None:
+            if self.since_ms is None and last_answer:
+                self.restarts.add(Restart(now_ms, now_ms))
             self.start_wait(now_ms)
 
     def lose_assignee(self, now_ms: int, agent: str) -> None:

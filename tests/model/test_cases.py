@@ -103,7 +103,13 @@ LONG_SNOOZE = [step("snooze", by="anna", delay_ms=30 * MINUTE_MS, is_stale=False
 SIGN_IN = step("visitor_signs_in")
 TAKE = step("reopen_or_take", by="anna", action="Take")
 REPEATS = [Step("repeat_action", {"age": 1, "is_late": is_late}) for is_late in (False, True)]
+URGENT = step("mark", by="anna", action="MarkUrgent")
+HAND_OVER = step("hand_over", by="anna", to="ben", team="billing")
 STORIES = {
+    "urgent after an answer": [ANSWER, URGENT, CLOSE, LATER, URGENT, COLLEAGUE, WITHDRAW],
+    "the answer before urgent is withdrawn": [ANSWER, ANSWER, URGENT, WITHDRAW, WITHDRAW, CLOSE],
+    "a question after urgent": [ANSWER, CLOSE, THANKS, URGENT, MAIL, SNOOZE, LATER, CLOSE],
+    "a bot's answer stays after a handover": [BY_BOT, HAND_OVER, COLLEAGUE],
     "a visitor signs in during a snooze": [SNOOZE, SIGN_IN, LATER, ANSWER, LATER, LATER],
     "a visitor signs in after the reminder": [ANSWER, LATER, SIGN_IN, LATER, LATER],
     "a visitor signs in before a retry": [MAIL, REPLY, BOUNCE, SIGN_IN, RETRY],

@@ -209,7 +209,7 @@ ACTIONS = {
     "ask done take": (1, ""),
     "ask done answer take": (None, "1-3 answered"),
     "ask done answer reopen withdraw:3": (1, ""),
-    "ask done bot handover": (1, ""),
+    "ask done bot handover": (1, "1-3 answered"),
     "ask answer until:4 pause edit:1 answer": (None, "1-2 answered, 5-6 answered"),
     "ask done give_back": (1, ""),
     "ask answer done take": (None, "1-2 answered"),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import datetime
 from collections.abc import Iterable
 from typing import Any
 
@@ -12,6 +13,8 @@ from peewee import fn
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.customer_profile import Details, Edits, list_addresses
 from zmqchat.store import models
+from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.ids import format_id
@@ -37,6 +40,20 @@ def _omit_unless_generated(_: Database, records: Iterable[Record]) -> None:
     for record in records:
         if not record["generated"]:
             del record["generated"]
+
+
+def _add_counted_since(database: Database, records: Iterable[Record]) -> None:
+    waits = list(records)
+    clock = WaitClock(wait_marks.read(database, {str(wait["conversation"]) for wait in waits}))
+    for wait in waits:
+        since = _parse_time(wait["since"])
+        start = clock.start(str(wait["conversation"]), since, _parse_time(wait["endedAt"]))
+        if start != since:
+            wait["countedSince"] = iso_time(start)
+
+
+def _parse_time(value: object) -> int:
+    return round(datetime.datetime.fromisoformat(str(value)).timestamp() * 1000)
 
 
 FILES = Dataset(
@@ -148,6 +165,7 @@ DATASETS = (
             "since": ("since", iso_time),
             "endedAt": ("ended_at", iso_time),
         },
+        complete=_add_counted_since,
     ),
     Dataset(
         "topics",

@@ -13,7 +13,8 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.cases import case_history, snooze, topics
+from zmqchat.store.cases import case_history, snooze, topics, wait_marks
+from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.rows import IS_SNOOZED
@@ -31,6 +32,7 @@ from zmqchat.store.models import (
     TopicTable,
     WebhookDeliveryTable,
 )
+from zmqchat.store.models.desk import WaitMarkTable
 from zmqchat.store.notifications import notifications
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.person import Person, eraser_by_name, in_own_conversation, scan_since
@@ -173,11 +175,17 @@ def _export_waits(database: Database, name: str) -> Iterator[Record]:
     query = query.where(
         _belongs_to(database, name, EndedWaitTable) | (EndedWaitTable.agent == name)
     )
-    for row in query.order_by(EndedWaitTable.id).bind(database):
+    rows = list(query.order_by(EndedWaitTable.id).bind(database))
+    clock = WaitClock(
+        wait_marks.read(database, {name} | {row.conversation.customer for row in rows})
+    )
+    for row in rows:
+        start = clock.start(row.conversation.customer, row.since, row.ended_at)
         yield {
             "conversation": row.conversation.customer,
             "site": row.site,
             "since": iso_time(row.since),
+            **({} if start == row.since else {"countedSince": iso_time(start)}),
             "endedAt": iso_time(row.ended_at),
             "agent": row.agent,
         }
@@ -185,6 +193,7 @@ def _export_waits(database: Database, name: str) -> Iterator[Record]:
 
 def _wait_rows(database: Database, person: Person) -> Iterator[RowChange]:
     table = EndedWaitTable
+    yield RowChange(WaitMarkTable, in_own_conversation(database, person, WaitMarkTable))
     yield RowChange(table, in_own_conversation(database, person, table))
     yield RowChange(table, table.agent == person.name, {"agent": person.pseudonym})
 
@@ -197,8 +206,21 @@ def _is_old_wait(cutoff_ms: int) -> Any:
     return (wait.ended_at < cutoff_ms) & (wait.agent.is_null(False) | ~fn.EXISTS(pending))
 
 
+def _is_old_mark(cutoff_ms: int) -> Any:
+    """Keep a mark as long as the wait that it is about."""
+    mark = WaitMarkTable
+    ended = EndedWaitTable.select(EndedWaitTable.id).where(
+        EndedWaitTable.conversation == mark.conversation, EndedWaitTable.since <= mark.at
+    )
+    running = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.id == mark.conversation, ConversationTable.waiting_since <= mark.at
+    )
+    return (mark.at < cutoff_ms) & ~fn.EXISTS(ended) & ~fn.EXISTS(running)
+
+
 WAIT = PersonalData("wait", _export_waits, rows=_wait_rows)
 OLD_WAITS = PurgeRule("waits", EndedWaitTable, _is_old_wait)
+OLD_WAIT_MARKS = PurgeRule("wait marks", WaitMarkTable, _is_old_mark, is_in_summary=False)
 
 # -- queued events ----------------------------------------------------------------------------
 

@@ -44,6 +44,7 @@ PURGE_RULES = (
     case_data.OLD_TOPICS,
     case_data.OLD_CASE_ENTRIES,
     case_data.OLD_WAITS,
+    case_data.OLD_WAIT_MARKS,
     case_data.OLD_EVENTS,
     case_data.OLD_NOTIFICATIONS,
     log_data.OLD_AUDIT_ENTRIES,

@@ -19,6 +19,7 @@ from zmqchat.store.cases import wait_rules as waits
 from zmqchat.store.cases.case_state import (
     CaseState,
     Change,
+    MarkKind,
     NewEntry,
     SnoozeState,
     WaitEnd,
@@ -47,9 +48,12 @@ def _give_back(case: CaseState, event: events.GiveBack, now_ms: int) -> Change:
 def _give(case: CaseState, event: events.Give, now_ms: int) -> Change:
     case = steps.assign(steps.reopened(case, now_ms), event.to, event.seen)
     if case.waits and case.waits[-1].by_bot:  # the customer now needs a person's answer
-        case = waits.resume(case, now_ms)
+        case = waits.requeue(replace(case, thanked_at=None, closed_follow_up=False), now_ms)
     if event.to is None and case.waiting_since is None:
+        is_answered = waits.last_end(case) is WaitEnd.ANSWERED
         case = waits.start(case, now_ms)  # a new wait: the earlier answer stays in the statistics
+        if is_answered:
+            case = waits.restart(case, MarkKind.FOLLOW_UP, now_ms)
     if event.team is not None:
         case = replace(case, team=event.team or None)
     entry = NewEntry(CaseAction.ASSIGN, event.by, event.to, event.note, event.team)
@@ -75,7 +79,7 @@ def _mark_unanswered(case: CaseState, event: events.MarkUnanswered, now_ms: int)
 
 
 def _mark_urgent(case: CaseState, event: events.MarkUrgent, now_ms: int) -> Change:
-    case = replace(waits.mark_unanswered(case, now_ms), is_urgent=True)
+    case = replace(waits.requeue(case, now_ms), is_urgent=True)
     return Change(case, NewEntry(CaseAction.URGENT, event.by))
 
 

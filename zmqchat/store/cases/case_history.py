@@ -11,7 +11,7 @@ from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS, CaseAction, RequeueReason
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases import topics, wait_rules
+from zmqchat.store.cases import topics, wait_marks, wait_rules
 from zmqchat.store.cases.case_state import (
     SYSTEM_AUTHOR,
     Answer,
@@ -48,6 +48,7 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
     late_answer = None
     if row.is_done and waits and waits[-1].agent is None:
         late_answer = find_answer(database, row, MessageTable.create_time > waits[-1].ended_at)
+    marks = wait_marks.read_own(database, row.id) if waits else frozenset()
     case = CaseState(
         is_done=bool(row.is_done),
         waiting_since=row.waiting_since,
@@ -60,6 +61,8 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
         is_blocked=account is not None and account.disabled,
         snooze=None if row.snoozed_at is None else _read_snooze(database, row, row.snoozed_at),
         waits=waits,
+        marks=marks,
+        closed_follow_up=bool(marks and row.is_done) and _is_closed_follow_up(database, waits[-1]),
         thanked_at=_find_thanks_time(database, row, waits) if row.is_done else None,
         edited_at=0 if row.waiting_since is None else _find_edit_time(database, row),
         late_answer=late_answer,
@@ -89,6 +92,12 @@ def _make_wait(row: ConversationTable, *columns: Any) -> Wait:
     elif reason in (None, WaitEnd.SNOOZED):
         reason = WaitEnd.SNOOZED if ended_at == row.snoozed_at else WaitEnd.CLOSED
     return Wait(since, ended_at, WaitEnd(reason), agent, bool(is_bot), wait_id)
+
+
+def _is_closed_follow_up(database: Database, wait: Wait) -> bool:
+    query = EndedWaitTable.select().join(ConversationTable)
+    query = query.where(EndedWaitTable.id == wait.id, wait_marks.is_follow_up())
+    return wait.reason is WaitEnd.CLOSED and bool(query.exists(database))
 
 
 def is_paused(wait: Any) -> Any:

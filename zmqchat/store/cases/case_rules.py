@@ -36,6 +36,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
       the new case               open    yes (8)                         the old one's
     an e-mail is forwarded       -       -                               -
       and that is answered       -       yes, if it was snoozed          -
+      its source is handed over  -       -                               the source's
     reopen                       open    again, if unanswered            -
     unblock                      (3)     again, if blocked unanswered    -
     mark as unanswered, urgent   open    again                           -
@@ -48,6 +49,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     the assignee is disabled     -       yes, if a handover is open      none, or the successor
 
 "-" is unchanged. "Yes" starts a wait unless there is one; "again" resumes the last one.
+After "urgent" and "give", an answer stays in the statistics; see `wait_rules.requeue`.
 
 1. With automatic assignment, a closed case loses its assignee, who may be at the limit.
 2. After "done", or during a snooze with a time; see docs/owners/closing.md.
@@ -111,6 +113,8 @@ _RULES: Final = message_rules.RULES | action_rules.RULES | reference_rules.RULES
 def decide(case: CaseState, event: events.Event, now_ms: int) -> Change:
     """Return the case after an event, with the entry and the notifications that it causes."""
     change = _RULES[type(event)](waits.settle(case), event, now_ms)
+    if case.snooze is not None:
+        change = replace(change, case=waits.mark_snooze_end(case, change.case))
     case = change.case
     if case.open_thread_at is None or case.is_done or case.waiting_since or case.snooze:
         return change

@@ -35,6 +35,24 @@ class Wait(msgspec.Struct, frozen=True, gc=False):
     id: int | None = None  # None until it is stored
 
 
+class MarkKind(enum.StrEnum):
+    """Why a wait counts from another time."""
+
+    ARRIVAL = "arrival"  # the mail server received the question before it was read
+    FOLLOW_UP = "follow_up"  # the team queued a customer to whom it owed no answer
+    RESTART = "restart"  # after a bot's answer, the customer needs a person's
+    SNOOZE = "snooze"  # from ``at`` to ``start``; it moves only the deadline
+
+
+class WaitMark(NamedTuple):
+    """From the time ``at``, a wait that is stored with this ``since`` counts from ``start``."""
+
+    kind: MarkKind
+    since: int
+    at: int
+    start: int
+
+
 class Answer(NamedTuple):
     """A message from an agent or a bot."""
 
@@ -72,6 +90,8 @@ class CaseState(msgspec.Struct, frozen=True, gc=False):
     is_blocked: bool = False
     snooze: SnoozeState | None = None
     waits: tuple[Wait, ...] = ()  # the most recent ones, oldest first
+    marks: frozenset[WaitMark] = frozenset()
+    closed_follow_up: bool = False  # the last wait was closed, but no answer was owed in it
     thanked_at: int | None = None  # set if the last message is thanks that left the case closed
     waits_with_thanks: bool = False  # the customer is in the queue only because of thanks
     edited_at: int = 0  # when the customer last edited a recent message

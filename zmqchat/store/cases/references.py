@@ -9,8 +9,8 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 from zmqchat.protocol.cases import ClosingReason, ReferenceReason
-from zmqchat.store.cases import cases
-from zmqchat.store.cases.case_events import Event, SnoozeDue
+from zmqchat.store.cases import cases, wait_marks
+from zmqchat.store.cases.case_events import DuplicateAdded, Event, RedirectedHere, SnoozeDue
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, visible
@@ -41,6 +41,8 @@ def apply(
 ) -> tuple[str, cases.CaseUpdate]:
     """Apply an event to a locked conversation, and let its entry point to ``other``."""
     case, entry = cases.with_entry(cases.apply(transactions, now_ms, row, event))
+    if isinstance(event, DuplicateAdded | RedirectedHere) and event.since is not None:
+        wait_marks.copy(transactions.database, other.id, row.id, event.since)
     has_only_waited = row.snoozed_at is None and case.urgent == bool(row.is_urgent)
     CaseReferenceTable.insert(
         entry=entry.id,

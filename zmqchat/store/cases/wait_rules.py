@@ -6,13 +6,27 @@ A *wait* lasts from a question to its answer. While the customer is in the queue
 A snooze pauses a wait. The case returns to the queue with a new ``waiting_since``, so that alerts
 and assignment start afresh, and `settle` later joins the two parts. The writer leaves that to the
 next event, since it does not read earlier waits.
+
+Organising work can queue an answered customer at the place of the last question. The answer then
+stays, and a `WaitMark` says from when the new wait counts.
 """
 
 from __future__ import annotations
 
+import math
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
-from zmqchat.store.cases.case_state import Answer, CaseState, SnoozeState, Wait, WaitEnd
+from zmqchat.store.cases.case_state import (
+    Answer,
+    CaseState,
+    MarkKind,
+    SnoozeState,
+    Wait,
+    WaitEnd,
+    WaitMark,
+)
 
 
 def earliest(*times: int | None) -> int | None:
@@ -59,6 +73,54 @@ def resume(case: CaseState, now_ms: int) -> CaseState:
 def mark_unanswered(case: CaseState, now_ms: int) -> CaseState:
     """Like `resume`, but thanks that left the case closed count as the last question."""
     return resume(case, now_ms) if case.thanked_at is None else start(case, case.thanked_at)
+
+
+def requeue(case: CaseState, now_ms: int) -> CaseState:
+    """Like `mark_unanswered`, but an answer stays counted, and the new wait counts from now."""
+    queued = mark_unanswered(case, now_ms)
+    reason = last_end(case)
+    if case.thanked_at is not None or reason is WaitEnd.THANKS or case.closed_follow_up:
+        return restart(queued, MarkKind.FOLLOW_UP, now_ms)
+    if reason not in (WaitEnd.ANSWERED, WaitEnd.HELPED):
+        return queued
+    kind = MarkKind.RESTART if case.waits[-1].by_bot else MarkKind.FOLLOW_UP
+    return restart(start(case, case.waits[-1].since), kind, now_ms)
+
+
+def restart(case: CaseState, kind: MarkKind, now_ms: int) -> CaseState:
+    """Count the current wait from now, unless an e-mail thread is unanswered."""
+    if case.waiting_since is None or case.waiting_since == case.open_thread_at:
+        return case
+    # The mark must not apply to the previous wait, which may have ended in this millisecond.
+    at = max(now_ms, case.waits[-1].ended_at + 1) if case.waits else now_ms
+    return replace(case, marks=case.marks | {WaitMark(kind, case.waiting_since, at, at)})
+
+
+def counted_since(marks: Iterable[WaitMark], since: int, until: float) -> int:
+    """Return the measured start of the wait that is stored with these times."""
+    own = (mark for mark in marks if mark.since == since and mark.at <= until)
+    return max((mark.start for mark in own if mark.kind is not MarkKind.SNOOZE), default=since)
+
+
+def mark_snooze_end(before: CaseState, after: CaseState) -> CaseState:
+    """Record the end of a snooze that paused a wait. One that is undone leaves no mark."""
+    snooze = before.snooze
+    paused = next((wait for wait in before.waits if wait.reason is WaitEnd.SNOOZED), None)
+    if snooze is None or paused is None:
+        return after
+    if any(mark.kind is MarkKind.SNOOZE and mark.at == snooze.at for mark in after.marks):
+        return after
+    ends = [before.waiting_since]
+    ends += [wait.since for wait in before.waits if wait.since > snooze.at]
+    ends += [wait.ended_at for wait in after.waits if wait.id == paused.id and wait.agent]
+    if after.snooze is not None:
+        is_extended = after.snooze.at != snooze.at
+        ends.append(after.snooze.at if is_extended else after.snooze.woken_at)
+    ended_at = earliest(*ends)
+    if ended_at is None:
+        return after
+    mark = WaitMark(MarkKind.SNOOZE, paused.since, snooze.at, ended_at)
+    return replace(after, marks=after.marks | {mark})
 
 
 def drop_snooze(case: CaseState) -> CaseState:
@@ -124,6 +186,12 @@ def _without_reminder(wait: Wait, snooze: SnoozeState) -> list[Wait]:
     return [replace(wait, since=snooze.asked_at)]
 
 
+def _find_restarts(case: CaseState, wait: Wait, until: float) -> set[WaitMark]:
+    """Return the marks that rely on the answer of this wait."""
+    marks = (mark for mark in case.marks if mark.kind is not MarkKind.SNOOZE)
+    return {mark for mark in marks if mark.since == wait.since and wait.ended_at < mark.at <= until}
+
+
 def take_back(case: CaseState, answer: Answer, next_answer: Answer | None) -> CaseState:
     """Extend the wait that an answer ended: to the next answer, into the next wait, or to now."""
     ends = [(wait.ended_at, wait.agent) for wait in case.waits]
@@ -132,13 +200,17 @@ def take_back(case: CaseState, answer: Answer, next_answer: Answer | None) -> Ca
     index = ends.index((answer.at, answer.author))
     earlier, (wait, *later) = case.waits[:index], case.waits[index:]
     next_wait_at = later[0].since if later else case.waiting_since
+    restarts = _find_restarts(case, wait, later[0].ended_at if later else math.inf)
+    next_wait_at = min((mark.at for mark in restarts), default=next_wait_at)
     if next_answer and (next_wait_at is None or next_answer.at < next_wait_at):
         return replace(case, waits=(*earlier, answered(wait, next_answer), *later))
+    case = replace(case, marks=case.marks - restarts)
     # A person who closed the later waits believed that this answer stood.
     closings = (WaitEnd.CLOSED, WaitEnd.THANKS, WaitEnd.HELPED)
     is_only_closed = all(one.reason in closings for one in later)
     if later and (next_answer or case.waiting_since is not None or not is_only_closed):
         return replace(case, waits=(*earlier, replace(later[0], since=wait.since), *later[1:]))
+    case = replace(case, marks=case.marks - _find_restarts(case, wait, math.inf))
     if case.is_blocked and case.is_done:
         return replace(case, waits=(*earlier, replace(wait, reason=WaitEnd.BLOCKED, agent=None)))
     return start(replace(case, waits=earlier), wait.since)

@@ -22,6 +22,17 @@ class EndedWaitTable(Table):
     reason = no_names(peewee.CharField(16, null=True))  # a `WaitEnd`; older nodes don't set it
 
 
+class WaitMarkTable(Table):
+    """A `case_state.WaitMark`."""
+
+    id = peewee.BigAutoField()
+    conversation = peewee.ForeignKeyField(ConversationTable, on_delete="CASCADE")
+    kind = no_names(peewee.CharField(16))
+    since = peewee.BigIntegerField()
+    at = peewee.BigIntegerField()
+    start = peewee.BigIntegerField()
+
+
 class CaseEntryTable(Table):
     """An entry in a conversation's history: an agent's action, an internal note or a rating."""
 

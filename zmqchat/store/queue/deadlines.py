@@ -13,11 +13,14 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.channels import Capabilities, uses_messenger
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable
+from zmqchat.store.queue.target_starts import read_target_starts
 
 
 def window_end_sql(messengers: Mapping[str, Capabilities]) -> Any:
@@ -49,20 +52,36 @@ def _select_window_ends(database: Database, end: Any, names: set[str]) -> dict[s
     }
 
 
-def iso_deadline(
-    rules: DeadlineRules, customer: str, waiting_since: str | None, window_ends_at: int | None
-) -> str | None:
-    if waiting_since is None:
+def _parse_time(text: str) -> int:
+    return round(datetime.datetime.fromisoformat(text).timestamp() * 1000)
+
+
+def may_have_other_start(customer: str, case: Case) -> bool:
+    """Whether the target may not count from ``waiting_since``, which takes a query to find out."""
+    if case.waiting_since is None:
+        return False
+    if case.reminder is not None or get_customer_channel(customer) == EMAIL_CHANNEL:
+        return True
+    # Otherwise it takes an action after the start of the wait. A version is the time of a change.
+    return case.entries > 0 and case.version > _parse_time(case.waiting_since)
+
+
+def plain_deadline(rules: DeadlineRules, customer: str, case: Case) -> str | None:
+    """Return the deadline as far as it is known without a query."""
+    if case.waiting_since is None:
         return None
-    since_ms = round(datetime.datetime.fromisoformat(waiting_since).timestamp() * 1000)
-    return iso_time(rules.deadline(customer, since_ms, window_ends_at))
+    return iso_time(rules.deadline(customer, _parse_time(case.waiting_since)))
 
 
 async def with_deadlines(store: Store, cases: Mapping[str, Case]) -> dict[str, Case]:
     """Return the cases, by conversation, each with its deadline."""
-    ends = await read_window_ends(store, (name for name in cases if cases[name].waiting_since))
     rules = store.deadline_rules
-    return {
-        name: replace(case, deadline=iso_deadline(rules, name, case.waiting_since, ends.get(name)))
-        for name, case in cases.items()
+    starts = {
+        name: _parse_time(one.waiting_since) for name, one in cases.items() if one.waiting_since
     }
+    ends = await read_window_ends(store, starts)
+    unsure = {name: starts[name] for name in starts if may_have_other_start(name, cases[name])}
+    if unsure:
+        starts |= await store.read(read_target_starts, rules, unsure)
+    due = {name: iso_time(rules.deadline(name, starts[name], ends.get(name))) for name in starts}
+    return {name: replace(case, deadline=due.get(name)) for name, case in cases.items()}

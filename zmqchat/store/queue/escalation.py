@@ -9,9 +9,11 @@ def escalates_at(entry: QueueEntry) -> int:
     """Return the deadline, or 0 for a chat, which follows the configured delays alone.
 
     If a reply window sets the deadline, that is too late to answer: its closing period counts.
+    Time before a mail was read, or before a snooze ended, never counts.
     """
     if not entry.channel:
         return 0
-    if entry.closing_at is not None and entry.deadline == entry.window_ends_at:
+    deadline = entry.queued_deadline or entry.deadline
+    if entry.closing_at is not None and deadline == entry.window_ends_at:
         return entry.closing_at
-    return entry.deadline
+    return deadline

@@ -21,6 +21,7 @@ from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.cases.topics import has_label
+from zmqchat.store.cases.wait_marks import is_marked
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, visible
@@ -29,15 +30,14 @@ from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.queue.deadlines import window_end_sql
 from zmqchat.store.queue.lanes import get_lane, is_in_lane
 from zmqchat.store.queue.order import RECENT_CHAT_MS, QueueEntry, QueueKey, QueueRank
+from zmqchat.store.queue.target_starts import IS_WOKEN, read_target_starts
 
 BATCH_ROWS = 250
 _MAX_LANES = 200  # bounds the size of a statement; further lanes are read completely
 
 _NAME, _SINCE = ConversationTable.customer, ConversationTable.waiting_since
-_IS_WOKEN = ConversationTable.reminder.is_null(False) & (
-    fn.COALESCE(ConversationTable.woken_at, _SINCE) == _SINCE
-)  # as in `rows.make_case`
-_IS_URGENT = (ConversationTable.is_urgent == 1) | _IS_WOKEN
+_IS_URGENT = (ConversationTable.is_urgent == 1) | IS_WOKEN
+_HAS_OTHER_START = IS_WOKEN | is_marked()
 _get_key = attrgetter("key")
 
 
@@ -144,7 +144,7 @@ class _QueueScan:
             since, last_id = rows[-1][1], rows[-1][-1]
             query = ordered.where(since <= _SINCE, (since < _SINCE) | (row_id > last_id))
             if narrowed := list(self._narrow(lanes, since)):
-                query = query.where(Case(None, narrowed, 1) | _IS_URGENT)
+                query = query.where(Case(None, narrowed, 1) | _IS_URGENT | is_marked())
             if may_read_rest and len(narrowed) == len(lanes):
                 if self._read_if_few(query):
                     break
@@ -194,7 +194,7 @@ class _QueueScan:
             message.conversation == table.id, message.seq == table.last_seq
         )
         written_at = Case(None, [(self._is_changed, newest)])
-        details = (table.team, table.assignee, IS_DORMANT)
+        details = (table.team, table.assignee, IS_DORMANT, _HAS_OTHER_START)
         return table.select(_NAME, _SINCE, _IS_URGENT, written_at, self._window_end, *details)
 
     def _fetch(self, query: Any) -> Sequence[Any]:
@@ -202,8 +202,13 @@ class _QueueScan:
 
     def _keep(self, rows: Sequence[Any]) -> None:
         entries = {entry.conversation: entry for entry in self.best}  # a row can be read twice
+        rules = self._context.rules
+        marked = {row[0]: row[1] for row in rows if row[8]}
+        starts = read_target_starts(self._database, rules, marked)
         for row in rows:
             entry = _make_entry(self._context, row)
+            if entry.conversation in starts:
+                entry = _move_deadline(rules, entry, starts[entry.conversation])
             is_selected = self._channel in (None, entry.channel)
             if is_selected and (self._after is None or entry.key > self._after):
                 entries[entry.conversation] = entry
@@ -227,6 +232,12 @@ def _make_entry(context: QueueContext, row: Sequence[Any]) -> QueueEntry:
         assignee,
         bool(is_dormant),
     )
+
+
+def _move_deadline(rules: DeadlineRules, entry: QueueEntry, start: int) -> QueueEntry:
+    deadline = rules.deadline(entry.conversation, start, entry.window_ends_at)
+    queued_deadline = entry.deadline if deadline < entry.deadline else 0
+    return entry._replace(deadline=deadline, queued_deadline=queued_deadline)
 
 
 def _conditions(selection: QueueFilter) -> Iterator[Any]:

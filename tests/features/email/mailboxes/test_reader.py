@@ -24,6 +24,8 @@ from zmqchat.features.email.reading import limits
 from zmqchat.store.channels import receipts
 from zmqchat.store.db import key_values
 from zmqchat.store.jobs import leases, restore_hold
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.desk import WaitMarkTable
 
 NO_UIDNEXT = {rb"^\* OK \[UIDNEXT.*\n": b""}
 
@@ -65,6 +67,21 @@ async def test_new_mail_arrives_and_the_mailbox_is_unchanged(tmp_path, box, mail
     assert [path.parent.name for path in box.files()] == ["new"] * 5
     assert "private" not in caplog.text
     assert box.password not in caplog.text
+
+
+@pytest.mark.long
+async def test_a_wait_starts_with_the_arrival_but_not_before_the_connection(tmp_path, box):
+    for days in (9, 3):
+        put_old(box, 1, days)
+    async with open_shop(tmp_path) as shop:
+        connected_ms = str(int(time.time() - 5 * DAY_S) * 1000)
+        key = f"start_{CHANNEL}"
+        await shop.store.write(lambda one: key_values.set_default(one.database, key, connected_ms))
+        await shop.add(box, since="2020-01-01")
+        await shop.expect("9 days old", "3 days old")
+        query = WaitMarkTable.select(WaitMarkTable.since, WaitMarkTable.start)
+        marks = await shop.store.read(fetch_rows, query.order_by(WaitMarkTable.id))
+        assert [round((since - start) / 1000 / DAY_S) for since, start in marks] == [5, 3]
 
 
 @pytest.mark.long

@@ -25,6 +25,7 @@ class Arrival(NamedTuple):
     position: str | None = None  # the source's read position after it
     is_taken: bool = False  # an agent has taken it from the set-aside list
     is_in_sent: bool = False  # it was read from the Sent folder
+    received_ms: int | None = None  # by the mail server, if known
 
     @property
     def is_per_thread(self) -> bool:

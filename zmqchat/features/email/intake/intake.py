@@ -56,7 +56,12 @@ class Intake:
         self._lock = asyncio.Lock()
 
     async def receive(
-        self, mailbox: MailboxConfig, raw: bytes, size: int = 0, position: str | None = None
+        self,
+        mailbox: MailboxConfig,
+        raw: bytes,
+        size: int = 0,
+        position: str | None = None,
+        received_ms: int | None = None,
     ) -> IntakeResult:
         """Store a mail and the read ``position``. Retry after `OSError` or `StoreUnavailable`.
 
@@ -66,7 +71,7 @@ class Intake:
         async with self._lock:
             mail, mailboxes = await self._parse(raw, size), self._services.config.mailboxes
             arrival = (await self._make_arrival(mail, mailbox, mailboxes))._replace(
-                position=position
+                position=position, received_ms=received_ms
             )
             if shared_links.may_quote_link(arrival.mail):  # also a duplicate, with other copies
                 await self._store.write(shared_links.revoke, arrival.mail, arrival.own)

@@ -28,6 +28,7 @@ from zmqchat.features.persons import links
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.cases import wait_marks
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.cases import CaseUpdate
 from zmqchat.store.cases.thanks import THANKS_SUFFIX
@@ -133,6 +134,8 @@ def commit(
         )
         if placement.answer:
             return Committed(IntakeResult.STORED, customer, stored, recorded)
+        if arrival.received_ms is not None:
+            wait_marks.add_arrival(database, customer, now_ms, arrival.received_ms)
         route = replace(
             placement.route,
             first_seq=placement.route.first_seq or first.seq,

@@ -59,7 +59,12 @@ class MailboxReader(LeasedReader):
     _is_sent_folder = False
 
     def __init__(
-        self, services: Services, mailbox: MailboxConfig, start_ms: int, lease: Lease
+        self,
+        services: Services,
+        mailbox: MailboxConfig,
+        start_ms: int,
+        lease: Lease,
+        connected_ms: int = 0,
     ) -> None:
         super().__init__(lease)
         self.mailbox = mailbox
@@ -70,6 +75,7 @@ class MailboxReader(LeasedReader):
         self._name = f"mailbox {mailbox.id}"
         self._services = services
         self._start_ms = start_ms
+        self._connected_ms = max(start_ms, connected_ms)
         self._failures = 0  # since the last progress
         self._failed_uids: Sequence[int] = ()  # of the last request that failed
         self._attempts = Counter[int]()  # of that request, by the limit that applies
@@ -173,12 +179,22 @@ class MailboxReader(LeasedReader):
                 if self._is_sent_folder:
                     await intake.receive_sent(self.mailbox, raw, size)
                 else:
-                    await intake.receive(self.mailbox, raw, size=size, position=position)
+                    received_ms = self._get_received_time(mail)
+                    await intake.receive(
+                        self.mailbox, raw, size=size, position=position, received_ms=received_ms
+                    )
             except SenderFloodError:  # waiting would stop the mail of all other senders
                 text = "left UID %d in %s: its sender has sent too much this week"
                 log.warning(text, mail.uid, self._name)
                 self._position = self._position.with_skip(self._services.clock.now_ms())
             self._report_progress()
+
+    def _get_received_time(self, mail: ListedMail) -> int | None:
+        """Mail that the folder already had when it was connected counts from then."""
+        if mail.at_ms is None:
+            return None
+        was_there = mail.uid <= self._position.existing_uid
+        return max(mail.at_ms, self._connected_ms if was_there else self._start_ms)
 
     async def _count_attempt(self, uids: Sequence[int], limit: int) -> None:
         """Postpone a mail that fails repeatedly. If too many do, reading waits for them."""

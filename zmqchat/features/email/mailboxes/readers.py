@@ -39,22 +39,26 @@ class MailboxReaders(ReaderSupervisor[_Mailbox]):
 
     async def _create(self, account: _Mailbox, lease: Lease) -> MailboxReader:
         services, (mailbox, _) = self._services, account
-        start_ms = await self._find_start(mailbox, mailbox.channel)
-        inbox = MailboxReader(services, mailbox, start_ms, lease)
+        connected_ms = await self._find_connection_time(mailbox, mailbox.channel)
+        start_ms = _get_start(mailbox, connected_ms)
+        inbox = MailboxReader(services, mailbox, start_ms, lease, connected_ms)
         if not mailbox.sent_folder:
             return inbox
-        start_ms = await self._find_start(mailbox, POSITION_PREFIX + mailbox.id)
-        return SentFolderReader(services, inbox, start_ms, lease)
+        connected_ms = await self._find_connection_time(mailbox, POSITION_PREFIX + mailbox.id)
+        return SentFolderReader(services, inbox, _get_start(mailbox, connected_ms), lease)
 
-    async def _find_start(self, mailbox: MailboxConfig, channel: str) -> int:
+    async def _find_connection_time(self, mailbox: MailboxConfig, channel: str) -> int:
         services = self._services
         card = services.settings.merged.cards.get(CardId("mailbox", mailbox.id))
         enabled_ms = (card.row.changed_at if card else None) or services.clock.now_ms()
-        start_ms = await services.store.write(_record_start, channel, enabled_ms)
-        if mailbox.since:
-            since = datetime.datetime.fromisoformat(f"{mailbox.since}T00:00Z")
-            start_ms = min(start_ms, int(since.timestamp()) * 1000)
-        return start_ms
+        return await services.store.write(_record_start, channel, enabled_ms)
+
+
+def _get_start(mailbox: MailboxConfig, connected_ms: int) -> int:
+    if not mailbox.since:
+        return connected_ms
+    since = datetime.datetime.fromisoformat(f"{mailbox.since}T00:00Z")
+    return min(connected_ms, int(since.timestamp()) * 1000)
 
 
 def _record_start(transactions: Transactions, channel: str, enabled_ms: int) -> int:

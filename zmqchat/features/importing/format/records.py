@@ -113,6 +113,7 @@ class Wait(Record, kw_only=True):
 
     conversation: str = ""
     since: Time
+    counted_since: Time | None = None  # if it is measured from another time
     ended_at: Time
     site: str = ""
     agent: str | None = None

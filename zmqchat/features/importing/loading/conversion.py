@@ -135,7 +135,8 @@ class Converter:
         )
 
     def wait(self, record: Wait) -> WaitRow:
-        since, ended_at = map(self._staged.to_ms, (record.since, record.ended_at))
+        since = self._staged.to_ms(record.counted_since or record.since)
+        ended_at = self._staged.to_ms(record.ended_at)
         agent = None if record.agent is None else self.author(record.agent).name
         reason = record.reason if record.reason in _WAIT_ENDS else None
         return WaitRow(clean_name(record.site), since, max(since, ended_at), agent, reason)
