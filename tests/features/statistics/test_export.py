@@ -9,7 +9,7 @@ import io
 import pytest
 
 from tests.features.statistics.history import ms
-from tests.features.statistics.test_overview import assert_lists_match, make_period
+from tests.features.statistics.periods import assert_lists_match, make_period
 from tests.store.stores import draft, opened, store_draft
 from tests.web.teams import call, configure, request, start_conversation, two_teams
 from zmqchat.features.statistics import export, overview

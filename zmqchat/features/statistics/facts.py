@@ -21,6 +21,7 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
 from zmqchat.protocol.cases import Rating
+from zmqchat.store.cases import wait_marks
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.slow_work import stop_if_abandoned
 from zmqchat.store.models import (
@@ -61,6 +62,7 @@ class Fact(NamedTuple):
     kind: FactKind
     id: int  # of its row: the ended wait, the waiting conversation or the rating's entry
     since: int  # when the wait began; for a rating, the same as ``at``
+    stored_since: int  # differs for a mail that was read late, or a case that the team requeued
     at: int  # the time that decides its day
     conversation: int
     customer: str
@@ -68,6 +70,7 @@ class Fact(NamedTuple):
     agent: str | None
     group: str | int | None  # see `group_key`
     has_bot: bool  # its agent is a bot
+    target_since: int | None = None  # when its target began to run; by default, ``since``
 
     @property
     def group_key(self) -> str:
@@ -101,7 +104,8 @@ class Period:
     def is_late(self, fact: Fact) -> bool:
         """Whether an answer came after its target. Past reply windows are not stored."""
         is_answer = fact.kind is FactKind.ANSWERED
-        return is_answer and fact.at > self.deadlines.deadline(fact.customer, fact.since)
+        since = fact.target_since or fact.since
+        return is_answer and fact.at > self.deadlines.deadline(fact.customer, since)
 
     def hour_of_week(self, ms: int) -> tuple[int, int]:
         """Return the local weekday, with 0 for Monday, and the hour."""
@@ -119,6 +123,23 @@ def read(
     by: Grouping | None = None,
 ) -> Iterator[Fact]:
     """Yield the facts of these kinds. Grouped by label, a fact is repeated for each label."""
+    stored = _read_stored(database, period, kinds, by)
+    if period.counting == "all":
+        yield from stored
+        return
+    clock = wait_marks.read_since(database, period.days.boundaries[0])
+    for fact in stored:
+        if fact.kind in RATINGS:
+            yield fact
+            continue
+        wait = (fact.customer, fact.stored_since, fact.at)
+        target_since = clock.target_start(period.deadlines, *wait)
+        yield fact._replace(since=clock.start(*wait), target_since=target_since)
+
+
+def _read_stored(
+    database: Database, period: Period, kinds: Collection[FactKind], by: Grouping | None
+) -> Iterator[Fact]:
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
     answers, ratings = sources.ended_waits(), sources.ratings()
     kind = fn.COALESCE(entry.kind, "")
@@ -163,6 +184,7 @@ def _select(
     bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
     return query.select(
         row_id,
+        wait_marks.restarted_since(since, source.timestamp),
         since,
         source.timestamp,
         *conversation,

@@ -144,6 +144,6 @@ def _excerpt(fact: Fact) -> Any:
     earlier = message.select(fn.SUBSTR(message.msg, 1, MAX_EXCERPT_CHARS)).where(
         message.conversation == fact.conversation,
         message.author == ConversationTable.customer,
-        message.create_time <= fact.since,
+        message.create_time <= max(fact.since, fact.stored_since),
     )
     return earlier.order_by(message.seq.desc()).limit(1)

@@ -19,6 +19,7 @@ from zmqchat.features.statistics.sources import UNFILTERED, DayRange, ReportScop
 from zmqchat.features.statistics.topics import TopicFigures, count_topics
 from zmqchat.protocol.cases import Rating
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases.wait_marks import restarted_since
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -74,7 +75,8 @@ def read(
     """Compute statistics for these days and for the customers who are currently waiting."""
     queue = sources.queued_cases(now_ms).select(scope)
     since = fn.COALESCE(sources.asked_at(), ConversationTable.waiting_since)
-    ((waiting, oldest),) = fetch_rows(database, queue.select(fn.COUNT(since), fn.MIN(since)))
+    start = restarted_since(since, now_ms)
+    ((waiting, oldest),) = fetch_rows(database, queue.select(fn.COUNT(since), fn.MIN(start)))
     group_by = _Aggregator(database, days, now_ms, scope).group_by
     total = group_by("total").get("", Figures(""))
     agents = group_by("agent") if scope.per_agent else {}
@@ -127,9 +129,11 @@ class _Aggregator:
     def _waits(self, by: _Grouping) -> Any:
         """Select each wait's group and duration, plus its conversation if it was answered."""
         wait, since = EndedWaitTable, sources.asked_at()
-        columns = (wait.ended_at - wait.since).alias("waited"), wait.conversation.alias("answered")
+        waited_ms = wait.ended_at - restarted_since(wait.since, wait.ended_at)
+        columns = waited_ms.alias("waited"), wait.conversation.alias("answered")
         waits = self._select(sources.ended_waits(), by, *columns).where(wait.agent.is_null(False))
-        elapsed_ms = peewee.Case(None, [(since < self.now_ms, self.now_ms - since)], 0)
+        start = restarted_since(since, self.now_ms)
+        elapsed_ms = peewee.Case(None, [(start < self.now_ms, self.now_ms - start)], 0)
         for cases in (sources.queued_cases(self.now_ms), sources.snoozed_cases(self.now_ms)):
             ongoing = self._select(cases, by, elapsed_ms, SQL("NULL")).where(since.is_null(False))
             waits = waits.union_all(ongoing)

@@ -13,6 +13,7 @@ from peewee import fn
 
 from zmqchat.protocol.cases import CaseAction, ClosingReason, Rating
 from zmqchat.protocol.names import VISITOR_PREFIX
+from zmqchat.store.cases import wait_marks
 from zmqchat.store.cases.case_history import is_paused
 from zmqchat.store.cases.case_state import WaitEnd
 from zmqchat.store.cases.imported import IS_DORMANT, woken_at
@@ -143,9 +144,8 @@ def unanswered_waits() -> ReportSource:
     is_closed = (wait.reason == str(WaitEnd.CLOSED)) | (
         is_unknown & (~is_paused_now | ConversationTable.is_done) & ~fn.EXISTS(needed_no_answer)
     )
-    return source._replace(
-        query=source.query.where(wait.agent.is_null(), is_closed), agent=closed_by
-    )
+    query = source.query.where(wait.agent.is_null(), is_closed, ~wait_marks.is_follow_up())
+    return source._replace(query=query, agent=closed_by)
 
 
 def helped_waits() -> ReportSource:

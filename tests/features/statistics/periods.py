@@ -1,0 +1,48 @@
+"""Builds periods, and compares their figures with their lists."""
+
+from __future__ import annotations
+
+import datetime
+import statistics
+import zoneinfo
+
+from tests.support.waiting import NOBODY_HERE
+from zmqchat.config.open_time import SiteOpenTimes
+from zmqchat.config.sections.support import Hours
+from zmqchat.features.statistics import listing
+from zmqchat.features.statistics.facts import Period
+from zmqchat.features.statistics.listing import Selection
+from zmqchat.features.statistics.sources import UNFILTERED, days_between
+
+SHOP_HOURS = {"shop": Hours(time_zone="UTC", mon="9:00-17:00", fri="9:00-17:00")}
+
+
+def make_period(first, last, zone, now, hours=SHOP_HOURS):
+    time_zone = zoneinfo.ZoneInfo(zone)
+    days = days_between(*map(datetime.date.fromisoformat, (first, last)), time_zone)
+    open_times = SiteOpenTimes(lambda site: hours.get(site, Hours()))
+    return Period(days, time_zone, now, UNFILTERED, open_times, NOBODY_HERE.rules)
+
+
+async def list_all(store, period, selection):
+    rows, size = [], 40
+    while True:
+        page = await store.read(listing.read, period, selection, len(rows), size)
+        rows += page.rows
+        if len(page.rows) < size:
+            assert page.count == len(rows)
+            return rows
+
+
+async def assert_lists_match(store, period, summary, by=None):
+    conversations, unanswered, waits, ratings = [
+        await list_all(store, period, Selection(figure, by, summary.key if by else ""))
+        for figure in ("conversations", "unanswered", "wait", "ratings")
+    ]
+    assert len({row.conversation for row in conversations}) == len(conversations)
+    assert (len(conversations), len(unanswered)) == (summary.conversations, summary.unanswered)
+    times = [row.waited_ms for row in waits]
+    assert times == sorted(times, reverse=True)
+    assert len({(row.conversation, row.time) for row in waits}) == len(waits)
+    assert (statistics.median_low(times) if times else None) == summary.usual_wait_ms
+    assert [row.rating for row in ratings] == ["bad"] * summary.bad + ["good"] * summary.good
