@@ -30,7 +30,7 @@ OWN_ACCOUNT |= {"/api/sso/link", "/api/me/factors", "/api/me/factors/{id}/remove
 OWN_ACCOUNT |= {"/api/me/factors/setup", "/api/me/factors/recovery-codes"}
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
 MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
-MISSING_ARGUMENT |= {"getLetterDefaults None"}
+MISSING_ARGUMENT |= {"getLetterDefaults None", "getNumbers?counting=team None"}
 
 
 def bodies_for(operation, user):
@@ -177,6 +177,8 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
                 continue
             is_read = operation.method == "GET" and operation.right in readable
             expected = 200 if is_read and operation.only is not Only.OWNER else 403
+            if operation.id == "getDraft":
+                expected = 404  # only its author reads a draft, and an auditor can write none
             assert response.code == (400 if label in MISSING_ARGUMENT else expected), label
         assert await asyncio.to_thread(rows_of, here) == before
         await call(here, "audrey", "/api/profile", {"displayName": "Audrey"})
