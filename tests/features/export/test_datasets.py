@@ -18,7 +18,7 @@ def test_every_field_is_documented():
     rows = dict(re.findall(r"^\| `([\w-]+)` \|(.*)", manual, re.MULTILINE))
     for name, dataset in TABLES.items():
         assert name in rows, "add a row to docs/developers/archive-format.md"
-        added = {"unsubscribed"} if name == "customer-details" else set()
+        added = {"customer-details": {"unsubscribed"}, "waits": {"countedSince"}}.get(name, set())
         assert set(re.findall(r"`(\w+)`", rows[name])) == set(dataset.fields) | added, name
 
 

@@ -56,8 +56,10 @@ def random_wait(rng, number):
 def expected_entry(context, wait):
     name, channel = wait.name, get_customer_channel(wait.name)
     end = wait.written_at + DAY if channel == "whatsapp" else None
+    # These snoozes paused no wait, so the target counts from the question that followed.
+    start = max(wait.since, wait.written_at) if wait.is_woken else wait.since
     return QueueEntry(
-        *(NOW, name, channel, wait.since, context.rules.deadline(name, wait.since, end)),
+        *(NOW, name, channel, wait.since, context.rules.deadline(name, start, end)),
         *(name in context.here, wait.is_urgent or wait.is_woken, wait.written_at),
         *(end, end and context.rules.closing_at(name, end), wait.team, wait.assignee),
     )
