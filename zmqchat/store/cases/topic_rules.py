@@ -63,7 +63,7 @@ def split_topics(
             continue
         if is_new and entry.reason == ClosingReason.THANKS:
             topics.pop()  # the agent closed it as a mere thank-you, so it is not a topic
-        elif topics[-1].end is None:
+        elif _was_open(topics[-1], entry):
             topics[-1] = topics[-1]._replace(end=entry)
         next_topic, is_new = find_next(entry.seq), False
     if is_done:
@@ -71,3 +71,10 @@ def split_topics(
     if next_topic is not None:
         return [*topics, next_topic]
     return [*topics[:-1], topics[-1]._replace(end=None)]
+
+
+def _was_open(topic: TopicSpan, closing: StatusEntry) -> bool:
+    """Unblocking an unanswered customer reopens the case without a reopening entry."""
+    if topic.end is None:
+        return True
+    return topic.end.kind == CaseAction.BLOCK and closing.kind == CaseAction.DONE
