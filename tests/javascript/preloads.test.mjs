@@ -45,3 +45,24 @@ test("a failure waits for the request that takes it", async () => {
   await drainPromises();
   await assert.rejects(ask(), /hidden/);
 });
+
+for (const [cause, end] of Object.entries({
+  resuming: (preloads) => preloads.resume(),
+  "another action": (preloads) => preloads.postpone([]),
+  "three seconds": (_, timers) => timers.tick(3000),
+})) {
+  test(`a postponed load is sent after ${cause}, and delays no other`, async ({ mock }) => {
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const preloads = new Preloads();
+    const sent = [];
+    preloads.postpone(["/count"]);
+    for (const path of ["/count?list=all", "/history"]) {
+      preloads.request({ path }, async () => sent.push(path));
+    }
+    await drainPromises();
+    assert.deepEqual(sent, ["/history"]);
+    end(preloads, mock.timers);
+    await drainPromises();
+    assert.deepEqual(sent, ["/history", "/count?list=all"]);
+  });
+}

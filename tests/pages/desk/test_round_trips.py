@@ -27,6 +27,11 @@ HOLD_RESPONSES = """() => {
         return new Promise((resolve) => held.push({ response, release: () => resolve(response) }));
     };
 }"""
+# Postponed loads are sent after 3 s, which a busy machine may need.
+NO_LONG_TIMERS = """() => {
+    const start = window.setTimeout;
+    window.setTimeout = (run, ms, ...rest) => (ms >= 3000 ? 0 : start(run, ms, ...rest));
+}"""
 _numbers = itertools.count()
 
 
@@ -182,4 +187,22 @@ def test_a_refused_send_logs_no_read_of_the_next_mail(shop, windows):
     shop.send_and_done()
     expect(shop.desk.log).to_contain_text("Do not ship.")
     expect(shop.desk.box).to_have_value("It ships today.")
-    assert {one["conversation"] for one in shop.admin.request("/api/read-log")} == {first}
+    logged = {one["conversation"] for one in shop.admin.request("/api/read-log")}
+    assert logged & set(shop.subjects) == {first}  # the tests share one log
+
+
+@pytest.mark.usefixtures("read_log")
+def test_with_the_read_log_the_next_mail_loads_before_any_reload(shop):
+    first, second, _ = shop.subjects
+    shop.open(first)
+    shop.page.evaluate(NO_LONG_TIMERS)
+    shop.page.evaluate(f"window.pattern = '{second}|{first}/topics|/send$'")
+    shop.send_and_done()
+    # The events arrive before the response, and closing a topic makes the desk load the topics.
+    expect(shop.desk.log).to_contain_text(re.compile("done", re.IGNORECASE))
+    shop.page.evaluate("held.shift().release()")
+    wait_for(shop.page, 1, lambda: shop.requests.urls(f"{first}/topics"))
+    urls = shop.page.evaluate("Promise.all(held.map(async (one) => (await one.response).url))")
+    assert all(second in url for url in urls[:CONNECTIONS])
+    shop.finish_trip()
+    shop.expect_usable(second)

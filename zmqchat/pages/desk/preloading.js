@@ -29,14 +29,32 @@ conversationUnlisted.subscribe((name) => {
 export function preloadNext(finished) {
   // Deferred, so that the action's request goes first.
   setTimeout(() => {
-    // After a refusal, the read log would name a conversation that the agent never saw.
-    if (chat.name !== finished || !isOnline || entries.mayBeLogged) return;
+    if (chat.name !== finished || !isOnline) return;
     const next = lists.nextWaiting(finished, true);
     if (next === null) return;
+    // After a refusal, the read log would name a conversation that the agent never saw.
+    if (entries.mayBeLogged) return postponeReloads(finished);
     preloaded = next;
     isAhead = true;
     api.preloads.collect(() => [api.history(next), ...loadParts(next), api.getReadState(next)]);
   });
+}
+
+/** Call this when the action has ended, with any outcome. */
+export function resumeReloads() {
+  // Deferred, like the opening of the next conversation.
+  setTimeout(() => api.preloads.resume());
+}
+
+/**
+ * The action's events cause reloads, which would take the connections just before the next
+ * conversation needs them.
+ * @param {string} finished
+ */
+function postponeReloads(finished) {
+  const path = `/api/conversations/${encodeURIComponent(finished)}`;
+  const parts = ["delivery", "scheduled", "topics"].map((part) => `${path}/${part}`);
+  api.preloads.postpone([...parts, "/api/conversation-count"]);
 }
 
 /** @param {string} name the chat has already asked for its history and its read marks */
@@ -46,6 +64,7 @@ function onOpened(name) {
   isAhead = false;
   if (isRequested) api.preloads.renew();
   else api.preloads.collect(() => (isOnline && isMail(name) ? loadParts(name) : []));
+  api.preloads.resume();
 }
 
 /** @param {string} name */

@@ -1,11 +1,13 @@
 /**
  * Holds loads that were sent just before the components ask for them. This is no cache: each
- * response serves one request, and only for a moment.
+ * response serves one request, and only for a moment. Less urgent loads can be postponed, so that
+ * they leave the connections free.
  *
  * @typedef {Pick<import("../client/rest.js").RestRequest, "path" | "query">} Load
  */
 
 const MAX_AGE_MS = 3000; // a stalled connection reports no changes
+const MAX_POSTPONED_MS = 3000;
 
 export class Preloads {
   /** @type {Map<string, Promise<any>>} by path and query */
@@ -13,6 +15,9 @@ export class Preloads {
   #isCollecting = false;
   #startedAt = 0;
   #now;
+  /** @type {{prefixes: string[], resumed: Promise<void>} | null} */
+  #postponed = null;
+  #resume = () => {};
 
   constructor(now = () => Date.now()) {
     this.#now = now;
@@ -42,7 +47,7 @@ export class Preloads {
    * @param {() => Promise<any>} send called unless the load is held
    */
   request(load, send) {
-    const response = this.take(load) ?? send();
+    const response = this.take(load) ?? this.#sendInTurn(load, send);
     if (this.#isCollecting) this.#responses.set(toKey(load), response);
     return response;
   }
@@ -63,6 +68,32 @@ export class Preloads {
 
   clear() {
     this.#responses.clear();
+  }
+
+  /** @param {string[]} prefixes the paths of the loads that wait for `resume` */
+  postpone(prefixes) {
+    this.resume();
+    const timer = setTimeout(() => this.resume(), MAX_POSTPONED_MS);
+    /** @type {Promise<void>} */
+    const resumed = new Promise((resolve) => {
+      this.#resume = resolve;
+    });
+    resumed.then(() => clearTimeout(timer));
+    this.#postponed = { prefixes, resumed };
+  }
+
+  resume() {
+    this.#postponed = null;
+    this.#resume();
+  }
+
+  /**
+   * @param {Load} load
+   * @param {() => Promise<any>} send
+   */
+  #sendInTurn({ path }, send) {
+    if (!this.#postponed?.prefixes.some((prefix) => path.startsWith(prefix))) return send();
+    return this.#postponed.resumed.then(send);
   }
 }
 

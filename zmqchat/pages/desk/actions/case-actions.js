@@ -38,7 +38,7 @@ import { listHeldAnswers, undoLetter } from "../letters/held.js";
 import { sendOpenLetter } from "../letters/sending.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { findForgotten } from "../mail/threads.js";
-import { preloadNext } from "../preloading.js";
+import { preloadNext, resumeReloads } from "../preloading.js";
 import { revealUnseenMail } from "../seen/seen.js";
 import { isUnanswered } from "../state/queue.js";
 import { conversationOpened } from "../state/signals.js";
@@ -311,12 +311,13 @@ async function sendLetterThen(target, action) {
   const sent = await sendOpenLetter({ done }, () => {
     if (done && api.changes.isUpgraded) preloadNext(target.conversation);
   });
-  if (sent === null || !["held", "sent"].includes(sent.outcome)) return;
+  if (sent === null || !["held", "sent"].includes(sent.outcome)) return resumeReloads();
   // Sending has emptied the field, which is no reason to stay.
   const input = activityCount === activityBefore ? getInputState() : "";
   if (!sent.isDone) return showFailure(sendAndAdvance(target, action, input, sent.id));
   if (chat.name === target.conversation) actionPause.start();
   advance(target.conversation, action, input, () => undo(sent.id));
+  resumeReloads();
 }
 
 /** @param {HTMLElement} anchor */
@@ -417,8 +418,12 @@ async function sendAndAdvance(target, action, input = getInputState(), letter) {
   if (chat.name === conversation) actionPause.start();
   forgetEarlierUndo(conversation);
   preloadNext(conversation);
-  await trackAction(target, action.act, caseRequests.send(target, action));
-  advance(conversation, action, input, () => undo(letter));
+  try {
+    await trackAction(target, action.act, caseRequests.send(target, action));
+    advance(conversation, action, input, () => undo(letter));
+  } finally {
+    resumeReloads();
+  }
 }
 
 /**
