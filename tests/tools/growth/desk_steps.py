@@ -14,6 +14,7 @@ MAX_TRIPS = 20
 ROUND_QUIET_S = 0.3  # for the page to react to a round of responses
 STEP_QUIET_S = 1.0
 
+_UNTIL_IDLE = "new Promise((end) => requestIdleCallback(() => end(), { timeout: 2000 }))"
 _IS_LISTED = "(text) => document.getElementById('waiting-panel')?.textContent.includes(text)"
 _CAN_BE_ANSWERED = """(text) =>
   ["log", "letter-quote"].every((id) => document.getElementById(id)?.textContent.includes(text))
@@ -45,6 +46,9 @@ async def count_trips(page: Page, line: SlowLine, act: Action, is_ready: str, te
     for trips in range(1, MAX_TRIPS + 1):
         line.release()
         line.hold()
+        await line.settle(ROUND_QUIET_S)
+        # A page that is still computing is quiet too, and would be charged an empty round.
+        await page.evaluate(_UNTIL_IDLE)
         await line.settle(ROUND_QUIET_S)
         if await page.evaluate(is_ready, text):
             line.release()
