@@ -61,12 +61,13 @@ class CaseDeadlines:
                 cases = await with_deadlines(self._store, cases)
             except StoreUnavailable as error:
                 log.warning("cannot read the details of deadlines, sending plain ones: %s", error)
-            finally:
-                for name, case in cases.items():
-                    event, _ = self._pending[name].pop(0)
-                    if not self._pending[name]:
-                        del self._pending[name]
-                    self._complete(name, event, case.deadline)
+            except Exception:  # ending this task would hold back all later events
+                log.exception("cannot compute deadlines, sending plain ones")
+            for name, case in cases.items():
+                event, _ = self._pending[name].pop(0)
+                if not self._pending[name]:
+                    del self._pending[name]
+                self._complete(name, event, case.deadline)
 
     def _complete(self, conversation: str, event: Any, deadline: str | None) -> None:
         event["data"]["case"]["deadline"] = deadline

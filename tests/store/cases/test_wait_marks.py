@@ -21,9 +21,9 @@ TARGET = 8
 
 # Steps with their hours -> the measured starts of all waits, the deadline, and the escalation.
 STORIES = {
-    "ask:10 answer:11 urgent:50": ([10, 50], 58, 58),
-    "ask:10 answer:11 done:12 urgent:50 done:51 urgent:70": ([10, 70], 78, 78),
-    "ask:10 answer:11 urgent:20 answer:21 urgent:50": ([10, 20, 50], 58, 58),
+    "ask:10 answer:11 urgent:50": ([10, 50], 58, 18),
+    "ask:10 answer:11 done:12 urgent:50 done:51 urgent:70": ([10, 70], 78, 18),
+    "ask:10 answer:11 urgent:20 answer:21 urgent:50": ([10, 20, 50], 58, 18),
     "ask:10 answer:11 wait:50": ([10], 18, 18),
     "ask:10 done:11 urgent:50": ([10], 18, 18),
     "ask:10 snooze:11 due:40": ([10], 48, 48),
@@ -33,11 +33,11 @@ STORIES = {
     "ask:10 snooze:11 unsnooze:12": ([10], 18, 18),
     "ask:10 snooze:11 snooze:30 due:50": ([10], 58, 58),
     "ask:10 snooze:11 due:40 snooze:49 due:70": ([10], 48, 78),
-    "ask:10 answer:11 snooze:12 due:40 ask:45": ([10, 45], 53, 53),
+    "ask:10 answer:11 snooze:12 due:40 ask:45": ([10, 45], 53, 48),
     "ask:10 answer:11 urgent:50 snooze:51 due:80": ([10, 50], 88, 88),
     "ask:30 arrived:10": ([10], 18, 38),
     "ask:30 arrived:10 snooze:31 due:60": ([10], 18, 68),
-    "ask:30 arrived:10 answer:31 urgent:50": ([10, 50], 58, 58),
+    "ask:30 arrived:10 answer:31 urgent:50": ([10, 50], 58, 38),
 }
 
 

@@ -9,7 +9,7 @@ def escalates_at(entry: QueueEntry) -> int:
     """Return the deadline, or 0 for a chat, which follows the configured delays alone.
 
     If a reply window sets the deadline, that is too late to answer: its closing period counts.
-    Time before a mail was read, or before a snooze ended, never counts.
+    The target counts from the place in the queue, so never from before a mail was read.
     """
     if not entry.channel:
         return 0

@@ -36,7 +36,7 @@ class QueueEntry(NamedTuple):
     team: str | None = None
     assignee: str | None = None
     is_dormant: bool = False  # imported, and without a new message
-    queued_deadline: int = 0  # counted from ``since``; set only if ``deadline`` is earlier
+    queued_deadline: int = 0  # counted from ``since``; set only if ``deadline`` may differ
 
     @property
     def rank(self) -> QueueRank:

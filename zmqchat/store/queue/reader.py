@@ -236,8 +236,7 @@ def _make_entry(context: QueueContext, row: Sequence[Any]) -> QueueEntry:
 
 def _move_deadline(rules: DeadlineRules, entry: QueueEntry, start: int) -> QueueEntry:
     deadline = rules.deadline(entry.conversation, start, entry.window_ends_at)
-    queued_deadline = entry.deadline if deadline < entry.deadline else 0
-    return entry._replace(deadline=deadline, queued_deadline=queued_deadline)
+    return entry._replace(deadline=deadline, queued_deadline=entry.deadline)
 
 
 def _conditions(selection: QueueFilter) -> Iterator[Any]:
