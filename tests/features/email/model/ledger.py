@@ -31,6 +31,8 @@ class Matter:
     chosen: set[str] = field(default_factory=set)  # by an agent, or by the contact's verified mail
     is_duplicate: bool = False  # the reason of its last closing
     duplicates: list[Duplicate] = field(default_factory=list)
+    forwards: list[Matter] = field(default_factory=list)
+    is_independent: bool = False  # an agent has moved it, or has joined it with another matter
 
     def close(self, *, is_duplicate: bool = False) -> None:
         self.is_done = True
@@ -44,9 +46,11 @@ class Matter:
         self.duplicates.append(Duplicate(other, has_question))
         self.questions += other.questions
         other.close(is_duplicate=True)
+        self.is_independent = True
+        other.is_independent = True
 
     def hand_over(self, team: str) -> None:
-        """Unanswered duplicates follow, and so do theirs, as far as the old team sees them."""
+        """Unanswered duplicates and forwards follow, and theirs, if the old team sees them."""
         pending = [one for one in self.duplicates if not one.is_settled]
         moving = [self]
         for duplicate in pending:  # it grows
@@ -56,6 +60,11 @@ class Matter:
             pending += [one for one in other.duplicates if one not in pending]
             if duplicate.has_question and other.is_done and other.is_duplicate:
                 moving.append(other)
+        self.is_independent = True
+        for matter in moving:  # it grows
+            moving += [
+                one for one in matter.forwards if one.team == self.team and not one.is_independent
+            ]
         for matter in moving:
             matter.team = team
 
@@ -190,6 +199,8 @@ class Ledger:
         own = {one.original for one in written if bool(one.source) == bool(one.via or one.enclosed)}
         gone = [one for one in self.matters if one.contact == address]
         self.matters = [one for one in self.matters if one not in gone]
+        for matter in self.matters:
+            matter.forwards = [one for one in matter.forwards if one not in gone]
         self.aside = [one for one in self.aside if not (one.parent and one.parent.matter in gone)]
         kept = [self.aside, *(part for m in self.matters for part in (m.letters, m.questions))]
         for letters in kept:
@@ -202,6 +213,7 @@ class Ledger:
         for forward in [one for one in self.letters if one.forwarded not in (None, *self.letters)]:
             forward.matter.letters.remove(forward)
             forward.matter.has_lost_topic = True
+            self.aside = [one for one in self.aside if one.earlier_matters[:1] != [forward.matter]]
         self.matters = [one for one in self.matters if one.contact or one.letters]
         return sorted(before - self._list_words())
 

@@ -185,7 +185,7 @@ def _make_mailbox(name: str, port: int) -> MailboxConfig:
 
 
 @contextlib.asynccontextmanager
-async def open_shop(folder, db):
+async def open_shop(folder, db, **extra):
     keep_running(SENDERS, "record undeliverable answers")
     asyncio.get_running_loop().set_debug(False)  # too slow for this many requests
     with Sink() as sink:
@@ -195,7 +195,7 @@ async def open_shop(folder, db):
             "teams": [TeamConfig(name, name) for name in AGENTS],
             "mailboxes": [_make_mailbox(name, sink.port) for name in AGENTS],
         }
-        async with world(folder, settings) as here:
+        async with world(folder, settings | extra) as here:
             with cheap_hashes():
                 store = here.node.services.store
                 await store.write(accounts.add_user, "sam", role=Role.AGENT, password=PASSWORD)

@@ -351,6 +351,7 @@ class Agents(Cast):
         name = await self.shop.send_letter(AGENTS[old.team], **body)
         new = self.ledger.open(to, old.mailbox, letter.topic, name)
         new.team = old.team
+        old.forwards.append(new)
         await self._record_answer(new, letter, {to})
         named = [one for one in source.people if one in str(self.shop.sent[-1].mail)]
         require(

@@ -55,6 +55,17 @@ async def test_unanswered_duplicates_follow_a_handover(tmp_path, db):
         assert sum(one.team == "sales" for one in story.ledger.matters) >= 3
 
 
+@pytest.mark.parametrize("make_db", ["sqlite"], indirect=True)
+async def test_forwards_follow_a_handover(tmp_path, db):
+    async with open_shop(tmp_path, db) as shop:
+        story = Story(shop, 1)
+        await story.play(1, ["write"])
+        await story.play(2, ["forward"])
+        await story.play(20, ["forward", "reply", "send_an_absence_note", *["hand_over"] * 4])
+        await story.erase(story.ledger.matters[0])
+        await story.check()
+
+
 @pytest.mark.large
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 20))
 async def test_long_search(tmp_path, db, seed):
