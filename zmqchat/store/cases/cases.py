@@ -15,7 +15,7 @@ from zmqchat.protocol.cases import UNRATED_REASONS, Case, CaseAction, ClosingRea
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases import case_history, case_rules, repeats, topics
+from zmqchat.store.cases import case_history, case_rules, repeats, topics, wait_marks
 from zmqchat.store.cases.askers import has_asked
 from zmqchat.store.cases.case_entries import (
     add_entry,
@@ -86,6 +86,7 @@ def apply(
         if change.entry is not None and event.request_id is not None:
             change = replace(change, entry=replace(change.entry, client_id=event.request_id))
     _save_waits(database, row, before.waits, change.case.waits)
+    wait_marks.save(database, row.id, before.marks, change.case.marks)
     columns, is_row = _to_columns(change.case), ConversationTable.id == row.id
     changed = {name: value for name, value in columns.items() if value != getattr(row, name)}
     if change.entry is None and changed.keys() <= _SNOOZE_COLUMNS.keys():  # only bookkeeping
