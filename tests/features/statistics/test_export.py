@@ -62,9 +62,32 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
     for key in ("total", "2026-12-12 – 2026-12-14"), ("day", "2026-12-14"), ("channel", "chat"):
         assert expected.items() <= rows[key].items()
     assert {"answers": 2, "bad": 1}.items() <= rows["bot", "'=Robo"].items()
-    assert rows["previous", "2026-12-05 – 2026-12-07"]["usual_wait"] is None
+    assert rows["previous", "2026-12-05 – 2026-12-07 09:10"]["usual_wait"] is None
     assert rows["hour", "Saturday 00:00"]["conversations_with_question"] == 3
     assert to_rows(figures, "de")["Tag", "2026-12-14"]["Beantwortete Unterhaltungen"] == 1
+
+
+async def test_the_edges_of_a_period(db):
+    now = ms("2026-12-13")  # Sunday
+    async with opened(db, clock=lambda: now) as store:
+
+        async def read(day, lag_days=0):
+            period = make_period(day, day, "UTC", now)
+            period = dataclasses.replace(period, counting="team", lag_days=lag_days)
+            return await store.read(overview.read, period)
+
+        for customer in "shop:1", "shop:2":
+            await store_draft(store, draft(customer, "?"))
+        now += MINUTE_MS
+        assert (await read("2026-12-13")).total.usual_wait_ms is None  # not open yet
+        now = ms("2026-12-14") + 600 * MINUTE_MS
+        await store_draft(store, draft("shop:1", "!", agent="anna"))
+        assert (await read("2026-12-13")).busy_hours[6][0].conversations == 2
+        assert (await read("2026-12-14")).busy_hours[6][0].conversations == 0
+        now = ms("2026-12-21") + 599 * MINUTE_MS
+        assert (await read("2026-12-14", lag_days=7)).total.answers == 0
+        now += 2 * MINUTE_MS
+        assert (await read("2026-12-14", lag_days=7)).total.answers == 1
 
 
 @pytest.mark.long

@@ -27,6 +27,11 @@ def test_overdue_by_channel(windows, start_cluster):
     greta = staff.hire("Greta")
     staff.execute("UPDATE conversation SET assignee = ?", greta)
     staff.desk(windows, greta).wait_for_lists()
-    page.locator("#today a.overdue").click()
+    for figure in "#today .overdue", "#channels button":
+        page.locator(figure).click()
+        panel = page.get_by_role("dialog", name="1 conversation")
+        expect(panel.get_by_role("link", name="Eve")).to_contain_text("min late")
+        page.locator("#listing-close").click()
+    page.locator("#today a").click()
     expect(page.locator("#waiting-panel .person")).to_have_count(2)
     expect(page.locator("#waiting-panel .overdue")).to_have_count(1)

@@ -21,12 +21,14 @@ from zmqchat.protocol.client_events import MAX_NUMBER, Role
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
+from zmqchat.store.queue.order import QueueEntry
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.handler import check_user_name
 from zmqchat.web.rest.operations import bounded_int, operation
 
 MAX_DAYS = 3660
+_LONGEST_LAG_DAYS = MAX_DAYS + 6  # the longest period, rounded up to whole weeks
 DEFAULT_DAYS = 7  # including today
 # Dates outside this range cannot be converted to database timestamps.
 MIN_DATE, MAX_DATE = datetime.date(1971, 1, 1), datetime.date(9000, 1, 1)
@@ -108,7 +110,10 @@ class _ReportHandler(CancellingHandler):
         rules = self.services.store.deadline_rules
         zone = self._parse_zone()
         scope = self._parse_scope()
-        return Period(days, zone, now_ms, scope, open_times, rules, self._parse_counting())
+        lag_days = self.int_argument("lag", 1, _LONGEST_LAG_DAYS) or 0
+        return Period(
+            days, zone, now_ms, scope, open_times, rules, self._parse_counting(), lag_days
+        )
 
     def _parse_counting(self) -> Counting:
         counting: Counting = self._parse_choice("counting", get_args(Counting))
@@ -255,7 +260,12 @@ class OverviewHandler(_ReportHandler):
         "/api/numbers/overview",
         Right.LEAD,
         "Get the main figures, with waits in opening hours, and the busy hours",
-        query={**_FILTERS, "step": bounded_int(MAX_DAYS), "counting": Counting},
+        query={
+            **_FILTERS,
+            "step": bounded_int(MAX_DAYS),
+            "counting": Counting,
+            "lag": bounded_int(_LONGEST_LAG_DAYS),
+        },
         response=overview.Overview,
         for_reports=True,
     )
@@ -266,6 +276,7 @@ class OverviewHandler(_ReportHandler):
 
         `counting=team` counts [as the page does](../owners/statistics.md#figures-for-programs),
         here and in `/api/numbers/groups` and `/api/numbers/conversations`. The default is `all`.
+        For comparisons, `lag` counts only up to the current time of day, that many days ago.
         """
         period, step = self._parse_period(), self.int_argument("step", 1, MAX_DAYS) or 1
         await self.respond_large(await self._read_report(overview.read, period, step))
@@ -308,6 +319,8 @@ class ListingHandler(_ReportHandler):
             "hour": int,
             "offset": int,
             "limit": bounded_int(MAX_LISTED),
+            "lag": bounded_int(_LONGEST_LAG_DAYS),
+            "assignee": str,
             "counting": Counting,
         },
         response=listing.ConversationListing,
@@ -321,14 +334,31 @@ class ListingHandler(_ReportHandler):
 
         `by` and `key` select a row of `/api/numbers/groups`. `weekday`, from 0 for Monday to 6, and
         `hour`, from 0 to 23, select one of the busy hours.
+
+        `figure=overdue` lists what `/api/numbers/now` counts as overdue. Its only filters are
+        `channel` and `assignee`, which is empty for unassigned conversations.
         """
         period, selection = self._parse_period(), self._parse_selection()
         offset = self.int_argument("offset", 0, MAX_OFFSET) or 0
         limit = self.limit_argument(MAX_LISTED, MAX_LISTED)
-        page = await self._read_report(listing.read, period, selection, offset, limit)
+        overdue = await self._read_overdue() if selection.figure in ("wait", "overdue") else []
+        if selection.figure == "overdue":
+            page = await self._read_report(listing.read_overdue, period, overdue, offset, limit)
+        else:
+            page = await self._read_report(listing.read, period, selection, offset, limit, overdue)
         detail = f"statistics: {selection.figure}, {period.days.first} to {period.days.last}"
         await self.log_read(ReadKind.SEARCHED, detail=detail)
         await self.respond_large(page)
+
+    async def _read_overdue(self) -> list[QueueEntry]:
+        context = self.services.chat.queue.context(self.services.clock.now_ms())
+        channel = self._parse_channel()
+        assignee = self.get_query_argument("assignee", None)
+        return [
+            entry
+            for entry in await self.services.store.read(current.read_overdue, context, self.viewer)
+            if channel in (None, entry.channel) and assignee in (None, entry.assignee or "")
+        ]
 
     def _parse_selection(self) -> listing.Selection:
         figure: listing.Figure = self._parse_choice("figure", get_args(listing.Figure))

@@ -51,7 +51,7 @@ def read(
     """Report on the chat, the ``used`` kinds of channel, and others that have open cases."""
     now_ms, targets = context.now_ms, config.desk.targets
     entries = read_queue(database, context, QueueFilter(viewer))
-    overdue = [entry for entry in entries if entry.deadline < now_ms]
+    overdue = _overdue(entries)
     open_counts = _count_open(database, viewer)
     targets_s = {"": targets.chat_s, EMAIL_CHANNEL: targets.email_s}
 
@@ -76,6 +76,14 @@ def read(
         channels=[*map(describe, kinds)],
         overdue_by_assignee=dict(collections.Counter(entry.assignee or "" for entry in overdue)),
     )
+
+
+def read_overdue(database: Database, context: QueueContext, viewer: Viewer) -> list[QueueEntry]:
+    return _overdue(read_queue(database, context, QueueFilter(viewer)))
+
+
+def _overdue(entries: Iterable[QueueEntry]) -> list[QueueEntry]:
+    return [entry for entry in entries if entry.deadline < entry.now_ms]
 
 
 def _closing_window_end(entry: QueueEntry) -> int | None:

@@ -61,8 +61,14 @@ def _previous_period(period: Period) -> Period:
     days = period.days
     shift = datetime.timedelta(weeks=math.ceil(len(days.dates()) / _WEEK_DAYS))
     earlier = days_between(days.first - shift, days.last - shift, period.zone)
-    return dataclasses.replace(period, days=earlier)
+    return dataclasses.replace(period, days=earlier, lag_days=shift.days)
 
 
 def _describe_days(period: Period) -> str:
+    if (
+        period.lag_days
+        and period.days.boundaries[0] <= period.cutoff_ms() < period.days.boundaries[-1]
+    ):
+        cutoff = datetime.datetime.fromtimestamp(period.cutoff_ms() / 1000, period.zone)
+        return f"{period.days.first} – {cutoff:%Y-%m-%d %H:%M}"
     return f"{period.days.first} – {period.days.last}"

@@ -130,6 +130,8 @@ class ExportTable:
         ratings = summary.good + summary.bad
         if ratings >= _RATINGS_FOR_PERCENTAGE:
             cells["happy_percent"] = _divide(100 * summary.good, ratings)
+        elif self._is_translated:
+            cells["happy_percent"] = self._t("metric.too_few" if ratings else "metric.no_ratings")
         return cells
 
     def _duration(self, seconds: int) -> str:

@@ -32,11 +32,13 @@ from zmqchat.store.models import (
     UserTable,
     fetch_rows,
 )
+from zmqchat.store.models.desk import WaitMarkTable
 
 Grouping = Literal["label", "agent", "team", "site", "channel"]
 Counting = Literal["all", "team"]  # the page asks for "team"
 
 _DAYS_PER_QUERY = 7  # limits the rows in memory
+_LOOKAHEAD_DAYS = 90  # limits the search for waits that outlasted a period
 _QUARTER_MS = 15 * 60_000  # every time zone's hours begin on a quarter of a UTC hour
 
 
@@ -89,13 +91,24 @@ class Period:
     open_times: SiteOpenTimes
     deadlines: DeadlineRules
     counting: Counting = "all"
+    lag_days: int = 0  # count only up to this time of day, that many days ago
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
     def counts(self, fact: Fact, by: Grouping | None = None) -> bool:
         """Whether a fact is part of the figures. For the team, a bot's work has only its row."""
-        if self.counting == "all" or by == "agent" or self.scope.agent is not None:
+        if self.counting == "all":
             return True
-        return not fact.has_bot or fact.kind is FactKind.WAITING  # the bot has not answered
+        if fact.kind is FactKind.WAITING:
+            return self.waited_ms(fact) > 0  # before opening, it would look like an instant answer
+        return not fact.has_bot or by == "agent" or self.scope.agent is not None
+
+    def is_in_busy_hours(self, fact: Fact) -> bool:
+        is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
+        return fact.kind in QUESTIONS and (is_asked_here or self.counting == "all")
+
+    def cutoff_ms(self) -> float:
+        now = datetime.datetime.fromtimestamp(self.now_ms / 1000, self.zone)
+        return (now - datetime.timedelta(self.lag_days)).timestamp() * 1000
 
     def waited_ms(self, fact: Fact) -> int:
         site = fact.site or self.deadlines.get_site(fact.customer)
@@ -121,9 +134,13 @@ def read(
     period: Period,
     kinds: Collection[FactKind] = frozenset(FactKind),
     by: Grouping | None = None,
+    began_before: int | None = None,
 ) -> Iterator[Fact]:
     """Yield the facts of these kinds. Grouped by label, a fact is repeated for each label."""
-    stored = _read_stored(database, period, kinds, by)
+    stored = _read_stored(database, period, kinds, by, began_before)
+    if period.lag_days:
+        cutoff_ms = period.cutoff_ms()
+        stored = (fact for fact in stored if fact.at <= cutoff_ms)
     if period.counting == "all":
         yield from stored
         return
@@ -137,8 +154,32 @@ def read(
         yield fact._replace(since=clock.start(*wait), target_since=target_since)
 
 
+def read_outlasting(
+    database: Database, period: Period, by: Grouping | None = None
+) -> Iterator[Fact]:
+    """Yield the waits that began in a period but count for a later one, for its busy hours."""
+    end_ms = period.days.boundaries[-1]
+    if period.counting == "all" or period.cutoff_ms() < end_ms:
+        return
+    count = min(_LOOKAHEAD_DAYS, (period.now_ms - end_ms) // sources.DAY_MS + 2)
+    first = period.days.last + datetime.timedelta(1)
+    days = sources.days_between(first, period.days.last + datetime.timedelta(count), period.zone)
+    later = dataclasses.replace(period, days=days)
+    yield from filter(period.is_in_busy_hours, read(database, later, QUESTIONS, by, end_ms))
+
+
+def _may_begin_before(since: Any, ms: int) -> Any:
+    mark = WaitMarkTable
+    marks = mark.select(mark.id).where(mark.conversation == ConversationTable.id, mark.start < ms)
+    return (since < ms) | fn.EXISTS(marks)
+
+
 def _read_stored(
-    database: Database, period: Period, kinds: Collection[FactKind], by: Grouping | None
+    database: Database,
+    period: Period,
+    kinds: Collection[FactKind],
+    by: Grouping | None,
+    began_before: int | None,
 ) -> Iterator[Fact]:
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
     answers, ratings = sources.ended_waits(), sources.ratings()
@@ -154,6 +195,8 @@ def _read_stored(
     for fact_kind, (source, row_id, since, condition) in past.items():
         if fact_kind in kinds:
             query = _select(source, period.scope, by, row_id, since).where(condition)
+            if began_before is not None:
+                query = query.where(_may_begin_before(since, began_before))
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
                 rows = fetch_rows(database, query.where(source.timestamp.between(start, end - 1)))

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import heapq
-from collections.abc import Callable, Iterable, Iterator
+import itertools
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
 import msgspec
@@ -21,10 +22,15 @@ from zmqchat.features.statistics.facts import (
 )
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.queue.order import QueueEntry
 
-Figure = Literal["conversations", "unanswered", "helped", "wait", "ratings", "busy", "target"]
+Figure = Literal[
+    "conversations", "unanswered", "helped", "wait", "ratings", "busy", "target", "overdue"
+]
 
 MAX_EXCERPT_CHARS = 200
 
@@ -62,6 +68,8 @@ class ListedConversation(msgspec.Struct, rename="camel"):
     rating: str | None  # good or bad
     entry: int | None  # the id of the rating's case entry
     is_late: bool  # it was answered after its target
+    is_waiting: bool
+    overdue_since: str | None  # the queue's deadline, if it is still waiting and that has passed
 
 
 class ConversationListing(msgspec.Struct):
@@ -72,17 +80,26 @@ class ConversationListing(msgspec.Struct):
 
 
 def read(
-    database: Database, period: Period, selection: Selection, offset: int, limit: int
+    database: Database,
+    period: Period,
+    selection: Selection,
+    offset: int,
+    limit: int,
+    overdue: Sequence[QueueEntry] = (),
 ) -> ConversationListing:
     """List the longest waits, late answers or bad ratings first, and otherwise the newest first."""
     figure, by, key, hour_of_week = selection
-    found: Iterable[Fact] = (
+    found: Iterable[Fact] = facts.read(database, period, _KINDS[figure], by)
+    if figure == "busy":  # the busy hours are about customers, whoever answered them
+        outlasting = facts.read_outlasting(database, period, by)
+        found = itertools.chain(filter(period.is_in_busy_hours, found), outlasting)
+    else:
+        found = (fact for fact in found if period.counts(fact, by))
+    found = (
         fact
-        for fact in facts.read(database, period, _KINDS[figure], by)
+        for fact in found
         if fact.group_key == key and hour_of_week in (None, period.hour_of_week(fact.since))
     )
-    if figure != "busy":  # the busy hours are about customers, whoever answered them
-        found = (fact for fact in found if period.counts(fact, by))
     if figure in ("conversations", "busy"):
         found = _latest_per_conversation(found)
     count = 0
@@ -101,7 +118,37 @@ def read(
     top = heapq.nlargest(
         offset + limit, counted(), key=lambda fact: (rank(fact), fact.since, fact.kind, fact.id)
     )
-    return ConversationListing(count, list(_describe(database, period, top[offset:])))
+    return ConversationListing(count, list(_describe(database, period, top[offset:], overdue)))
+
+
+def read_overdue(
+    database: Database, period: Period, overdue: Sequence[QueueEntry], offset: int, limit: int
+) -> ConversationListing:
+    """List entries of the queue, the earliest deadline first."""
+    entries = sorted(overdue, key=lambda one: (one.deadline, one.conversation))[offset:][:limit]
+    names = [entry.conversation for entry in entries]
+    table = ConversationTable
+    query = table.select(table.customer, table.id).where(table.customer.in_(names))
+    ids = dict(fetch_rows(database, query))
+    clock = WaitClock(wait_marks.read(database, names))
+    page = [
+        Fact(
+            FactKind.WAITING,
+            id=ids[entry.conversation],
+            since=clock.start(entry.conversation, entry.since, entry.now_ms),
+            stored_since=entry.since,
+            at=entry.now_ms,
+            conversation=ids[entry.conversation],
+            customer=entry.conversation,
+            site="",
+            agent=entry.assignee if period.scope.per_agent else None,
+            group=None,
+            has_bot=False,
+        )
+        for entry in entries
+        if entry.conversation in ids  # unless the customer has just been erased
+    ]
+    return ConversationListing(len(overdue), list(_describe(database, period, page, entries)))
 
 
 def _latest_per_conversation(found: Iterable[Fact]) -> Iterable[Fact]:
@@ -112,7 +159,10 @@ def _latest_per_conversation(found: Iterable[Fact]) -> Iterable[Fact]:
     return latest.values()
 
 
-def _describe(database: Database, period: Period, page: list[Fact]) -> Iterator[ListedConversation]:
+def _describe(
+    database: Database, period: Period, page: list[Fact], overdue: Sequence[QueueEntry]
+) -> Iterator[ListedConversation]:
+    deadlines = {entry.conversation: iso_time(entry.deadline) for entry in overdue}
     table = ConversationTable
     texts: list[tuple[Fact, str, str | None]] = []
     for fact in page:
@@ -133,6 +183,8 @@ def _describe(database: Database, period: Period, page: list[Fact]) -> Iterator[
             rating=_RATING_NAMES.get(fact.kind),
             entry=fact.id if fact.kind in RATINGS else None,
             is_late=period.is_late(fact),
+            is_waiting=fact.kind is FactKind.WAITING,
+            overdue_since=deadlines.get(customer) if fact.kind is FactKind.WAITING else None,
         )
 
 

@@ -10,7 +10,7 @@ import msgspec
 
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.statistics import facts
-from zmqchat.features.statistics.facts import QUESTIONS, TIMED, Fact, FactKind, Grouping, Period
+from zmqchat.features.statistics.facts import TIMED, Fact, FactKind, Grouping, Period
 from zmqchat.features.statistics.sources import DAY_MS
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
@@ -51,6 +51,7 @@ class Overview(msgspec.Struct, rename="camel"):
     has_hours: bool  # whether opening hours apply to any of the waits
     per_agent: bool  # false if per-agent statistics are disabled
     has_sites: bool  # whether any of the waits or ratings belongs to a site
+    is_cut_off: bool  # whether `lag` left out the end of the period
 
 
 class _Tally:
@@ -91,7 +92,7 @@ def read(database: Database, period: Period, step: int = 1) -> Overview:
     days = [_Tally() for _ in starts]
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
     for fact in facts.read(database, period):
-        if fact.kind in QUESTIONS:
+        if period.is_in_busy_hours(fact):
             asked[period.hour_of_week(fact.since)].add(fact.conversation)
         if not period.counts(fact):
             continue
@@ -101,6 +102,8 @@ def read(database: Database, period: Period, step: int = 1) -> Overview:
         days[bisect.bisect_right(starts, fact.at) - 1].add(fact, waited_ms, is_late=is_late)
         total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
         has_sites = has_sites or fact.site != ""
+    for fact in facts.read_outlasting(database, period):
+        asked[period.hour_of_week(fact.since)].add(fact.conversation)
     open_hours, dates = _find_open_hours(period), period.days.dates()
     return Overview(
         total=total.summarize("", ""),
@@ -115,6 +118,7 @@ def read(database: Database, period: Period, step: int = 1) -> Overview:
         has_hours=any(open_time.has_hours for open_time in period.open_times.values()),
         per_agent=period.scope.per_agent,
         has_sites=has_sites,
+        is_cut_off=period.lag_days > 0 and period.cutoff_ms() < period.days.boundaries[-1],
     )
 
 

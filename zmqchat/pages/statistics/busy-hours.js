@@ -10,7 +10,7 @@ import { useArrowKeys } from "./arrow-keys.js";
 import { openOnClick } from "./listing.js";
 
 const DAYTIME = [8, 17]; // always shown; other hours only if a customer wrote that early or late
-const HOURS_PER_LABEL = 2;
+const HOURS_PER_LABEL = 3; // wide enough for a time with AM or PM
 
 const grid = byId("busy", HTMLElement);
 const shortDay = dateFormatter({ weekday: "short", timeZone: "UTC" });

@@ -9,6 +9,7 @@
  * @property {import("./requests.js").Filters} filters
  * @property {Record<string, string | number>} [part] a row of the table, or a busy hour
  * @property {string} [partName]
+ * @property {string} [deskPath] opens instead, if the node does not know the figure
  *
  * @typedef {{selection: Selection, offset: number} | null} Place null while the panel is closed
  *
@@ -23,15 +24,18 @@
  * @property {"good" | "bad" | null} rating
  * @property {number | null} entry
  * @property {boolean} isLate
+ * @property {boolean} [isWaiting]
+ * @property {string | null} [overdueSince]
  */
 
 import { deskLink } from "../shell/address.js";
 import { removalWatchers } from "../shell/standby.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { serverNow } from "../client/clock.js";
+import { Refused } from "../client/rest.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { dateFormatter, t } from "../ui/i18n.js";
-import { formatDuration } from "./metrics.js";
+import { formatDuration, formatLateness } from "./metrics.js";
 import { formatPeriod } from "./periods.js";
 import { makeThumb, ratingUrl } from "./ratings.js";
 import { fetchFigures, ReportView, setError } from "./requests.js";
@@ -40,6 +44,7 @@ const PAGE_SIZE = 50;
 const WEEKDAY_MS = 6 * 24 * 3600_000; // an older weekday could be taken for today
 const TITLES = /** @type {const} */ ({
   conversations: "listing.conversations",
+  overdue: "listing.conversations",
   busy: "listing.conversations",
   unanswered: "listing.unanswered",
   helped: "listing.helped",
@@ -145,13 +150,15 @@ function reveal() {
 async function load(signal) {
   const place = current;
   if (!place) throw new Error("no figure is selected");
-  const { figure, filters, part } = place.selection;
+  const { figure, filters, part, deskPath } = place.selection;
   const query = { ...filters, ...part, figure, offset: place.offset, limit: PAGE_SIZE };
   try {
     return { place, ...(await fetchFigures("/api/numbers/conversations", query, signal)) };
   } catch (error) {
     // It would show another figure, and cover the error.
     if (place === current && !signal.aborted) closeListing();
+    // Upgrade from 0.5: such a node cannot list the overdue conversations.
+    if (deskPath && error instanceof Refused && error.code === "bad_argument") location.assign(deskPath);
     throw error;
   }
 }
@@ -162,7 +169,7 @@ function show({ place, count, rows }) {
   const { figure, filters, partName } = place.selection;
   const [first, last] = [place.offset + 1, place.offset + rows.length];
   setText(title, t(TITLES[figure], { count }));
-  subtitle.replaceChildren(formatPeriod(filters));
+  subtitle.replaceChildren(figure === "overdue" ? t("now.overdue") : formatPeriod(filters));
   if (partName) subtitle.append(" · ", make("bdi", "", partName));
   if (figure === "conversations") subtitle.append(" · ", t("metric.conversations"));
   if (figure === "busy") subtitle.append(" · ", t("busy.about"));
@@ -183,7 +190,12 @@ function makeRow(row, figure) {
   const name = make("span", "customer", make("bdi", "", customerName));
   if (rating) name.prepend(makeThumb(rating));
   if (figure === "wait" || figure === "target") {
-    name.append(" ", make("strong", row.isLate ? "overdue" : "", formatDuration((waitedMs ?? 0) / 1000)));
+    name.append(" ", make("strong", row.isLate || row.overdueSince ? "overdue" : "", formatDuration((waitedMs ?? 0) / 1000)));
+  }
+  if (figure === "overdue" && row.overdueSince) {
+    name.append(" ", make("strong", "overdue", formatLateness(row.overdueSince)));
+  } else if (row.isWaiting) {
+    name.append(" ", make("span", "aside", t(row.overdueSince ? "now.overdue" : "now.waiting")));
   }
   const formatTime = serverNow() - Date.parse(time) < WEEKDAY_MS ? formatWeekday : formatDay;
   const when = Object.assign(make("time", "", formatTime(new Date(time))), { dateTime: time });

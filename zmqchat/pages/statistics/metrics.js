@@ -13,6 +13,7 @@
  * @property {boolean} [isLowerBetter]
  */
 
+import { serverNow } from "../client/clock.js";
 import { currentLocale, t } from "../ui/i18n.js";
 
 const MIN_RATINGS = 10; // for a percentage
@@ -150,4 +151,13 @@ export function durationUnit(seconds) {
 export function formatDuration(seconds) {
   const { size, key } = durationUnit(seconds);
   return t(key, { count: Math.round(seconds / size) });
+}
+
+/** @param {string} deadline one that has passed; the time since is rounded down, as at the desk */
+export function formatLateness(deadline) {
+  const minutes = Math.max(1, Math.floor((serverNow() - Date.parse(deadline)) / 60_000));
+  const hours = Math.floor(minutes / 60);
+  const days = Math.floor(hours / 24);
+  const unit = days ? "ago.days" : hours ? "ago.hours" : "ago.minutes";
+  return t("now.late", { time: t(unit, { count: days || hours || minutes }) });
 }

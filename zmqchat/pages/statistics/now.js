@@ -27,7 +27,7 @@ import {
   WITHIN_TARGET,
 } from "./metrics.js";
 import { lastDays } from "./periods.js";
-import { listPath, makeCountCells, showChannels, updateCounts } from "./queue-table.js";
+import { listPath, makeCountCells, makeOverdueButton, showChannels, updateCounts } from "./queue-table.js";
 import { RatingList } from "./ratings.js";
 import { fetchData, fetchReport, ReportView } from "./requests.js";
 import { fillTile } from "./tiles.js";
@@ -47,7 +47,7 @@ const STATE_TEXTS = /** @type {const} */ ({
 const formatTime = dateFormatter({ timeStyle: "short" });
 const [body, updatedLabel] = ["workload", "updated"].map((id) => byId(id, HTMLElement));
 const waitingTile = Object.assign(make("a"), { href: listPath({ list: "waiting" }) });
-const overdueTile = Object.assign(make("a"), { href: waitingTile.href });
+const overdueTile = makeOverdueButton({});
 const tiles = [WITHIN_TARGET, SATISFACTION].map(({ figure }) =>
   openOnClick(make("button"), () => ({ figure, filters: lastDays(1) })),
 );
@@ -78,7 +78,7 @@ function showToday({ total }) {
     name: "now.within_target",
     about: WITHIN_TARGET.about,
     value: total.answers ? t("metric.good_of", { good: total.withinTarget, count: total.answers }) : "–",
-    detail: t("now.of_answers"),
+    detail: total.answers ? t("now.of_answers") : "",
   });
   fillTile(satisfaction, {
     name: "now.happy",
@@ -178,7 +178,7 @@ function makeRow({ user, name, picture }) {
 function updateRow(row, workload) {
   const { user, name, state, open, waiting } = workload;
   const overdue = overdueCounts.get(user) ?? 0;
-  const [button] = row.querySelectorAll("button");
+  const [button] = [...row.querySelectorAll("button")].slice(-1);
   setText(row.querySelectorAll("td")[0], user && t(STATE_TEXTS[state]));
   updateCounts(row, { open, waiting, overdue }, { assignee: user });
   setText(row.querySelectorAll("bdi")[0], name);

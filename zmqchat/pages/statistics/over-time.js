@@ -21,7 +21,7 @@ import {
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
-import { formatPeriod, getPreviousPeriod } from "./periods.js";
+import { countDays, formatPeriod, getPreviousPeriod } from "./periods.js";
 import { csvUrl, fetchReport, ReportView } from "./requests.js";
 import { fillTile } from "./tiles.js";
 
@@ -55,7 +55,9 @@ export async function showOverTime(account, params) {
 async function load(signal) {
   const filters = currentFilters();
   if (isEditingDate()) await new Promise((resolve) => setTimeout(resolve, TYPING_PAUSE_MS));
-  const periods = [filters, { ...filters, ...getPreviousPeriod(filters) }];
+  const previous = getPreviousPeriod(filters);
+  const lag = String(countDays({ from: previous.from, to: filters.from }) - 1);
+  const periods = [filters, { ...filters, ...previous, lag }];
   return Promise.all(periods.map((period) => fetchReport(period, signal)));
 }
 
@@ -67,6 +69,7 @@ function show([current, previous]) {
   totals.replaceChildren(...metrics.map((metric) => makeTile(metric, current, previous)));
   charts.hidden = false;
   setText(compared, t("change.compared", { period: formatPeriod(previous.filters) }));
+  if (previous.isCutOff) compared.append(" · ", t("change.same_time"));
   // The file follows the page's language.
   Object.assign(byId("save", HTMLElement), { title: t("trend.export"), href: csvUrl(currentFilters()) });
   showChart(current, previous);

@@ -10,7 +10,9 @@ import { serverNow } from "../client/clock.js";
 import { byId, make, replaceElement, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { KeyedList } from "../ui/keyed-list.js";
-import { formatCount, formatDuration } from "./metrics.js";
+import { openOnClick } from "./listing.js";
+import { formatCount, formatDuration, formatLateness } from "./metrics.js";
+import { lastDays } from "./periods.js";
 
 const COLUMNS = /** @type {const} */ (["open", "waiting", "overdue"]);
 const table = byId("channels", HTMLTableElement);
@@ -32,6 +34,17 @@ export function listPath(filter) {
   return `/desk?${query}`;
 }
 
+/** @param {Record<string, string>} filter a channel or an assignee */
+export function makeOverdueButton(filter) {
+  const deskPath = listPath({ ...filter, list: "waiting" });
+  return openOnClick(make("button"), () => ({
+    figure: "overdue",
+    filters: lastDays(1),
+    part: filter,
+    deskPath,
+  }));
+}
+
 export function makeCountCells() {
   return COLUMNS.map((name) => make("td", `total-${name} total`, make("span")));
 }
@@ -44,6 +57,12 @@ export function makeCountCells() {
 export function updateCounts(row, counts, filter) {
   row.querySelectorAll(".total > *").forEach((shown, index) => {
     const name = COLUMNS[index];
+    if (name === "overdue" && counts.overdue) {
+      const button = shown instanceof HTMLButtonElement ? shown : makeOverdueButton(filter);
+      setText(button, formatCount(counts.overdue));
+      if (button !== shown) shown.replaceWith(button);
+      return;
+    }
     const href = listPath(name === "open" ? filter : { ...filter, list: "waiting" });
     const link = Object.assign(make("a", "", formatCount(counts[name])), { href });
     replaceElement(shown, counts[name] ? link : make("span", "aside", "–"));
@@ -78,6 +97,7 @@ function updateRow(row, figures) {
 function describeDeadline({ deadline, windowEndsAt }) {
   if (deadline === null) return "–";
   const seconds = (Date.parse(windowEndsAt ?? deadline) - serverNow()) / 1000;
-  const time = formatDuration(Math.abs(seconds));
-  return t(seconds < 0 ? "now.late" : windowEndsAt ? "now.closes_in" : "now.due_in", { time });
+  if (seconds < 0) return formatLateness(windowEndsAt ?? deadline);
+  const time = formatDuration(seconds);
+  return t(windowEndsAt ? "now.closes_in" : "now.due_in", { time });
 }

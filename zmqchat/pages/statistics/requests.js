@@ -1,7 +1,7 @@
 /**
  * Loads and refreshes the data of the statistics page, and reports failures.
  *
- * @typedef {import("./periods.js").Period & {team?: string, label?: string, agent?: string, channel?: string}} Filters
+ * @typedef {import("./periods.js").Period & {team?: string, label?: string, agent?: string, channel?: string, lag?: string}} Filters
  *
  * @typedef {object} Summary The figures of a period, a day or a group.
  * @property {string} key
@@ -25,6 +25,7 @@
  * @property {boolean} hasHours
  * @property {boolean} perAgent
  * @property {boolean} hasSites
+ * @property {boolean} [isCutOff]
  */
 
 import { requestOwnNode } from "../net/account.js";
