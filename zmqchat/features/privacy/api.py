@@ -21,6 +21,7 @@ class RetentionPeriods(msgspec.Struct, rename="camel"):
     conversations_days: _Days = None
     files_days: _Days = None
     audit_days: _Days = None
+    exact: bool = True
 
 
 class RetentionPreviewHandler(CancellingHandler):
@@ -37,9 +38,12 @@ class RetentionPreviewHandler(CancellingHandler):
     async def post(self) -> None:
         """`conversations` is the number of conversations that would lose any messages.
 
-        Above 10,000, counting stops, and `moreConversations` is true.
+        With `exact: false`, counting stops above 10,000, and `moreConversations` is true.
         """
-        periods = Retention(**msgspec.structs.asdict(self.parse_body(RetentionPeriods)))
+        fields = msgspec.structs.asdict(self.parse_body(RetentionPeriods))
+        is_exact = fields.pop("exact")
+        periods = Retention(**fields)
         now_ms = self.services.clock.now_ms()
-        preview = self.services.store.reports.read(retention.preview, periods, now_ms)
+        reports = self.services.store.reports
+        preview = reports.read(retention.preview, periods, now_ms, is_exact=is_exact)
         self.respond(await self.while_connected(preview))

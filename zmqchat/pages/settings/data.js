@@ -89,7 +89,7 @@ export function makeRetentionField(kind, label) {
   /** @param {number | null} days */
   async function confirm(days) {
     if (days === null) return true;
-    const counts = await request("/api/retention/preview", { [`${kind}Days`]: days });
+    const counts = await request("/api/retention/preview", { [`${kind}Days`]: days, exact: false });
     if (!Object.values(counts).some(Boolean)) return true;
     const conversations = counts.moreConversations ? `> ${counts.conversations}` : counts.conversations;
     const question = t("data.question", { ...counts, conversations, period: describePeriod(days) });
