@@ -73,12 +73,18 @@ class Report:
         last_day = local(last).date()
         self.query = f"counting=team&zone={count.ZONE.key}&from={first_day}&to={last_day}"
         self.query += "".join(f"&{by}={key}" for by, key in filters.items())
-        self.with_bots = [
+        selected = [
             fact
             for case in count.replay(shop.log, shop.clock.now)
             for fact in case.facts
+            if all(key in GROUPS[by](fact) for by, key in filters.items())
+        ]
+        self.asked = [one for one in selected if first_day <= local(one.since).date() <= last_day]
+        self.with_bots = [
+            fact
+            for fact in selected
             if first_day <= local(fact.at).date() <= last_day
-            and all(key in GROUPS[by](fact) for by, key in filters.items())
+            and (fact.kind != "waiting" or fact.waited_ms)
         ]
         self.facts = [fact for fact in self.with_bots if fact.who != BOT]
 
@@ -122,7 +128,7 @@ class Report:
             rows = page["days"] if by == "day" else await self.get("groups", f"&by={by}")
             shown = without_empty({row["key"]: from_json(row) for row in rows})
             assert shown == self.grouped(by), by
-        assert count.busy_hours(self.with_bots) == {
+        assert count.busy_hours(self.asked) == {
             (weekday, hour): cell["conversations"]
             for weekday, cells in enumerate(page["busyHours"])
             for hour, cell in enumerate(cells)
@@ -144,7 +150,7 @@ class Report:
         hours = {key: row["conversations_with_question"] for key, row in tables["hour"].items()}
         assert hours == {
             f"{calendar.day_name[weekday]} {hour:02}:00": str(number)
-            for (weekday, hour), number in count.busy_hours(self.with_bots).items()
+            for (weekday, hour), number in count.busy_hours(self.asked).items()
         }
 
     async def check(self) -> None:
