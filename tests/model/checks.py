@@ -81,8 +81,7 @@ def count(
             is_imported = record.was_dormant(wait.since_ms)
             if wait.answer and not is_imported and is_counted(wait.answer.author):
                 answered.append((customer, record.waited_ms(wait.since_ms, wait.ended_ms)))
-            is_unanswered = wait.closed_as == "done" and not record.is_follow_up(wait)
-            unanswered += is_unanswered and is_counted(wait.closed_by)
+            unanswered += wait.closed_as == "done" and is_counted(wait.closed_by)
         if is_counted(views[customer].assignee):
             waiting += record.is_waiting
             if record.since_ms and not record.was_dormant(record.since_ms):

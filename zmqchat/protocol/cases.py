@@ -173,6 +173,8 @@ class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
     snoozed_until: str | None = None  # ISO 8601; None if snoozed until the customer writes
     reminder: str | None = None  # the reason for snoozing; remains until the case is handled
     deadline: str | None = None  # when the answer is due (ISO 8601); can change within a version
+    # The deadline that the desk shows; omitted unless it differs.
+    adjusted_deadline: str | msgspec.UnsetType = msgspec.UNSET
 
 
 class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):

@@ -8,6 +8,7 @@ from tests.web.teams import call, start_conversation, two_teams
 from zmqchat.cluster.online import OnlineChange
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.client_events import Key, iso_time
+from zmqchat.store.cases import wait_marks
 
 WAITING = "/api/conversations?list=waiting"
 QUEUE = f"{WAITING}&order=queue"
@@ -45,6 +46,25 @@ async def test_a_closing_window_is_the_deadline_everywhere(tmp_path):
         await desk.close()
 
 
+async def test_an_adjusted_deadline_counts_only_on_request(tmp_path):
+    async with admin_node(tmp_path) as shop:
+        late = f"v-email-{'f' * 16}"
+        now = shop.services.clock.now_ms()
+        (first,) = await store_mails(shop, 1, StoredWait(late, now, now))
+        arrival = (late, now, now - 300 * DAY)
+        await shop.store.write(lambda one: wait_marks.add_arrival(one.database, *arrival))
+        assert names(await shop.call(QUEUE)) == [first, late]
+        assert names(await shop.call(f"{QUEUE}&deadlines=adjusted")) == [late, first]
+        overdue = (await shop.call("/api/numbers/now"))["overdue"]
+        assert (await shop.call("/api/numbers/now?counting=team"))["overdue"] == overdue + 1
+        desk = await connected(shop.url, shop.person)
+        taken = await shop.call(f"/api/conversations/{late}/case", {"act": "take"})
+        (event,) = await desk.wait_for(Key.CASE)
+        for case in (taken["case"], event["data"]["case"]):
+            assert case["adjustedDeadline"] < case["waitingSince"] < case["deadline"]
+        await desk.close()
+
+
 async def test_visibility_and_filters(tmp_path):
     async with two_teams(tmp_path) as here:
         ben = here["ben"].user
@@ -61,6 +81,7 @@ async def test_invalid_arguments(tmp_path):
         for path in (
             "/api/conversations?list=all&order=queue",
             f"{QUEUE}&before=1-1",
+            f"{QUEUE}&deadlines=soon",
             f"{QUEUE}&team={'x' * 65}",
             f"{WAITING}&order=size",
             QUEUE + "&conversation=x" * 51,

@@ -22,6 +22,7 @@ from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.queue.order import QueueEntry
+from zmqchat.store.queue.reader import QueueContext
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.handler import check_user_name
@@ -118,6 +119,10 @@ class _ReportHandler(CancellingHandler):
     def _parse_counting(self) -> Counting:
         counting: Counting = self._parse_choice("counting", get_args(Counting))
         return counting
+
+    def _queue_context(self) -> QueueContext:
+        context = self.services.chat.queue.context(self.services.clock.now_ms())
+        return context._replace(adjusts_deadlines=self._parse_counting() == "team")
 
     def _parse_choice(self, name: str, choices: tuple[_Choice, ...]) -> _Choice:
         text = self.get_query_argument(name, "") or choices[0]
@@ -239,15 +244,19 @@ class QueueFiguresHandler(_ReportHandler):
         "/api/numbers/now",
         Right.LEAD,
         "Count the waiting and overdue conversations, by channel and assignee",
+        query={"counting": Counting},
         response=current.QueueFigures,
         for_reports=True,
     )
     async def get(self) -> None:
-        """Counts the conversations that the caller may see, like `/api/workload`."""
+        """Counts the conversations that the caller may see, like `/api/workload`.
+
+        `counting=team` uses a case's `adjustedDeadline` if it has one, as the page does.
+        """
         services = self.services
         kinds = services.outbound.channels.describe_kinds()
         used = [name for name, kind in kinds.items() if kind["isUsed"]]
-        context = services.chat.queue.context(services.clock.now_ms())
+        context = self._queue_context()
         self.respond(
             await services.store.read(current.read, context, self.viewer, services.config, used)
         )
@@ -351,7 +360,7 @@ class ListingHandler(_ReportHandler):
         await self.respond_large(page)
 
     async def _read_overdue(self) -> list[QueueEntry]:
-        context = self.services.chat.queue.context(self.services.clock.now_ms())
+        context = self._queue_context()
         channel = self._parse_channel()
         assignee = self.get_query_argument("assignee", None)
         return [

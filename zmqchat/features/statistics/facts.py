@@ -184,9 +184,10 @@ def _read_stored(
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
     answers, ratings = sources.ended_waits(), sources.ratings()
     kind = fn.COALESCE(entry.kind, "")
+    was_owed = ~wait_marks.is_follow_up() if period.counting == "team" else SQL("1 = 1")
     past = {
         FactKind.ANSWERED: (answers, wait.id, wait.since, fn.COALESCE(wait.agent, "") != ""),
-        FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, SQL("1 = 1")),
+        FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, was_owed),
         FactKind.HELPED: (sources.helped_waits(), wait.id, wait.since, SQL("1 = 1")),
         FactKind.GOOD: (ratings, entry.id, entry.create_time, kind == str(Rating.GOOD)),
         FactKind.BAD: (ratings, entry.id, entry.create_time, kind == str(Rating.BAD)),

@@ -13,7 +13,6 @@ from peewee import fn
 
 from zmqchat.protocol.cases import CaseAction, ClosingReason, Rating
 from zmqchat.protocol.names import VISITOR_PREFIX
-from zmqchat.store.cases import wait_marks
 from zmqchat.store.cases.case_history import is_paused
 from zmqchat.store.cases.case_state import WaitEnd
 from zmqchat.store.cases.imported import IS_DORMANT, woken_at
@@ -144,7 +143,7 @@ def unanswered_waits() -> ReportSource:
     is_closed = (wait.reason == str(WaitEnd.CLOSED)) | (
         is_unknown & (~is_paused_now | ConversationTable.is_done) & ~fn.EXISTS(needed_no_answer)
     )
-    query = source.query.where(wait.agent.is_null(), is_closed, ~wait_marks.is_follow_up())
+    query = source.query.where(wait.agent.is_null(), is_closed)
     return source._replace(query=query, agent=closed_by)
 
 

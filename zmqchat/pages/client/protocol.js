@@ -98,6 +98,7 @@
  * @property {"open" | "done"} status
  * @property {string | null} waitingSince ISO 8601, time of the first unanswered message
  * @property {string | null} [deadline] ISO 8601; null unless the customer is waiting
+ * @property {string} [adjustedDeadline] the deadline that the desk shows, if it differs
  * @property {string | null} assignee the agent's account
  * @property {number} version
  * @property {number} entries number of case entries

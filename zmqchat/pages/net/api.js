@@ -138,7 +138,7 @@ export class Api extends ChatApi {
   async queue(limit, names = []) {
     const filter = new URLSearchParams(names.map((name) => ["conversation", name]));
     const path = `/api/conversations?${filter}`;
-    const query = { excerpt: EXCERPT_CHARS, limit, list: "waiting", order: "queue" };
+    const query = { excerpt: EXCERPT_CHARS, limit, list: "waiting", order: "queue", deadlines: "adjusted" };
     const result = await this.request({ path, query });
     return { ...result, heads: result.data };
   }

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 import peewee
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from zmqchat.config.targets import DeadlineRules
@@ -74,14 +75,18 @@ def plain_deadline(rules: DeadlineRules, customer: str, case: Case) -> str | Non
 
 
 async def with_deadlines(store: Store, cases: Mapping[str, Case]) -> dict[str, Case]:
-    """Return the cases, by conversation, each with its deadline."""
+    """Return the cases, by conversation, each with its deadline and any adjusted one."""
     rules = store.deadline_rules
     starts = {
         name: _parse_time(one.waiting_since) for name, one in cases.items() if one.waiting_since
     }
     ends = await read_window_ends(store, starts)
     unsure = {name: starts[name] for name in starts if may_have_other_start(name, cases[name])}
-    if unsure:
-        starts |= await store.read(read_target_starts, rules, unsure)
+    moved = await store.read(read_target_starts, rules, unsure) if unsure else {}
     due = {name: iso_time(rules.deadline(name, starts[name], ends.get(name))) for name in starts}
-    return {name: replace(case, deadline=due.get(name)) for name, case in cases.items()}
+    adjusted = {name: iso_time(rules.deadline(name, moved[name], ends.get(name))) for name in moved}
+    differing = {name: time for name, time in adjusted.items() if time != due[name]}
+    return {
+        name: replace(case, deadline=due.get(name), adjusted_deadline=differing.get(name, UNSET))
+        for name, case in cases.items()
+    }

@@ -48,6 +48,7 @@ class QueueContext(NamedTuple):
     messengers: Mapping[str, Capabilities]
     here: frozenset[str]
     now_ms: int
+    adjusts_deadlines: bool = True  # if not, every target counts from ``waiting_since``
 
 
 class QueueFilter(NamedTuple):
@@ -203,7 +204,7 @@ class _QueueScan:
     def _keep(self, rows: Sequence[Any]) -> None:
         entries = {entry.conversation: entry for entry in self.best}  # a row can be read twice
         rules = self._context.rules
-        marked = {row[0]: row[1] for row in rows if row[8]}
+        marked = {row[0]: row[1] for row in rows if row[8] and self._context.adjusts_deadlines}
         starts = read_target_starts(self._database, rules, marked)
         for row in rows:
             entry = _make_entry(self._context, row)

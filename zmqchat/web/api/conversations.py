@@ -100,6 +100,7 @@ class ConversationsHandler(ApiHandler):
             "label": bounded_int(MAX_NUMBER),
             "list": Literal["all", "waiting", "mine", "snoozed"],
             "order": Literal["queue", "wake"],
+            "deadlines": Literal["adjusted"],
             "team": str,
             "assignee": str,
             "channel": str,
@@ -129,6 +130,9 @@ class ConversationsHandler(ApiHandler):
         be repeated 50 times. A row whose place changes between two pages can be missed or
         repeated. `rulesVersion` changes with the targets and opening hours, and so do deadlines.
 
+        That order uses each case's `deadline`. With `deadlines=adjusted`, it prefers
+        `adjustedDeadline`, as the desk does. Nodes before 0.6 ignore this parameter.
+
         The row of an e-mail conversation has its address as `contact`, and a thread has a
         `subject`. The lists `all`, `mine` and `snoozed` can be limited to one `contact`, or else to
         the conversations named by `only`, which can be repeated 50 times.
@@ -144,6 +148,7 @@ class ConversationsHandler(ApiHandler):
         before 0.6 ignore it.
         """
         order = self._order_argument()
+        adjusts_deadlines = self._wants_adjusted_deadlines()
         excerpt_chars = self.int_argument("excerpt", 1, MAX_EXCERPT_CHARS)
         conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
         limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
@@ -155,6 +160,7 @@ class ConversationsHandler(ApiHandler):
         rules_version = queue.rules_version
         if order == "queue":
             context, selection = queue.context(self.services.clock.now_ms()), self._filter(label)
+            context = context._replace(adjusts_deadlines=adjusts_deadlines)
             selection = selection._replace(conditions=conditions)
             results = await store.read(
                 listing.list_heads, context, selection, before=before, limit=limit + 1
@@ -197,6 +203,12 @@ class ConversationsHandler(ApiHandler):
             listVersion=version,
             rulesVersion=rules_version,
         )
+
+    def _wants_adjusted_deadlines(self) -> bool:
+        text = self.get_query_argument("deadlines", "")
+        if text not in ("", "adjusted"):
+            raise InvalidField("deadlines", f"expected adjusted: {text[:20]!r}")
+        return text == "adjusted"
 
     def _order_argument(self) -> str:
         order = self.get_query_argument("order", "")

@@ -462,7 +462,7 @@ export class Lists {
     return {
       conversation: name,
       since: Date.parse(since),
-      deadline: Date.parse(state?.deadline ?? since),
+      deadline: Date.parse(state?.adjustedDeadline ?? state?.deadline ?? since),
       here: presence.isHere(name),
       urgent: state?.urgent,
       woken: isWoken(state),

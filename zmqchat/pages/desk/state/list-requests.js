@@ -26,7 +26,7 @@ export async function fetchPage(api, query, limit, before) {
   const path = `/api/conversations?${encode(query)}`;
   const result = await api.request({
     path,
-    query: { excerpt: EXCERPT_CHARS, order, limit, before },
+    query: { excerpt: EXCERPT_CHARS, order, deadlines: "adjusted", limit, before },
   });
   return { ...result, heads: result.data };
 }
