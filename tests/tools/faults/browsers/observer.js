@@ -122,8 +122,10 @@
 
   listen("click", ({ target }) => {
     if (!target.closest("#letter-undo, .held-foot button")) return;
-    const body = target.closest(".held")?.querySelector(".text").textContent ?? text("#text");
-    undoing.add(marksIn(body).join(" "));
+    const card = target.closest(".message");
+    const marks = marksIn(card ? card.querySelector(".text").textContent : text("#text"));
+    if (marks.length === 0) throw new Error("the observer cannot read the letter that is undone");
+    undoing.add(marks.join(" "));
     report("pressed", ["reopen"]); // after "Send and done"
   });
 
