@@ -88,5 +88,6 @@ def test_each_kind_of_draft_arrives_complete(windows, mail_servers, start_cluste
     page.locator("#field-notice").get_by_role("button", name="Open").click()
     send_and_check(desk, "forward", people["forward"])
     send_and_check(desk, "answer", people["answer"])
-    page.locator("#mail-new").click()
+    page.locator("#drafts-open").click()
+    page.locator("#drafts .draft", has_text="About the new").click()
     send_and_check(desk, "new", people["new"])
