@@ -14,6 +14,7 @@ import socket
 
 PORTS_PER_WORKER = 1000
 RANGES = 10
+BLOCKED_BY_BROWSERS = 10_080
 
 _worker = int(os.environ.get("PYTEST_XDIST_WORKER", "gw0").removeprefix("gw"))
 _first = 10_000 + _worker % RANGES * PORTS_PER_WORKER
@@ -35,6 +36,8 @@ def free_endpoint() -> str:
 
 
 def _is_free(port: int) -> bool:
+    if port == BLOCKED_BY_BROWSERS:
+        return False
     try:
         socket.create_server(("127.0.0.1", port)).close()
     except OSError:
