@@ -47,7 +47,9 @@ export function showResult(conversation, text, undo, kind = "good", durationMs =
   button.title = menuItem.title;
   button.tabIndex = -1; // toasts are hidden from screen readers
   button.onclick = menuItem.onclick = () => {
-    forgetResult(null);
+    menuItem.hidden = true;
+    menuItem.onclick = null;
+    toast.remove();
     undo();
   };
   toast.append(button);
