@@ -157,14 +157,19 @@ async def test_polling_does_not_scan_tables(db):
     async with opened(db) as store:
         db.fill_people(500)
         db.fill(500, 500)
-        for number in range(20):  # MariaDB scans empty tables
+        # MariaDB scans empty tables.
+        db.run(
+            "INSERT INTO wait_mark (conversation_id, kind, since, at, start)"
+            " SELECT id, 'arrival', 2, 2, 1 FROM conversation"
+        )
+        for number in range(20):
             await store_draft(store, draft(f"u{number}", "help"))
             await store.write(cases.act, f"u{number}", Close(ANNA))
             later = draft(f"u{number}", "later", agent="anna", client_id=f"c{number}")
             await store.write(scheduled.add, later, 2**42, is_held=False, node=1, max_scheduled=99)
         await store_draft(store, draft("u", "help"))
         if isinstance(db, TempMysql):
-            db.run("ANALYZE TABLE case_entry, ended_wait, scheduled_message")
+            db.run("ANALYZE TABLE case_entry, ended_wait, scheduled_message, wait_mark")
         queries = []
         store._database.query_hooks.append(queries.append)
         await store.read(assignment.is_anyone_waiting)
