@@ -26,7 +26,10 @@ def test_customer_taps_a_question_sees_the_agent_and_rates(windows, own_shop):
     picture = {"name": "anna.png", "mimeType": "image/png", "buffer": png()}
     page.locator("[type=file]").set_input_files(picture)
     expect(page.get_by_role("button", name="Remove", exact=True)).to_be_visible()
-    with page.expect_response("**/api/profile"):
+    # The page reads the profile before it saves it.
+    with page.expect_response(
+        lambda one: one.url.endswith("/api/profile") and one.request.method == "POST"
+    ):
         page.get_by_role("switch", name="Show my photo").check()
     page.close()
     widget = open_page(windows, shop.origin + shop.page())
