@@ -37,6 +37,7 @@ def test_desk_promises_no_next_visit_after_a_sign_in(windows, staff):
     visitor = windows.peers.customer(staff.urls[0], "Gwen", "I cannot sign in")
     visitor.close()
     desk = staff.desk(windows, staff.hire("Anna"))
+    desk.open_tab("All")
     desk.select("Gwen")
     outlook = desk.page.locator("#outlook")
     visitor.request(f"/api/conversations/{visitor.user}/signed-in", {})
