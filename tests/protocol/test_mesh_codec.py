@@ -290,7 +290,7 @@ def _with(frame: bytes, place: int, value: bytes) -> bytes:
         (_with(PLAIN, 3, b"\x63"), "type"),
         (_with(PLAIN, 3, b"\x02"), "malformed"),  # a chat body labelled as a beat
         (_with(PLAIN, _HEADER_END, b"\x63"), "type"),  # kind
-        (_with(PLAIN, _HEADER_END, b"\x05"), "type"),  # the next kind, of a newer node
+        (_with(PLAIN, _HEADER_END, b"\x06"), "type"),  # the next kind, of a newer node
         (_with(PLAIN, _HEADER_END + 1, b"\x63"), "type"),  # audience
         (_with(PLAIN, _HEADER_END + 1, b"\x03"), "type"),  # the next audience
         (_with(PLAIN, _HEADER_END + 10, b"\xff\xff"), "truncated"),  # wrong name length
