@@ -174,11 +174,15 @@ async def test_an_aborted_lookup_frees_its_slot(tmp_path, endpoint, monkeypatch)
     async def count_active():
         return shop.services.component(shop_client.ShopClient)._active
 
+    async def count_received():
+        return len(endpoint.requests)
+
     monkeypatch.setattr(shop_client, "TIMEOUT_S", 3600)
     async with open_shop(tmp_path, orders=endpoint.config) as shop:
         endpoint.responding.clear()
         ann = await shop.chat(is_verified=True, team="sales")
         async with aborted_post(shop.url + path(ann), shop.here["lea"], {}):
+            await eventually(count_received, 1)
             await eventually(count_active, 1)
         await eventually(count_active, 0)
         assert not await read_failures(shop)

@@ -35,7 +35,8 @@ const provider = new Provider(`http://127.0.0.1:${server.address().port}`, {
   features: {
     backchannelLogout: { enabled: true },
     devInteractions: { enabled: false },
-    registration: { enabled: true },
+    // The default ids can begin with "_" or "-", unlike those of a mail provider.
+    registration: { enabled: true, idFactory: () => crypto.randomUUID() },
   },
   httpOptions: () => ({ signal: AbortSignal.timeout(120_000) }),
   ttl: { AuthorizationCode: 600 },
