@@ -90,7 +90,7 @@ def read(
     """List the longest waits, late answers or bad ratings first, and otherwise the newest first."""
     figure, by, key, hour_of_week = selection
     found: Iterable[Fact] = facts.read(database, period, _KINDS[figure], by)
-    if figure == "busy":  # the busy hours are about customers, whoever answered them
+    if figure == "busy":  # the busy hours count questions, also if a bot answered
         outlasting = facts.read_outlasting(database, period, by)
         found = itertools.chain(filter(period.is_in_busy_hours, found), outlasting)
     else:

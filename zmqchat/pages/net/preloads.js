@@ -36,7 +36,7 @@ export class Preloads {
     this.#startedAt = this.#now();
     this.#isCollecting = true;
     try {
-      Promise.allSettled(sendAll()); // a failure is handled by whoever takes the response
+      Promise.allSettled(sendAll()); // the caller that takes a response handles its failure
     } finally {
       this.#isCollecting = false;
     }

@@ -272,7 +272,7 @@ export class LetterStore {
    */
   async handOver(conversation) {
     for (const change of this.#listPending(conversation)) await this.#outbox.submit(change);
-    // A refused Send has become a save by now.
+    // A refused Send has already become a save.
     for (const change of this.#listPending(conversation)) {
       await this.#outbox.submit(change);
       this.#drop(change);
