@@ -22,6 +22,8 @@ QEMU = "qemu-system-x86_64"
 DIRECTORY = "https://localhost:14000/dir"
 PATIENCE_S = 1800  # emulation is about twenty times slower
 KVM_PROBE_S = 15
+# Isolated page tables and random addresses make an emulator redo work that it has cached.
+KERNEL_OPTIONS = "root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps"
 
 
 def missing_requirement() -> str | None:
@@ -94,7 +96,7 @@ def start_machine(folder: Path, old_source: Path | None = None) -> Iterator[Virt
     disks.write_supplies(supplies, old_source)
     argv = (
         *_qemu(image, "kvm" if _kvm_works(image) else "tcg"),
-        *("-initrd", f"{image}/initrd", "-append", "root=/dev/vda rw console=ttyS0 quiet"),
+        *("-initrd", f"{image}/initrd", "-append", KERNEL_OPTIONS),
         *("-drive", f"file={image}/disk,format=raw,if=virtio,snapshot=on"),
         *("-drive", f"file={supplies},format=raw,if=virtio,readonly=on"),
         *("-serial", f"unix:{machine.shell},server=on,wait=off"),
