@@ -35,7 +35,7 @@ from zmqchat.store.cases.thanks import THANKS_SUFFIX
 from zmqchat.store.channels import addresses, handovers, receipts, routes
 from zmqchat.store.channels.incoming import Incoming
 from zmqchat.store.database import Store
-from zmqchat.store.db.records import Stored
+from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.models.channels import ChannelAddressTable
@@ -105,11 +105,7 @@ def commit(
             raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
         arrival = arrival.move_to(placement.route.channel)
         customer = _lock_customer(transactions, now_ms, placement)
-        key = arrival.mail.identity
-        incoming = Incoming(EMAIL_CHANNEL, key, customer, content.parts, placement.team)
-        drafts = incoming.to_drafts(config.support.account)
-        if content.is_thanks and len(drafts) == 1 and not placement.answer:
-            drafts = [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
+        drafts = _make_drafts(config, arrival.mail, placement, content, customer)
         if placement.answer:
             stored, recorded = staff_mail.add_answer(
                 store, now_ms, arrival.mail, placement.answer, placement.route, drafts
@@ -117,23 +113,17 @@ def commit(
         else:
             stored = store.append_in_transaction(now_ms, drafts)
         first, last = stored[0].message, stored[-1].message
-        envelope = replace(
-            _make_envelope(arrival, placement),
-            from_customer=not (placement.other_sender or placement.answer),
-            folded_seqs=[first.seq + index for index in content.folded],
-            logo_hashes=list(content.logos.values()),
-            refused_files=[replace(one, seq=first.seq + one.seq) for one in content.refused],
-        )
-        messages = {"message": int(first.id, 16), "seq": first.seq, "last_seq": last.seq}
         _complete_row(
             transactions,
             now_ms,
             prepared._replace(arrival=arrival),
-            envelope,
+            _make_placed_envelope(arrival, placement, content, first.seq),
             address=get_address(arrival, placement),
             customer=customer,
             id_hash=hash_id(arrival.mail.message_id) if arrival.mail.message_id else None,
-            **messages,
+            message=int(first.id, 16),
+            seq=first.seq,
+            last_seq=last.seq,
         )
         if placement.answer:
             return Committed(IntakeResult.STORED, customer, stored, recorded)
@@ -152,6 +142,16 @@ def commit(
             updates += handovers.answer_forward(transactions, now_ms, customer)
         stored += away_reply.add(store, config, now_ms, arrival, customer, route)
         return Committed(IntakeResult.STORED, customer, stored, updates=updates)
+
+
+def _make_drafts(
+    config: Config, mail: Mail, placement: Placement, content: Content, customer: str
+) -> list[Draft]:
+    incoming = Incoming(EMAIL_CHANNEL, mail.identity, customer, content.parts, placement.team)
+    drafts = incoming.to_drafts(config.support.account)
+    if content.is_thanks and len(drafts) == 1 and not placement.answer:
+        return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
+    return drafts
 
 
 def _lock_customer(transactions: Transactions, now_ms: int, placement: Placement) -> str:
@@ -220,6 +220,18 @@ def _set_aside(
         return Committed(IntakeResult.SET_ASIDE)
     bounced = sent_mails.apply_report(transactions, now_ms, sent, mail)
     return Committed(IntakeResult.SET_ASIDE, sent.customer, recorded=bounced)
+
+
+def _make_placed_envelope(
+    arrival: Arrival, placement: Placement, content: Content, first_seq: int
+) -> Envelope:
+    return replace(
+        _make_envelope(arrival, placement),
+        from_customer=not (placement.other_sender or placement.answer),
+        folded_seqs=[first_seq + index for index in content.folded],
+        logo_hashes=list(content.logos.values()),
+        refused_files=[replace(one, seq=first_seq + one.seq) for one in content.refused],
+    )
 
 
 def _make_envelope(arrival: Arrival, placement: Aside | Placement) -> Envelope:
