@@ -355,12 +355,28 @@ def read_range(database: Database, key: str, start: int, size: int) -> bytes | N
     return data[skipped : skipped + size] if len(data) >= skipped + size else None
 
 
-def read_whole(database: Database, conversation: str, file_id: str) -> bytes | None:
-    """Read a file into memory. Return None if it was deleted, even in part."""
+def read_whole(
+    database: Database, conversation: str, file_id: str, known: Sequence[bytes] = ()
+) -> bytes | None:
+    """Read a file into memory. Return None if it was deleted, even in part.
+
+    If it equals one of the ``known`` contents, return that instead of a second copy.
+    """
     if (stored := find(database, conversation, file_id)) is None:
         return None
-    chunks: list[bytes] = []
-    while chunk := read_chunk(database, stored, len(chunks)):
-        chunks.append(chunk)
-    content = b"".join(chunks)
+    equal = [content for content in known if len(content) == stored.file.bytes]
+    offset = 0
+    for chunk in _read_chunks(database, stored) if equal else ():
+        equal = [content for content in equal if content.startswith(chunk, offset)]
+        offset += len(chunk)
+    if equal and offset == stored.file.bytes:
+        return equal[0]
+    content = b"".join(_read_chunks(database, stored))
     return content if len(content) == stored.file.bytes else None
+
+
+def _read_chunks(database: Database, stored: StoredFile) -> Iterator[bytes]:
+    number = 0
+    while chunk := read_chunk(database, stored, number):
+        yield chunk
+        number += 1

@@ -1,6 +1,7 @@
 """A packed original restores its bytes exactly, whatever became of its files."""
 
 import random
+import tracemalloc
 
 import pytest
 
@@ -50,6 +51,23 @@ def test_equal_files_and_attached_mails():
     attached = part(make_original(DATA), "message/rfc822")
     parsed = parse_mail(mail(multipart("mixed", part("See"), attached)))
     assert packed_size(parsed.original, parsed.attachments[0].content) < 5000
+
+
+def test_a_file_may_begin_with_another():
+    short = DATA[:500_000]
+    assert packed_size(make_original(DATA, short), short, DATA) < 5000
+    assert packed_size(make_original(short, DATA), DATA, short) < 5000
+
+
+def test_only_one_file_is_decoded_at_a_time():
+    files = {str(seed): random.Random(seed).randbytes(400_000) for seed in range(10)}
+    original = make_original(*files.values())
+    tracemalloc.start()
+    try:
+        assert all(packing.pack(original, files.items()))
+        assert tracemalloc.get_traced_memory()[1] < 2_000_000
+    finally:
+        tracemalloc.stop()
 
 
 def test_random_changes_never_alter_the_original():

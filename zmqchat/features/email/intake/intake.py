@@ -212,11 +212,12 @@ class Intake:
     async def _prepare_original(
         self, prepared: Prepared, address: str
     ) -> originals.MailRow | originals.Chunks:
-        content = prepared.content
+        content, mail = prepared.content, prepared.arrival.mail
         files = []  # the original refers to these instead of repeating them; see `packing`
         if content and (keys := [one.id for one in content.parts if isinstance(one, File)]):
-            files = await self._store.read(originals.read_files, content.uploader, keys)
-        return await originals.prepare(self._store, address, prepared.arrival.mail.original, files)
+            received = [file.content for file in mail.attachments]
+            files = await self._store.read(originals.read_files, content.uploader, keys, received)
+        return await originals.prepare(self._store, address, mail.original, files)
 
     async def _prepare(
         self, arrival: Arrival, placement: Aside | Placement, *, with_files: bool = True

@@ -63,8 +63,10 @@ def add_row(database: Database, now_ms: int, address: str, chunks: Chunks) -> Ma
     return MailRow(row_id, key)
 
 
-def read_files(database: Database, customer: str, keys: Sequence[str]) -> list[tuple[str, bytes]]:
-    return [(key, files.read_whole(database, customer, key) or b"") for key in keys]
+def read_files(
+    database: Database, customer: str, keys: Sequence[str], known: Sequence[bytes] = ()
+) -> list[tuple[str, bytes]]:
+    return [(key, files.read_whole(database, customer, key, known) or b"") for key in keys]
 
 
 async def prepare(

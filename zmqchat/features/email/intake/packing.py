@@ -7,10 +7,11 @@ stays in the original. Base64 that matches no file is stored decoded.
 from __future__ import annotations
 
 import base64
+import io
 import itertools
 import math
 import re
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 import msgspec
@@ -20,6 +21,7 @@ from zmqchat.store.messages.files import CHUNK_BYTES
 LINE_BYTES, LINE_CHARS = 57, 78  # a full line of Base64: decoded, and encoded with its CRLF
 # Encoding restores these exactly. The count is limited, since each repetition takes memory.
 _FULL_LINES = re.compile(rb"(?:\n[A-Za-z0-9+/]{76}\r(?=\n)){1,1000}")
+_DECODED_CHARS = 1000 * LINE_CHARS  # at once, since decoding holds the GIL
 _BLOCK_BYTES = 512  # compared at once
 _MAX_SEARCHES = 32  # per file, for where it continues after removed metadata
 
@@ -92,40 +94,61 @@ def _list_pieces(text: bytes, start: int, end: int, matches: Sequence[_Match]) -
     yield from _decode_lines(text[start:end])
 
 
-def _find_base64(text: bytes) -> Iterator[tuple[int, bytes]]:
-    """Yield the start and the content of each run of full lines that is worth decoding."""
+def _find_base64(text: bytes) -> Iterator[range]:
+    """Yield the place of each run of full lines that is worth decoding."""
     start = end = 0
     for first, last in itertools.chain(map(re.Match.span, _FULL_LINES.finditer(text)), [(-1, -1)]):
         if first != end:
             if end - start >= _BLOCK_BYTES:
-                yield start + 1, base64.b64decode(text[start:end])
+                yield range(start + 1, end + 1)  # a match begins with the previous line's LF
             start = first
         end = last
 
 
+def _decode_run(text: bytes, run: range) -> bytes:
+    decoded = io.BytesIO()
+    for start in run[::_DECODED_CHARS]:
+        end = min(start + _DECODED_CHARS, run.stop)
+        decoded.write(base64.b64decode(text[start:end]))
+    return decoded.getvalue()
+
+
 def _decode_lines(text: bytes) -> Iterator[_Piece]:
     start = 0
-    for at, data in _find_base64(text):
-        yield text[start:at]
-        yield _Decoded(data)
-        start = at + len(data) // LINE_BYTES * LINE_CHARS
+    for run in _find_base64(text):
+        yield text[start : run.start]
+        yield _Decoded(_decode_run(text, run))
+        start = run.stop
     yield text[start:]
 
 
 def _find_matches(original: bytes, files: Iterable[tuple[str, bytes]]) -> Iterator[_Match]:
-    parts = dict(sorted(_find_base64(original), key=lambda part: len(part[1])))
-    for key, file in files:
-        if len(file) < 2 * _BLOCK_BYTES:
-            continue
-        fitting = (at for at, part in parts.items() if len(part) + _BLOCK_BYTES >= len(file))
-        if at := next((at for at in fitting if _locate(file, parts[at]) is not None), None):
-            for start, end, offset in _align(file, parts.pop(at)):
-                first, last = -(-start // LINE_BYTES), end // LINE_BYTES
-                place = (at + first * LINE_CHARS, at + last * LINE_CHARS)
-                yield _Match(*place, key, offset + first * LINE_BYTES - start, is_base64=True)
-        elif (at := _locate(file, original)) is not None:  # an attached mail is not encoded
+    # One file may begin with another, so each run takes the largest file that it can hold.
+    largest_first = sorted(files, key=lambda item: -len(item[1]))
+    unmatched = {key: file for key, file in largest_first if len(file) >= 2 * _BLOCK_BYTES}
+    for run in sorted(_find_base64(original), key=len):
+        if matches := _match_run(original, run, unmatched):
+            del unmatched[matches[0].key]
+            yield from matches
+    for key, file in unmatched.items():
+        if (at := _locate(file, original)) is not None:  # an attached mail is not encoded
             for start, end, offset in _align(file, original[at : at + len(file)]):
                 yield _Match(at + start, at + end, key, offset, is_base64=False)
+
+
+def _match_run(original: bytes, run: range, files: Mapping[str, bytes]) -> list[_Match]:
+    """Return what a run of Base64 has in common with the first file that is found in it."""
+    part = _decode_run(original, run)
+    fitting = (key for key, file in files.items() if len(file) <= len(part) + _BLOCK_BYTES)
+    key = next((key for key in fitting if _locate(files[key], part) is not None), None)
+    if key is None:
+        return []
+    matches = []
+    for start, end, offset in _align(files[key], part):
+        first, last = math.ceil(start / LINE_BYTES), end // LINE_BYTES
+        place = (run.start + first * LINE_CHARS, run.start + last * LINE_CHARS)
+        matches.append(_Match(*place, key, offset + first * LINE_BYTES - start, is_base64=True))
+    return matches
 
 
 def _locate(file: bytes, source: bytes) -> int | None:
