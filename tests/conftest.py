@@ -46,7 +46,7 @@ from tests.support.linux import IS_LINUX
 from tests.support.model import model_dir, with_model
 from tests.support.processes import PATIENCE_S, read_thread_files
 from tests.support.scheduling import prefer_throughput
-from zmqchat.node import GC_THRESHOLDS
+from zmqchat.node_process import GC_THRESHOLDS
 from zmqchat.web.monitoring import disk_space
 
 # Fixtures for all folders.

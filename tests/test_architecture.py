@@ -54,6 +54,7 @@ LAYERS = (
     ("features",),
     ("running_node",),
     ("node",),
+    ("node_process",),
     ("demo",),
     ("cli",),
     ("__main__",),
@@ -298,7 +299,7 @@ def test_the_client_needs_no_server() -> None:
 @pytest.mark.long
 def test_a_node_loads_large_libraries_only_when_it_needs_them() -> None:
     late = {"acme", "aiohttp", "babel", "imaplib", "requests", "rich", "segno", "webauthn"}
-    code = "import sys, zmqchat.node; print(*sys.modules)"
+    code = "import sys, zmqchat.node_process; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True)
     assert not late.intersection(loaded.split())
 
@@ -370,7 +371,7 @@ def test_private_names_of_tornado_are_used_in_one_place() -> None:
     forbid(
         (module, name)
         for module in OTHER_MODULES
-        if package_of(module) in ("web", "features", "running_node", "node")
+        if package_of(module) in ("web", "features", "running_node", "node", "node_process")
         for name in tornado_internals_in(module)
     )
 

@@ -4,22 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
-import gc
 import logging
-import os
-import signal
 import socket
-import sys
-from collections.abc import AsyncIterator, Awaitable, Callable
-from typing import Literal
+from collections.abc import AsyncIterator
 
 from tornado.netutil import bind_sockets
 
-from zmqchat.config import Config, Node, check_open_mode, read_cluster_secret
+from zmqchat.config import Config, Node, read_cluster_secret
 from zmqchat.config.environment import NODE_VARIABLE, PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
 from zmqchat.config.formats import Address
-from zmqchat.config.joining import has_moved
 from zmqchat.config.secrets import read_previous_secret
 from zmqchat.config.sections.limits import get_chosen_file_limit
 from zmqchat.errors import DatabaseDown, NodeReplaced, StartError, StoreUnavailable
@@ -27,12 +20,6 @@ from zmqchat.log import mask_log
 from zmqchat.mesh.bus import Bus
 from zmqchat.mesh.keys import Keys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
-from zmqchat.process import (
-    WATCHDOG_INTERVAL_S,
-    install_sighup_handler,
-    notify_supervisor,
-    raise_file_limit,
-)
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import DatabaseChanged
 from zmqchat.protocol.tokens import Tokens
@@ -45,183 +32,23 @@ from zmqchat.settings.rotation import adopt_secret
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.database import Store
-from zmqchat.store.db import following, nodes
+from zmqchat.store.db import nodes
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.outbound.event_queue import claim_all_answers
-from zmqchat.tasks import align_to_grid
 from zmqchat.timeouts import scaled
 from zmqchat.web.certificates.renewal import AcmeCertificate
 from zmqchat.web.monitoring.cluster_status import MESSAGES, PATH, ProblemKind
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, make_record, request_all
 from zmqchat.web.monitoring.release_check import refuse_old_nodes
 from zmqchat.web.monitoring.secret_check import SecretCheck
-from zmqchat.web.server.tls import Certificate, load_certificate
-
-try:  # about 20% faster for small messages
-    from uvloop import new_event_loop
-except ImportError:  # not available on every platform
-    from asyncio import new_event_loop  # type: ignore[assignment]
+from zmqchat.web.server.tls import Certificate
 
 log = logging.getLogger(__name__)
 
 DATABASE_RETRY_S = 2.0  # delay between connection attempts while the server is down
-ADDRESS_CHECK_S = 5.0  # how often an unlisted node checks that its host still has its address
-# Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
-# Python's default of 700, scanning them took a fifth of the connection setup time, and frequent
-# full collections paused a node with 10,000 clients for 100 ms.
-GC_THRESHOLDS = (10_000, 2, 1000)
-# How long a thread may hold the GIL while others wait. Acknowledging a message takes a dozen thread
-# switches. During a search, each switch would otherwise take Python's default of 5 ms.
-# Under heavy load, `store.writer` raises the interval.
-SWITCH_INTERVAL_S = 0.0001
 
 
-def run(
-    config: Config,
-    node: Node,
-    *,
-    insecure: bool = False,
-    wait_for_db: bool = False,
-    is_unlisted: bool = False,
-) -> None:
-    """Run a node until SIGTERM or SIGINT; raise `ConfigError` or `StartError` if it cannot start.
-
-    Print one line when ready. If ``wait_for_db`` is set, wait for the database server, which
-    may start later than this process after a power cut. ``is_unlisted`` means that ``node`` was
-    derived from the section ``join``.
-    """
-    check_open_mode(config, node, insecure=insecure)
-    raise_file_limit()
-    gc.set_threshold(*GC_THRESHOLDS)
-    sys.setswitchinterval(SWITCH_INTERVAL_S)
-    with asyncio.Runner(loop_factory=new_event_loop) as runner:
-        runner.run(_run(config, node, wait_for_db=wait_for_db, is_unlisted=is_unlisted))
-
-
-async def _run(
-    config: Config, node: Node, *, wait_for_db: bool = False, is_unlisted: bool = False
-) -> None:
-    stop = asyncio.Event()  # set by a signal, or by `zmqchat drain`
-    loop = asyncio.get_running_loop()
-
-    def on_signal() -> None:
-        if stop.is_set():
-            log.warning("%s received a second signal, exiting immediately", node.name)
-            os._exit(1)
-        stop.set()
-
-    def on_sighup() -> None:
-        if install_sighup_handler().handle():
-            stop.set()
-        elif certificate is not None:
-            certificate.reload()
-
-    certificate = load_certificate(config.tls)
-    if config.acme.enabled:
-        certificate = AcmeCertificate(config)
-    for number in (signal.SIGTERM, signal.SIGINT):
-        loop.add_signal_handler(number, on_signal)
-    loop.add_signal_handler(signal.SIGHUP, on_sighup)
-    run_once = functools.partial(
-        _run_incarnation, config, node, certificate, stop, is_unlisted=is_unlisted
-    )
-    watchdog_task = asyncio.ensure_future(_feed_watchdog(stop))
-    try:
-        if await run_once(wait_for_db=wait_for_db):
-            await _restart(functools.partial(run_once, wait_for_db=True), stop)
-    finally:
-        watchdog_task.cancel()
-
-
-async def _feed_watchdog(stop: asyncio.Event) -> None:
-    while not stop.is_set():
-        notify_supervisor("WATCHDOG=1")
-        await asyncio.sleep(align_to_grid(asyncio.get_running_loop().time(), WATCHDOG_INTERVAL_S))
-
-
-async def _restart(run_once: Callable[[], Awaitable[bool]], stop: asyncio.Event) -> None:
-    """Start afresh in this process, for every new epoch: there may be no supervisor to do it."""
-    while not stop.is_set():
-        gc.unfreeze()
-        gc.collect()  # frees the previous incarnation
-        try:
-            if not await run_once():
-                return
-        except NodeReplaced:
-            raise
-        except (StartError, StoreUnavailable) as error:  # the failover may not be over yet
-            if stop.is_set():
-                raise
-            log.warning("cannot restart, will retry: %s", error)
-            await asyncio.sleep(DATABASE_RETRY_S)
-
-
-async def _run_incarnation(
-    config: Config,
-    node: Node,
-    certificate: Certificate | None,
-    stop: asyncio.Event,
-    *,
-    wait_for_db: bool,
-    is_unlisted: bool,
-) -> bool:
-    """Run the node until it stops; return True if the reason is a new epoch of the database."""
-    async with running(
-        config, node, certificate, stop, wait_for_db=wait_for_db, is_unlisted=is_unlisted
-    ) as instance:
-        is_moved = await _serve(instance, config, node, is_unlisted=is_unlisted)
-        if instance.services.store.outdated.is_set() and not stop.is_set():
-            log.warning("%s; %s is restarting, its clients reload", following.OUTDATED, node.name)
-            return True
-        notify_supervisor("STOPPING=1")
-        replacement = None if stop.is_set() else instance.replaced_by
-        stop.set()
-        if replacement is not None:
-            log.error("%s; stopping this one", _describe_replacement(instance.record, replacement))
-        log.info("%s is stopping", node.name)
-    if instance.failed.is_set():
-        raise StartError(f"{node.name}: a background task failed, see the log; restart the node")
-    if replacement is not None:
-        text = _describe_replacement(instance.record, replacement)
-        if replacement.name != node.name:
-            raise StartError(f"{text}; restart the node")
-        raise NodeReplaced(f"{text}; give every node a unique name")
-    if is_moved:
-        raise StartError(f"{node.name}: the address of this host has changed; restart the node")
-    return False
-
-
-async def _serve(instance: RunningNode, config: Config, node: Node, *, is_unlisted: bool) -> bool:
-    """Join the cluster, and wait for a reason to stop. Return whether the host has moved."""
-    services = instance.services
-    events = (services.stopping, services.store.outdated, instance.failed, instance.replaced)
-    exit_conditions = {asyncio.ensure_future(event.wait()) for event in events}
-    join_task = asyncio.ensure_future(instance.join())
-    moved_task = asyncio.ensure_future(_wait_until_moved(config, node)) if is_unlisted else None
-    if moved_task:
-        exit_conditions.add(moved_task)
-    try:
-        await asyncio.wait({*exit_conditions, join_task}, return_when=asyncio.FIRST_COMPLETED)
-        if join_task.done():
-            join_task.result()
-            gc.freeze()  # excludes the long-lived objects from garbage collection
-            print(instance.ready_line, flush=True)  # noqa: T201 - for the supervisor
-            notify_supervisor("READY=1")
-        await asyncio.wait(exit_conditions, return_when=asyncio.FIRST_COMPLETED)
-        return moved_task is not None and moved_task.done()
-    finally:
-        for task in (*exit_conditions, join_task):
-            task.cancel()
-
-
-async def _wait_until_moved(config: Config, node: Node) -> Literal[True]:
-    while True:
-        await asyncio.sleep(ADDRESS_CHECK_S)
-        if await asyncio.to_thread(has_moved, config, node):
-            return True
-
-
-def _describe_replacement(own: NodeRecord, other: NodeRecord) -> str:
+def describe_replacement(own: NodeRecord, other: NodeRecord) -> str:
     if other.name != own.name:
         return f"{own.name} was forgotten while it was unreachable, and {other.name} has its number"
     location = f" at {other.location}" if other.http else ""
@@ -238,7 +65,7 @@ async def _refuse_duplicate(store: Store, config: Config, own: NodeRecord, secre
             )
             if not response.problem and response.data["state"] != "draining":
                 raise NodeReplaced(
-                    f"{_describe_replacement(own, other)}; give every host a unique name,"
+                    f"{describe_replacement(own, other)}; give every host a unique name,"
                     f" or set {NODE_VARIABLE}"
                 )
 
@@ -353,7 +180,7 @@ async def _register(store: Store, node: NodeRecord, fingerprints: list[str]) -> 
         now_ms=await store.time_ms(),
     )
     if replacement is not None:
-        raise NodeReplaced(f"{_describe_replacement(node, replacement)}; stop that one first")
+        raise NodeReplaced(f"{describe_replacement(node, replacement)}; stop that one first")
     return await store.register(
         node.name,
         http=node.http,

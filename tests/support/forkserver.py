@@ -32,7 +32,7 @@ from typing import NamedTuple, NoReturn
 ROOT = Path(__file__).parents[2]
 MODULES = (
     "zmqchat.cli.main",
-    "zmqchat.node",
+    "zmqchat.node_process",
     "zmqchat.mesh.forwarder",
     "zmqchat.store.db.dialects.sqlite",
     "rich.console",

@@ -21,7 +21,7 @@ from tests.support.cluster_processes import DEFAULTS
 from tests.tools.bench.clients import TEXT, Client
 from tests.tools.bench.entrances import Entrance
 from tests.tools.bench.texts import texts
-from zmqchat import node
+from zmqchat import node, node_process
 from zmqchat.config import Config
 from zmqchat.features.search.service import Search
 from zmqchat.web.rest.services import Services
@@ -117,6 +117,6 @@ async def _main(path: str, conversations: int, messages: int) -> None:
 
 
 if __name__ == "__main__":
-    gc.set_threshold(*node.GC_THRESHOLDS)
-    with asyncio.Runner(loop_factory=node.new_event_loop) as runner:
+    gc.set_threshold(*node_process.GC_THRESHOLDS)
+    with asyncio.Runner(loop_factory=node_process.new_event_loop) as runner:
         runner.run(_main(sys.argv[1], int(sys.argv[2]), int(sys.argv[3])))
