@@ -10,6 +10,8 @@ import msgspec
 import pytest
 
 from tests.cli.runner import NODES
+from zmqchat.cli.common import open_database
+from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.certificate import wait_for_certificate
 from zmqchat.cli.server.choices import SetupChoices
 from zmqchat.cli.server.joining import plan_join
@@ -18,6 +20,7 @@ from zmqchat.cli.server.plan import apply_plan
 from zmqchat.cli.server.removal import plan_removal
 from zmqchat.cli.server.setup import plan_files, plan_setup
 from zmqchat.errors import ConfigError, StartError
+from zmqchat.store.db import backup_health, health, machines
 from zmqchat.web.certificates.folder import CertificateFolder
 
 
@@ -115,3 +118,16 @@ def test_removal_needs_installed_units(layout: ServerLayout) -> None:
     assert not list(plan_removal(layout))
     set_up(layout)
     assert list(plan_removal(layout))
+
+
+@pytest.mark.long
+def test_backups_stay_monitored_while_other_machines_remain(layout: ServerLayout) -> None:
+    layout.config.write_text(f"database: sqlite:///{layout.data}/chat.db\n{NODES}")
+    with open_database(layout.load_config(), may_create=True) as transactions:
+        backup_health.record(transactions, backup_health.LOCAL, "no room")
+        machines.expect(transactions, "chat2")
+        set_monitored(layout, is_monitored=False)
+        assert health.read(transactions.database)
+        machines.forget(transactions, "chat2")
+        set_monitored(layout, is_monitored=False)
+        assert not health.read(transactions.database)

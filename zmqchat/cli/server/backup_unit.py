@@ -44,7 +44,7 @@ def _format_drop_in(folder: Path) -> str:
 
 def set_monitored(layout: ServerLayout, *, is_monitored: bool) -> None:
     """Tell the nodes whether a missing backup is a problem. A failure only prints a note."""
-    from zmqchat.store.db import backup_health, backup_identity
+    from zmqchat.store.db import backup_health, backup_identity, machines
 
     try:
         load_environment(layout.environment)  # for the database's password
@@ -56,7 +56,7 @@ def set_monitored(layout: ServerLayout, *, is_monitored: bool) -> None:
                 if current.may_follow(find_database_id(layout.backups)):
                     backup_identity.write_id_file(layout.backups, current.id)
                     backup_identity.write_id_file(layout.data, current.id)
-            else:
+            elif not machines.list_expected(transactions.database):  # they still need backups
                 backup_health.forget(transactions)
     except (ZmqchatError, OSError) as error:
         click.echo(f"note: the monitoring of backups is unchanged: {error}", err=True)
