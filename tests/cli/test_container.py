@@ -25,6 +25,7 @@ from zmqchat.cli.diagnosis.image_checks import check_image_defaults
 from zmqchat.client import Client, Visitor
 from zmqchat.config import image
 from zmqchat.errors import ConfigError
+from zmqchat.store.accounts import accounts
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.web.auth.requested_origin import origin_from_host
@@ -110,6 +111,19 @@ def test_only_an_admins_sign_in_ends_the_links_for_good(caplog):
     with closing(sqlite3.connect("zmqchat.db")) as database, database:
         database.execute("DELETE FROM audit")  # as retention does
     assert not logs_link_after()
+
+
+@pytest.mark.long
+@pytest.mark.usefixtures("in_image")
+def test_a_used_link_is_the_last_even_without_its_audit_entry(caplog):
+    config = load_config(None)
+    container.log_first_steps(config)
+    (link,) = re.findall(r"#link=(\S+)", caplog.text)
+    with open_database(config) as transactions:
+        assert accounts.redeem_link(transactions, link)
+    caplog.clear()
+    container.log_first_steps(config)
+    assert "#link=" not in caplog.text
 
 
 def test_held_back_stop_signal_ends_the_command():

@@ -18,7 +18,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, parse_name
-from zmqchat.store.accounts import devices
+from zmqchat.store.accounts import devices, first_sign_in
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password
 from zmqchat.store.accounts.roles import enabled_columns, role_columns, role_name
 from zmqchat.store.db import audit_log
@@ -392,7 +392,11 @@ def redeem_link(transactions: Transactions, link: str) -> AccountRecord | None:
         consume = UserTable.update(link_hash=None, link_expires_at=None).where(
             UserTable.link_hash == hashed
         )
-        return accounts[0] if consume.execute(database) else None
+        if not consume.execute(database):
+            return None
+        if accounts[0].role is Role.ADMIN:  # unlike a password, a link leaves no lasting trace
+            first_sign_in.record(database)
+        return accounts[0]
 
 
 def link_hash(link: str) -> str:

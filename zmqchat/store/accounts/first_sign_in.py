@@ -19,8 +19,13 @@ def has_happened(transactions: Transactions) -> bool:
     if not _has_evidence(transactions.reader):
         return False
     with transactions.write():
-        key_values.put(transactions.database, _KEY, "yes")
+        record(transactions.database)
     return True
+
+
+def record(database: Database) -> None:
+    """Store an admin's sign-in, in an open transaction."""
+    key_values.put(database, _KEY, "yes")
 
 
 def _has_evidence(database: Database) -> bool:
