@@ -7,7 +7,6 @@ import logging
 from zmqchat.cli.common import open_database
 from zmqchat.cli.user import GUESSED_URL_NOTE, LINK_PATH
 from zmqchat.config import Config, Node, image
-from zmqchat.config.environment import URL_VARIABLE
 
 log = logging.getLogger(__name__)
 
@@ -29,11 +28,8 @@ def log_first_steps(config: Config) -> None:
     port_note = ", or wherever its port is published" if image.lacks_url(config) else ""
     log.info("the desk is at %s/desk%s", url, port_note)
     if image.lacks_url(config):
-        log.info(
-            "%s is not set: open the chat as localhost or by IP address; e-mails link to %s",
-            URL_VARIABLE,
-            config.mail.url or config.nodes[0].url,
-        )
+        advice = "open the chat as localhost or by IP address"
+        log.info("%s; %s", image.describe_missing_url(config), advice)
     if config.auth.mode != "accounts":
         return
 

@@ -25,6 +25,11 @@ def lacks_url(config: Config) -> bool:
     return any(isinstance(node, NodeWithoutUrl) for node in config.nodes)
 
 
+def describe_missing_url(config: Config) -> str:
+    url = config.mail.url or config.nodes[0].url
+    return f"{URL_VARIABLE} is not set: e-mails link to {url}, wherever the port is published"
+
+
 def is_in_image() -> bool:
     return bool(os.environ.get(IMAGE_VARIABLE))
 

@@ -11,10 +11,8 @@ from zmqchat.config.environment import URL_VARIABLE
 
 def check_image_defaults(config: Config) -> Iterator[Finding]:
     if image.lacks_url(config):
-        url = config.mail.url or config.nodes[0].url
-        text = f"{URL_VARIABLE} is not set: e-mails link to {url}, wherever the port is published"
         advice = f"recreate the container with {URL_VARIABLE} set to the address that people open"
-        yield warning_finding("url", text, advice)
+        yield warning_finding("url", image.describe_missing_url(config), advice)
     if config.daily_backup_folder is None:
         advice = "run zmqchat backup yourself, or move to Compose; see docs/operators/containers.md"
         yield warning_finding("backups", "this container makes no daily backups", advice)
