@@ -75,7 +75,16 @@ LONG_FEATURES = re.compile(
 )
 LONG_FILE = re.compile(r"^pytestmark = .*\bmark\.(cluster|long|large)\b", re.MULTILINE)
 BROWSER_WORKERS = 2
-LONGEST_FILE = "tests/test_compiled.py"  # started late, it would run alone for a minute
+# Started late, one of these would run alone at the end: with --all, for up to half an hour.
+LONGEST_FILES = (
+    "tests/features/email/model/",
+    "tests/model/test_cases.py",
+    "tests/system/containers/test_manual.py",
+    "tests/system/hosts/",
+    "tests/system/server/",
+    "tests/system/test_mail.py",
+    "tests/test_compiled.py",
+)
 # Short files that never wait. They run last, and keep the cores busy while other workers finish.
 FILLERS = (
     *(f"tests/{folder}/" for folder in ("cluster", "config", "fuzz", "i18n", "protocol")),
@@ -259,7 +268,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     """Select the tests, and order the shuffled files so that both cores stay busy.
 
     Page tests come first and together, since they share a browser. The other workers start at the
-    end, with `LONGEST_FILE`. Then cluster tests, which mostly wait, alternate with the CPU-bound
+    end, with `LONGEST_FILES`. Then cluster tests, which mostly wait, alternate with the CPU-bound
     rest.
     """
     markers = _excluded_markers(config)
@@ -267,11 +276,14 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     if config.getoption("--mysql"):
         _deselect(config, items, lambda item: not _needs_server(item))
     folders: dict[str, dict[Path, list[pytest.Item]]] = {"pages": {}, "system": {}, "other": {}}
+    longest = []
     for item in items:
+        if item.nodeid.startswith(LONGEST_FILES):
+            longest.append(item)
+            continue
         name = item.path.relative_to(config.rootpath).parts[1]
         folder = folders[name if name in folders else "other"]
         folder.setdefault(item.path, []).append(item)
-    longest = folders["other"].pop(config.rootpath / LONGEST_FILE, [])
     # A folder of page tests may share a cluster, which would restart if its files were scattered.
     places = list(dict.fromkeys(path.parent for path in folders["pages"]))
     by_folder = sorted(folders["pages"].items(), key=lambda file: places.index(file[0].parent))
