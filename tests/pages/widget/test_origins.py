@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime, timedelta
+
 import pytest
 from playwright.sync_api import BrowserContext, expect
 
@@ -100,3 +102,23 @@ def test_frame_that_navigated_to_another_origin_is_ignored(
     page.clock.fast_forward(FRAME_TIMEOUT_MS)
     assert widget.wait_for("error")[0]["code"] == "unreachable"
     assert widget.said("unread") == []
+
+
+def test_a_slow_frame_gets_more_time_at_the_next_attempt(
+    context: BrowserContext, shop: Website
+) -> None:
+    page, held = context.new_page(), []
+    page.route("**/chat?*", lambda route: held.append(route))  # noqa: PLW0108 - for Playwright
+    page.clock.pause_at(datetime.now(UTC) + timedelta(minutes=10))
+    page.goto(shop.origin + shop.page())
+    widget = Widget(page)
+    with page.expect_request("**/chat?*"):
+        widget.call("open")
+    with page.expect_request("**/chat?*"):
+        page.clock.run_for(FRAME_TIMEOUT_MS + 100)
+    page.clock.run_for(FRAME_TIMEOUT_MS + 1000)
+    assert len(widget.said("error")) == 1
+    held[-1].continue_()
+    page.unroute("**/chat?*")
+    page.clock.resume()
+    widget.is_new()

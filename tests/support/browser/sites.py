@@ -189,6 +189,7 @@ class Widget:
 
     def say(self, text: str) -> None:
         """Write a message, and wait until it is stored."""
+        expect(self.box).to_be_visible()  # unlike `fill`, this survives the retry of a slow frame
         self.box.fill(text)
         self.box.press("Enter")
         self.sees(text)

@@ -271,7 +271,7 @@ import { PageUser } from "./page-user.js";
     frame.src = `${origin()}/chat?${query}#widget`;
     frame.onload = sendHello;
     panel.prepend(frame);
-    schedule(6000, retry);
+    expectResponse(6000);
     render();
   }
 
@@ -333,7 +333,12 @@ import { PageUser } from "./page-user.js";
   function sendHello() {
     isReady = false;
     post("hello");
-    schedule(5000, retry);
+    expectResponse(5000);
+  }
+
+  /** @param {number} timeout grows with each attempt, or a slow connection would never finish */
+  function expectResponse(timeout) {
+    schedule(timeout * (attempts + 1), retry);
   }
 
   function retry() {
