@@ -137,6 +137,8 @@ class Crowd:
             counts = self.count_by_node()
             if all(counts[name] >= len(self.sent) / (2 * len({*counts, *names})) for name in names):
                 return True
+            if counts.total() < 0.9 * len(self.sent):  # let the earlier ones arrive first
+                return False
             for fullest, count in counts.most_common(1):
                 clients = [one for one in self.sent if one.welcome.node == fullest]
                 for client in random.sample(clients, min(len(clients), 1 + count // 20)):
