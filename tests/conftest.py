@@ -82,7 +82,6 @@ LONGEST_FILES = (
     "tests/system/containers/test_manual.py",
     "tests/system/hosts/",
     "tests/system/server/",
-    "tests/system/test_mail.py",
     "tests/test_compiled.py",
 )
 # Short files that never wait. They run last, and keep the cores busy while other workers finish.
@@ -214,6 +213,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         action="store_true",
         help="download MySQL, and run only the database server tests on it",
     )
+    parser.addoption("--alone", choices=("skip", "only"), help="for the tests with that marker")
     parser.addoption(
         "--shard",
         type=_parse_shard,
@@ -275,6 +275,9 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     _deselect(config, items, lambda item: any(map(item.get_closest_marker, markers)))
     if config.getoption("--mysql"):
         _deselect(config, items, lambda item: not _needs_server(item))
+    if alone := config.getoption("--alone"):
+        wanted = alone == "only"
+        _deselect(config, items, lambda item: bool(item.get_closest_marker("alone")) != wanted)
     folders: dict[str, dict[Path, list[pytest.Item]]] = {"pages": {}, "system": {}, "other": {}}
     longest = []
     for item in items:

@@ -65,7 +65,9 @@ async def test_round_trip_and_bounce(tmp_path, mail_servers):
 
 
 @pytest.mark.parametrize(
-    "plan", [SMALL, pytest.param(FULL, marks=[pytest.mark.large, SLOW])], ids=["small", "full"]
+    "plan",
+    [SMALL, pytest.param(FULL, marks=[pytest.mark.large, pytest.mark.alone, SLOW])],
+    ids=["small", "full"],
 )
 async def test_faults_on_sqlite(tmp_path, mail_servers, plan):
     outcome = await run_mail(plan, mail_servers, SqliteFile(tmp_path, small_disk=False), tmp_path)
@@ -76,6 +78,7 @@ async def test_faults_on_sqlite(tmp_path, mail_servers, plan):
 
 @SLOW
 @pytest.mark.large
+@pytest.mark.alone
 async def test_faults_on_a_database_server(tmp_path, mail_servers, server_type):
     outcome = await run_mail(FULL, mail_servers, ServerDatabase(tmp_path, server_type), tmp_path)
     assert not outcome.violations

@@ -9,7 +9,9 @@ from tests.tools.restarts.balancer import restart_and_kill
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-FULL_SCALE = [pytest.param(name, 500, 3, marks=pytest.mark.large) for name in BALANCERS]
+FULL_SCALE = [
+    pytest.param(name, 500, 3, marks=[pytest.mark.large, pytest.mark.alone]) for name in BALANCERS
+]
 
 
 @pytest.mark.parametrize(("balancer", "customers", "victims"), [("caddy", 40, 1), *FULL_SCALE])

@@ -34,6 +34,7 @@ def test_guide_replaces_the_first_machine(tmp_path):
     run_isolated(tmp_path, "tests.system.hosts.first_machine")
 
 
+@pytest.mark.alone
 def test_three_equal_machines_survive_the_loss_of_any(tmp_path, capsys):
     require_server_setup()
     for program in ("haproxy", "mariadb-backup", "socat", "chromium-headless-shell"):
@@ -45,6 +46,7 @@ def test_three_equal_machines_survive_the_loss_of_any(tmp_path, capsys):
         sys.stdout.write(f"\n{waits}")
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize(
     ("topology", "replicas", "customers"),
     [("forwarder", 3, 12), ("forwarder", 8, 500), ("direct", 8, 500)],
