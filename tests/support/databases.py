@@ -14,12 +14,14 @@ import itertools
 import os
 import shutil
 import signal
+import socket
 import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Self
 
 import pymysql
+from pymysql.constants import CR
 
 from tests.support import mysql
 from tests.support.freezing import freeze
@@ -190,15 +192,18 @@ class Server(abc.ABC):
     def connection(self, database: str | None = None) -> Iterator[pymysql.Connection[Any]]:
         connection = pymysql.connect(
             user="root",
-            unix_socket=str(self.socket),
+            defer_connect=True,
             database=database,
             autocommit=True,
             ssl_disabled=True,  # otherwise every connection loads the system's CA certificates
         )
-        try:
-            yield connection
-        finally:
-            connection.close()
+        # PyMySQL would leave its own socket open if the server is down.
+        with socket.socket(socket.AF_UNIX) as link:
+            if error := link.connect_ex(str(self.socket)):
+                raise pymysql.OperationalError(CR.CR_CONN_HOST_ERROR, os.strerror(error))
+            connection.connect(link)
+            with connection:
+                yield connection
 
     def run(self, sql: str, database: str | None = None) -> list[tuple[Any, ...]]:
         with self.connection(database) as connection, connection.cursor() as cursor:
