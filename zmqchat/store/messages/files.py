@@ -368,6 +368,8 @@ def read_whole(
     offset = 0
     for chunk in _read_chunks(database, stored) if equal else ():
         equal = [content for content in equal if content.startswith(chunk, offset)]
+        if not equal:
+            break
         offset += len(chunk)
     if equal and offset == stored.file.bytes:
         return equal[0]

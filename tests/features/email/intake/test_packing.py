@@ -59,6 +59,13 @@ def test_a_file_may_begin_with_another():
     assert packed_size(make_original(short, DATA), DATA, short) < 5000
 
 
+@pytest.mark.parametrize("added", [0, 200])
+def test_revisions_of_a_file_are_not_confused(added):
+    first, second = DATA[:300_000], DATA[:100_000] + DATA[400_000 : 600_000 + added]
+    assert packed_size(make_original(first, second), first, second) < 5000
+    assert packed_size(make_original(second, first), first, second) < 5000
+
+
 def test_only_one_file_is_decoded_at_a_time():
     files = {str(seed): random.Random(seed).randbytes(400_000) for seed in range(10)}
     original = make_original(*files.values())

@@ -123,9 +123,7 @@ def _decode_lines(text: bytes) -> Iterator[_Piece]:
 
 
 def _find_matches(original: bytes, files: Iterable[tuple[str, bytes]]) -> Iterator[_Match]:
-    # One file may begin with another, so each run takes the largest file that it can hold.
-    largest_first = sorted(files, key=lambda item: -len(item[1]))
-    unmatched = {key: file for key, file in largest_first if len(file) >= 2 * _BLOCK_BYTES}
+    unmatched = {key: file for key, file in files if len(file) >= 2 * _BLOCK_BYTES}
     for run in sorted(_find_base64(original), key=len):
         if matches := _match_run(original, run, unmatched):
             del unmatched[matches[0].key]
@@ -137,9 +135,12 @@ def _find_matches(original: bytes, files: Iterable[tuple[str, bytes]]) -> Iterat
 
 
 def _match_run(original: bytes, run: range, files: Mapping[str, bytes]) -> list[_Match]:
-    """Return what a run of Base64 has in common with the first file that is found in it."""
+    """Return what a run of Base64 has in common with the file that fits it best."""
     part = _decode_run(original, run)
-    fitting = (key for key, file in files.items() if len(file) <= len(part) + _BLOCK_BYTES)
+    fitting = [key for key, file in files.items() if len(file) <= len(part) + _BLOCK_BYTES]
+    # Revisions of a document share samples, so prefer an unchanged file, then the nearest size.
+    fitting.sort(key=lambda key: abs(len(files[key]) - len(part)))
+    fitting.sort(key=lambda key: not files[key].startswith(part))
     key = next((key for key in fitting if _locate(files[key], part) is not None), None)
     if key is None:
         return []
