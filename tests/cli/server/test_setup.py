@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import os
+import socket
 from unittest.mock import Mock
 
 import msgspec
@@ -125,9 +126,12 @@ def test_backups_stay_monitored_while_other_machines_remain(layout: ServerLayout
     layout.config.write_text(f"database: sqlite:///{layout.data}/chat.db\n{NODES}")
     with open_database(layout.load_config(), may_create=True) as transactions:
         backup_health.record(transactions, backup_health.LOCAL, "no room")
+        for host in (socket.gethostname(), "chat2"):
+            backup_health.record_for_host(transactions, backup_health.LOCAL, host, "no room")
         machines.expect(transactions, "chat2")
         set_monitored(layout, is_monitored=False)
-        assert health.read(transactions.database)
+        left = {service.item for service, _ in health.read(transactions.database)}
+        assert left == {"local", "local@chat2"}
         machines.forget(transactions, "chat2")
         set_monitored(layout, is_monitored=False)
         assert not health.read(transactions.database)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import socket
 from pathlib import Path
 
 import click
@@ -56,7 +57,10 @@ def set_monitored(layout: ServerLayout, *, is_monitored: bool) -> None:
                 if current.may_follow(find_database_id(layout.backups)):
                     backup_identity.write_id_file(layout.backups, current.id)
                     backup_identity.write_id_file(layout.data, current.id)
-            elif not machines.list_expected(transactions.database):  # they still need backups
+            elif machines.list_expected(transactions.database):  # they still need backups
+                for backup in (backup_health.LOCAL, backup_health.OFFSITE):
+                    backup_health.record_for_host(transactions, backup, socket.gethostname(), None)
+            else:
                 backup_health.forget(transactions)
     except (ZmqchatError, OSError) as error:
         click.echo(f"note: the monitoring of backups is unchanged: {error}", err=True)
