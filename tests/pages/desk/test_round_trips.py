@@ -84,7 +84,10 @@ class Shop:
 
     def expect_usable(self, name):
         question = f"Where is {self.subjects[name]}?"
-        expect(self.desk.log.locator(".letter")).to_contain_text(question)
+        letters = self.desk.log.locator(".letter")
+        # The previous mail and its answer may still be shown. Two matches would end the wait.
+        expect(letters.first).to_contain_text(question)
+        expect(letters).to_have_count(1)
         expect(self.page.locator("#letter-quote")).to_contain_text(question)
         expect(self.page.locator("#letter-customer")).to_be_enabled()
 
