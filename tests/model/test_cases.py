@@ -56,7 +56,7 @@ def test_no_customer_is_forgotten(new_sqlite):
 
 
 @pytest.mark.large
-@pytest.mark.timeout(3600)
+@pytest.mark.timeout(3 * 3600)  # half an hour of CPU, and five workers may share two cores
 def test_no_customer_is_forgotten_in_a_long_search(new_sqlite):
     assert search(new_sqlite, 400) == set()
 
