@@ -24,6 +24,7 @@ from tests.support.browser.attachments import (
     send,
 )
 from tests.support.browser.pages import Windows
+from tests.support.browser.scrolling import scroll
 from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import message, with_history
@@ -343,7 +344,7 @@ def test_pictures_are_loaded_and_decoded_lazily(windows: Windows, urls: list[str
     loaded = [url for url in asked if "/api/files/" in url]
     assert 0 < len(loaded) < 15
     height = customer.log.evaluate("log => log.scrollHeight")
-    customer.log.evaluate("log => { log.scrollTop = 0; }")
+    scroll(customer.log, "log => { log.scrollTop = 0; }")
     is_shown(picture_in(customer, "1.png"))
     expect(picture_in(customer, "60.png")).to_have_attribute("data-picture", "away")
     assert customer.log.evaluate("log => log.scrollHeight") == height

@@ -12,6 +12,7 @@ from playwright.sync_api import Page, Route, expect
 from tests.support.browser.pages import ChatPage, DeskPage, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.phones import PHONE
+from tests.support.browser.scrolling import scroll
 from tests.support.browser.search import SearchBox
 from tests.support.browser.timers import share_clock
 from tests.support.browser.traffic import (
@@ -169,7 +170,7 @@ def test_opens_at_the_first_unread_message_and_follows_only_at_the_end(
     to_end(desk)
     expect(desk.person("Delia")).to_have_attribute("data-unread", "false")
 
-    desk.log.evaluate("log => { log.scrollTop -= 3 * log.clientHeight; }")
+    scroll(desk.log, "log => { log.scrollTop -= 3 * log.clientHeight; }")
     held = desk.log.evaluate("log => log.scrollTop")
     for count, text in ((1, "1 new message"), (2, "2 new messages"), (3, "3 new messages")):
         customer.say(f"below {count}")
@@ -213,7 +214,7 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
 
     desk.select("Edda")
     expect(desk.bubble("number 60")).to_be_in_viewport()
-    middle.evaluate("bubble => bubble.scrollIntoView()")
+    scroll(middle, "bubble => bubble.scrollIntoView()")
     place = middle.bounding_box()
     becomes_known()
     expect(divider).to_be_attached()
@@ -362,7 +363,7 @@ def test_older_messages_load_without_moving_the_view(windows: Windows, urls: lis
     scroll_up = (
         "bubble => { bubble.closest('#log').scrollTop = 0; return (" + place + ")(bubble); }"
     )
-    before = top.evaluate(scroll_up)
+    before = scroll(top, scroll_up)
     desk.sees("number 1")
     assert abs(top.evaluate(place) - before) <= 1
     assert desk.texts() == numbered(130)

@@ -223,6 +223,7 @@ def test_a_photo_that_is_too_large_is_scaled_down(
     expect(customer.page.locator("#file-problem")).to_be_empty()
     send(customer, "my tent")
     customer.sees("my tent")
+    expect(customer.log).to_contain_text("the file is larger than allowed")
     customer.page.reload()
     bubble = customer.bubble("my tent")
     is_shown(bubble.locator(".picture"))

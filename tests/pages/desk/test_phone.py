@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import LARGE_TEXT, PHONE, PHONE_WITH_KEYBOARD, SMALL_PHONE, fits
+from tests.support.browser.scrolling import scroll
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -45,10 +46,7 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     page.locator("#customer").get_by_role("button", name="1 new message").click()
     expect(page.locator("#newest")).to_be_empty()
     desk.log.hover()  # waits until the layout is stable
-    desk.log.evaluate("""(log) => new Promise((resolve) => {
-        log.addEventListener("scroll", resolve);
-        log.scrollTop = 0;
-    })""")
+    scroll(desk.log, "log => { log.scrollTop = 0; }")
     customer.say("And the pegs?")
     expect(page.locator("#newest")).to_be_visible()
     desk.act("Snooze…")

@@ -39,6 +39,7 @@ def test_admin_invites_disables_and_enables_a_colleague(windows: Windows, staff:
     invite(page, "Rosa", "rosa-team")
     row = colleague(page, "rosa-team")
     expect(row).to_contain_text("Invited")
+    expect(page.locator("#link-address")).to_be_visible()
     link = page.get_by_role("dialog").get_by_role("textbox").input_value()
 
     windows.expect_outage()

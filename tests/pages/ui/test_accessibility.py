@@ -149,7 +149,7 @@ def test_theme_follows_the_system_until_one_is_chosen(windows: Windows, urls: li
         assert page.evaluate(BACKGROUND) == shown[theme]
     page.get_by_role("radio", name="Light").check()
     page.reload()
-    assert page.evaluate(BACKGROUND) == shown["light"]
+    expect(page.locator("main").first).to_have_css("background-color", shown["light"])
 
 
 def test_connection_toasts_appear_once_and_expire(windows: Windows, urls: list[str]) -> None:

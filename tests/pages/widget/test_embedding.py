@@ -31,6 +31,7 @@ def test_a_visitor_chats_on_a_site(
     agent.say("it is", to=widget.user)
     widget.sees("it is")
     widget.box.fill("and in re")
+    widget.page.wait_for_function("() => JSON.stringify(localStorage).includes('and in re')")
     widget.page.reload()
     widget.sees("is this in stock?")
     expect(widget.box).to_have_value("and in re")

@@ -127,6 +127,7 @@ def test_an_expired_identity_is_renewed_without_losing_data(
     widget.sees("still me")
     assert widget.said("error") == []
     widget.box.fill("a draft")
+    widget.page.wait_for_function("() => JSON.stringify(localStorage).includes('a draft')")
     widget.page.evaluate(END_IDENTITY)
     ended = who("6", "Vic", secret="x" * 32)
     widget.page.goto(shop.origin + shop.page(f'zmqchat("identify", {ended})'))

@@ -111,6 +111,7 @@ def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
     desk.open_tab("Waiting")
     desk.page.set_viewport_size({"width": 1280, "height": 2000})  # others wait, too
     desk.select("Spam")
+    expect(desk.page.locator("#customer-details")).to_have_attribute("data-load-state", "loaded")
     in_panel(desk, "Actions for this customer").click()
     desk.page.get_by_role("menuitem", name="Block…").click()
     desk.page.get_by_role("dialog").get_by_role("button", name="Block").click()

@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.phones import SMALL_PHONE, fits
+from tests.support.browser.scrolling import scroll
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
@@ -315,7 +316,7 @@ def test_one_history(windows, start_cluster, mail_servers):
     edit = {"act": "edit", "msg": "Third, edited"}
     ina.request(f"/api/conversations/{ina.user}/messages/103", edit)
     desk.sees("Third, edited")
-    desk.log.evaluate("log => log.scrollTo(0, 0)")
+    scroll(desk.log, "log => log.scrollTo(0, 0)")
     desk.sees("line 0")
 
     desk.box.fill("One moment")

@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.timers import TOAST_MS, hold_timers
 from tests.support.processes import wait_until
 from zmqchat.features.persons import profiles
 from zmqchat.protocol.client_events import Role
@@ -89,6 +90,7 @@ def test_offer_link_unlink_download_and_erase(windows, start_cluster):
     expect(dialog).to_contain_text("1 message, 0 files")
     dialog.get_by_label("Paula").check()
     expect(dialog).to_contain_text("2 messages, 0 files")
+    hold_timers(page, TOAST_MS)
     press(dialog, "Erase for good")
     expect(page.get_by_text("The customer was erased.")).to_be_visible()
     with staff.transactions() as transactions:

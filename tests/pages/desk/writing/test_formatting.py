@@ -147,6 +147,7 @@ def test_an_agent_formats_and_edits_an_answer(windows, staff):
     editor.fill("`Green`")
     editor.press("Enter")
     expect(answer.locator("code")).to_have_text("Green")
+    expect(editor).to_have_count(0)  # the event can precede the response that closes it
 
     desk.say("2*3*4")
     assert "formatted" not in ada.sees("2*3*4")

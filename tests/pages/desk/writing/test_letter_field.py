@@ -290,6 +290,7 @@ def test_a_forward_to_our_own_address_is_explained(windows, desk, mailbox, mail_
     page = desk.page
     mailbox.put(mail_servers.account("ida").compose(mailbox.address, "It leaks.", subject="Flask"))
     desk.select("Flask")
+    expect(page.locator("#letter-customer")).to_be_enabled()  # the menu needs the envelope
     page.locator(".letter-menu").click()
     page.get_by_role("menuitem", name="Forward…").click()
     expect(page.locator("#letter-to")).to_be_focused()

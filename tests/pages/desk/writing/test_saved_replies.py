@@ -26,6 +26,7 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     editor = desk.page.get_by_role("dialog", name="Replies and articles")
     desk.box.press_sequentially("/\n")  # without waiting for the list
     editor.get_by_role("button", name="Close").click()
+    expect(desk.page.locator("#reply-editor")).to_have_count(0)
     expect(desk.page.locator("dialog[open]")).to_have_count(0)
     desk.box.press_sequentially("/")
     desk.page.get_by_role("option", name=re.compile("No saved replies yet")).click()
@@ -47,6 +48,7 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     expect(editor).to_contain_text("Saved. Only your team")
     is_accessible(desk.page)
     editor.get_by_role("button", name="Close").click()
+    expect(desk.page.locator("#reply-editor")).to_have_count(0)
     expect(desk.page.locator("dialog[open]")).to_have_count(0)  # the text box has the focus again
     desk.page.keyboard.type("/greet")
     listed = desk.page.get_by_role("listbox", name="Saved replies").get_by_role("option")
