@@ -7,10 +7,14 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.letters import holding_letters, open_mail, staff_with_mailbox
+from tests.support.browser.scrolling import scroll
+from tests.support.browser.traffic import disable_timeouts
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 LONG = "\n\n".join(f"Please send pole number {number}." for number in range(40))
+# Timers of one length fire in order, so this follows a running timer of desk/seen/seen.js.
+AFTER_SETTLING = "new Promise((resolve) => setTimeout(resolve, 500))"
 
 
 @pytest.fixture(scope="module")
@@ -32,6 +36,20 @@ def desk(windows, staff):
     return desk
 
 
+def hold_requests(page, pattern):
+    """Hold all matching requests, and return a function that lets them and later ones through."""
+    held, is_holding = [], True
+
+    def release():
+        nonlocal is_holding
+        is_holding = False
+        for route in held:
+            route.continue_()
+
+    page.route(pattern, lambda route: held.append(route) if is_holding else route.continue_())
+    return release
+
+
 def test_only_an_unseen_mail_stops_send_and_done(desk, mailbox, mail_servers):
     page = desk.page
     eva = mail_servers.account("eva")
@@ -46,7 +64,7 @@ def test_only_an_unseen_mail_stops_send_and_done(desk, mailbox, mail_servers):
     expect(desk.box).to_have_value("It ships today.")
     expect(page.locator("#case-done-text")).to_have_text("Done")
 
-    desk.log.evaluate("log => log.scrollTo(0, 0)")
+    scroll(desk.log, "log => log.scrollTo(0, 0)")
     mailbox.put(eva.compose_reply(first, "STOP, I have moved.", to=mailbox.address))
     second = desk.log.get_by_text("STOP, I have moved.")
     expect(second).to_be_attached()
@@ -66,20 +84,21 @@ def test_a_row_that_flashes_by_while_loading_is_unseen(windows, staff, desk, mai
     name = desk.person("Poles").get_attribute("data-name")
     tom = staff.peer(windows, staff.hire("Tom"))
     tom.request(f"/api/conversations/{name}/entries", {"msg": "Do not ship."})
-    held = []
-
-    def hold(route):
-        held.append(route)
-
-    page.route("**/api/letter-defaults?*", hold, times=1)
-    with page.expect_request("**/api/letter-defaults?*"):
-        desk.select("Poles")
-    expect(desk.log.locator(".letter-head")).to_be_in_viewport()
+    disable_timeouts(page)
+    release_delivery = hold_requests(page, "**/delivery")
+    release_defaults = hold_requests(page, "**/api/letter-defaults?*")
+    desk.select("Poles")
     note = desk.log.get_by_text("Do not ship.")
-    note.scroll_into_view_if_needed()
+    expect(note).to_be_attached()
+    expect(desk.log.locator(".letter-head")).to_contain_text("not verified")
+    release_delivery()  # the thread takes its position before the editor asks for its defaults
+    expect(page.locator("#letter-customer")).to_contain_text("pam@")
+    expect(desk.log.locator(".letter-head")).to_be_in_viewport()
+    scroll(note, "note => note.scrollIntoView()")
     expect(note).to_be_in_viewport()
-    desk.log.evaluate("log => log.scrollTo(0, 0)")
-    held[0].continue_()
+    page.evaluate(AFTER_SETTLING)
+    scroll(desk.log, "log => log.scrollTo(0, 0)")
+    release_defaults()
     expect(page.locator("#letter-quote")).to_be_visible()
     desk.box.fill("It ships today.")
     desk.box.press("Control+Enter")

@@ -108,8 +108,7 @@ function reset() {
   cards = [];
   isPositioned = false;
   isSettled = false;
-  clearTimeout(settleTimer);
-  settleTimer = 0;
+  stopSettling();
   line.replaceChildren();
   memory.resume();
 }
@@ -122,8 +121,14 @@ function update() {
   if (!letterStore.findAnswer(conversation)) dropWarning(conversation);
   else if (!line.hidden) showRefusal(conversation);
   if (isPositioned && !areDefaultsLoading()) settleTimer ||= setTimeout(onSettled, SETTLE_MS);
+  else stopSettling(); // the editor may ask for its defaults just after the thread has its position
   // While a conversation opens, the thread jumps and the editor grows, so later rows only flash by.
   look(isSettled ? Infinity : 1);
+}
+
+function stopSettling() {
+  clearTimeout(settleTimer);
+  settleTimer = 0;
 }
 
 function onSettled() {
