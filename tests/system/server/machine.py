@@ -20,7 +20,7 @@ from tests.system.server import disks
 
 QEMU = "qemu-system-x86_64"
 DIRECTORY = "https://localhost:14000/dir"
-PATIENCE_S = 1800  # emulation is about twenty times slower
+PATIENCE_S = 3600  # emulation is about twenty times slower, and may get less than half a core
 KVM_PROBE_S = 15
 # Isolated page tables and random addresses make an emulator redo work that it has cached.
 KERNEL_OPTIONS = "root=/dev/vda rw console=ttyS0 quiet mitigations=off norandmaps"

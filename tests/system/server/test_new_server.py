@@ -87,6 +87,10 @@ def test_a_node_can_run_an_import(chat):
     def run():
         return chat.request("/api/import")["run"]
 
+    def has_result():
+        # An emulated process can need longer to start than its lease lasts. It then renews it.
+        return run()["state"] not in ("running", "interrupted")
+
     chat.sign_in()
     mbox = "From eva@example.org Mon Oct  5 10:00:00 2026\n" + MAIL.format("eva")
     upload = chat.post("/api/import/uploads", {"name": "old.mbox", "size": len(mbox)})["id"]
@@ -94,9 +98,7 @@ def test_a_node_can_run_an_import(chat):
     chat.request(f"/api/import/uploads/{upload}", *content)
     request = {"source": "mbox", "uploads": [upload], "addresses": ["support@example.com"]}
     chat.post("/api/import", request)
-    wait_until(
-        lambda: run()["state"] != "running", "the import", state=run, within_s=PATIENCE_S, every_s=5
-    )
+    wait_until(has_result, "the import", state=run, within_s=PATIENCE_S, every_s=5)
     assert run()["state"] == "done"
     assert any("A mail from eva" in text for text in chat.last_messages())
 
