@@ -12,6 +12,7 @@ from tests.features.privacy.persons import DESK, erase, exported, left, store_pe
 from tests.store.messages.uploading import CHUNK, upload, with_file
 from tests.store.stores import TempDatabase, draft, mark, opened, send, store_draft
 from tests.support.client import until
+from tests.support.processes import PATIENCE_S
 from zmqchat.errors import ErrorCode, Refused, StartError
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import purge
@@ -423,7 +424,7 @@ async def test_nodes_can_write_during_purge(db: TempDatabase) -> None:
         def pause(_: float) -> None:
             left_over.append(db.run(_OLD_MESSAGES)[0][0])
             writing = asyncio.run_coroutine_threadsafe(store_draft(store, draft("u3", "hi")), loop)
-            writing.result(10)
+            writing.result(PATIENCE_S)
 
         with open_database(db.url) as transactions:
             await asyncio.to_thread(purge.purge, transactions, DATA, days=30, pause=pause)

@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StartError
 from zmqchat.store.db import migrate
 from zmqchat.store.db.dialects import dialect_from_url, sqlite
@@ -129,5 +130,5 @@ def test_migration_waits_for_lock_until_timeout(
         thread.start()
         thread.join(0.1)
         assert done == []
-    thread.join(10)
+    thread.join(PATIENCE_S)
     assert done == [SCRIPTS]

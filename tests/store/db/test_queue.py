@@ -5,6 +5,7 @@ from __future__ import annotations
 import threading
 import time
 
+from tests.support.processes import PATIENCE_S
 from zmqchat.store.db.queue import Job, JobQueue, ReadMarkJob
 from zmqchat.store.db.records import Side
 
@@ -68,6 +69,6 @@ def test_take_blocks_until_job_or_close() -> None:
         assert thread.is_alive()
         time.sleep(0.001)
     queue.close()
-    thread.join(10)
+    thread.join(PATIENCE_S)
     assert not thread.is_alive()
     assert [seq for jobs in taken for seq in seqs(jobs)] == list(range(50))

@@ -473,7 +473,7 @@ def test_migration_waits_for_lock_until_timeout(
         thread.start()
         thread.join(0.2)
         assert done == []
-    thread.join(10)
+    thread.join(PATIENCE_S)
     assert done == [NAMES]
 
 
