@@ -6,13 +6,27 @@ believes itself at its end, and scrolls back.
 
 from playwright.sync_api import Locator
 
+# The thread ignores scrolling until it has observed the log's current height.
+_AFTER_RESIZE = """async (log) => {
+    const observeHeight = () => new Promise((resolve) => {
+        new ResizeObserver((_, observer) => {
+            observer.disconnect();
+            const height = log.clientHeight;
+            setTimeout(() => resolve(height));
+        }).observe(log);
+    });
+    while ((await observeHeight()) !== log.clientHeight);
+}"""
+
 
 def scroll(element: Locator, script: str):
     """Run a function that scrolls the log, given the log or a row of it; return its result."""
     return element.evaluate(
-        f"""(element) => {{
+        f"""async (element) => {{
+            const log = element.closest("#log");
+            await ({_AFTER_RESIZE})(log);
             const result = ({script})(element);
-            element.closest("#log").dispatchEvent(new Event("scroll"));
+            log.dispatchEvent(new Event("scroll"));
             return result;
         }}"""
     )
