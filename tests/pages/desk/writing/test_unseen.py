@@ -15,6 +15,9 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 LONG = "\n\n".join(f"Please send pole number {number}." for number in range(40))
 # Timers of one length fire in order, so this follows a running timer of desk/seen/seen.js.
 AFTER_SETTLING = "new Promise((resolve) => setTimeout(resolve, 500))"
+# As if a frame fell between the thread's render and the desk's, which asks for the defaults.
+LOOK_AFTER_THREAD = """(log) => new MutationObserver(() => log.dispatchEvent(new Event("scroll")))
+    .observe(log, { attributeFilter: ["aria-busy"] })"""
 
 
 @pytest.fixture(scope="module")
@@ -91,7 +94,8 @@ def test_a_row_that_flashes_by_while_loading_is_unseen(windows, staff, desk, mai
     note = desk.log.get_by_text("Do not ship.")
     expect(note).to_be_attached()
     expect(desk.log.locator(".letter-head")).to_contain_text("not verified")
-    release_delivery()  # the thread takes its position before the editor asks for its defaults
+    desk.log.evaluate(LOOK_AFTER_THREAD)
+    release_delivery()  # gives the thread its position
     expect(page.locator("#letter-customer")).to_contain_text("pam@")
     expect(desk.log.locator(".letter-head")).to_be_in_viewport()
     scroll(note, "note => note.scrollIntoView()")

@@ -26,7 +26,7 @@ import {
 import { areDefaultsLoading } from "../letters/defaults.js";
 import { getOpenLetter } from "../letters/open-letter.js";
 import { letterStore } from "../letters/state/desk-store.js";
-import { conversationClosed, conversationOpened } from "../state/signals.js";
+import { conversationClosed, conversationOpened, letterChanged } from "../state/signals.js";
 import { colleagueAnswers } from "../writing/colleague-answers.js";
 import { SeenMemory } from "./memory.js";
 import { isBeyond, listRows, nameNewest } from "./rows.js";
@@ -61,6 +61,9 @@ export function activateSeen() {
   new ResizeObserver(() => requestAnimationFrame(update)).observe(log);
   renderers.push(update);
   byId("text", HTMLElement).addEventListener("input", () => memory.resume()); // typing is deliberate
+  letterChanged.subscribe(() => {
+    if (!isSettled) requestAnimationFrame(update); // its defaults may have loaded without a render
+  });
   conversationOpened.subscribe(reset);
   conversationClosed.subscribe(reset);
   letterStore.onNotice(({ kind, id, error }) => {
