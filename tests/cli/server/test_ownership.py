@@ -27,6 +27,7 @@ from zmqchat.cli.server.plan import apply_plan
 from zmqchat.cli.server.setup import plan_account
 from zmqchat.cli.server.upgrade import ServerUpgrade
 from zmqchat.errors import StartError
+from zmqchat.features.importing.runs import execution
 from zmqchat.features.suggestions.model import files, installation
 from zmqchat.store.db.dialects.sqlite_rights import connect
 
@@ -86,7 +87,8 @@ def test_the_account_can_only_read_the_configuration(layout, run):
 
 @pytest.mark.long
 @pytest.mark.parametrize("is_old", [False, True])
-def test_commands_still_use_roots_own_files(layout, run, is_old):
+def test_commands_still_use_roots_own_files(layout, run, is_old, monkeypatch):
+    monkeypatch.setattr(execution, "_NICENESS", 0)  # it would slow all later tests of this process
     if is_old:
         own_as_in_0_4(layout)
     for command in (
