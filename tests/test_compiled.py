@@ -59,7 +59,7 @@ def test_checkout_cannot_be_compiled(tmp_path, arguments):
     assert "a checkout cannot be compiled in place" in done.stderr
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_compiled_wheel_passes_the_tests(tmp_path):
     if shutil.which("gcc") is None:
         pytest.skip("gcc is missing")

@@ -41,7 +41,7 @@ def test_the_link_signs_in_repeatedly_and_real_data_is_ignored(tmp_path):
     assert b" up " in subprocess.check_output([*command, "--help"], env=env, timeout=PATIENCE_S)
 
 
-@pytest.mark.stable
+@pytest.mark.long
 @pytest.mark.cluster
 @pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP"])
 def test_two_signals_during_the_start_leave_nothing(tmp_path, name):

@@ -43,7 +43,7 @@ def paths_to_get(names: list[str]) -> list[str]:
     "names",
     [
         pytest.param(list(NAMES), id="all"),
-        *(pytest.param(with_dependents(name), id=name, marks=pytest.mark.stable) for name in NAMES),
+        *(pytest.param(with_dependents(name), id=name) for name in NAMES),
     ],
 )
 def test_node_chats_without_features(tmp_path, names):

@@ -26,7 +26,6 @@ def terminal():
     os.close(keyboard)
 
 
-@pytest.mark.stable
 def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windows):
     keyboard, device = terminal
     program = str(install_release(tmp_path) / "zmqchat")

@@ -205,7 +205,6 @@ async def half_open(
     return made
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize(
     ("sources", "refused", "crowded_out", "late"), [(1, 1900, 0, 100), (10, 200, 1600, 200)]
 )
@@ -260,7 +259,6 @@ def tls_prefixes() -> tuple[bytes, bytes]:
     return said.read(), b"".join(record + part for part in parts)
 
 
-@pytest.mark.stable
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
 @pytest.mark.parametrize("sources", [16, pytest.param(40, marks=pytest.mark.large)])
 async def test_abandoned_tls_handshakes(tmp_path: Path, sources: int) -> None:
@@ -323,7 +321,6 @@ async def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Pat
         assert await sign_in_after_guesses(cluster.urls[0], cookie) == 200
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.large)])
 async def test_a_flood_of_sign_ins(tmp_path: Path, count: int) -> None:
     """Only the guessing client is throttled, and few passwords are checked at all."""

@@ -35,7 +35,6 @@ async def connect_to(shop, person):
         return await connected(shop.url, person)
 
 
-@pytest.mark.stable
 @pytest.mark.cluster
 async def test_a_visitor_precedes_2000_mails_on_both_nodes(tmp_path):
     async with (

@@ -14,7 +14,6 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 MAX_LOOP_MS = 50  # several times the slowest request
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("repetitions", [1, pytest.param(3, marks=pytest.mark.large)])
 async def test_no_request_blocks_the_event_loop(tmp_path: Path, repetitions: int) -> None:
     """The most expensive request of each kind yields within milliseconds."""

@@ -79,7 +79,7 @@ def test_wide_load_reaches_a_shop_through_a_forwarder(tmp_path: Path) -> None:
     assert found["webhook_events"]["median"] == 2 * 201  # opened and waiting; includes the probe
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.cluster
 def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
     released(LAST, "setup.cfg")  # skips the test without the git history
@@ -91,7 +91,7 @@ def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
     assert ours[f"messages_per_cpu_s_to_{LAST}_windowed"]["median"] == pytest.approx(ratio)
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.cluster
 def test_latency_is_measured_while_agents_ask_hanging_endpoints(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "assist", "--agents", "2")
@@ -100,14 +100,14 @@ def test_latency_is_measured_while_agents_ask_hanging_endpoints(tmp_path: Path) 
     assert {"p99_ms", "model_hung", "shop_refused"} < figures["assist"].keys()
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_threads_of_one_sender_are_measured(tmp_path: Path) -> None:
     start = threads(Settings(threads=75), tmp_path)["thread_start_verified"]
     assert start["statements_50"] > 0
     assert start["instructions_75"] > 0
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_installed_build_does_not_run_the_checkout(tmp_path: Path) -> None:
     venv.create(tmp_path, symlinks=True)
     with _bench(tmp_path, "--build", str(tmp_path)) as bench:
@@ -115,7 +115,7 @@ def test_installed_build_does_not_run_the_checkout(tmp_path: Path) -> None:
     assert "No module named zmqchat" in errors
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.cluster
 def test_latency_is_measured_at_a_fixed_rate_with_a_webhook(tmp_path: Path) -> None:
     found = _measured(tmp_path, "--only", "https")["https"]
@@ -139,7 +139,7 @@ def test_idle_nodes_and_a_chosen_rate_after_a_warm_up(tmp_path: Path) -> None:
     assert 20 < figures["idle"]["mb_per_node"]["median"] < 300
 
 
-@pytest.mark.stable
+@pytest.mark.large
 async def test_a_backlog_that_never_drains_is_a_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -152,7 +152,7 @@ async def test_a_backlog_that_never_drains_is_a_fault(
     assert report.faults(result) == ["wide: unindexed 6 to 6, expected 0"]
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.cluster
 def test_idle_sessions_are_compared_with_bare_tornado(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "connects", "--connects", "100")
@@ -163,7 +163,7 @@ def test_idle_sessions_are_compared_with_bare_tornado(tmp_path: Path) -> None:
         assert ours[f"{name}_to_bare_connects"]["median"] == pytest.approx(ratio)
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.cluster
 def test_fan_out_reaches_every_session(tmp_path: Path) -> None:
     """200 messages to 5 sessions are 1,000 deliveries."""
@@ -171,7 +171,7 @@ def test_fan_out_reaches_every_session(tmp_path: Path) -> None:
     assert found["deliveries"]["median"] == 1000
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "echo", "--warm-up", "100")
     assert figures["echo_windowed"]["messages"]["median"] == 200
@@ -199,7 +199,7 @@ def test_an_unknown_build_is_named(tmp_path: Path) -> None:
     assert "expected a virtual environment or a commit" in errors
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
     with _bench(tmp_path, "--only", "echo", "--seconds", "60", "--texts", "same") as bench:
         children = _children_at_work(bench.pid)
@@ -210,7 +210,7 @@ def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_servers_do_not_outlive_a_bench_that_was_killed(tmp_path: Path) -> None:
     """SIGKILL allows no cleanup, so the servers must exit by themselves."""
     with _bench(tmp_path, "--only", "echo", "--seconds", "60", "--texts", "same") as bench:
@@ -249,7 +249,7 @@ def _cpu_ticks(pid: int) -> int:
     return int(fields[11]) + int(fields[12])
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.usefixtures("mail_servers")
 def test_mail(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "mail", "--quick")
@@ -258,14 +258,14 @@ def test_mail(tmp_path: Path) -> None:
     assert figures["chat_alone"].keys() == figures["mail_to_desk"].keys()
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_channels(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "channels", "--quick", "--messages", "50")
     assert figures["channel_messages"]["messages_per_cpu_s"]["median"] > 0
     assert figures["answers_alone"].keys() == figures["answers_beside_stalled_channel"].keys()
 
 
-@pytest.mark.stable
+@pytest.mark.large
 def test_import(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "import", "--import-sizes", "250", "--seconds", "0.2")
     assert figures["import_250"]["lost"]["most"] == 0
@@ -273,7 +273,7 @@ def test_import(tmp_path: Path) -> None:
     assert figures["chat_during_import_250"].keys() == figures["chat_before_import_250"].keys()
 
 
-@pytest.mark.stable
+@pytest.mark.large
 @pytest.mark.cluster
 @pytest.mark.skipif(not databases.is_installed(), reason=databases.MISSING)
 def test_mesh_delivers_to_each_team_only_its_messages(tmp_path: Path) -> None:

@@ -17,7 +17,6 @@ ROOT = Path(__file__).parents[2]
 HUNDRED = pytest.param(100, marks=pytest.mark.long)
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("nodes", [3, 10, HUNDRED])
 def test_changes_are_visible_everywhere_soon(nodes: int) -> None:
     """Within 250 ms for up to 100 nodes without loss, and with no false deaths."""
@@ -39,7 +38,6 @@ def test_large_cluster(nodes: int, seconds: float, max_bytes_per_s: int) -> None
     assert figures.bytes_per_second < max_bytes_per_s
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize(
     ("nodes", "loss", "seconds"),
     [
@@ -55,13 +53,11 @@ def test_frame_loss_causes_no_false_deaths(nodes: int, loss: float, seconds: flo
     assert quiet(make_world(nodes, seed=2, loss=loss), seconds).false_deaths == 0
 
 
-@pytest.mark.stable
 def test_frame_loss_without_relays_causes_false_deaths() -> None:
     """Negative control for the previous test."""
     assert quiet(make_world(100, seed=2, loss=0.5, relays=0), 10.0).false_deaths > 0
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("direct", [True, False])
 @pytest.mark.parametrize("nodes", [3, 10, pytest.param(30, marks=pytest.mark.long)])
 def test_crash_is_detected_within_a_second_and_a_half(nodes: int, direct: bool) -> None:
@@ -70,7 +66,6 @@ def test_crash_is_detected_within_a_second_and_a_half(nodes: int, direct: bool) 
     assert figures.down.p99 <= 1.5
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("direct", [True, False])
 def test_paused_process_is_detected_within_six_seconds(direct: bool) -> None:
     """ZeroMQ's heartbeats detect it first."""
@@ -89,7 +84,6 @@ def test_views_converge_with_every_frame_decoded() -> None:
     convergence_time(make_world(6, seed=5, direct=True, decode_each=True), 30.0)
 
 
-@pytest.mark.stable
 def test_run_is_deterministic_for_any_hash_seed() -> None:
     program = (
         "from tests.tools.simulation.measure import make_world\n"

@@ -107,7 +107,7 @@ def test_version_has_three_numbers(text):
         ),
     ],
 )
-@pytest.mark.stable
+@pytest.mark.long
 def test_failure_changes_nothing(preparation, arguments, message):
     shell(preparation)
     check_fails_without_changes(arguments, message)
@@ -115,7 +115,7 @@ def test_failure_changes_nothing(preparation, arguments, message):
 
 @in_project
 @needs_gcc
-@pytest.mark.stable
+@pytest.mark.long
 def test_failure_of_the_last_step_removes_tag_and_files():
     Path(".git/index.lock").touch()
     check_fails_without_changes("1.1.0", "git merge")
@@ -123,7 +123,7 @@ def test_failure_of_the_last_step_removes_tag_and_files():
 
 @in_project
 @needs_gcc
-@pytest.mark.stable
+@pytest.mark.long
 def test_release_is_tagged_and_can_be_rebuilt():
     done = release("2.0.0")
     assert done.returncode == 0, done.stderr

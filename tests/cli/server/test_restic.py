@@ -132,7 +132,7 @@ def kill_during(machine, command, folder):
     wrapper.unlink()
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_killed_backups_harm_no_earlier_one_and_do_not_block_the_next(machine):
     set_up(machine)
     kill_during(machine, "init", "keys")
@@ -162,7 +162,7 @@ def create_repository(machine, folder, tags_by_date):
         subprocess.run([*restic, "backup", *options], env=variables, check=True)
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_failed_backup_still_prunes_and_spares_the_newest_verified_snapshots(machine):
     set_up(machine, limits={"free_disk_bytes": 10**15})
     verified = ["2020-01-10", "2020-01-11", "2020-01-12", "2120-01-15"]  # the clock jumped once
@@ -182,7 +182,7 @@ def lose_database(machine):
     copy_template(machine.layout.data / "zmqchat.db")
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_successor_of_a_vanished_database_reaches_no_repository_with_good_backups(machine):
     set_up(machine)
     disk = machine.folder / "disk"
@@ -203,7 +203,7 @@ def test_successor_of_a_vanished_database_reaches_no_repository_with_good_backup
     machine.run("server", "backup")
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_empty_snapshot_of_0_5_is_recovered_only_if_it_is_chosen(machine):
     set_up(machine)
     folder = machine.layout.backups / "restic"
@@ -219,7 +219,7 @@ def test_empty_snapshot_of_0_5_is_recovered_only_if_it_is_chosen(machine):
     assert "with the backup's 0 messages" in unconfirmed
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_machines_wait_for_each_other_in_a_shared_repository(machine):
     set_up(machine)
     disk = machine.folder / "disk"
@@ -259,7 +259,7 @@ def test_unconfirmed_restore_deletes_nothing_off_site(machine):
     assert len(list(disk.glob("snapshots/*"))) == 1
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_missing_folder_is_explained_and_not_created(machine):
     set_up(machine)
     target = machine.folder / "mistyped/chat"
@@ -270,7 +270,7 @@ def test_missing_folder_is_explained_and_not_created(machine):
     assert not target.parent.exists()
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_database_of_the_shell_does_not_become_the_newest_backup(machine):
     set_up(machine)
     copy_template(trial := machine.folder / "trial.db")
@@ -279,7 +279,7 @@ def test_database_of_the_shell_does_not_become_the_newest_backup(machine):
     assert not list(machine.layout.backups.glob("restic/snapshots/*"))
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_switched_server_recovers_the_verified_snapshot_unless_another_is_chosen(machine):
     set_up(machine, restic=False)
     assert "Recovery key" in machine.run("server", "backup", "switch", "--yes")
@@ -297,7 +297,7 @@ def test_switched_server_recovers_the_verified_snapshot_unless_another_is_chosen
     assert "is damaged, move it" in machine.run("server", "recover", "--yes", code=1)
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_mariadb_backup_adds_little_after_the_oldest_file_is_deleted(machine, server):
     url = server.fresh()
     machine.set_up(database=url)
@@ -316,7 +316,7 @@ def test_mariadb_backup_adds_little_after_the_oldest_file_is_deleted(machine, se
     assert float(re.search(r"(\S+) MB added", machine.run("server", "backup"))[1]) < 35
 
 
-@pytest.mark.stable
+@pytest.mark.long
 def test_damaged_local_repository_does_not_count_and_the_folder_still_gets_its_copy(machine):
     set_up(machine)
     folder = machine.layout.backups
@@ -331,7 +331,7 @@ def test_damaged_local_repository_does_not_count_and_the_folder_still_gets_its_c
     assert ResticSettings.read(machine.layout) == ResticSettings(machine.key)
 
 
-@pytest.mark.stable
+@pytest.mark.long
 @pytest.mark.skipif(not (SSHD and NSS_WRAPPER), reason="needs sshd and libnss-wrapper")
 def test_sftp_target_works_once_authorized_and_its_damaged_part_is_checked_again(machine, host):
     set_up(machine)

@@ -83,7 +83,7 @@ async def test_clauses_and_near_matches(tmp_path, with_model):
         assert await shop.ask(teapot) == await matcher.find([teapot], among) == []
 
 
-@pytest.mark.stable
+@pytest.mark.long
 async def test_the_quality_on_the_first_day(with_model):
     right, needless = quality.shares(
         await quality.ask_all(with_model, *quality.read_set(quality.GYM))

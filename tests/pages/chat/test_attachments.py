@@ -148,7 +148,6 @@ def test_file_is_a_card_in_the_chat_and_labelled_in_lists_and_search_results(
     is_accessible(desk.page)
 
 
-@pytest.mark.stable
 def test_several_files_are_sent_in_order(windows: Windows, urls: list[str]) -> None:
     """The text goes with the first; a removed file is not sent."""
     customer = enter(windows, urls, "Carla")
@@ -194,7 +193,6 @@ def give(page: Page, kind: str, *files: FilePayload, text: str = "") -> Any:
     return page.evaluate(GIVE, [kind, contents, text])
 
 
-@pytest.mark.stable
 def test_pasted_and_dropped_files_are_attached(windows: Windows, urls: list[str]) -> None:
     """Both attach like the file dialog; if the clipboard also has text, the text wins."""
     customer = enter(windows, urls, "Dino")
@@ -274,7 +272,6 @@ def test_files_stay_with_their_customer(windows: Windows, urls: list[str]) -> No
     expect(desk.page.get_by_role("button", name="Send", exact=True)).to_be_enabled()
 
 
-@pytest.mark.stable
 def test_failed_downloads_are_reported_in_place(windows: Windows, urls: list[str]) -> None:
     """A picture shows the error and retries on click; a file shows it on its card."""
     windows.expect_outage()
@@ -313,7 +310,6 @@ def with_pictures(page: Page, count: int) -> None:
     page.route(FILES, lambda route: route.fulfill(body=png(), content_type="image/png"))
 
 
-@pytest.mark.stable
 def test_pictures_are_loaded_and_decoded_lazily(windows: Windows, urls: list[str]) -> None:
     """Distant ones are released; loading shifts no layout and leaks no URLs."""
     asked: list[str] = []
@@ -351,7 +347,6 @@ def test_pictures_are_loaded_and_decoded_lazily(windows: Windows, urls: list[str
     assert customer.page.evaluate("window.open_urls.size") < 15
 
 
-@pytest.mark.stable
 def test_an_expired_file_is_explained(windows, staff):
     windows.expected_error = re.compile("status of 404")
     customer = windows.customer(staff.urls[0])

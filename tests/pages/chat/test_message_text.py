@@ -63,7 +63,6 @@ LONG_TEXTS = (
 )
 
 
-@pytest.mark.stable
 def test_long_text_is_expanded_on_request(windows: Windows, urls: list[str]) -> None:
     """Also by keyboard, with focus moving to the revealed part; most URLs stay plain text."""
     customer = windows.named_customer(urls[0], "Ottilie")
@@ -85,7 +84,6 @@ def test_long_text_is_expanded_on_request(windows: Windows, urls: list[str]) -> 
         expect(message).to_have_attribute("data-state", "stored")
 
 
-@pytest.mark.stable
 def test_combining_marks_cover_no_other_message(windows: Windows, urls: list[str]) -> None:
     """However many are stacked on one letter."""
     customer = windows.named_customer(urls[0], "Orla", "what stands above")

@@ -26,7 +26,6 @@ def plays(player, beyond_s=0):
     player.page.wait_for_function(condition, arg=media)
 
 
-@pytest.mark.stable
 def test_recordings_play_on_request_and_continue(windows, staff):
     customer = enter(windows, staff.urls, "Mario")
     desk = staff.desk(windows, staff.hire("Anna"), node=1)
@@ -67,7 +66,6 @@ def test_recordings_play_on_request_and_continue(windows, staff):
     plays(player_in(customer, "clip.webm"))
 
 
-@pytest.mark.stable
 def test_a_file_that_cannot_be_decoded_can_be_saved(windows, staff):
     customer = enter(windows, staff.urls, "Paula")
     choose(customer, {"name": "voice.ogg", "mimeType": "audio/ogg", "buffer": b"OggS" + bytes(99)})

@@ -52,7 +52,6 @@ MEASURE = """async ([text, parts, html, plain]) => {
 }"""
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("language", ["en", "ar"])
 def test_words_and_numbers_are_in_order_everywhere(windows, urls, language):
     page = windows.customer(f"{urls[0]}/?lang={language}").page
@@ -70,7 +69,6 @@ IS_ON_THE_RIGHT = """(link) => {
 }"""
 
 
-@pytest.mark.stable
 def test_bubbles_and_links_follow_the_text_direction(windows: Windows, urls: list[str]) -> None:
     """Own messages align to the end of the line, and nothing overflows."""
     customer = windows.customer(urls[0])

@@ -53,7 +53,6 @@ def rows(page: ChatPage, without: str = ".aside") -> Any:
     return page.page.locator(f".messages > li:not({without})").evaluate_all(ROWS)
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize(
     ("zone", "days"),
     [
@@ -84,7 +83,6 @@ def test_days_use_the_viewers_time_zone(
     expect(customer.bubble("m2")).to_have_attribute("title", re.compile("March 1, 2025"))
 
 
-@pytest.mark.stable
 def test_messages_are_grouped_by_sender_and_day(windows: Windows, urls: list[str]) -> None:
     """Within five minutes, by account and agent; screen readers still get each sender."""
     history = [
@@ -116,7 +114,6 @@ def test_messages_are_grouped_by_sender_and_day(windows: Windows, urls: list[str
     expect(day).to_have_text("Saturday, March 1")
 
 
-@pytest.mark.stable
 def test_divider_marks_messages_that_were_unread_on_opening(
     windows: Windows, urls: list[str]
 ) -> None:
@@ -191,7 +188,6 @@ def hold_read_marks(page: Page, name: str, held: list[Route]) -> None:
     page.route(f"**/api/conversations/{name}", held.append)
 
 
-@pytest.mark.stable
 def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str]) -> None:
     """A user who has already scrolled, searched or written stays in place."""
     customer = with_read_message(windows, urls[0], "Edda")
@@ -237,7 +233,6 @@ def test_late_read_marks_do_not_move_the_view(windows: Windows, urls: list[str])
     expect(desk.bubble("an answer")).to_be_in_viewport()
 
 
-@pytest.mark.stable
 def test_read_marks_that_arrive_while_hidden_still_position_the_view(
     windows: Windows, urls: list[str]
 ) -> None:
@@ -321,7 +316,6 @@ def test_missed_read_marks_arrive_after_reconnect(windows: Windows, urls: list[s
     expect(customer.bubble("read me").locator(".note")).to_have_text("Read")
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.large)])
 def test_long_history_scrolls_without_long_tasks(
     windows: Windows, urls: list[str], count: int
@@ -349,7 +343,6 @@ def test_long_history_scrolls_without_long_tasks(
     assert longest < LONG_TASK_MS
 
 
-@pytest.mark.stable
 def test_older_messages_load_without_moving_the_view(windows: Windows, urls: list[str]):
     customer = windows.peers.customer(urls[0], "Idris")
     customer.say(*numbered(130))

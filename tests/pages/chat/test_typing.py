@@ -52,7 +52,6 @@ def test_typing_is_shown_to_the_others(windows: Windows, staff: Staff) -> None:
     expect(bob.page.locator("#colleague-typing")).to_have_text("")  # Anna only reads
 
 
-@pytest.mark.stable
 def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> None:
     """For example when the sender's node dies; the user's own other tabs are ignored."""
     windows.peers.customer(urls[0], "Ursula", "from Ursula")
@@ -85,7 +84,6 @@ def test_typing_expires_unless_refreshed(windows: Windows, urls: list[str]) -> N
     expect(line).to_have_text("")
 
 
-@pytest.mark.stable
 def test_typing_is_refreshed_while_it_lasts(windows: Windows, urls: list[str]) -> None:
     """Every 4 s; an idle draft or a hidden page does not count as typing."""
     windows.peers.customer(urls[0], "Xenia", "from Xenia").close()

@@ -68,7 +68,6 @@ def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
     customer.sees("你好")
 
 
-@pytest.mark.stable
 def test_ime_enter_without_the_composing_flag_does_not_send(customer: CustomerPage) -> None:
     # Safari ends the composition before the Enter that picks a candidate; it must not send.
     sent_at_once = customer.box.evaluate(
@@ -115,7 +114,6 @@ PICK = """(box) => {
 }"""
 
 
-@pytest.mark.stable
 def test_ime_enter_chooses_no_saved_reply(windows: Windows, urls: list[str]) -> None:
     """The saved replies open on every character that input methods produce for a slash."""
     windows.peers.customer(urls[0], "Lin", "hello")
@@ -157,7 +155,6 @@ def test_enter_sends_or_makes_a_new_line(customer: CustomerPage) -> None:
     assert customer.texts() == ["up\ndown"]
 
 
-@pytest.mark.stable
 def test_an_agent_can_let_enter_make_a_new_line(windows: Windows, urls: list[str]) -> None:
     """Then Ctrl+Enter or Cmd+Enter sends; the setting survives a reload."""
     windows.peers.customer(urls[0], "Enno C", "hello")
@@ -182,7 +179,6 @@ def test_an_agent_can_let_enter_make_a_new_line(windows: Windows, urls: list[str
     desk.sees("five")
 
 
-@pytest.mark.stable
 def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[str]) -> None:
     windows.context = {"viewport": PHONE, **TOUCH}
     customer = windows.named_customer(urls[0], "Tine C")
@@ -198,7 +194,6 @@ def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[s
     assert customer.box.evaluate("box => parseFloat(getComputedStyle(box).fontSize)") >= 16
 
 
-@pytest.mark.stable
 def test_agent_can_make_enter_send_on_a_touch_screen(windows: Windows, staff: Staff) -> None:
     windows.peers.customer(staff.urls[0], "Tine D", "hello")
     windows.context = {"viewport": PHONE, **TOUCH}
@@ -217,7 +212,6 @@ addEventListener("DOMContentLoaded", () => {
 });"""
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("sizes_itself", [True, False])
 def test_text_box_grows_up_to_a_limit_then_scrolls(
     windows: Windows, urls: list[str], sizes_itself: bool
@@ -274,7 +268,6 @@ def test_text_leaves_the_box_only_once_it_is_displayed(windows: Windows, urls: l
     assert shown == ["", "never gone"]
 
 
-@pytest.mark.stable
 def test_send_button_is_disabled_while_there_is_nothing_to_send(
     windows: Windows, urls: list[str]
 ) -> None:

@@ -206,7 +206,6 @@ def photo(width: int, height: int) -> bytes:
     return file.getvalue()
 
 
-@pytest.mark.stable
 def test_a_photo_that_is_too_large_is_scaled_down(
     windows: Windows, urls: list[str], tmp_path: Path
 ) -> None:
@@ -271,7 +270,6 @@ def test_refused_files_can_be_sent_again_or_edited(windows: Windows, urls: list[
     expect(bubble).to_have_count(0)
 
 
-@pytest.mark.stable
 def test_files_are_accessible(windows: Windows, urls: list[str]) -> None:
     """Chosen, uploading, rejected, sent and enlarged."""
     windows.expect_outage()

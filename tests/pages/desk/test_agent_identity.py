@@ -110,7 +110,6 @@ def test_names_are_shown_and_accounts_are_addressed(
     assert customer.texts() == ["from 0", "re: 0"]
 
 
-@pytest.mark.stable
 def test_customer_who_arrived_while_offline_has_a_display_name(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
@@ -264,7 +263,6 @@ def test_another_agents_sign_in_hides_the_desk_and_keeps_its_draft(
     expect(other.box).to_have_value("half an answer")
 
 
-@pytest.mark.stable
 def test_customers_and_other_pages_follow_the_away_status(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
@@ -292,7 +290,6 @@ def test_customers_and_other_pages_follow_the_away_status(
     expect(away).to_have_text("Available")
 
 
-@pytest.mark.stable
 def test_customer_who_writes_by_rest_has_a_display_name(windows: Windows, staff: Staff) -> None:
     """The desk was already open, so neither a list nor a presence update supplied it."""
 

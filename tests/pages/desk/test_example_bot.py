@@ -76,7 +76,6 @@ def test_a_bot_answers_until_a_person_does(windows: Windows, staff: Staff) -> No
     expect(open_menu(row)).to_have_text(["Edit", "Disable"])
 
 
-@pytest.mark.stable
 @pytest.mark.usefixtures("_bot")
 @pytest.mark.parametrize("labels", [["Opening hours", "Delivery", "Returns"]])
 def test_buttons_lead_to_answers_and_to_a_person(windows: Windows, staff: Staff) -> None:

@@ -11,7 +11,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     customer = windows.peers.customer(staff.urls[0], "Thea", "Is it waterproof?")
     ben = staff.peer(windows, staff.hire("Ben"))
@@ -85,7 +84,6 @@ def test_phone_shows_one_pane_at_a_time(staff, windows):
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "false")
 
 
-@pytest.mark.stable
 def test_waiting_customers_get_the_room(start_cluster, windows):
     """One row of tabs, the checklist after the rows, and a list that stays where it was."""
     staff = start_cluster()

@@ -95,7 +95,6 @@ def test_mail_is_counted_found_read_and_let_in(windows, staff, send_news):
     is_accessible(page)
 
 
-@pytest.mark.stable
 def test_a_live_chat_is_signalled_and_left_untouched(windows, staff, send_news):
     send_news("Fibre", "Spring", LONG_TEXT)
     windows.peers.customer(staff.urls[0], "Ann", "Hello?")
@@ -130,7 +129,6 @@ def test_a_live_chat_is_signalled_and_left_untouched(windows, staff, send_news):
     expect(mail).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_all_new_mail_is_listed_before_it_counts_as_seen(windows, staff, send_news):
     page, count = staff.desk(windows, staff.hire("Ben")).page, PAGE_MAILS + 1
     for number in range(count):
@@ -144,7 +142,6 @@ def test_all_new_mail_is_listed_before_it_counts_as_seen(windows, staff, send_ne
     expect(page.get_by_role("option", name="News")).to_have_count(count)
 
 
-@pytest.mark.stable
 def test_a_shop_without_a_mailbox_requests_nothing(windows, start_cluster):
     staff, urls = start_cluster(), []
 

@@ -15,7 +15,6 @@ from zmqchat.store.jobs import restore_hold
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_checklist_and_restore_banner_are_controlled_by_admins(windows, start_cluster):
     staff = start_cluster()
     with staff.transactions() as transactions:

@@ -57,7 +57,6 @@ def test_shortcuts_move_through_the_list_and_the_queue(desk: DeskPage) -> None:
         expect(desk.selected).to_have_text(name)
 
 
-@pytest.mark.stable
 def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
     """AltGr types characters, and so does Option on a Mac."""
     press = """(init) => !document.body.dispatchEvent(
@@ -80,7 +79,6 @@ def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
     assert is_handled("∑", ctrl=True)
 
 
-@pytest.mark.stable
 def test_shortcuts_can_be_listed_and_disabled(desk: DeskPage) -> None:
     """A listed key works in the palette. The setting, a panel and IME composition disable keys."""
     page, search = desk.page, SearchBox(desk.page)

@@ -30,7 +30,6 @@ def serves(routes: Routes, url: str) -> bool:
     return any(re.fullmatch(route.pattern, urlsplit(url).path) for route in routes)
 
 
-@pytest.mark.stable
 def test_a_case_from_the_question_to_done_and_reopened(windows, staff):
     missing: set[str] = set()
 

@@ -219,7 +219,6 @@ def test_sign_in_page_is_fully_translated(windows: Windows, staff: Staff) -> Non
     assert page.evaluate(UNMARKED) == []
 
 
-@pytest.mark.stable
 def test_chinese_is_chosen_by_the_browser(windows: Windows, urls: list[str]) -> None:
     """A browser that prefers Chinese gets Chinese, including the desk's tabs."""
     windows.context = {"locale": "zh-CN"}
@@ -232,7 +231,6 @@ def test_chinese_is_chosen_by_the_browser(windows: Windows, urls: list[str]) -> 
         expect(page.get_by_role("tab", name=name)).to_be_visible()
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize(("locale", "clock"), [("sr-RS", "13:05"), ("en-US", "1:05 PM")])
 def test_times_use_the_regional_format(
     windows: Windows, urls: list[str], locale: str, clock: str
@@ -248,7 +246,6 @@ def test_times_use_the_regional_format(
     assert shown.replace("\u202f", " ") == clock
 
 
-@pytest.mark.stable
 def test_the_language_is_switched(windows: Windows, urls: list[str]) -> None:
     """The page updates at once, typed text stays, and the choice survives a reload.
 

@@ -75,7 +75,6 @@ def sign_in(windows, staff, role):
     return page, {"X-XSRF-Token": response.json()["data"]["xsrf"]}
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("step", [10, pytest.param(1, marks=pytest.mark.large)])
 def test_widget_and_desk_show_no_english_in_other_languages(windows, running, step):
     shop, staff = running

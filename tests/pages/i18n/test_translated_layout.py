@@ -115,7 +115,6 @@ def test_customer_pages_have_no_layout_defects(windows, shop, staff, language):
     check_layout(page, "#result")
 
 
-@pytest.mark.stable
 @staff_languages
 def test_desk_has_no_layout_defects(windows, staff, language):
     name = f"Zoe ({language})"
@@ -182,7 +181,6 @@ def test_launcher_changes_corner_unless_the_site_chose_one(windows, shop, langua
     expect(widget.launcher).to_have_css("right", "20px")
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("language", ["ar"])
 def test_keys_popovers_and_icons_are_mirrored(windows, staff):
     customer = windows.peers.customer(staff.urls[0], "Acme Inc.", "Hello")
@@ -203,7 +201,6 @@ def test_keys_popovers_and_icons_are_mirrored(windows, staff):
     assert menu["x"] == pytest.approx(button["x"], abs=1)
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("language", ["ar"])
 def test_defects_are_detected(windows):
     page = windows.page("about:blank")

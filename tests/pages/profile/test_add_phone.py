@@ -12,7 +12,6 @@ from tests.support.ports import free_ports
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_code_leads_to_the_sign_in_and_the_phone_is_listed(windows, start_cluster):
     (port,) = free_ports(1)
     origin = f"http://chat.localhost:{port}"  # the pages take it for a public address

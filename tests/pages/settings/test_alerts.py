@@ -37,7 +37,6 @@ def fetch(page, path):
     return page.evaluate("async (path) => (await (await fetch(path)).json()).data", path)
 
 
-@pytest.mark.stable
 def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
     """The page warns while alerts reach no one, are paused or fail."""
     page = open_as(windows, shop, "Greta", "/settings/alerts")
@@ -121,7 +120,6 @@ def test_agent_manages_alerts_on_the_profile_page(windows, shop):
         expect(page.get_by_role("button", name="Turn on")).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_a_failed_backup_is_shown_with_its_remedy(windows, shop):
     with shop.transactions() as transactions:
         backup_health.record(transactions, backup_health.LOCAL, None)

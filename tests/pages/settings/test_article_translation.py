@@ -26,7 +26,6 @@ def write_original(page):
     add_german(page)
 
 
-@pytest.mark.stable
 def test_there_is_no_button_without_a_model(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     write_original(page)
@@ -34,7 +33,6 @@ def test_there_is_no_button_without_a_model(windows, staff):
     expect(page.get_by_text(TRANSLATE)).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_a_translation_can_fail_or_be_cancelled_and_keeps_what_was_typed(windows, start):
     with MockModel() as model:
         staff = start(assist=model.config)

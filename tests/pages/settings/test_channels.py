@@ -24,7 +24,6 @@ PARTS = {
 }
 
 
-@pytest.mark.stable
 def test_a_website_works_only_once_its_chat_was_seen(windows, start):
     staff = start(sites=[{"name": "shop", "origins": [ORIGIN]}])
     page = open_as(windows, staff, "Greta", "/settings")

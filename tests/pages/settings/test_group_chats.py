@@ -23,7 +23,6 @@ def server():
         thread.wait(stack.aclose())
 
 
-@pytest.mark.stable
 def test_admin_manages_group_chats(windows, start, server, tmp_path):
     staff = start(
         channels=[msgspec.to_builtins(server.group_chat(tmp_path, "wecom"))],

@@ -18,7 +18,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 NEXT_YEAR = datetime.now(UTC).year + 1
 
 
-@pytest.mark.stable
 def test_opening_hours_breaks_and_days_off_are_saved(windows, start):
     """The page also fits a phone, and stays within its budget."""
     windows.context = {"timezone_id": "Europe/Berlin"}

@@ -121,7 +121,6 @@ def test_a_table_is_corrected_checked_and_imported_across_reloads(windows, start
     expect(page.get_by_role("tabpanel")).to_contain_text("Good day")
 
 
-@pytest.mark.stable
 def test_another_node_shows_the_run_and_asks_for_the_files_again(windows, start):
     staff = start(nodes=2)
     page = open_as(windows, staff, "Greta", PATH)
@@ -143,7 +142,6 @@ def test_another_node_shows_the_run_and_asks_for_the_files_again(windows, start)
     counts(page, "Messages", 2)
 
 
-@pytest.mark.stable
 def test_an_upload_is_limited_retried_cancelled_and_continued(windows, start, tmp_path):
     page = open_as(windows, start(), "Greta", PATH)
     offsets = []
@@ -179,7 +177,6 @@ def test_an_upload_is_limited_retried_cancelled_and_continued(windows, start, tm
     expect(shows(page, "Where are your conversations now?")).to_be_focused()
 
 
-@pytest.mark.stable
 def test_a_run_shows_its_progress_and_continues_without_a_stored_token(windows, start):
     staff = start()
     page = open_as(windows, staff, "Greta", PATH)

@@ -12,7 +12,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 PATH = "/settings/integrations"
 
 
-@pytest.mark.stable
 def test_a_model_that_cuts_long_texts_is_connected_and_disconnected(windows, start):
     with MockModel(context=1024, cuts=True, key="sesame") as model:
         page = open_as(windows, start(assist={"internal": True}), "Greta", PATH)
@@ -55,7 +54,6 @@ def test_a_local_address_is_refused_with_the_key_that_allows_it(windows, start):
             assert stored(page, section)["url"] is None
 
 
-@pytest.mark.stable
 def test_a_shop_gets_a_key_and_is_tested_with_an_address(windows, start, tmp_path):
     with order_server(tmp_path) as shop:
         page = open_as(windows, start(orders={"internal": True}), "Greta", PATH)

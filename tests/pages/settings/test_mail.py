@@ -52,7 +52,6 @@ def unencrypted_server():
             thread.wait(close())
 
 
-@pytest.mark.stable
 def test_mail_page_says_working_only_after_a_success(windows, start_cluster, mail_server, tmp_path):
     staff = start_cluster(mail=mail_section(mail_server, tmp_path))
     page = staff.page(windows, staff.hire("Greta", role=Role.ADMIN), "/settings")
@@ -109,7 +108,6 @@ def test_a_mail_server_is_set_up_and_tested(windows, start, mail_server):
     is_accessible(page)
 
 
-@pytest.mark.stable
 def test_a_server_without_encryption_leads_to_that_setting(windows, start):
     page = open_as(windows, start(mail={"internal": True}), "Greta", "/settings/mail")
     with unencrypted_server() as address:
@@ -125,7 +123,6 @@ def test_a_server_without_encryption_leads_to_that_setting(windows, start):
         expect(page.locator(".delivery")).to_contain_text("Sent to")
 
 
-@pytest.mark.stable
 def test_a_known_provider_needs_only_an_address_and_a_password(windows, start):
     """The saves never reach the node, which would connect to the provider."""
     page = open_as(windows, start(), "Greta", "/settings/mail")

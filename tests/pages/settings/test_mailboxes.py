@@ -131,7 +131,6 @@ def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_ser
     expect(row).to_contain_text("Not set up")
 
 
-@pytest.mark.stable
 def test_an_alias_that_hides_its_own_mail_can_be_turned_on(windows, mail_servers, start):
     """As at Gmail, the test mail is accepted, but never appears in the account's inbox."""
     shop, alias, ann = (mail_servers.account(name) for name in ("greta", "support", "ann"))
@@ -167,7 +166,6 @@ def test_an_alias_that_hides_its_own_mail_can_be_turned_on(windows, mail_servers
     expect(page.locator(".channel-summary")).to_contain_text(alias.address)
 
 
-@pytest.mark.stable
 def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, start):
     shop, ann = mail_servers.account("support"), mail_servers.account("ann")
     staff = start(mailboxes=[shop.settings()])
@@ -200,7 +198,6 @@ def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, st
     expect(page.locator("#set-aside-mail")).to_contain_text("Back on Monday")
 
 
-@pytest.mark.stable
 def test_threads_aliases_and_sender_rules(windows, start):
     staff = start(mailboxes=[{"id": one, "address": f"{one}@shop.example"} for one in ("a", "b")])
     page = open_as(windows, staff, "Greta", "/settings/mailbox?id=a")

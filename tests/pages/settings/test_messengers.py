@@ -124,7 +124,6 @@ def test_a_bot_is_connected_repaired_paused_and_removed(windows, start):
         expect(page.get_by_text("This channel was removed")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_generated_keys_work_are_shown_once_and_can_be_replaced(windows, start):
     with MockBridge() as bridge:
         staff = start(messenger_urls={"api": bridge.url})
@@ -168,7 +167,6 @@ def test_generated_keys_work_are_shown_once_and_can_be_replaced(windows, start):
         assert account(page)["values"]["max_buttons"] == "4"
 
 
-@pytest.mark.stable
 def test_an_unfinished_setup_shows_the_next_step(windows, start):
     with MockWeChat() as service:
         staff = start(messenger_urls={"wechat": service.url})
@@ -187,7 +185,6 @@ def test_an_unfinished_setup_shows_the_next_step(windows, start):
         expect(outcome(page)).not_to_contain_text("Now write")
 
 
-@pytest.mark.stable
 def test_swapped_or_wrong_keys_stop_the_setup(windows, start):
     with MockWhatsApp() as service:
         staff = start(messenger_urls={"whatsapp": service.url})
@@ -201,7 +198,6 @@ def test_swapped_or_wrong_keys_stop_the_setup(windows, start):
         expect(outcome(page).get_by_role("heading")).to_be_focused()
 
 
-@pytest.mark.stable
 def test_an_account_from_the_file_gets_a_public_address(windows, start, tmp_path):
     with MockWhatsApp() as service:
         staff = start(**service.settings(tmp_path))

@@ -21,7 +21,6 @@ def add_checking_server(route):  # this Postfix checks no senders
     route.fulfill(json=body)
 
 
-@pytest.mark.stable
 def test_presets_and_the_sign_in_at_microsoft(windows, mail_servers, start):
     shop = mail_servers.account("support")
     argv = with_patience(round_trip, "STEP_TIMEOUT_S", "RECEIVE_TIMEOUT_S", "PLUS_TIMEOUT_S")

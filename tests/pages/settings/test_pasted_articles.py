@@ -45,7 +45,6 @@ CONVERSIONS = {
 }
 
 
-@pytest.mark.stable
 def test_a_copied_page_becomes_an_article(browser, windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     page.set_viewport_size({"width": 1280, "height": 720})
@@ -83,7 +82,6 @@ def test_a_copied_page_becomes_an_article(browser, windows, staff):
     expect(page.get_by_role("link", name="Delivery")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_a_stored_text_gets_tables_only_when_it_is_edited(windows, staff):
     old = "| ~~a~~ | `~~b~~` |\n| - | - |\n| - | - |"
     with staff.transactions() as transactions:

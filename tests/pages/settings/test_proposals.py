@@ -9,7 +9,6 @@ from tests.support.browser.accessibility import is_accessible
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_a_question_is_dismissed_and_an_answer_saved(windows, staff):
     colleague, answer = (
         staff.peer(windows, staff.hire("Yusuf")),

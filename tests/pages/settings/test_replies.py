@@ -76,7 +76,6 @@ def test_an_article_is_published_and_its_edits_stay_private(windows, staff):
     assert stored(page, "Returns / exchanges") is None
 
 
-@pytest.mark.stable
 def test_typed_text_survives_a_slow_save_an_outage_and_a_conflict(windows, staff):
     windows.expected_error = re.compile("status of 409|ERR_FAILED")
     page = open_as(windows, staff, "Greta", "/settings/replies")
@@ -108,7 +107,6 @@ def test_typed_text_survives_a_slow_save_an_outage_and_a_conflict(windows, staff
     expect(footer).to_contain_text("Saved.")
 
 
-@pytest.mark.stable
 def test_imported_rows_are_published_unless_the_file_decides(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     click(page, "Import…")
@@ -124,7 +122,6 @@ def test_imported_rows_are_published_unless_the_file_decides(windows, staff):
     assert stored(page, "Gifts")["public"]
 
 
-@pytest.mark.stable
 def test_a_spreadsheet_is_checked_and_imported_on_a_phone(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     page.set_viewport_size({"width": 360, "height": 720})
@@ -146,7 +143,6 @@ def test_a_spreadsheet_is_checked_and_imported_on_a_phone(windows, staff):
     expect(page.get_by_role("button", name="Sizes")).to_be_focused()
 
 
-@pytest.mark.stable
 def test_a_question_to_tap_is_linked_to_an_article(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     write(page, "Delivery", "It takes two days.")
@@ -166,7 +162,6 @@ def test_a_question_to_tap_is_linked_to_an_article(windows, staff):
     expect(page.get_by_role("combobox", name="Is it in stock?")).to_have_value("")
 
 
-@pytest.mark.stable
 def test_switching_on_suggestions_shows_the_next_step(windows, staff):
     page = open_as(windows, staff, "Greta", "/settings/replies")
     switch, state = page.get_by_role("switch"), page.locator("#suggestions .state-line")

@@ -11,7 +11,6 @@ from tests.support.mail_servers.folders import add_folder
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 
-@pytest.mark.stable
 def test_the_sent_folder_shows_an_answer_from_a_mail_program(windows, start, mail_servers):
     shop, ann = mail_servers.account("support"), mail_servers.account("ann")
     sent, question = add_folder(shop), ann.compose(shop.address, "Where?", subject="Parcel")

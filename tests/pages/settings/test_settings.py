@@ -72,7 +72,6 @@ def test_input_survives_errors_outages_and_leaving(windows, start):
     is_accessible(page)
 
 
-@pytest.mark.stable
 def test_a_site_from_the_file_is_locked_and_others_can_be_added(windows, start):
     staff = start(sites=[{"name": "shop", "look": {"name": "Wool"}}])
     page = open_as(windows, staff, "Greta", "/settings/appearance")
@@ -92,7 +91,6 @@ def test_a_site_from_the_file_is_locked_and_others_can_be_added(windows, start):
     expect(box(page, "Name")).to_have_value("Wool")
 
 
-@pytest.mark.stable
 def test_a_new_site_has_the_language_of_its_admin(windows, start):
     windows.context = {"locale": "de-DE"}
     page = open_as(windows, start(), "Greta", "/settings/appearance")
@@ -140,7 +138,6 @@ UPLOAD_TRANSPARENT_JPG = """async () => {
 }"""
 
 
-@pytest.mark.stable
 def test_transparent_png_named_jpg_stays_transparent(windows, start):
     page = open_as(windows, start(), "Greta", "/settings/website")
     assert page.evaluate(UPLOAD_TRANSPARENT_JPG) == [0, 0, 0, 0]

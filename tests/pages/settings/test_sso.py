@@ -12,7 +12,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_admin_sets_up_single_sign_on_and_signs_in_with_it(windows, tmp_path):
     windows.expect_outage()
     file = {"auth": {"mode": "accounts"}, "sso": {"internal": True}}

@@ -20,7 +20,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 
-@pytest.mark.stable
 def test_targets_appear_with_a_second_channel_and_one_limit_can_be_split(windows, start):
     with MockBridge() as bridge:
         staff = start(messenger_urls={"api": bridge.url})

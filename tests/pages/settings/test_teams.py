@@ -40,7 +40,6 @@ def add_member(page, user):
     click(page, "Add member")
 
 
-@pytest.mark.stable
 def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     shop = start()
     anna, ben = shop.hire("Anna"), shop.hire("Ben")

@@ -61,7 +61,6 @@ def test_assignment_and_mention_are_marked_until_opened(windows, staff):
     expect(bell).to_have_accessible_name("For me")
 
 
-@pytest.mark.stable
 def test_the_bell_counts_an_assignment_whose_row_is_out_of_view(windows, start_cluster):
     """The row is scrolled away, or a phone shows a conversation instead of the list."""
     staff = start_cluster()
@@ -80,7 +79,6 @@ def test_the_bell_counts_an_assignment_whose_row_is_out_of_view(windows, start_c
     page.wait_for_function("() => getComputedStyle(back, '::after').content !== 'none'")
 
 
-@pytest.mark.stable
 def test_panel_and_suggestions_work_by_keyboard(windows, staff):
     lou = windows.peers.customer(staff.urls[0], "Lou Peak", "hello")
     account, quirin = staff.hire("Gero"), staff.peer(windows, staff.hire("Quirin"))

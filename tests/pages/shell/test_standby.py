@@ -41,7 +41,6 @@ def test_an_agent_stays_available_and_sees_who_waits(windows, staff):
     assert {head["unread"] for head in colleague.request("/api/conversations")} == {1}
 
 
-@pytest.mark.stable
 def test_away_holds_across_pages(windows, staff):
     url, user = staff.urls[0], staff.hire("Anna", role=Role.ADMIN)
     windows.peers.customer(url, "Ada", "hi")

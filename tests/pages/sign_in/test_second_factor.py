@@ -103,7 +103,6 @@ def test_passkey_as_second_and_only_factor(windows, staff):
     expect(page.get_by_text("Protect your account")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_without_a_password_only_a_passkey_that_signs_in_is_accepted(windows, staff):
     url = f"{staff.urls[0].replace('127.0.0.1', 'localhost')}/sign-in?next=/profile"
     name = staff.hire("Pia", password=None, role=Role.ADMIN)  # agents may need a factor at once
@@ -132,7 +131,6 @@ def test_without_a_password_only_a_passkey_that_signs_in_is_accepted(windows, st
     expect_codes_left(page, 10)
 
 
-@pytest.mark.stable
 def test_a_required_authenticator_app_is_set_up_recovered_and_reset(windows, staff):
     windows.expect_outage()
     name, url = staff.hire("Anna"), f"{staff.urls[0]}/sign-in"

@@ -140,7 +140,6 @@ def test_redirect_after_sign_in_stays_on_this_server(
     page.wait_for_url(f"{sign_in.url}{path}")
 
 
-@pytest.mark.stable
 def test_ime_enter_does_not_sign_in(sign_in: SignIn, staff: Staff) -> None:
     name = staff.hire("王")
     page = sign_in.open()

@@ -10,7 +10,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 
-@pytest.mark.stable
 def test_overdue_by_channel(windows, start_cluster):
     staff = start_cluster()
     for name in ("Kim", "Eve"):

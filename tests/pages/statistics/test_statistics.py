@@ -85,7 +85,6 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     expect(log.get_by_text("quick & kind")).to_be_in_viewport()
 
 
-@pytest.mark.stable
 def test_lead_shares_out_and_opens_a_colleagues_list(windows, start_cluster):
     staff = start_cluster()
     lea = staff.hire("Lea", role=Role.ADMIN)
@@ -137,7 +136,6 @@ def test_figures_open_their_conversations(windows, start_cluster):
     expect(page.get_by_role("dialog", name="0 conversations")).not_to_contain_text("Kim")
 
 
-@pytest.mark.stable
 def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> None:
     page = windows.page(f"{staff.urls[0]}/sign-in")
     weeks, changes, ratings = page.evaluate(
@@ -167,7 +165,6 @@ def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> No
     assert ratings == ["8 of 9", "90%"]
 
 
-@pytest.mark.stable
 def test_long_waits_are_shown_in_days(windows: Windows, staff: Staff) -> None:
     page = numbers(staff.desk(windows, staff.hire("Dagny", role=Role.ADMIN)))
     expect(page.get_by_text("Within target today")).to_be_visible()
@@ -195,7 +192,6 @@ def test_statistics_are_for_admins(windows: Windows, staff: Staff) -> None:
     expect(desk.page.locator("#numbers")).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_statistics_page_is_light_and_accessible(windows: Windows, staff: Staff) -> None:
     """On a screen and a phone, within the budget, for the selected date range."""
     wire, cleo = Wire(), staff.hire("Cleo", role=Role.ADMIN)
@@ -212,7 +208,6 @@ def test_statistics_page_is_light_and_accessible(windows: Windows, staff: Staff)
     expect(page.get_by_role("alert")).to_have_text("The first day is after the last one.")
 
 
-@pytest.mark.stable
 def test_dates_in_the_url_are_parsed_leniently(windows: Windows, staff: Staff) -> None:
     """Common spellings are accepted; an invalid date is reported and recent days are shown."""
     windows.context = {"locale": "sr-RS"}  # a decimal comma, but no translation
@@ -229,7 +224,6 @@ def test_dates_in_the_url_are_parsed_leniently(windows: Windows, staff: Staff) -
     expect(dates).to_have_count(7)
 
 
-@pytest.mark.stable
 def test_a_disabled_agent_is_in_the_statistics_filter(windows, staff):
     url, former = staff.urls[0], staff.hire("Fiona")
     staff.peer(windows, former).say("hello", to=windows.peers.customer(url, "Eve", "hi").user)

@@ -63,7 +63,6 @@ def test_admin_invites_disables_and_enables_a_colleague(windows: Windows, staff:
     expect(page.get_by_role("status")).to_have_text("Rosa can sign in again.")
 
 
-@pytest.mark.stable
 def test_admin_edits_a_colleague_and_creates_a_new_link(windows: Windows, staff: Staff) -> None:
     """A colleague gets another name and role, and by a new link another password."""
     windows.expect_outage()  # rejected requests also appear in the console
@@ -110,7 +109,6 @@ def test_team_page_is_for_admins(windows: Windows, staff: Staff) -> None:
     is_accessible(desk)
 
 
-@pytest.mark.stable
 def test_team_page_is_accessible_and_fully_translated(windows: Windows, staff: Staff) -> None:
     """With its dialogs, on a screen and on a phone."""
     staff.disable(staff.hire("Eva"))

@@ -13,7 +13,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_an_open_desk_shows_the_import_and_its_agent_is_invited(windows, staff):
     desk = staff.desk(windows, staff.hire("Ida", role=Role.ADMIN))
     page = desk.page

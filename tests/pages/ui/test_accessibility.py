@@ -85,7 +85,6 @@ def test_the_desk_is_accessible(windows: Windows, staff: Staff, tab: str) -> Non
     is_accessible(desk.page)
 
 
-@pytest.mark.stable
 def test_transient_desk_states_are_accessible(
     windows: Windows, urls: list[str], unsent: Traffic
 ) -> None:
@@ -134,7 +133,6 @@ def test_transient_desk_states_are_accessible(
     is_accessible(desk.page)
 
 
-@pytest.mark.stable
 def test_theme_follows_the_system_until_one_is_chosen(windows: Windows, urls: list[str]) -> None:
     """The choice survives a reload."""
     page = windows.page(f"{urls[0]}/desk")

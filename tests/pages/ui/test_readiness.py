@@ -39,7 +39,6 @@ class HeldRequests:
             route.continue_()
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize(
     ("path", "late"),
     [

@@ -196,7 +196,7 @@ async def test_refused_check_keeps_the_working_connections(db, monkeypatch):
         db.run(f"{limit} 0")
 
 
-@pytest.mark.stable
+@pytest.mark.long
 async def test_galera_member_that_is_behind_is_waited_for(server_type, tmp_path):
     if server_type is not MariaServer or HAPROXY is None:
         pytest.skip("Galera needs MariaDB and haproxy")

@@ -22,7 +22,7 @@ def send_own_port(_reader, writer):
     writer.close()
 
 
-@pytest.mark.stable
+@pytest.mark.long
 @pytest.mark.skipif(HAPROXY is None, reason="haproxy is missing")
 async def test_concurrent_connections_reach_the_same_member(tmp_path):
     """Locks are local to a member. Health checks are left to the failover test."""

@@ -65,7 +65,7 @@ async def test_a_download_can_fail_be_retried_and_be_cancelled(tmp_path, hub):
         await reaches(admin, "no_model")
 
 
-@pytest.mark.stable
+@pytest.mark.long
 async def test_the_nodes_of_a_machine_share_one_download(tmp_path, hub, model_dir):
     async with admin_node(tmp_path) as first, admin_node(tmp_path, nodes=SECOND) as second:
         await first.change("suggestions/-", {"enabled": True})
@@ -81,7 +81,7 @@ async def test_the_nodes_of_a_machine_share_one_download(tmp_path, hub, model_di
     converted.unlink()
 
 
-@pytest.mark.stable
+@pytest.mark.long
 async def test_the_node_that_lacks_the_model_is_named(tmp_path, hub, with_model, model_dir):
     async with (
         admin_node(tmp_path, suggestions=with_model) as first,
@@ -104,7 +104,7 @@ async def test_the_node_that_lacks_the_model_is_named(tmp_path, hub, with_model,
         await first.poll("/api/services", lambda services: not services)
 
 
-@pytest.mark.stable
+@pytest.mark.long
 async def test_a_model_that_fails_is_reported_and_loaded_again(tmp_path, with_model):
     async with admin_node(tmp_path, suggestions=with_model) as admin:
         embedder = await model_ready(admin.node)

@@ -85,7 +85,6 @@ def is_ready(desk: DeskPage, name: str) -> None:
     expect(desk.box).to_be_focused()
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize(("event", "colleague"), [("keydown", "Kenji"), ("pointerdown", "Paula")])
 def test_ten_common_actions_take_two_keys_or_clicks(windows, staff, queue, event, colleague):
     ada, _bea, cem = queue
@@ -362,7 +361,6 @@ def test_assignments_and_mentions_in_the_queue(windows, staff, queue):
     expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
 
 
-@pytest.mark.stable
 def test_a_bad_rating_stays_out_of_the_queue(windows, staff, queue):
     ada = queue[0]
     desk = open_desk(windows, staff)

@@ -71,7 +71,6 @@ def test_a_double_press_acts_on_one_customer(desk, queue):
     assert "not ready" not in bea.texts()
 
 
-@pytest.mark.stable
 def test_a_double_press_does_not_close_what_it_reopens(desk):
     page, done = desk.page, desk.page.locator("#case-done")
     desk.select("Ada")
@@ -87,7 +86,6 @@ def test_a_double_press_does_not_close_what_it_reopens(desk):
     expect(done).to_have_text("Done")
 
 
-@pytest.mark.stable
 def test_a_skipped_customer_comes_last(desk, windows, staff):
     windows.peers.customer(staff.urls[0], "Dan", "hi")
     expect(desk.page.locator("#waiting-count")).to_have_text("4")
@@ -99,7 +97,6 @@ def test_a_skipped_customer_comes_last(desk, windows, staff):
         expect(desk.selected).to_have_text(name)
 
 
-@pytest.mark.stable
 def test_done_asks_about_an_edit_but_not_about_thanks(desk, queue):
     page, notice, ada = desk.page, desk.page.locator("#answered-first"), queue[0]
     desk.select("Ada")
@@ -120,7 +117,6 @@ def test_done_asks_about_an_edit_but_not_about_thanks(desk, queue):
     expect(desk.selected).to_have_text("Bea")
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("act", ["done", "snooze"])
 def test_undo_restores_the_snooze(windows, staff, desk, queue, act):
     ben, path = staff.peer(windows, staff.hire("Ben")), f"/api/conversations/{queue[0].user}"

@@ -77,7 +77,6 @@ def test_assignments_and_notes_reach_a_second_desk(windows: Windows, staff: Staf
     expect(boris.person(ZOE)).to_contain_text("Yours")
 
 
-@pytest.mark.stable
 def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
     """The draft stays unsent, and the desk shows that the assignee cannot answer."""
     kay = windows.peers.customer(staff.urls[0], "Kay Trail", "hello")
@@ -100,7 +99,6 @@ def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staf
     expect(anna.person("Kay Trail")).to_contain_text("Yusuf (away)")
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("agents", [2, pytest.param(3, marks=pytest.mark.large)])
 def test_next_customer_skips_those_being_viewed(windows, start_cluster, agents):
     """Agents get different customers."""

@@ -8,7 +8,6 @@ from tests.support.browser.accessibility import is_accessible
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_menu_works_by_keyboard(staff, windows):
     customer = windows.peers.customer(staff.urls[0], "Ilse", "hello")
     colleague = staff.peer(windows, staff.hire("Jon"))
@@ -37,7 +36,6 @@ def test_menu_works_by_keyboard(staff, windows):
     expect(page.locator("#case-urgency")).to_be_empty()
 
 
-@pytest.mark.stable
 def test_send_and_snooze_sends_only_once_a_time_is_chosen(staff, windows):
     customer = windows.peers.customer(staff.urls[0], "Lena", "Is it back in stock?")
     desk = staff.desk(windows, staff.hire("Milo"))
@@ -59,7 +57,6 @@ def test_send_and_snooze_sends_only_once_a_time_is_chosen(staff, windows):
     expect(page.locator("#case-timing")).to_have_text("snoozed until the customer writes")
 
 
-@pytest.mark.stable
 def test_done_case_cannot_be_snoozed_and_stays_done_after_an_undone_handover(staff, windows):
     windows.peers.customer(staff.urls[0], "Nora", "hello")
     staff.hire("Otto")

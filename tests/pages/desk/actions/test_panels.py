@@ -8,7 +8,6 @@ from tests.support.browser.accessibility import is_accessible
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     windows.expect_outage()  # one request is refused
     staff.hire("Joaquin")
@@ -60,7 +59,6 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     expect(page.locator("#case-whose")).to_be_empty()
 
 
-@pytest.mark.stable
 def test_actions_say_what_they_changed_and_what_a_colleague_did(staff, windows):
     windows.expect_outage()  # one request is refused
     customer = windows.peers.customer(staff.urls[0], "Ulla", "Is it waterproof?")
@@ -88,7 +86,6 @@ def test_actions_say_what_they_changed_and_what_a_colleague_did(staff, windows):
     expect(vera.page.get_by_role("dialog").get_by_role("alert")).to_contain_text("marked as done")
 
 
-@pytest.mark.stable
 def test_typing_continues_at_the_caret_after_a_panel_closes(staff, windows):
     windows.peers.customer(staff.urls[0], "Rosa", "Is it in stock?")
     desk = staff.desk(windows, staff.hire("Stefan"))

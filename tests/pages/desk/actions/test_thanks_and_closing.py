@@ -14,7 +14,6 @@ def shop(start_cluster):
     return start_cluster(desk={"auto_close": {"remind_after_s": 1, "close_after_s": 1}})
 
 
-@pytest.mark.stable
 def test_conversation_closes_by_itself_and_agent_corrects_thanks(shop, windows):
     zoe = windows.peers.customer(shop.urls[0], "Zoe", "my tent leaks")
     settings = open_as(windows, shop, "Greta", "/settings/desk")

@@ -132,7 +132,6 @@ def test_a_draft_is_checked_and_undone(desk, assist, admin, meet):
     assert DRAFT not in "".join(ada.texts())
 
 
-@pytest.mark.stable
 def test_the_flag_follows_a_draft(desk, assist, admin, meet, model):
     page = desk.page
     meet("Bea")
@@ -157,7 +156,6 @@ def test_the_flag_follows_a_draft(desk, assist, admin, meet, model):
     assert send(desk, admin)
 
 
-@pytest.mark.stable
 def test_an_unsent_draft_keeps_its_flag_through_a_reload(desk, assist, admin, meet, model):
     meet("Ida")
     model.reply = "Of course, Ida."
@@ -171,7 +169,6 @@ def test_an_unsent_draft_keeps_its_flag_through_a_reload(desk, assist, admin, me
     assert admin.sees(model.reply)["generated"]
 
 
-@pytest.mark.stable
 def test_a_translation_keeps_the_agents_text(desk, assist, admin, meet, model):
     page = desk.page
     meet("Dora")
@@ -205,7 +202,6 @@ def test_a_translation_keeps_the_agents_text(desk, assist, admin, meet, model):
     expect(assist.notice).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_emptying_the_field_loses_no_original_or_warning(desk, assist, admin, meet, model):
     def delete_with(key):
         desk.box.press("Control+a")
@@ -234,7 +230,6 @@ def test_emptying_the_field_loses_no_original_or_warning(desk, assist, admin, me
     expect(assist.notice).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_a_late_result_interrupts_nothing(desk, assist, meet, model):
     meet("Emil")
     start_slowly(assist, model, "draft")
@@ -261,7 +256,6 @@ def test_a_late_result_interrupts_nothing(desk, assist, meet, model):
     expect(desk.box).to_have_value(f"{DRAFT} Bye")
 
 
-@pytest.mark.stable
 def test_cancelling_and_failing_on_a_phone(windows, desk, assist, meet, model):
     page = desk.page
     meet("Gus")
@@ -286,7 +280,6 @@ def test_cancelling_and_failing_on_a_phone(windows, desk, assist, meet, model):
     fits(page)
 
 
-@pytest.mark.stable
 def test_a_letter_keeps_its_flag_through_undo(desk, assist, admin, model, mailbox, mail_servers):
     open_mail(desk, mailbox, mail_servers.account("helen"), "Stock")
     model.reply = "We have 12 balls."
@@ -305,7 +298,6 @@ def test_a_letter_keeps_its_flag_through_undo(desk, assist, admin, model, mailbo
     assert admin.sees(model.reply)["generated"]
 
 
-@pytest.mark.stable
 def test_without_a_model_there_is_no_trace(windows, start_cluster):
     staff = start_cluster()
     windows.peers.customer(staff.urls[0], "Hal", QUESTION)

@@ -19,7 +19,6 @@ IS_ABOVE_KEYBOARD = """() => {
 }"""
 
 
-@pytest.mark.stable
 def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluster):
     staff = start_cluster()
     account = staff.hire("Ben")

@@ -102,7 +102,6 @@ def in_panel(desk: DeskPage, name: str) -> Locator:
     return desk.page.get_by_role("complementary").get_by_role("button", name=name, exact=True)
 
 
-@pytest.mark.stable
 def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
     """All nodes reject them with a notice, even after a reload; others at the address can write."""
     windows.expect_outage()
@@ -133,7 +132,6 @@ def test_a_spammer_is_blocked(windows: Windows, staff: Staff) -> None:
     expect(desk.person("Spam")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_agent_edits_a_customer(windows: Windows, staff: Staff) -> None:
     """A colleague on another node sees the edits."""
     windows.expect_outage()  # the invalid address is refused

@@ -70,7 +70,6 @@ def test_the_desk_follows_an_answer(windows, mail_server, start_cluster, tmp_pat
     expect(desk.page.locator("#customer input")).to_be_focused()
 
 
-@pytest.mark.stable
 def test_without_a_mail_server_the_agent_can_write_an_e_mail(windows, staff):
     ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Write to ina@example.com")
     ina.close()

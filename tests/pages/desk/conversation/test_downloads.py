@@ -11,7 +11,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_a_transcript_and_the_full_export_can_be_downloaded(staff, windows):
     windows.peers.customer(staff.urls[0], "Xenia", "The tent leaks")
     desk = staff.desk(windows, staff.hire("Yusuf", role=Role.ADMIN))

@@ -70,7 +70,6 @@ def reply_to(card):
     open_menu(card).filter(has_text="Reply").click()
 
 
-@pytest.mark.stable
 def test_mails_in_the_thread(windows, staff, mailbox, mail_servers):
     paula = mail_servers.account("paula")
     paula.send(mailbox.address, "Here it is.", from_=f"Paula Sample <{paula.address}>")
@@ -345,7 +344,6 @@ def test_one_history(windows, start_cluster, mail_servers):
     expect(texts).to_have_text(["Second, by mail"])
 
 
-@pytest.mark.stable
 def test_a_shop_with_only_the_chat_sees_and_requests_nothing_new(windows, mailing_staff):
     requests = []
     windows.peers.customer(mailing_staff.urls[0], "Carl", "Hello")

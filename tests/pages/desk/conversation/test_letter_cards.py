@@ -141,7 +141,6 @@ def test_a_thread_of_letters(windows, staff, mailbox, mail_servers):
     expect(page.get_by_role("dialog")).to_contain_text("A <b>price</b>?")
 
 
-@pytest.mark.stable
 def test_a_letter_with_photos_in_a_small_window(windows, staff, mailbox):
     mail = mailbox.compose(mailbox.address, "Damaged.\n" * 8, from_="Ines <ines@home.example>")
     for number in range(3):
@@ -171,7 +170,6 @@ def test_a_letter_with_photos_in_a_small_window(windows, staff, mailbox):
     is_accessible(page)
 
 
-@pytest.mark.stable
 def test_printing_loads_the_older_messages(windows, staff, mailbox, mail_servers):
     una = mail_servers.account("una")
     for part in range(6):  # more messages than one page of history

@@ -51,7 +51,6 @@ def age_question(staff, address, minutes):
         change.where(table.address == address).execute(transactions.database)
 
 
-@pytest.mark.stable
 def test_quota_and_delivery_states(staff, bridge, windows):
     user = {"id": bridge.address(1), "name": "Mario", "handle": "<b>+44 7700</b>"}
     response = bridge.post(

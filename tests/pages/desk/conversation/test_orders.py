@@ -21,7 +21,6 @@ def shop(tmp_path):
         yield server
 
 
-@pytest.mark.stable
 def test_an_open_desk_follows_the_card_and_asks_once_per_opening(windows, start_cluster, shop):
     staff = start_cluster(orders={"internal": True})
     admin = staff.peer(windows, staff.hire("Greta", role=Role.ADMIN))

@@ -31,7 +31,6 @@ def staff(tmp_path, meta):
         yield staff
 
 
-@pytest.mark.stable
 def test_the_template_and_the_away_switch(staff, meta, windows):
     meta.write_two_days_ago(1, "Do you have Moss in dye lot 12?")
     desk = staff.desk(windows, staff.hire("Anna", role=Role.ADMIN))

@@ -40,7 +40,6 @@ def receive(mailbox, desk):
     return receive
 
 
-@pytest.mark.stable
 def test_a_second_mail_is_closed_as_a_duplicate(desk, receive):
     page, joe = desk.page, "Joe Bloggs <joe@home.example>"
     notice, others = page.locator("#field-notice"), page.locator("#others-list li")
@@ -111,7 +110,6 @@ def test_the_panel_and_its_dialogs_cover_the_contact(windows, desk, receive):
     expect(desk.person("Helen")).to_have_count(1)
 
 
-@pytest.mark.stable
 def test_spam_is_one_key_with_one_undo(windows, staff, desk, receive):
     page, result = desk.page, desk.page.locator("#case-result")
     admin = staff.peer(windows, staff.hire("Ben", role=Role.ADMIN))

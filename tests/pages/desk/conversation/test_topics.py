@@ -9,7 +9,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_each_topic_has_its_own_labels(windows, staff):
     url, anna = staff.urls[0], staff.hire("Anna", role=Role.ADMIN)
     admin = staff.peer(windows, anna)
@@ -68,7 +67,6 @@ def test_each_topic_has_its_own_labels(windows, staff):
     expect(page.locator("#breakdown tbody th")).to_have_text(["Delivery", "No label"])
 
 
-@pytest.mark.stable
 def test_admin_edits_labels(windows, staff):
     ben = staff.hire("Ben", role=Role.ADMIN)
     admin, page = staff.peer(windows, ben), staff.page(windows, ben, "/settings/desk")

@@ -65,7 +65,6 @@ def test_the_newest_messages_are_translated_and_changes_follow(windows, start_cl
     assert model.translated[10:] == ["Frage A", "Frage M", "Frage N"]
 
 
-@pytest.mark.stable
 def test_a_failure_blocks_no_other_message_and_leaving_stops(windows, start_cluster, model):
     windows.expect_outage()
     staff = start_cluster(assist=model.config)
@@ -91,7 +90,6 @@ def test_a_failure_blocks_no_other_message_and_leaving_stops(windows, start_clus
     assert "Hello" not in model.translated
 
 
-@pytest.mark.stable
 def test_a_letter_shows_plain_text_and_changed_numbers(windows, start_cluster, model, mail_servers):
     mailbox, erika = mail_servers.account("support"), mail_servers.account("erika")
     staff = start_cluster(assist=model.config, mailboxes=[mailbox.settings(since="2020-01-01")])

@@ -22,7 +22,6 @@ COUNT_NOTES = """() => {
 }"""
 
 
-@pytest.mark.stable
 def test_a_visitor_precedes_2000_mails_at_desks_on_two_nodes(windows, start_cluster):
     staff = start_cluster(nodes=2)
     mails = store_mails(staff, 2000)
@@ -55,7 +54,6 @@ def test_a_visitor_precedes_2000_mails_at_desks_on_two_nodes(windows, start_clus
     expect(row(page, mails[0])).to_be_in_viewport()
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("hold", ["pointer", "focus", "selection", "scroll"])
 def test_a_chat_that_is_held_back_is_heard_and_shown(windows, start_cluster, hold):
     staff = start_cluster()
@@ -121,7 +119,6 @@ def test_a_chat_is_noticed_below_departed_rows_and_after_a_reconnect(windows, st
     expect(page.locator("body")).to_have_attribute("data-notes", "2")
 
 
-@pytest.mark.stable
 def test_texts_of_deadlines_and_windows(windows, start_cluster):
     staff = start_cluster()
     desk = staff.desk(windows, staff.hire("Anna"))
@@ -144,7 +141,6 @@ def test_texts_of_deadlines_and_windows(windows, start_cluster):
     assert re.match(r"due \w{3},? 10:00", shown[4])
 
 
-@pytest.mark.stable
 def test_a_window_closing_out_of_sight_signals_and_is_not_snoozed(windows, start_cluster, tmp_path):
     with MockBridge(window_hours="1") as bridge:
         staff = start_cluster(**bridge.settings(tmp_path))
@@ -165,7 +161,6 @@ def test_a_window_closing_out_of_sight_signals_and_is_not_snoozed(windows, start
         expect(result).to_contain_text("1 conversation snoozed. 1 was skipped because the time")
 
 
-@pytest.mark.stable
 def test_a_link_filters_waiting_by_channel_and_assignee(windows, start_cluster):
     staff = start_cluster()
     mails, anna = store_mails(staff, 2), staff.hire("Anna")

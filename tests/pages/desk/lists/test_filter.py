@@ -10,7 +10,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_filters_combine_and_survive_a_reload(windows, staff):
     ada, bea, _ = (windows.peers.customer(staff.urls[0], n, "hi") for n in ("Ada", "Bea", "Cem"))
     ben = staff.peer(windows, staff.hire("Ben", role=Role.ADMIN))

@@ -63,7 +63,6 @@ def test_row_and_panel_summarise_a_conversation(windows: Windows, urls: list[str
     expect(desk.page.locator("#outlook")).to_contain_text("Has left")
 
 
-@pytest.mark.stable
 def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -> None:
     windows.expect_outage()  # skipping two hours times out the connection
     windows.peers.customer(urls[0], "Boris", "hello")
@@ -83,7 +82,6 @@ def test_relative_times_update_in_idle_rows(windows: Windows, urls: list[str]) -
     expect(desk.person("Boris").locator(".overdue")).to_have_count(1)
 
 
-@pytest.mark.stable
 def test_rows_are_ordered_by_recency_for_pointer_and_keyboard(
     windows: Windows, urls: list[str]
 ) -> None:
@@ -118,7 +116,6 @@ def test_rows_are_ordered_by_recency_for_pointer_and_keyboard(
     expect(rows.last).to_be_focused()
 
 
-@pytest.mark.stable
 def test_desk_selects_no_conversation_automatically(windows: Windows, urls: list[str]) -> None:
     """That would mark it as read; the page links to the waiting customer instead."""
     berta = windows.peers.customer(urls[0], "Berta", "Do you ship to Norway?")
@@ -138,7 +135,6 @@ def test_desk_selects_no_conversation_automatically(windows: Windows, urls: list
     wait_until(lambda: berta.received(Key.READ), "the read mark", state=berta.texts)
 
 
-@pytest.mark.stable
 def test_offline_customer_stays_in_the_list_of_all_users(windows: Windows, urls: list[str]) -> None:
     """The conversation remains available too."""
     customer = windows.peers.customer(urls[0], "Hanna")
@@ -247,7 +243,6 @@ def load_all_rows(desk: DeskPage) -> None:
     expect(desk.page.get_by_role("button", name="Load more")).to_be_hidden()
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("steps", [8, pytest.param(40, marks=pytest.mark.large)])
 def test_thousands_of_conversations_scroll_smoothly(
     crowded: str, windows: Windows, steps: int
@@ -289,7 +284,6 @@ def test_thousands_of_conversations_scroll_smoothly(
     expect(panel.locator(".person[aria-current=true]")).to_be_in_viewport()
 
 
-@pytest.mark.stable
 def test_thousands_of_waiting_customers_are_listed_cheaply(crowded: str, windows: Windows) -> None:
     """All are counted, however old their conversations are, and a message costs the page little."""
     desk = windows.desk(crowded)

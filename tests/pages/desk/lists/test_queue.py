@@ -6,7 +6,6 @@ from playwright.sync_api import expect
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_handover_keeps_its_place_and_a_scheduled_answer_is_skipped(windows, start_cluster):
     staff = start_cluster()
     account, greta = staff.hire("Anna"), staff.peer(windows, staff.hire("Greta"))

@@ -53,7 +53,6 @@ def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, start_cluster
     expect(row(page, mails[0]).locator(".overdue")).to_have_text("1 h late")
 
 
-@pytest.mark.stable
 def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 8)
@@ -66,7 +65,6 @@ def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, start_cluster
     expect(row(page, mails[4])).to_be_focused()
 
 
-@pytest.mark.stable
 def test_the_next_customer_can_be_answered_after_an_action(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 2)
@@ -80,7 +78,6 @@ def test_the_next_customer_can_be_answered_after_an_action(windows, start_cluste
     expect(page.locator("#text")).to_be_focused()
 
 
-@pytest.mark.stable
 def test_assign_snooze_and_label_by_keyboard(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 4)
@@ -159,7 +156,6 @@ def test_an_unconfirmed_answer_is_shown_and_counts_as_none(windows, start_cluste
         expect(page.locator("#waiting-tab")).to_be_focused()
 
 
-@pytest.mark.stable
 def test_a_long_press_selects_on_a_phone(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 3)
@@ -181,7 +177,6 @@ def test_a_long_press_selects_on_a_phone(windows, start_cluster):
     expect(page.locator("#waiting-count")).to_have_text("1")
 
 
-@pytest.mark.stable
 def test_no_answer_needed_from_the_menu_and_the_palette(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 2)

@@ -15,7 +15,6 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> None:
     """Only the server knows the customer. While it is slow or fails, Enter runs no command."""
     windows.expect_outage()
@@ -52,7 +51,6 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     held[1].continue_()
 
 
-@pytest.mark.stable
 def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -> None:
     cem, _ = (windows.peers.customer(staff.urls[0], name, "hi") for name in ("Cem", "Dora"))
     greta = staff.peer(windows, staff.hire("Greta"))

@@ -59,7 +59,6 @@ def test_a_chinese_word_is_found_highlighted_and_opened(
     expect(desk.person("Wei")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None:
     """A name narrows a word down; a new e-mail address is found and opens the conversation."""
     customer = windows.peers.customer(staff.urls[1], "Tomas Becker", "my tent leaks")
@@ -74,7 +73,6 @@ def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None
     expect(desk.bubble("my tent leaks")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_a_hit_on_an_old_message_loads_its_history(windows: Windows, urls: list[str]) -> None:
     """History loads around it and onward to the newest, preserving the scroll position."""
     windows.peers.customer(urls[1], "Yara", "a needle in the hay", *numbers(350))
@@ -95,7 +93,6 @@ def test_a_hit_on_an_old_message_loads_its_history(windows: Windows, urls: list[
     expect(desk.page.locator(".message[aria-current]")).to_have_count(1)
 
 
-@pytest.mark.stable
 def test_results_are_grouped_and_paged_and_open_old_notes(
     windows: Windows, urls: list[str]
 ) -> None:
@@ -124,7 +121,6 @@ def test_results_are_grouped_and_paged_and_open_old_notes(
     expect(desk.box).to_be_focused()
 
 
-@pytest.mark.stable
 def test_enter_waits_for_the_latest_query(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
@@ -144,7 +140,6 @@ def test_enter_waits_for_the_latest_query(
     assert len(held) == 2
 
 
-@pytest.mark.stable
 def test_labels_and_names_are_found(windows: Windows, urls: list[str]) -> None:
     """A label lists its conversations. Names are found without the server.
 
@@ -179,7 +174,6 @@ def refusing(status: int, error: str, asked: list[str]) -> Callable[[Route], Non
     return refuse
 
 
-@pytest.mark.stable
 def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     """An outage offers a retry; an empty result is not an error.
 

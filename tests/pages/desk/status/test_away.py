@@ -25,7 +25,6 @@ RECORD_TEXTS = """
 """
 
 
-@pytest.mark.stable
 def test_looking_and_away_follow_the_device_in_use(windows, staff):
     name = staff.hire("Anna")
     computer = staff.desk(windows, name, prepare=lambda page: page.clock.install())

@@ -52,7 +52,6 @@ def turn_on(page):
     expect(page.locator("#push-offer")).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_push_reaches_a_closed_desk(windows: Windows, shop: Staff, service: PushService) -> None:
     """From the customer's message to the open conversation."""
     (url,), phone = shop.urls, service.subscribe()
@@ -128,7 +127,6 @@ def test_subscription_follows_its_agent(
     wait_until(has_push, "the subscription", state=lambda: devices(page, url))
 
 
-@pytest.mark.stable
 def test_installed_desk_has_icons_and_an_offline_page(windows: Windows, shop: Staff) -> None:
     page = shop.desk(
         windows, shop.hire("Anna"), prepare=lambda page: page.add_init_script(INSTALLED)
@@ -150,7 +148,6 @@ def test_installed_desk_has_icons_and_an_offline_page(windows: Windows, shop: St
     expect(page.get_by_role("heading", name="No connection")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_link_and_list_lead_to_messages_from_closed_hours(windows, start_cluster):
     """A link leads through sign-in to its conversation, and the list leads to the others."""
     windows.context = {"viewport": SMALL_PHONE}

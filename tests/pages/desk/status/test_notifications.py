@@ -138,7 +138,6 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     assert noticed(desk.page) == (3 * NOTES, [])
 
 
-@pytest.mark.stable
 def test_notification_permission_is_requested_only_on_click(
     windows: Windows, urls: list[str]
 ) -> None:
@@ -161,7 +160,6 @@ def test_notification_permission_is_requested_only_on_click(
     expect(desk.page.get_by_text("The browser does not allow")).to_be_visible()
 
 
-@pytest.mark.stable
 def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> None:
     """After a node restart, resent messages and history are not treated as new."""
     traffic = Traffic(lets_in=lambda _wire, event: event["key"] != Key.MESSAGE)
@@ -184,7 +182,6 @@ def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> Non
     assert noticed(desk.page) == (NOTES, [])
 
 
-@pytest.mark.stable
 def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
     """None does while another tab shows the conversation."""
     first = windows.named_customer(urls[0], "Rahel", prepare=prepare)
@@ -215,7 +212,6 @@ def test_only_one_tab_notifies(windows: Windows, urls: list[str]) -> None:
     assert sum(noticed(one)[0] for one in (first.page, page)) == NOTES
 
 
-@pytest.mark.stable
 def test_title_shows_the_unread_count(windows: Windows, urls: list[str]) -> None:
     """In any language; the count clears once the messages are seen."""
     customer = windows.named_customer(urls[0], "Svenja", "hello")
@@ -257,7 +253,6 @@ CLICK = """async (notification) => {
 }"""
 
 
-@pytest.mark.stable
 def test_a_service_worker_shows_notifications_on_android(windows: Windows, urls: list[str]) -> None:
     """A click on one opens its conversation."""
     customer = windows.peers.customer(urls[0], "Tilda", "hello")

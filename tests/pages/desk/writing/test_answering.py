@@ -30,7 +30,6 @@ def toolbar_of(desk, text):
     return desk.page.locator(".message-toolbar").get_by_role("button")
 
 
-@pytest.mark.stable
 def test_a_draft_keeps_its_quote(windows, staff):
     desk, ada = open_conversation(windows, staff, staff.hire("Anna"), "Ada", "red?", "or blue?")
     page, quote = desk.page, desk.page.locator("#reply-quote")
@@ -70,7 +69,6 @@ def test_a_scheduled_answer_is_held_after_a_colleagues(windows, staff):
     expect(scheduled).to_be_empty()
 
 
-@pytest.mark.stable
 def test_authorship_goes_by_account(windows, staff):
     user = staff.hire("Support")
     phone, namesake = staff.peer(windows, user), staff.peer(windows, staff.hire("Support"))
@@ -89,7 +87,6 @@ def test_authorship_goes_by_account(windows, staff):
     expect(toolbar_of(desk, "from a colleague")).to_have_count(1)
 
 
-@pytest.mark.stable
 @pytest.mark.parametrize("days", [-3, 3])
 def test_times_follow_the_cluster_clock(windows, staff, days):
     def set_clock(page):
@@ -221,7 +218,6 @@ def test_texts_survive_a_lost_response_and_a_reload(windows, staff):
     expect(scheduled).to_have_count(0)
 
 
-@pytest.mark.stable
 def test_layout_is_stable_on_a_small_screen(windows: Windows, staff: Staff) -> None:
     """An answer moves no line of the conversation, and no toast covers a button."""
     windows.peers.customer(staff.urls[0], "Emma Schmidt-Wolkenstein-Hohenfels", "hello").close()

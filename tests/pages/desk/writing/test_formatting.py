@@ -101,7 +101,6 @@ def test_a_customer_sees_formatting_only_in_formatted_messages(windows, urls):
     expect(zoe.page.locator(".message .text strong")).to_have_text(["new"])
 
 
-@pytest.mark.stable
 def test_an_agent_formats_and_edits_an_answer(windows, staff):
     ada = windows.peers.customer(staff.urls[0], "Ada", "**as typed**")
     desk = staff.desk(windows, staff.hire("Anna"))

@@ -335,7 +335,6 @@ def test_the_whole_draft_moves_to_somebody_else(desk, mailbox, mail_servers):
         assert read(mail)[1] == ["prices.txt"]
 
 
-@pytest.mark.stable
 def test_pasted_cells_arrive_as_a_table(desk, mailbox, mail_servers):
     tia = mail_servers.account("tia")
     open_mail(desk, mailbox, tia, "Prices")

@@ -14,7 +14,6 @@ from tests.support.browser.staff import Staff
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.mark.stable
 def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: Staff) -> None:
     """Created in a dialog, found by a slash and a fragment, and filled in with both names.
 

@@ -16,7 +16,6 @@ def is_report(response):
     return response.url.endswith("/suggestions") and response.request.method == "POST"
 
 
-@pytest.mark.stable
 def test_a_suggestion_is_inserted_completed_and_reported(windows, staff):
     colleague = staff.peer(windows, staff.hire("Yusuf"))
     texts = {"Delivery": "## Delivery\nOrder {?number} arrives on {?}.", "Tracking": "See our map."}
@@ -54,7 +53,6 @@ def test_a_suggestion_is_inserted_completed_and_reported(windows, staff):
     expect(line).to_be_hidden()
 
 
-@pytest.mark.stable
 def test_a_picture_becomes_a_link_and_code_is_unchanged(windows, staff):
     page = staff.page(windows, staff.hire("Anna"), "/profile")
     path, code = f"/api/pictures/{'a' * 32}", "```sh\n## comment\n```"
