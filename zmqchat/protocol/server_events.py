@@ -51,7 +51,8 @@ class Welcome(msgspec.Struct, rename="camel"):
     desk_here: bool = False  # whether an agent is available; not sent by nodes before 0.2
     desk: str = DESK  # the account that customers write to; not sent by older nodes
     accepts_looking: bool = False  # whether this session may send LOOKING
-    upgraded: bool = False  # for staff: whether no running node has an older release
+    # Always true for staff: every node has release 0.6 or later. A desk of 0.6 needs it for drafts.
+    upgraded: bool = False
 
 
 class Receipt(msgspec.Struct, frozen=True, rename="camel"):

@@ -38,7 +38,6 @@ from zmqchat.web.limits.rates import Allowance
 from zmqchat.web.limits.slots import Slot
 from zmqchat.web.rest.handler import SECURITY_HEADERS, MethodHandler, set_security_headers
 from zmqchat.web.rest.services import Services
-from zmqchat.web.rest.upgrade import is_upgraded
 from zmqchat.web.server.open_sockets import OpenSockets
 from zmqchat.web.server.websocket import TextWebSocketHandler, WebSocketConnection
 
@@ -148,7 +147,6 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         slot = self._slot = self._limiter.sockets.take_websocket_slot(
             self.request, user, agent=agent
         )
-        upgraded = agent and await is_upgraded(self._services.store)
         session = self._pending_session = self._new_session(identity)
         try:
             next_proof = await chat.open(session, proof, self._has_ended)
@@ -162,7 +160,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         self._session, self._pending_session = session, None
         self._allowance = self._limiter.events.start_session(user, agent=agent)
         if session.v1:
-            session.outbox.prepend(self._build_welcome(session, next_proof, upgraded=upgraded))
+            session.outbox.prepend(self._build_welcome(session, next_proof))
 
     def _has_ended(self) -> bool:
         return self._is_disconnected or self._end_code is not None
@@ -216,7 +214,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         session.wake()  # `Session.push` wakes the session only if the outbox was empty
         await self._services.chat.publish_session(session)
 
-    def _build_welcome(self, session: Session, next_proof: str | None, *, upgraded: bool) -> bytes:
+    def _build_welcome(self, session: Session, next_proof: str | None) -> bytes:
         peers = self._services.cluster.peers
         welcome = Welcome(
             node=peers.own.name,
@@ -233,7 +231,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             desk_here=self._services.chat.desk_status.is_here(session),
             desk=session.identity.desk,
             accepts_looking=session.is_agent and not session.is_standby,
-            upgraded=upgraded,
+            upgraded=session.identity.is_agent,
         )
         return welcome_frame(welcome)
 

@@ -8,6 +8,7 @@ higher incarnation in the row is what stops a frozen node that resumes.
 
 from __future__ import annotations
 
+import enum
 import hashlib
 import secrets
 from collections.abc import Collection, Sequence
@@ -27,13 +28,25 @@ from zmqchat.store.models import MessageTable, NodeTable, SettingTable
 
 REPLACED_TTL_MS = 600_000  # how long a replaced instance is reported and blocked from restarting
 REUSE_AFTER_MS = 10_000  # time for a node that was wrongly marked as stopped to register again
-# Incremented by each release whose features need all nodes to be upgraded. Never lower it: the
-# nodes of the previous release read it too.
-FEATURE_LEVEL = 10
-# The oldest release whose nodes can run beside this one, and its `FEATURE_LEVEL`.
-PREVIOUS_RELEASE = "0.5"
-PREVIOUS_LEVEL = 9
 _INTERNAL_URL = "internal_url"
+
+
+@enum.unique
+class FeatureLevel(enum.IntEnum):
+    """One fixed level per release, and per feature that needs all nodes to be upgraded.
+
+    Add a member with the next number. Never change one: nodes of other releases read it too.
+    """
+
+    RELEASE_0_6 = 10
+
+
+# The level that this node registers. A plain int, so that mypy rejects it in `list_outdated`: such
+# a gate would close again whenever a later feature raises the level.
+FEATURE_LEVEL: int = max(FeatureLevel).value
+# The oldest release whose nodes can run beside this one.
+PREVIOUS_RELEASE = "0.6"
+PREVIOUS_LEVEL = FeatureLevel.RELEASE_0_6
 
 
 def register(
@@ -246,8 +259,11 @@ def _select_registered() -> Any:
     return NodeTable.select(*columns).order_by(NodeTable.number)
 
 
-def list_outdated(database: Database, level: int) -> list[str]:
-    """List the names of the running nodes whose `FEATURE_LEVEL` is below ``level``."""
+def list_outdated(database: Database, level: FeatureLevel) -> list[str]:
+    """List the names of the running nodes that are below ``level``.
+
+    Let a database error fail the request: it does not mean that a node is old.
+    """
     running = (node for node in list_registered(database) if node.http)
     return sorted(node.name for node in running if _feature_level(database, node) < level)
 

@@ -179,7 +179,7 @@ class VisitorSignedInHandler(ApiHandler):
 
         Agents see a `note` with the reason `signed_in`. No accounts are linked, no wait starts or
         ends, and the token stays valid. Nothing is added if there is no conversation, or if the
-        visitor has not written since the last report. After the error `old_nodes`, repeat it later.
+        visitor has not written since the last report.
         """
         name = await self.checked_conversation(user)
         if self.caller.user != name or not name.startswith(VISITOR_PREFIX):

@@ -237,7 +237,6 @@ class MailboxReader(LeasedReader):
         cause = clean_cause(str(error)) if is_safe else type(error).__name__
         code = CauseCode.DISK_FULL if isinstance(error, DiskFullError) else ""
         if _is_refused(error):
-            # Upgrade from 0.5: its nodes recognise a refusal by these words.
             cause = f"the sign-in was refused: {cause}"
             code = CauseCode.SIGN_IN_REFUSED
         if self._failures <= 2:

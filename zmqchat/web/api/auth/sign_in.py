@@ -28,7 +28,6 @@ from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import cookie_name
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
-from zmqchat.web.rest.upgrade import is_upgraded
 
 RECORD_USE_TIMEOUT_S = scaled(2.0)  # pages must load even while the database rejects writes
 
@@ -72,7 +71,7 @@ class SignedIn(msgspec.Struct, rename="camel"):
     teams: list[str]  # team ids
     leads: list[str]  # the teams that this account leads
     sso: bool  # the account is linked to the identity provider
-    upgraded: bool  # for staff: whether no running node has an older release
+    upgraded: bool  # as in WELCOME
 
 
 class NewIdentity(msgspec.Struct, rename="camel"):
@@ -160,7 +159,7 @@ class AuthHandler(ApiHandler):
                 teams,
                 leads,
                 identity.is_sso_linked,
-                upgraded=identity.is_agent and await is_upgraded(self.services.store),
+                upgraded=identity.is_agent,
             )
         )
 
