@@ -1,8 +1,8 @@
 """Rules for all tests: which ones run, in which order, and that none leaks a resource.
 
-Tests marked ``long`` need ``--long``, as in CI. Those marked ``stable`` also need a path on the
-command line, and those marked ``large`` need ``--all``. Tests wait up to `PATIENCE_S` for a
-condition, and only the programs in ``tests/tools`` measure the promised times.
+Tests marked ``long`` need ``--long``, as in CI. Those marked ``large`` need ``--all``. Tests wait
+up to `PATIENCE_S` for a condition, and only the programs in ``tests/tools`` measure the promised
+times.
 
 A test is skipped only if it needs Linux or a missing program. ``ZMQCHAT_REQUIRE_ALL=1`` turns that
 into a failure, except for the earlier releases that a shallow clone or an sdist cannot have.
@@ -207,7 +207,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--long", action="store_true", help="also run the long tests, as CI does")
-    parser.addoption("--all", action="store_true", help="also run the long, stable and large tests")
+    parser.addoption("--all", action="store_true", help="also run the long and the large tests")
     parser.addoption(
         "--mysql",
         action="store_true",
@@ -318,10 +318,7 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log) -> LoadFileSchedulin
 def _excluded_markers(config: pytest.Config) -> list[str]:
     if config.getoption("--all"):
         return []
-    if not config.getoption("--long"):
-        return ["large", "stable", "long"]
-    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
-    return ["large"] if has_paths else ["large", "stable"]
+    return ["large"] if config.getoption("--long") else ["large", "long"]
 
 
 def _deselect(

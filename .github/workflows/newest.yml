@@ -16,7 +16,7 @@ jobs:
       matrix:
         command:
           - scripts/test --newest
-          - .ci/run --unpinned tests # the path adds the stable tests
+          - .ci/run --unpinned
     uses: ./.github/workflows/test.yml
     with:
       command: ${{ matrix.command }}

@@ -12,7 +12,7 @@ jobs:
   test:
     uses: ./.github/workflows/test.yml
     with:
-      command: .ci/run tests # the path adds the stable tests
+      command: .ci/run
 
   build:
     strategy:
