@@ -17,7 +17,6 @@ function openRequests(errors) {
     return { data: { entry: { createTime: new Date(20).toISOString() } } };
   };
   const changes = new Changes(sendOnce, () => {}, { now: () => 0, sleep: async () => {} });
-  changes.isUpgraded = true;
   return { versions, requests: new CaseRequests({ changes }, {}, () => {}) };
 }
 

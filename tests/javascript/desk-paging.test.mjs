@@ -15,7 +15,6 @@ const range = (first, last) => Array.from({ length: last - first + 1 }, (_, i) =
 /** All conversations wait: "c1" leads the queue, and the last one leads the other lists. */
 class SimulatedNode {
   requestCount = 0;
-  isOld = false;
   maxRows = Infinity;
 
   constructor(size) {
@@ -32,12 +31,9 @@ class SimulatedNode {
 
   async request({ path, query }) {
     this.requestCount += 1;
-    const isFiltered = path.includes("filter=team%3Arare") && !this.isOld;
+    const isFiltered = path.includes("filter=team%3Arare");
     const heads = this.heads.filter((head) => !isFiltered || head.case.team);
-    if (path.startsWith("/api/conversation-count")) {
-      if (this.isOld) throw new Refused("no such route", "not_found");
-      return { data: heads.length };
-    }
+    if (path.startsWith("/api/conversation-count")) return { data: heads.length };
     const sign = query.order ? 1 : -1;
     const after = query.before ? sign * query.before.split("-")[1] : -Infinity;
     const rest = (query.order ? heads : heads.reverse()).filter(({ time }) => sign * time > after);
@@ -102,14 +98,11 @@ test("the queue continues before the agent reaches its end", async () => {
   assert.deepEqual(await show("waiting"), range(341, 550));
 });
 
-for (const isOld of [false, true]) {
-  test(`a filter finds rows beyond the first page; node of 0.5: ${isOld}`, async () => {
-    const { node, inbox, show } = makeDesk(400);
-    node.isOld = isOld;
-    await inbox.reload();
-    assert.deepEqual(await show("all", { team: "rare" }), ["c400", "c300", "c200", "c100"]);
-  });
-}
+test("a filter finds rows beyond the first page", async () => {
+  const { inbox, show } = makeDesk(400);
+  await inbox.reload();
+  assert.deepEqual(await show("all", { team: "rare" }), ["c400", "c300", "c200", "c100"]);
+});
 
 test("a full load keeps added pages and older rows, and removes only what is gone", async () => {
   const removed = [];
@@ -182,20 +175,14 @@ test("a total is counted again only after a change and a pause", async (context)
   assert.equal(await count(199), 999);
   roster.hide("c500"); // it was never loaded
   assert.equal(await count(199), 998);
-  timers.pop()();
-  node.isOld = true;
-  assert.equal(await count(198), undefined);
 });
 
-for (const isUpgraded of [true, false]) {
-  test(`the next snoozed rows take one page, except beside 0.5; upgraded: ${isUpgraded}`, async () => {
-    const { node, inbox, show } = makeDesk(1000);
-    node.changes = { isUpgraded };
-    for (const head of node.heads) head.case.snoozedUntil = head.updatedAt;
-    await inbox.reload();
-    assert.deepEqual(await show("snoozed"), range(1, isUpgraded ? 50 : 1000));
-  });
-}
+test("the next snoozed rows take one page", async () => {
+  const { node, inbox, show } = makeDesk(1000);
+  for (const head of node.heads) head.case.snoozedUntil = head.updatedAt;
+  await inbox.reload();
+  assert.deepEqual(await show("snoozed"), range(1, 50));
+});
 
 test("a filtered list advances through rows that share one time", () => {
   const ranges = new ListRanges();

@@ -32,15 +32,12 @@ function openChanges(errors) {
   return { changes, send, seen };
 }
 
-for (const [repeat, isUpgraded, attempts] of [
-  ["never", true, 1],
-  ["if-upgraded", false, 1],
-  ["if-upgraded", true, 3],
-  ["safe", false, 3],
+for (const [repeat, attempts] of [
+  ["never", 1],
+  ["safe", 3],
 ]) {
-  test(`"${repeat}" (upgraded: ${isUpgraded}) is unknown after ${attempts} attempts`, async () => {
-    const { changes, send, seen } = openChanges(lost(9));
-    changes.isUpgraded = isUpgraded;
+  test(`"${repeat}" is unknown after ${attempts} attempts`, async () => {
+    const { send, seen } = openChanges(lost(9));
     await assert.rejects(send(repeat), OutcomeUnknown);
     assert.deepEqual([seen.sent.length, seen.reloads], [attempts, 1]);
   });

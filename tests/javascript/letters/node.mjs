@@ -20,16 +20,10 @@ export class Node {
     return [...this.rows.values()].filter(({ content }) => content);
   }
 
-  get(route, id) {
+  get(route) {
     if (route === "/api/drafts")
       return { letters: this.letters.filter(({ isPlain }) => !isPlain), colleagues: [] };
-    if (id) throw new Refused("no record", "not_found");
-    return this.letters.map(({ id, content, dueAt }) => ({
-      clientId: id,
-      receiver: content.conversation,
-      letter: content,
-      dueAt,
-    }));
+    throw new Refused("no record", "not_found");
   }
 
   post(path, body) {

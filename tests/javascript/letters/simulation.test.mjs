@@ -71,10 +71,9 @@ class Agent {
   }
 }
 
-async function simulate(seed, isUpgraded) {
+async function simulate(seed) {
   const world = new World(seed);
   const agent = new Agent(world);
-  world.isUpgraded = isUpgraded;
   world.faultRate = world.pick([0.05, 0.2, 0.4]);
   world.node.refuse = (act) => act === "send" && world.random() < 0.2 && "unseen";
   for (const browser of ["laptop", "laptop", "phone"]) world.open(browser);
@@ -85,8 +84,7 @@ async function simulate(seed, isUpgraded) {
   }
   world.faultRate = 0;
   await world.pass(90_000);
-  if (isUpgraded) checkStorage(world, seed); // nobody had to ask again
-  for (const tab of world.tabs) tab.changes.isUpgraded = true;
+  checkStorage(world, seed); // nobody had to ask again
   for (let round = 0; round < 2; round += 1) {
     for (const { store } of world.tabs) store.refresh();
     await world.pass(20_000);
@@ -116,13 +114,11 @@ function checkResult({ node, tabs }, agent, seed) {
   for (const tab of tabs) assert.deepEqual(tab.texts, texts, `seed ${seed}: a tab is outdated`);
 }
 
-async function simulateAll(isUpgraded) {
-  for (let seed = 1; seed <= SEEDS; seed += 1) await simulate(seed, isUpgraded);
+async function simulateAll() {
+  for (let seed = 1; seed <= SEEDS; seed += 1) await simulate(seed);
 }
 
-test("no text is lost, and each mail is one Send", () => simulateAll(true));
-
-test("the same holds beside nodes of 0.5", () => simulateAll(false));
+test("no text is lost, and each mail is one Send", () => simulateAll());
 
 // Each replaces a method, and gets the original as its first argument.
 const FAULTS = {
@@ -169,6 +165,6 @@ for (const [name, [{ prototype }, method, symptom, fault]] of Object.entries(FAU
     mock.method(prototype, method, function (...values) {
       return fault.call(this, original.bind(this), ...values);
     });
-    await assert.rejects(simulateAll(true), symptom);
+    await assert.rejects(simulateAll(), symptom);
   });
 }

@@ -6,9 +6,8 @@ import { World } from "./world.mjs";
 
 const ANSWER = { kind: "answer", conversation: "ann", to: "ann@home.example" };
 
-function start(isUpgraded = true) {
+function start() {
   const world = new World();
-  world.isUpgraded = isUpgraded;
   const tab = world.open();
   return { world, tab, store: tab.store, id: tab.store.begin(ANSWER).id };
 }
@@ -38,13 +37,12 @@ test("an untouched or emptied letter leaves no draft", async () => {
   assert.equal(store.get(tab.notices[0].newId).content.to, ANSWER.to);
 });
 
-for (const [mode, isUpgraded, faultRate] of [
-  ["online", true, 0],
-  ["offline", true, 1],
-  ["beside 0.5", false, 0],
+for (const [mode, faultRate] of [
+  ["online", 0],
+  ["offline", 1],
 ]) {
   test(`switching tabs makes no copy: ${mode}`, async () => {
-    const { world, id } = start(isUpgraded);
+    const { world, id } = start();
     world.open();
     world.faultRate = faultRate;
     for (let turn = 0; turn < 30; turn += 1) {
@@ -140,13 +138,40 @@ test("the drafts of 0.5 are converted whole, and once", () => {
   assert.deepEqual(chats.conversations, ["visitor"]);
 });
 
-for (const isUpgraded of [true, false]) {
-  test(`Undo waits for no response: ${isUpgraded ? "upgraded" : "beside 0.5"}`, async () => {
-    const { world, tab, store, id } = start(isUpgraded);
+/** Return a tab that is sending. A plain Send is one that a desk of 0.6 has left in the browser. */
+function startSending(msg, isPlain) {
+  const { world, tab, store, id } = start();
+  world.faultRate = isPlain ? 1 : 0;
+  store.send(id, {}, { msg });
+  if (!isPlain) return { world, tab, id };
+  tab.close();
+  const storage = world.getStorage();
+  const [key] = storage.keys("");
+  storage.set(key, JSON.stringify({ ...JSON.parse(storage.get(key)), isPlain }));
+  world.faultRate = 0;
+  return { world, tab: world.open(), id };
+}
+
+for (const hasArrived of [false, true]) {
+  test(`an unconfirmed plain Send leaves once; it had arrived: ${hasArrived}`, async () => {
+    const { world, id } = startSending("Shipped", true);
+    if (hasArrived) world.node.post("/api/letters", { clientId: id, msg: "Shipped" });
+    await world.pass(30_000);
+    assert.deepEqual(
+      world.node.mails.map(({ msg }) => msg),
+      ["Shipped"],
+    );
+    assert.ok(world.node.rows.get(id).isPlain);
+    assert.deepEqual([world.node.letters, world.getStorage().keys("")], [[], []]);
+  });
+}
+
+for (const isPlain of [false, true]) {
+  test(`Undo waits for no response; plain: ${isPlain}`, async () => {
+    const { world, tab, id } = startSending("Wrong", isPlain);
     world.responseDelayMs = 14_000;
-    store.send(id, {}, { msg: "Wrong" });
     await world.pass(2000);
-    store.undo(id);
+    tab.store.undo(id);
     await world.pass(20_000);
     world.responseDelayMs = 0;
     await world.pass(20_000);

@@ -17,7 +17,6 @@ export class World {
   /** The share of requests that are late, lost or repeated. */
   faultRate = 0;
   responseDelayMs = 0;
-  isUpgraded = true;
   #timers = [];
   #seed;
   #idCount = 0;
@@ -83,13 +82,12 @@ class Tab {
       after: (ms, run) => this.#after(ms, run),
       sleep: () => new Promise((resolve) => this.#after(1000, resolve)),
     };
-    this.changes = new Changes(
+    const changes = new Changes(
       (request) => this.#post(request),
       () => {},
       clock,
     );
-    this.changes.isUpgraded = world.isUpgraded;
-    const api = { changes: this.changes, get: (route, options) => this.#get(route, options) };
+    const api = { changes, get: (route) => this.#get(route) };
     const pending = new PendingLetters(user, this.#watch(world.getStorage(browser)));
     const requests = new LetterRequests(api, "desk");
     this.store = new LetterStore({
@@ -144,9 +142,9 @@ class Tab {
     return this.#isFaulty() ? this.#world.random() * 15_000 : 20;
   }
 
-  #get(route, options) {
+  #get(route) {
     return new Promise((resolve, reject) => {
-      const read = () => this.#world.node.get(route, options?.params?.id);
+      const read = () => this.#world.node.get(route);
       this.#deliver(read, resolve, reject);
     });
   }

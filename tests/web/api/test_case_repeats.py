@@ -6,7 +6,6 @@ import pytest
 
 from tests.features.email.intake.shop import open_shop
 from tests.web.teams import call, request, start_conversation, two_teams
-from zmqchat.store.db import nodes
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -64,10 +63,3 @@ async def test_a_repeated_handover_learns_its_result_without_access(tmp_path):
         await call(here, "anna", path, body)
         assert reason_of(await request(here, "anna", path, body)) == "already_applied"
         assert (await request(here, "anna", path, body | {"clientId": "b"})).code == 404
-
-
-async def test_staff_learn_of_an_older_node(tmp_path, monkeypatch):
-    async with open_shop(tmp_path) as shop:
-        assert (await shop.call("/api/me"))["upgraded"]
-        monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FEATURE_LEVEL + 1)
-        assert not (await shop.call("/api/me"))["upgraded"]

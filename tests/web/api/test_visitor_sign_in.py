@@ -8,7 +8,6 @@ import pytest
 from tests.support.accounts import ask, data_of, error_of
 from tests.web.api.posting import post
 from tests.web.world import world
-from zmqchat.store.db import nodes
 
 pytestmark = pytest.mark.cluster
 
@@ -65,12 +64,3 @@ async def test_only_a_visitor_reports_and_names_no_account(tmp_path):
         assert error_of(response) == (403, "forbidden")
         response = await post(path(here, "signed-in"), here["ann"], {"user": "shop:42"})
         assert error_of(response) == (400, "bad_json")
-
-
-async def test_no_entry_beside_a_node_of_the_previous_release(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.PREVIOUS_LEVEL)
-    async with world(tmp_path) as here:
-        await write(here)
-        response = await post(path(here, "signed-in"), here["ann"], {})
-        assert error_of(response) == (409, "old_nodes")
-        assert await list_reasons(here) == []

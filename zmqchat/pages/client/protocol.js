@@ -48,7 +48,7 @@
  * @property {string} displayName
  * @property {"customer" | "agent" | "admin"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
- * @property {boolean} [upgraded] for staff: whether no running node has an older release
+ * @property {boolean} [upgraded] for staff: whether every node has release 0.6 or later
  * @property {boolean} acceptsLooking whether this session may send the LOOKING event, which
  *   reports that the agent is viewing the desk page
  * @property {string} desk the account that customers write to

@@ -36,12 +36,10 @@ export function listPath(filter) {
 
 /** @param {Record<string, string>} filter a channel or an assignee */
 export function makeOverdueButton(filter) {
-  const deskPath = listPath({ ...filter, list: "waiting" });
   return openOnClick(make("button"), () => ({
     figure: "overdue",
     filters: lastDays(1),
     part: filter,
-    deskPath,
   }));
 }
 

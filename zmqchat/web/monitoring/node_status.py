@@ -40,7 +40,7 @@ LATENCY_WINDOW_S = 60
 DATABASE_TIMEOUT_S = scaled(1.0)  # shorter than the timeout for status requests
 READY_TIMEOUT_S = scaled(2.0)
 
-# Not `nodes.FEATURE_LEVEL`: beside a higher value, release 0.5 reports that it ignores settings.
+# Fixed, because programs may compare it. It is unrelated to `nodes.FeatureLevel`.
 _REPORTED_LEVEL = 3
 
 
@@ -75,7 +75,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
-    # Released fields. Nodes and commands of 0.5 compare the next four with their own.
+    # The next four are released fields that only programs read.
     feature_level: int = 0
     restricted: bool | None = None  # whether visibility is limited by team
     masking: bool | None = None  # whether card numbers are masked

@@ -24,13 +24,12 @@ async def count_files(account, mail_count):
     return [len(list(one.iter_attachments())) for one in await inbox(account, mail_count)]
 
 
-@pytest.mark.parametrize(("is_upgraded", "limit"), [(True, 200), (False, 18)])
-def test_a_refusal_states_the_limit(is_upgraded, limit):
+def test_a_refusal_states_the_limit():
     file = File("a", "a.pdf", "application/pdf", 1)
-    parts = ["Look", "Forwarded", *[file] * limit]
-    letter_size.check(parts, is_upgraded=is_upgraded)
-    with pytest.raises(Refused, match=f"files: expected at most {limit}"):
-        letter_size.check([*parts, file], is_upgraded=is_upgraded)
+    parts = ["Look", "Forwarded", *[file] * 200]
+    letter_size.check(parts)
+    with pytest.raises(Refused, match="files: expected at most 200"):
+        letter_size.check([*parts, file])
 
 
 @pytest.mark.long

@@ -14,7 +14,6 @@ from zmqchat.features.email.letters.sender import Letters
 from zmqchat.features.email.letters.unseen import name_answer
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.cases import case_entries
-from zmqchat.store.db import nodes
 from zmqchat.store.messages import scheduled
 from zmqchat.store.models import ScheduledMessageTable, fetch_rows
 from zmqchat.store.models.letters import LetterTable
@@ -220,8 +219,6 @@ async def test_limits_and_masking(tmp_path, db, monkeypatch):
         assert (await shop.ask("/api/drafts/y.1", FIRST, "root")).code == 400
         for wrong in ({"msg": "a" * 200_001}, {"kind": "answer"}):
             assert (await shop.ask(PATH, FIRST | {"content": NEW | wrong}, "root")).code == 400
-        monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FEATURE_LEVEL + 1)
-        assert error_of(await shop.ask(PATH, FIRST, "root")) == (409, "old_nodes")
 
 
 async def test_one_undo_stops_a_send_in_either_order(tmp_path):

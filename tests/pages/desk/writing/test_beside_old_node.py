@@ -1,9 +1,9 @@
-"""The letter editor works while a node of release 0.5 is running."""
+"""The letter editor works while a node of the last release is running."""
 
 import pytest
 from playwright.sync_api import expect
 
-from tests.compat.releases import V0_5, by_release, unpack
+from tests.compat.releases import LAST, by_release, unpack
 from tests.support.browser.letters import holding_letters, open_mail
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
@@ -14,7 +14,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 def test_a_letter_survives_a_reload_undo_and_the_new_node(tmp_path_factory, windows, mail_servers):
     release = tmp_path_factory.mktemp("release")
-    unpack(V0_5, release)
+    unpack(LAST, release)
     runners = {"n1": holding_letters, "n2": by_release(release, ())}
     mailbox = mail_servers.account("support")
     eva = mail_servers.account("eva")
@@ -41,7 +41,7 @@ def test_a_letter_survives_a_reload_undo_and_the_new_node(tmp_path_factory, wind
         cluster.stop("n1")
         desk.box.fill("It ships tomorrow.")
         desk.wait_for_actions()
-        with page.expect_response(f"{cluster.url_of['n2']}/api/letters"):
+        with page.expect_response(f"{cluster.url_of['n2']}/api/drafts/*/send"):
             desk.box.press("Alt+Enter")
         expect(page.locator(".toast", has_text="done")).to_be_visible()
         (mail,) = eva.await_mails()

@@ -105,7 +105,7 @@ class Intake:
                 return await self._store_taken(arrival, placement, aside.row)
         if placement.reason is AsideReason.BLOCKED:
             raise Refused(ErrorCode.FORBIDDEN, "the sender is blocked; unblock them first")
-        raise Refused(ErrorCode.FORBIDDEN, "an e-mail without a sender needs all nodes upgraded")
+        raise Refused(ErrorCode.FORBIDDEN, f"the e-mail stays set aside as {placement.reason}")
 
     async def _store_taken(
         self, arrival: Arrival, placement: Placement, row: originals.MailRow

@@ -110,10 +110,10 @@ export async function submitLetter(options, onSending) {
   if (getSession(id).uploads.length > 0 && !(await waitForFiles(id, content))) return null;
   ownMessages.onSending({ clientId: id });
   onSending?.();
-  const { outcome, isDone } = await letterStore.send(id, { ...options, seen }, fields);
+  const { outcome } = await letterStore.send(id, { ...options, seen }, fields);
   if (outcome !== "held" && outcome !== "sent") return null;
   if (isAnswer && chat.name === content.conversation) chat.scrollToEnd();
-  return { id, outcome, isDone, seen };
+  return { id, outcome, seen };
 }
 
 /**
