@@ -6,6 +6,7 @@ Call `Store.open` first, then `register`, then anything else, and `close` last.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import functools
 import sys
 import time
@@ -23,6 +24,7 @@ from zmqchat.store.cases.closing import find_thanks
 from zmqchat.store.channels.allowance import find_bot_obstacle, refuses_bots
 from zmqchat.store.channels.threads import find_open_time
 from zmqchat.store.db import migrate, nodes
+from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Clock, Database, Dialect
 from zmqchat.store.db.erased_names import ErasedNames
@@ -30,7 +32,6 @@ from zmqchat.store.db.events import Events, Receiver
 from zmqchat.store.db.following import DatabaseFollower
 from zmqchat.store.db.health import HealthRecorder
 from zmqchat.store.db.ids import MessageIds
-from zmqchat.store.db.kept_connections import KeptConnections
 from zmqchat.store.db.migrate import SchemaState
 from zmqchat.store.db.queue import LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.db.records import (
@@ -57,6 +58,7 @@ MAX_QUEUED_BYTES = 32 * 1024 * 1024
 CLOSE_DEADLINE_S = 4.0  # well within the ten seconds after which supervisors kill a process
 HEALTH_DEADLINE_S = scaled(0.5)  # for storing the last health results at shutdown
 WRITE_TIMEOUT_S = scaled(5.0)  # how long a caller waits for the result of a write
+WITNESS_TIMEOUT_S = 1.0  # after this, a new connection checks whether the server has moved
 
 _Args = ParamSpec("_Args")
 _Result = TypeVar("_Result")
@@ -105,8 +107,10 @@ class Store:
         self._messengers: Mapping[str, Capabilities] = {}
         self.deadline_rules = DeadlineRules(Config(nodes=[]))  # replaced when settings are loaded
         events = Events(dialect.statements, receivers)
+        self._write_connections = ConnectionPool(dialect, dialect.database(for_writing=True))
         self._writer = Writer(
             dialect,
+            self._write_connections.branch(),
             loop,
             clock=self.clock,
             name_hash=names.hash_name,
@@ -117,11 +121,10 @@ class Store:
         self.counts = self._writer.counts
         self._erased_names = names
         self.transactions = Transactions(
-            self._writer.database, dialect.statements, self.clock, names, self._database, events
+            self._write_connections, dialect.statements, self.clock, names, self._database, events
         )
         self.transactions.find_open_thread = find_open_time
         self._writer.find_open_thread = functools.partial(find_open_time, self._writer.database)
-        self._write_connections = KeptConnections(self._writer.database)
         self._on_close: list[Callable[[], None]] = []
         self.health = HealthRecorder(self.write)
 
@@ -180,8 +183,13 @@ class Store:
         """
 
         def run() -> _Result:
-            with self._write_connections.use():
-                return function(self.transactions, *args, **kwargs)
+            with self._write_connections.borrow():
+                try:
+                    return function(self.transactions, *args, **kwargs)
+                except BaseException:
+                    if not self.is_server:  # an unfinished cursor would block its next write
+                        self.transactions.database.close()
+                    raise
 
         return await self._threads.write(run, WRITE_TIMEOUT_S)
 
@@ -222,17 +230,32 @@ class Store:
         follower = DatabaseFollower(
             self._dialect, counters, on_loss, lambda: loop.call_soon_threadsafe(self.outdated.set)
         )
-        self._threads.follower = follower
+        self._threads.connections.follower = follower
         self._writer.follower = follower
-        self.transactions.follower = follower
+        self._write_connections.follower = follower
         await self.check_server()  # covers the node's registration
         return counters.epoch
 
     async def check_server(self) -> None:
         """Notice a switch-over, a restore or lost commits, even if this node is idle."""
-        if follower := self.transactions.follower:
-            check = functools.partial(follower.check, self.transactions.database)
-            await self._threads.write_unpooled(check, WRITE_TIMEOUT_S)
+        follower = self._write_connections.follower
+        if follower is None:
+            return
+        database = self.transactions.database
+        write = self._threads.write_separately
+
+        def witness() -> None:
+            with self._write_connections.borrow():
+                follower.witness(database)
+
+        if not follower.is_probe_due:
+            with contextlib.suppress(StoreUnavailable, TimeoutError):
+                await asyncio.wait_for(write(witness, retry_for_s=0), WITNESS_TIMEOUT_S)
+                return
+        try:
+            await write(lambda: follower.probe(database), retry_for_s=0)
+        except StoreUnavailable:  # the open connections may still work
+            await write(witness, WRITE_TIMEOUT_S)
 
     def set_receivers(self, receivers: Sequence[Receiver]) -> None:
         """Queue events for these receivers; running transactions finish with the previous ones."""

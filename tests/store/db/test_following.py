@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import types
 
+import peewee
 import pytest
 
 from tests.store.snapshots import load_snapshot, read_epoch, take_snapshot
@@ -11,12 +12,15 @@ from tests.store.stores import TempMysql, TempSqlite, draft, opened, send, store
 from tests.support.client import until
 from tests.support.database_clusters import HAPROXY, Galera
 from tests.support.databases import USER, MariaServer
+from tests.support.processes import PATIENCE_S, wait_until
 from tests.tools.faults.links import Network, RequestFault, Way
-from zmqchat.errors import Refused, StoreUnavailable
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.store.db import epochs, key_values
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.migrate import migrate
 from zmqchat.store.outbound.event_queue import claim_all_answers
+
+RARE_PROBES = "zmqchat.store.db.following.RARE_PROBE_INTERVAL_S"
 
 
 @pytest.fixture
@@ -48,18 +52,42 @@ def read_port(database):
     return database.execute_sql("SELECT @@port").fetchone()[0]
 
 
+def attach_replica(primary, replica):
+    """Make a server look like a primary. The test copies the data itself."""
+    if not isinstance(primary, MariaServer):
+        primary.run("SET GLOBAL enforce_gtid_consistency = ON")
+        for mode in ("OFF_PERMISSIVE", "ON_PERMISSIVE", "ON"):
+            primary.run(f"SET GLOBAL gtid_mode = {mode}")
+        return
+    primary.run("GRANT REPLICATION SLAVE ON *.* TO replica@'127.0.0.1' IDENTIFIED BY 'secret'")
+    replica.run("SET GLOBAL server_id = 2")
+    replica.run(
+        f"CHANGE MASTER TO master_host = '127.0.0.1', master_port = {primary.port},"
+        " master_user = 'replica', master_password = 'secret'"
+    )
+    replica.run("START SLAVE IO_THREAD")
+    query = "SHOW GLOBAL STATUS LIKE 'Slave_connections'"
+    wait_until("the replica", lambda: int(primary.run(query)[0][1]))
+    replica.run("STOP SLAVE")
+
+
 async def expect_outdated(store):
     with pytest.raises(StoreUnavailable, match="went back in time"):
         await store.check_server()
     await store.outdated.wait()
 
 
-async def test_all_connections_move_to_the_new_server(server_type, tmp_path):
-    """The old server stays writable, so no connection ever fails."""
+@pytest.mark.parametrize("old_server", ["writable", "replicated", "read-only", "silent"])
+async def test_all_connections_move_to_the_new_server(
+    server_type, tmp_path, monkeypatch, old_server
+):
+    """One check suffices, unless a server without replicas stays writable."""
     with server_type(tmp_path / "old") as first, server_type(tmp_path / "new") as second:
         old = TempMysql(first)
         new = TempMysql(second)
         migrate(dialect_from_url(new.url))
+        if old_server == "replicated":
+            attach_replica(first, second)
         with proxied(old) as (link, address):
             async with following(address) as store:
 
@@ -71,7 +99,15 @@ async def test_all_connections_move_to_the_new_server(server_type, tmp_path):
                 assert await ports() == {first.port}
                 load_snapshot(new, take_snapshot(old))
                 link.redirect(second.port)
-                await store.check_server()
+                with contextlib.ExitStack() as stack:
+                    if old_server == "writable":
+                        monkeypatch.setattr(RARE_PROBES, 0)
+                    elif old_server == "read-only":
+                        first.run("SET GLOBAL read_only = 1")
+                    elif old_server == "silent":
+                        blocking = stack.enter_context(first.connection())
+                        blocking.cursor().execute("FLUSH TABLES WITH READ LOCK")
+                    await store.check_server()
                 assert await ports() == {second.port}
                 await store_draft(store, draft("ann", "after"))
         assert new.run("SELECT msg FROM message ORDER BY seq") == [("before",), ("after",)]
@@ -177,21 +213,51 @@ async def test_replica_that_is_catching_up_is_neither_read_nor_a_loss(db):
         assert (await store_draft(store, draft("ann", "again"))).message.seq == 2
 
 
-async def test_refused_check_keeps_the_working_connections(db, monkeypatch):
-    def read_id(database):
-        return database.execute_sql("SELECT CONNECTION_ID()").fetchone()
+async def test_checks_and_transactions_open_no_connection(db, monkeypatch):
+    def refuse(transactions):
+        with transactions.write():
+            raise Refused(ErrorCode.BUSY)
 
-    limit = f"ALTER USER '{USER}'@'127.0.0.1' WITH MAX_USER_CONNECTIONS"
+    monkeypatch.setattr(RARE_PROBES, 10 * PATIENCE_S)
+    monkeypatch.setattr("zmqchat.store.database.WITNESS_TIMEOUT_S", PATIENCE_S)
+    with proxied(db) as (link, address):
+        async with following(address) as store:
+            await store.write(put_value)
+            requests = []
+            link.tap(requests.append)
+            for _ in range(3):
+                await store.check_server()
+                await store.write(put_value)
+                with pytest.raises(Refused):
+                    await store.write(refuse)
+            assert sum(request.endswith(b"COMMIT") for request in requests) == 6
+            assert not any(b"ISOLATION LEVEL" in request for request in requests)
+            monkeypatch.setattr(RARE_PROBES, 0)
+            await store.check_server()
+            assert any(b"ISOLATION LEVEL" in request for request in requests)
+
+
+@pytest.mark.parametrize("name", ["MAX_USER_CONNECTIONS", "MAX_CONNECTIONS_PER_HOUR"])
+async def test_open_connections_do_all_work_while_new_ones_are_refused(db, monkeypatch, name):
+    monkeypatch.setattr(RARE_PROBES, 0)
+    monkeypatch.setattr("zmqchat.store.db.connection_pool.WAIT_AFTER_REFUSAL_S", PATIENCE_S)
+    limit = f"ALTER USER '{USER}'@'127.0.0.1' WITH {name}"
     db.run(f"{limit} 100")  # the server counts only connections that began under a limit
     try:
         async with following(db) as store:
-            connection_id = await store.read(read_id)
+            await store.write(put_value)
             db.run(f"{limit} 1")
-            monkeypatch.setattr("zmqchat.store.database.WRITE_TIMEOUT_S", 0)
-            with pytest.raises(StoreUnavailable, match="max_user_connections"):
-                await store.check_server()
-            assert await store.read(read_id) == connection_id
+            await store.check_server()
+            with pytest.raises(peewee.OperationalError, match=name.lower()):
+                dialect_from_url(db.url).database(for_writing=False).connect()
+            await asyncio.gather(
+                store.check_server(),
+                store_draft(store, draft("ann", "the writer's first")),
+                *(read(read_port) for read in [store.read, store.searches.read] * 10),
+                *(store.write(put_value) for _ in range(10)),
+            )
             assert not store.link.error
+            assert not store.counts.retries
     finally:
         db.run(f"{limit} 0")
 

@@ -6,7 +6,8 @@ import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 
-from zmqchat.store.db.kept_connections import KeptConnections
+import peewee
+
 from zmqchat.store.db.transactions import Transactions
 
 
@@ -20,8 +21,7 @@ class IndexWriter:
     def __init__(self, transactions: Transactions) -> None:
         self._transactions = transactions
         self.lock_time_s = 0.0  # total time spent inside write transactions
-        # No fsync, since lost index entries are rebuilt.
-        self._connections = KeptConnections(transactions.database, synchronous="NORMAL")
+        self._connections = transactions.connections.branch()
         # Threads inherit their creator's priority, so start the worker thread now.
         self._thread = ThreadPoolExecutor(1, "index")
         self._thread.submit(int).result()  # int() is a no-op task
@@ -36,9 +36,13 @@ class IndexWriter:
         return self._thread.submit(self._write, change).result()
 
     def _write(self, change: Callable[[], bool]) -> bool:
-        with self._connections.use(), self._transactions.write():
-            started = time.monotonic()
-            try:
-                return change()
-            finally:
-                self.lock_time_s += time.monotonic() - started
+        database = self._transactions.database
+        with self._connections.borrow() as is_new:
+            if is_new and isinstance(database, peewee.SqliteDatabase):
+                database.pragma("synchronous", "NORMAL")  # no fsync: lost entries are rebuilt
+            with self._transactions.write():
+                started = time.monotonic()
+                try:
+                    return change()
+                finally:
+                    self.lock_time_s += time.monotonic() - started

@@ -3,13 +3,18 @@
 Each new connection is verified before its first use. If it leads to another server, all older
 connections are replaced. If the database lacks a commit of this node, it went back in time, and its
 epoch is renewed. With another epoch, the node is *outdated*: it gets no connection any more.
+
+Open connections fail once their server is gone or read-only. Only a new one, the *probe*, finds
+that the address has moved away from a server that still accepts writes.
 """
 
 from __future__ import annotations
 
 import contextlib
 import logging
+import math
 import threading
+import time
 import weakref
 from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
@@ -23,6 +28,8 @@ from zmqchat.store.db.write_counters import WriteCounters
 log = logging.getLogger(__name__)
 
 OUTDATED = "the database was restored or went back in time"
+# Probes are rare where no other server can take over, since connections per hour may be limited.
+RARE_PROBE_INTERVAL_S = 60.0
 _NOT_READY = 1047  # the error code of a cluster member, after which callers reconnect and retry
 _SELECT_STATE = (
     "SELECT `key`, value, @@hostname, @@port, @@server_id"
@@ -58,19 +65,14 @@ class DatabaseFollower:
         self._server = ""
         self._verified: weakref.WeakSet[Any] = weakref.WeakSet()  # connections to that server
         self._lock = threading.Lock()
-
-    def connect(self, database: Database) -> bool:
-        """Give this thread a verified connection; return whether it is a new one."""
-        if not database.is_closed() and database.connection() not in self._verified:
-            database.close()
-        is_new = bool(database.connect(reuse_if_open=True))
-        self._verify(database)
-        return is_new
+        self._probed_at = -math.inf
+        self._is_replicated = False
+        self._has_hourly_limit = False
 
     @contextlib.contextmanager
     def counting(self, database: Database) -> Iterator[Clock]:
         """Wrap a transaction, which must call the yielded clock: that raises a counter."""
-        self._verify(database)
+        self.verify(database)
         with self._counters.borrow() as counter:
 
             def clock(cursor: Cursor) -> int:
@@ -83,16 +85,43 @@ class DatabaseFollower:
 
             yield clock
 
-    def check(self, database: Database) -> None:
-        """Raise a counter on a new connection.
+    def witness(self, database: Database) -> None:
+        """Raise a counter, which makes the node a witness of all earlier commits.
 
-        This finds the current server. It also makes the node a witness of all earlier commits,
-        since a replica that lacks one of them lacks this one too.
+        A replica that lacks one of them lacks this one too.
         """
-        with database.connection_context(), self.counting(database) as clock, database.atomic():
+        with self.counting(database) as clock, database.atomic():
             clock(database.cursor())
 
-    def _verify(self, database: Database) -> None:
+    @property
+    def is_probe_due(self) -> bool:
+        if self._is_replicated and not self._has_hourly_limit:
+            return True
+        return time.monotonic() >= self._probed_at + RARE_PROBE_INTERVAL_S
+
+    def probe(self, database: Database) -> None:
+        """Call `witness` on a new connection, which finds the current server."""
+        self._probed_at = time.monotonic()
+        try:
+            with database.connection_context():
+                self.witness(database)
+                self._is_replicated = self._is_replicated or _is_replicated(database)
+        except self._errors as error:
+            # All of an account's limits share one error code.
+            if "max_connections_per_hour" in str(error) and not self._has_hourly_limit:
+                self._has_hourly_limit = True
+                log.warning(
+                    "the database account has reached max_connections_per_hour, continuing with"
+                    " the open connections"
+                )
+            raise
+
+    def is_verified(self, database: Database) -> bool:
+        """Whether this thread's connection is known to lead to the current server."""
+        return database.connection() in self._verified
+
+    def verify(self, database: Database) -> None:
+        """Raise a database error if this thread's connection must not be used."""
         if self.is_outdated:
             raise _refusal(OUTDATED)
         connection = database.connection()
@@ -150,11 +179,6 @@ class DatabaseFollower:
         log.error("database %s went back in time: %s", self._dialect.location, epochs.LOSS)
 
 
-def connect(database: Database, follower: DatabaseFollower | None) -> bool:
-    """Connect this thread unless it has a usable connection; return whether it got a new one."""
-    return follower.connect(database) if follower else bool(database.connect(reuse_if_open=True))
-
-
 def counting(
     database: Database, follower: DatabaseFollower | None, clock: Clock
 ) -> contextlib.AbstractContextManager[Clock]:
@@ -162,6 +186,18 @@ def counting(
     if follower is None or database.in_transaction():
         return contextlib.nullcontext(clock)
     return follower.counting(database)
+
+
+def _is_replicated(database: Database) -> bool:
+    """Whether the server is a cluster member, or has had a replica.
+
+    MySQL shows its replicas only to privileged accounts, but their usual setup turns GTIDs on.
+    """
+    modes = database.execute_sql("SHOW VARIABLES WHERE variable_name IN ('wsrep_on', 'gtid_mode')")
+    if any(value == "ON" for _, value in modes):
+        return True
+    replicas = database.execute_sql("SHOW GLOBAL STATUS LIKE 'Slave_connections'")
+    return any(int(count) for _, count in replicas)
 
 
 @contextlib.contextmanager

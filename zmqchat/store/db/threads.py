@@ -8,7 +8,6 @@ block all other writers.
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import os
 import sys
 import time
@@ -19,7 +18,6 @@ from typing import TypeVar
 import peewee
 
 from zmqchat.errors import QueryTimeout, StoreUnavailable
-from zmqchat.store.db import following
 from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects.base import Database, Dialect, ErrorKind, error_text, retry_delays_s
 from zmqchat.store.db.link import DatabaseLink
@@ -57,15 +55,14 @@ class DatabaseThreadPool:
     def __init__(self, dialect: Dialect) -> None:
         self.database: Database = dialect.database(for_writing=False)
         self.link = DatabaseLink()
-        self.follower: following.DatabaseFollower | None = None
+        self.connections = ConnectionPool(dialect, self.database)
         self._dialect = dialect
         # Include driver errors, since peewee does not always wrap them (e.g. while fetching rows).
         self._errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
         self._read_pool = ThreadPoolExecutor(POOL_SIZE, "store-read", lower_priority)
         self._write_pool = ThreadPoolExecutor(POOL_SIZE, "store-write")
-        self._connections = ConnectionPool(self.database)
         self._slow_threads: list[ThreadPoolExecutor] = []
-        self._slow_connections = ConnectionPool(self.database)
+        self._slow_connections = self.connections.branch()
 
     async def run(self, work: Callable[[], _Result]) -> _Result:
         """Run a function that takes no locks; raise `StoreUnavailable` on a database error.
@@ -92,11 +89,10 @@ class DatabaseThreadPool:
         """
         return await self._retry(lambda: self._run_in(self._write_pool, work), retry_for_s)
 
-    async def write_unpooled(self, work: Callable[[], _Result], retry_for_s: float) -> _Result:
+    async def write_separately(self, work: Callable[[], _Result], retry_for_s: float) -> _Result:
         """Like `write`, for a function that uses only a connection of its own.
 
-        Its failure affects neither ``link`` nor the pool, whose connections still work if the
-        server only refuses new ones.
+        Its failure affects neither ``link`` nor ``connections``.
         """
 
         def run() -> _Result:
@@ -116,7 +112,8 @@ class DatabaseThreadPool:
                 return await attempt()
             except StoreUnavailable as error:
                 cause, wait_s = error.__cause__, next(delays)
-                if isinstance(error, QueryTimeout) or (self.follower and self.follower.is_outdated):
+                follower = self.connections.follower
+                if isinstance(error, QueryTimeout) or (follower and follower.is_outdated):
                     raise
                 if time.monotonic() + wait_s > deadline or not isinstance(cause, Exception):
                     raise
@@ -126,7 +123,7 @@ class DatabaseThreadPool:
 
     async def _run_in(self, pool: ThreadPoolExecutor, work: Callable[[], _Result]) -> _Result:
         queued_at = time.monotonic()
-        return await run_in_pool(pool, lambda: self._borrow_and_run(work, queued_at))
+        return await run_in_pool(pool, lambda: self._run(self.connections, work, queued_at))
 
     def add_slow_thread(self, name: str) -> ThreadPoolExecutor:
         """Return a low-priority thread that ends with the others."""
@@ -136,23 +133,20 @@ class DatabaseThreadPool:
 
     def run_on_slow_connection(self, work: Callable[[], _Result]) -> _Result:
         """Like `run`, but in this thread, and on a connection that `run` never uses."""
-        with self._slow_connections.borrow(time.monotonic()):
-            return self._run(work)
+        return self._run(self._slow_connections, work, time.monotonic())
 
-    def _borrow_and_run(self, work: Callable[[], _Result], queued_at: float) -> _Result:
-        with self._connections.borrow(queued_at):
-            return self._run(work)
-
-    def _run(self, work: Callable[[], _Result]) -> _Result:
+    def _run(self, pool: ConnectionPool, work: Callable[[], _Result], queued_at: float) -> _Result:
+        was_connected = False
         try:
-            result = self._run_connected(work)
+            with pool.borrow(queued_at) as is_new:
+                was_connected = True
+                result = work() if is_new else self._run_on_kept_connection(pool, work)
         except self._errors as error:
             text = self._describe(error)
-            if self.database.is_closed() or self._dialect.is_disconnect(error):
+            if not was_connected or self._dialect.is_disconnect(error):
                 self.link.record_failure(text)
             else:
                 self.link.record_response()
-            self._disconnect()
             if self._dialect.is_timeout(error) and not self._dialect.is_disconnect(error):
                 raise QueryTimeout(f"database query timed out: {error_text(error)}") from error
             raise StoreUnavailable(text) from error
@@ -162,26 +156,20 @@ class DatabaseThreadPool:
     def _describe(self, error: Exception) -> str:
         return f"the database is unavailable: {self._dialect.explain(error)}"
 
-    def _run_connected(self, work: Callable[[], _Result]) -> _Result:
-        """Run a function; if an existing connection was lost, run it again on a new one."""
-        is_new = following.connect(self.database, self.follower)
+    def _run_on_kept_connection(self, pool: ConnectionPool, work: Callable[[], _Result]) -> _Result:
+        """Run a function; if its connection was lost, run it again on a new one."""
         try:
             return work()
         except self._errors as error:
-            if is_new or self._dialect.is_timeout(error) or not self._dialect.is_disconnect(error):
+            if self._dialect.is_timeout(error) or not self._dialect.is_disconnect(error):
                 raise
-        self._disconnect()
-        following.connect(self.database, self.follower)
+        pool.reconnect()
         return work()
-
-    def _disconnect(self) -> None:
-        with contextlib.suppress(*self._errors):
-            self.database.close()
 
     def close(self) -> None:
         """Wait for running functions, cancel the queued ones, and close all connections."""
         for wait in (False, True):  # cancel in all pools before waiting for any
             for pool in (self._read_pool, self._write_pool, *self._slow_threads):
                 pool.shutdown(wait=wait, cancel_futures=True)
-        self._connections.close()
+        self.connections.close()
         self._slow_connections.close()

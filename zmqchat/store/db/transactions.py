@@ -11,11 +11,11 @@ import peewee
 from zmqchat.errors import StartError
 from zmqchat.protocol.card_numbers import mask_card_numbers
 from zmqchat.store.db import following, migrate
+from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Clock, Cursor, Database, Statements, as_start_error
 from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.events import Events
-from zmqchat.store.db.kept_connections import KeptConnections
 from zmqchat.store.db.migrate import SchemaState
 
 ProgressCallback = Callable[[str], None]  # receives the progress of a long operation
@@ -34,22 +34,22 @@ class Transactions:
 
     def __init__(
         self,
-        database: Database,
+        connections: ConnectionPool,
         statements: Statements,
         clock: Clock,
         erased_names: ErasedNames,
         reader: Database | None = None,
         events: Events | None = None,
     ) -> None:
-        self.database = database
-        self.reader = database if reader is None else reader
+        self.connections = connections
+        self.database = connections.database
+        self.reader = self.database if reader is None else reader
         self.node = ""  # the name of this node for the audit log, "" for a CLI command
         self.masks_card_numbers = False  # the node sets this from its settings
         self.erased_names = erased_names
         self.events = events or Events(statements)
         # The store sets this to `threads.find_open_time`.
         self.find_open_thread: Callable[[Database, str], int | None] = lambda _, __: None
-        self.follower: following.DatabaseFollower | None = None
         self._statements = statements
         self._clock = clock
 
@@ -87,7 +87,7 @@ class Transactions:
     def _transaction(self, lock: Callable[[Cursor], None]) -> Iterator[int]:
         with (
             self.database.connection_context(),
-            following.counting(self.database, self.follower, self._clock) as clock,
+            following.counting(self.database, self.connections.follower, self._clock) as clock,
             self.database.atomic(),
         ):
             cursor = self.database.cursor()
@@ -112,14 +112,20 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
         raise StartError(f"database {dialect.location} does not exist yet")
     # CLI commands may scan the whole database, so they get no query timeout.
     database = dialect.database(for_writing=True, no_timeout=True)
+    # A new connection to SQLite parses the whole schema. One to a server is not kept, since a
+    # command cannot retry if it is lost while idle.
+    is_sqlite = isinstance(database, peewee.SqliteDatabase)
+    kept = database.connection_context() if is_sqlite else contextlib.nullcontext()
     try:
-        with as_start_error(dialect), KeptConnections(database).use():
+        with as_start_error(dialect), kept:
             with database.connection_context():
                 state = migrate.schema_state(database)
             if state is not SchemaState.CURRENT:
                 raise StartError(f"database {dialect.location}: its schema is {state.value}")
             statements = dialect.statements
-            yield Transactions(database, statements, statements.now_ms, ErasedNames.load(database))
+            names = ErasedNames.load(database)
+            connections = ConnectionPool(dialect, database)
+            yield Transactions(connections, statements, statements.now_ms, names)
     finally:
         with contextlib.suppress(peewee.PeeweeException, *dialect.errors):
             database.close()

@@ -27,6 +27,7 @@ import prometheus_client
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.cases.closing import ThanksFinder
 from zmqchat.store.db import following
+from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.ids import MessageIds
@@ -86,6 +87,7 @@ class Writer:
     def __init__(
         self,
         dialect: Dialect,
+        connections: ConnectionPool,
         loop: asyncio.AbstractEventLoop,
         *,
         clock: Clock,
@@ -95,8 +97,9 @@ class Writer:
         max_bytes: int,
     ) -> None:
         self.ids: MessageIds | None = None
-        self.database = dialect.database(for_writing=True)
+        self.database = connections.database
         self.follower: following.DatabaseFollower | None = None
+        self._connections = connections
         self._dialect = dialect
         self._loop = loop
         self._clock = clock
@@ -167,7 +170,7 @@ class Writer:
             self._queue.mark_finished(jobs)
             if len(jobs) >= BUSY_JOBS and len(self._queue) < len(jobs):
                 time.sleep(BUSY_COMMIT_DELAY_S)
-        self._disconnect()
+        self._connections.close()
 
     def _assign_ids(self, jobs: Sequence[Job]) -> None:
         message_jobs = [job for job in jobs if isinstance(job, MessageJob)]
@@ -201,7 +204,8 @@ class Writer:
         failures: collections.Counter[ErrorKind] = collections.Counter()
         while not self._is_past_deadline():
             try:
-                results = self._attempt(jobs, is_retry=is_retry)
+                with self._connections.borrow():
+                    results = self._attempt(jobs, is_retry=is_retry)
             except Exception as error:
                 kind = self._dialect.error_kind(error)
                 failures[kind] += 1
@@ -250,7 +254,6 @@ class Writer:
         has_only_marks = all(isinstance(job, ReadMarkJob) for job in jobs)
         counted_by = None if has_only_marks else self.follower
         try:
-            following.connect(database, self.follower)
             with following.counting(database, counted_by, self._clock) as clock:
                 database.begin()
                 in_transaction = True

@@ -351,6 +351,9 @@ class Dialect(Protocol):
     def is_disconnect(self, error: Exception) -> bool:
         """Whether an error means that the connection is lost, and a new one may work."""
 
+    def is_reusable_after(self, error: BaseException) -> bool:
+        """Whether a connection may be used again after work on it has raised any exception."""
+
     def is_timeout(self, error: Exception) -> bool:
         """Whether a statement timed out; the server may still be running it.
 

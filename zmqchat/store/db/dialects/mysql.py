@@ -100,6 +100,13 @@ _TRANSIENT_CODES = (
     }
 )
 _DUPLICATE_KEY_CODES = frozenset({1062, 1586})
+# Ordinary results of concurrent work. Other errors may last as long as their connection does.
+_CONTENTION_CODES = (
+    _DUPLICATE_KEY_CODES
+    | _TIMEOUT_CODES
+    | {1020, 1205, 1213, 1305, 3101, 3572}  # locks and conflicts
+    | {1040, 1203, 1226}  # a further connection was refused
+)
 _ACCESS_DENIED = 1045
 
 
@@ -253,6 +260,9 @@ class MysqlDialect:
 
     def is_disconnect(self, error: Exception) -> bool:
         return error_code(error) in _DISCONNECT_CODES
+
+    def is_reusable_after(self, error: BaseException) -> bool:
+        return not isinstance(error, ERRORS) or error_code(error) in _CONTENTION_CODES
 
     def is_timeout(self, error: Exception) -> bool:
         # The driver has no error code for a timeout while reading.

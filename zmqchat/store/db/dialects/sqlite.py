@@ -293,6 +293,10 @@ class SqliteDialect:
         """Treat a read-only file as a lost connection, since reopening it may make it writable."""
         return (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_READONLY
 
+    def is_reusable_after(self, error: BaseException) -> bool:
+        """A file that was opened read-only may be writable when it is reopened."""
+        return not isinstance(error, (peewee.PeeweeException, *self.errors))
+
     def is_timeout(self, error: Exception) -> bool:  # noqa: ARG002 - the protocol's signature
         """Return False: SQLite has no query timeout."""
         return False
