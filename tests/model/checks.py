@@ -77,7 +77,7 @@ def count(
 
     answered, ongoing, ratings, waiting, unanswered = [], [], [], 0, 0
     for customer, record in records.items():
-        for wait in record.waits:
+        for wait in record.counted_waits():
             is_imported = record.was_dormant(wait.since_ms)
             if wait.answer and not is_imported and is_counted(wait.answer.author):
                 answered.append((customer, record.waited_ms(wait.since_ms, wait.ended_ms)))

@@ -185,8 +185,11 @@ def _read_stored(
     answers, ratings = sources.ended_waits(), sources.ratings()
     kind = fn.COALESCE(entry.kind, "")
     was_owed = ~wait_marks.is_follow_up() if period.counting == "team" else SQL("1 = 1")
+    is_answered = fn.COALESCE(wait.agent, "") != ""
+    if period.counting == "all":
+        is_answered &= ~wait_marks.is_handed_over()
     past = {
-        FactKind.ANSWERED: (answers, wait.id, wait.since, fn.COALESCE(wait.agent, "") != ""),
+        FactKind.ANSWERED: (answers, wait.id, wait.since, is_answered),
         FactKind.UNANSWERED: (sources.unanswered_waits(), wait.id, wait.since, was_owed),
         FactKind.HELPED: (sources.helped_waits(), wait.id, wait.since, SQL("1 = 1")),
         FactKind.GOOD: (ratings, entry.id, entry.create_time, kind == str(Rating.GOOD)),

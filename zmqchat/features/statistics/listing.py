@@ -23,6 +23,7 @@ from zmqchat.features.statistics.facts import (
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases.case_state import MarkKind
 from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable, fetch_rows
@@ -130,7 +131,11 @@ def read_overdue(
     table = ConversationTable
     query = table.select(table.customer, table.id).where(table.customer.in_(names))
     ids = dict(fetch_rows(database, query))
-    clock = WaitClock(wait_marks.read(database, names))
+    marks = wait_marks.read(database, names)
+    if period.counting == "all":  # as in `wait_marks.restarted_since`
+        for name, own in marks.items():
+            marks[name] = [mark for mark in own if mark.kind is MarkKind.FOLLOW_UP]
+    clock = WaitClock(marks)
     page = [
         Fact(
             FactKind.WAITING,

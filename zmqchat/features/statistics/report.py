@@ -19,7 +19,7 @@ from zmqchat.features.statistics.sources import UNFILTERED, DayRange, ReportScop
 from zmqchat.features.statistics.topics import TopicFigures, count_topics
 from zmqchat.protocol.cases import Rating
 from zmqchat.store.accounts import accounts
-from zmqchat.store.cases.wait_marks import restarted_since
+from zmqchat.store.cases.wait_marks import is_handed_over, restarted_since
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -131,7 +131,8 @@ class _Aggregator:
         wait, since = EndedWaitTable, sources.asked_at()
         waited_ms = wait.ended_at - restarted_since(wait.since, wait.ended_at)
         columns = waited_ms.alias("waited"), wait.conversation.alias("answered")
-        waits = self._select(sources.ended_waits(), by, *columns).where(wait.agent.is_null(False))
+        is_answered = wait.agent.is_null(False) & ~is_handed_over()
+        waits = self._select(sources.ended_waits(), by, *columns).where(is_answered)
         start = restarted_since(since, self.now_ms)
         elapsed_ms = peewee.Case(None, [(start < self.now_ms, self.now_ms - start)], 0)
         for cases in (sources.queued_cases(self.now_ms), sources.snoozed_cases(self.now_ms)):

@@ -9,6 +9,7 @@ from peewee import fn
 
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.statistics.sources import ReportScope
+from zmqchat.store.cases.wait_marks import is_handed_over
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import (
     ConversationTable,
@@ -59,7 +60,8 @@ def _is_answered_by(agent: str) -> Any:
     wait, topic = EndedWaitTable, TopicTable
     during = wait.ended_at.between(topic.started_at, fn.COALESCE(topic.ended_at, wait.ended_at))
     by_agent = fn.COALESCE(wait.agent, "") == agent  # COALESCE avoids the index on agent
-    return fn.EXISTS(wait.select().where(wait.conversation == topic.conversation, during, by_agent))
+    answers = wait.select().where(wait.conversation == topic.conversation, during, by_agent)
+    return fn.EXISTS(answers.where(~is_handed_over()))
 
 
 def _count_by_label(database: Database, topics: Any) -> dict[int, int]:

@@ -113,11 +113,31 @@ def is_marked() -> Any:
 
 
 def restarted_since(since: Any, at: Any) -> Any:
-    """Return the equivalent of `WaitClock.start`, except that a mail counts from its reading."""
+    """Return a wait's start for programs. Unlike in `WaitClock`, only a follow-up moves it."""
     mark = WaitMarkTable
-    is_restart = mark.kind.in_([str(MarkKind.FOLLOW_UP), str(MarkKind.RESTART)])
+    is_restart = mark.kind == str(MarkKind.FOLLOW_UP)
     latest = _select(fn.MAX(mark.start)).where(is_restart, mark.since == since, mark.at <= at)
     return fn.COALESCE(latest, since)
+
+
+def is_handed_over() -> Any:
+    """Match rows of `EndedWaitTable` that a bot answered, and that were queued again for a person.
+
+    For programs, such an answer ends no wait: the next wait has the same start, and replaces it.
+    """
+    mark = WaitMarkTable
+    wait = EndedWaitTable
+    other = EndedWaitTable.alias()
+    # Several waits can share a start, and a mark concerns only the last one before it.
+    between = other.select(other.id).where(
+        other.conversation == wait.conversation,
+        other.since == wait.since,
+        (other.ended_at + 0).between(wait.ended_at + 1, mark.at - 1),  # "+ 0" avoids its index
+    )
+    restarts = _select(mark.id).where(
+        mark.kind == str(MarkKind.RESTART), mark.since == wait.since, mark.at > wait.ended_at
+    )
+    return fn.EXISTS(restarts.where(~fn.EXISTS(between)))
 
 
 def is_follow_up() -> Any:

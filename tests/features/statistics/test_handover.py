@@ -1,0 +1,94 @@
+"""After a bot's handover, programs count one wait from the question, and the page two."""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+
+import pytest
+
+from tests.features.statistics.history import ms
+from tests.features.statistics.periods import assert_lists_match, list_all, make_period
+from tests.store.stores import draft, opened, store_draft
+from zmqchat.features.statistics import listing, overview, report
+from zmqchat.features.statistics.listing import Selection
+from zmqchat.features.statistics.sources import ReportScope
+from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import case_entries, cases
+from zmqchat.store.cases.case_events import Close, Give, MarkUrgent
+from zmqchat.store.queue.reader import QueueContext, read_queue
+
+DAY = "2026-12-14"
+MINUTE_MS = 60_000
+CUSTOMER = "shop:1"
+ROBO = ("robo", "Robo")
+ACTIONS = {"urgent": MarkUrgent(ROBO), "done": Close(("anna", "Anna"))}
+
+# Steps, one per minute -> the minutes that each answer took, for programs and for the team.
+STORIES = {
+    "ask robo done": ({"robo": 1}, {}),
+    "ask robo give anna done": ({"anna": 3}, {"anna": 1}),
+    "ask robo urgent anna done": ({"anna": 3}, {"anna": 1}),
+    "ask robo give done": ({}, {}),
+    "ask robo give robo done": ({"robo": 3}, {}),
+    "ask robo give robo give anna done": ({"anna": 5}, {"anna": 1}),
+    "ask robo ask robo give anna done": ({"robo": 1, "anna": 3}, {"anna": 1}),
+    "ask anna urgent robo give ben done": ({"anna": 1, "ben": 3}, {"anna": 1, "ben": 1}),
+}
+
+
+@contextlib.asynccontextmanager
+async def played(db, story):
+    """Yield the store, and the day as programs and as the page count it."""
+    now = ms(DAY)
+    async with opened(db, clock=lambda: now) as store:
+        await store.write(accounts.save_customer, *ROBO)
+        db.run("UPDATE user SET is_bot = 1 WHERE name = 'robo'")
+        for step in story.split():
+            if step in ACTIONS:
+                await store.write(cases.act, CUSTOMER, ACTIONS[step])
+            elif step == "give":
+                case = await store.read(case_entries.read_case, CUSTOMER)
+                await store.write(cases.act, CUSTOMER, Give(ROBO, team="", seen=case.assignee))
+            else:
+                agent = None if step == "ask" else step
+                await store_draft(store, draft(CUSTOMER, "text", agent=agent))
+            now += MINUTE_MS
+        period = make_period(DAY, DAY, "UTC", now, hours={})
+        yield store, period, dataclasses.replace(period, counting="team")
+
+
+@pytest.mark.parametrize("story", STORIES)
+async def test_answers(db, story):
+    for_programs, for_team = STORIES[story]
+    async with played(db, story) as (store, default, team):
+        for period, expected in (default, for_programs), (team, for_team):
+            rows = await list_all(store, period, Selection("wait"))
+            assert {row.agent: row.waited_ms / MINUTE_MS for row in rows} == expected
+            total = (await store.read(overview.read, period)).total
+            assert total.answers == len(expected)
+            await assert_lists_match(store, period, total)
+
+        numbers = await store.read(report.read, default.days, default.now_ms)
+        assert {row.name: row.median_ms / MINUTE_MS for row in numbers.agents} == for_programs
+        assert numbers.total.answers == len(for_programs)
+
+        only_bot = ReportScope(agent="robo")
+        numbers = await store.read(report.read, default.days, default.now_ms, only_bot)
+        assert numbers.topics.done == int("robo" in for_programs)
+        page = await store.read(overview.read, dataclasses.replace(team, scope=only_bot))
+        assert page.total.answers == story.count("robo")
+
+
+async def test_a_customer_who_still_waits(db):
+    async with played(db, "ask robo give") as (store, default, team):
+        numbers = await store.read(report.read, default.days, default.now_ms)
+        assert numbers.total.answers == 0
+        assert numbers.longest_ms == numbers.median_ms == 3 * MINUTE_MS
+
+        context = QueueContext(store.deadline_rules, {}, frozenset(), default.now_ms)
+        queue = await store.read(read_queue, context)
+        for period, minutes in (default, 3), (team, 1):
+            total = (await store.read(overview.read, period)).total
+            (row,) = (await store.read(listing.read_overdue, period, queue, 0, 1)).rows
+            assert total.usual_wait_ms == row.waited_ms == minutes * MINUTE_MS
