@@ -27,9 +27,11 @@ ROOT = Path(__file__).parents[1]
 
 def modules(folder: str) -> dict[str, Path]:
     """The modules of a folder by their dotted names."""
+    files = list((ROOT / folder).rglob("*.py"))
+    assert files, f"{folder} has no modules"
     return {
         ".".join(file.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__"): file
-        for file in (ROOT / folder).rglob("*.py")
+        for file in files
     }
 
 
@@ -368,6 +370,8 @@ def tornado_internals_in(module: str) -> Iterator[str]:
 
 def test_private_names_of_tornado_are_used_in_one_place() -> None:
     """Checks imports and subclass use or overrides; ruff (SLF001) covers other objects."""
+    allowed = MODULES.keys() - OTHER_MODULES.keys()
+    assert any(name for module in allowed for name in tornado_internals_in(module))
     forbid(
         (module, name)
         for module in OTHER_MODULES
@@ -405,9 +409,10 @@ def test_no_file_imports_a_test_file() -> None:
 def test_paths_in_the_guides_for_contributors_exist() -> None:
     pages = [ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md", *ROOT.glob("docs/contributing/*")]
     roots = (ROOT, ROOT / "zmqchat", ROOT / "zmqchat/pages")
-    forbid(
+    named = [
         (page.name, path)
         for page in pages
         for path in re.findall(r"`([\w.-]+/[\w./-]*)`", page.read_text())
-        if not any((root / path).exists() for root in roots)
-    )
+    ]
+    assert named
+    forbid((page, path) for page, path in named if not any((one / path).exists() for one in roots))

@@ -61,7 +61,9 @@ def test_scripts_run_in_old_browsers() -> None:
 
 def test_scripts_import_files_that_exist() -> None:
     """Modules come from this folder, by their full names, since nothing builds them."""
-    for path, name in matches(re.compile(r'(?m)^import [^;]*?from "(.+?)";$')):
+    imports = matches(re.compile(r'(?m)^import [^;]*?from "(.+?)";$'))
+    assert imports
+    for path, name in imports:
         assert name.startswith(("./", "../")), (path, name)
         assert (path.parent / name).resolve().is_relative_to(PAGES), (path, name)
         assert (path.parent / name).is_file(), (path, name)

@@ -51,6 +51,7 @@ async def test_referenced_metrics_exist(tmp_path: Path) -> None:
     """Checks the dashboard and the alerts; monitoring.md must list exactly the existing metrics."""
     known = await exposed(tmp_path)
     named = {name for expression in expressions() for name in NAME.findall(expression)}
+    assert named
     assert named - known == set()
     told = set(NAME.findall((DOCS / "operators/monitoring.md").read_text()))
     plain = {re.sub("_(bucket|sum|count)$", "", name) for name in known}

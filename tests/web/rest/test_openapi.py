@@ -6,7 +6,6 @@ import inspect
 import json
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import msgspec
@@ -84,13 +83,25 @@ def test_every_declared_operation_is_routed():
         assert find_operation(declared.method, sample_path(declared, "ann")) is declared
 
 
+def find_decoded_types(handler, function, visited=()):
+    """Return what a function passes to `parse_body`, or else what helpers in its module pass."""
+    if names := re.findall(r"\.parse_body\((\w+)\)", inspect.getsource(function)):
+        return {function.__globals__[name] for name in names}
+    types = set()
+    for name in set(function.__code__.co_names) - set(visited):
+        helper = getattr(handler, name, function.__globals__.get(name))
+        if inspect.isfunction(helper) and helper.__module__ == function.__module__:
+            types |= find_decoded_types(handler, helper, (*visited, name))
+    return types
+
+
 def test_handlers_decode_the_declared_request_type():
+    """A declared type must be found, so the test fails if the search stops matching."""
     for route in ROUTES:
         for declared in route.operations:
-            source = inspect.getsource(getattr(route.handler, declared.method.lower()))
-            if decoded := re.search(r"self\.body\((\w+)\)", source):
-                module = sys.modules[route.handler.__module__]
-                assert declared.request is getattr(module, decoded[1]), declared.id
+            method = getattr(route.handler, declared.method.lower())
+            json_types = {declared.request} - {None, bytes}
+            assert find_decoded_types(route.handler, method) == json_types, declared.id
 
 
 class ReadOnlyHandler(ApiHandler):
