@@ -77,17 +77,21 @@ LONG_FILE = re.compile(r"^pytestmark = .*\bmark\.(cluster|long|large)\b", re.MUL
 BROWSER_WORKERS = 2
 # Started late, one of these would run alone at the end: with --all, for up to half an hour.
 LONGEST_FILES = (
+    "tests/cli/server/test_restic.py",
     "tests/features/email/model/",
+    "tests/features/test_installed.py",
     "tests/model/test_cases.py",
     "tests/system/containers/test_manual.py",
     "tests/system/hosts/",
     "tests/system/server/",
+    "tests/system/test_floods.py",
     "tests/test_compiled.py",
+    "tests/tools/test_release.py",
 )
 # Short files that never wait. They run last, and keep the cores busy while other workers finish.
 FILLERS = (
     *(f"tests/{folder}/" for folder in ("cluster", "config", "fuzz", "i18n", "protocol")),
-    *(f"tests/{name}.py" for name in ("test_architecture", "tools/test_figures")),
+    "tests/test_architecture.py",
 )
 
 PATIENT = hypothesis.settings(
