@@ -19,6 +19,7 @@ jobs:
       matrix:
         command:
           - scripts/test # proves that the quick tests need no server
+          - scripts/test --oldest
           - .ci/run --shard=1/4
           - .ci/run --shard=2/4
           - .ci/run --shard=3/4

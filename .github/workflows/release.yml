@@ -10,9 +10,14 @@ permissions:
 
 jobs:
   test:
+    strategy:
+      matrix:
+        command:
+          - .ci/run
+          - .ci/run --oldest
     uses: ./.github/workflows/test.yml
     with:
-      command: .ci/run
+      command: ${{ matrix.command }}
 
   build:
     strategy:

@@ -1,0 +1,38 @@
+"""Prints constraints.txt with the users' dependencies at their lower bounds in setup.cfg.
+
+`scripts/test --oldest` runs this before it installs anything, so it needs only Python.
+"""
+
+import configparser
+import re
+from pathlib import Path
+
+ROOT = Path(__file__).parents[1]
+USER_EXTRAS = ("compile", "mysql", "suggest")
+
+
+def read_requirements() -> list[str]:
+    setup = configparser.ConfigParser()
+    setup.read(ROOT / "setup.cfg", encoding="utf-8")
+    extras = [setup["options.extras_require"][name] for name in USER_EXTRAS]
+    lists = [setup["options"]["install_requires"], *extras]
+    return [line for text in lists for line in text.splitlines() if line]
+
+
+def package_of(requirement: str) -> str:
+    name = re.split(r"[^\w.-]", requirement)[0]
+    return re.sub(r"[_.]", "-", name).lower()
+
+
+def oldest_constraints() -> list[str]:
+    lines = (ROOT / "constraints.txt").read_text(encoding="utf-8").splitlines()
+    pins = {package_of(line): line for line in lines if not line.startswith("#")}
+    for requirement in read_requirements():
+        if bound := re.search(r">=([\w.]+)", requirement):
+            package = package_of(requirement)
+            pins[package] = f"{package}=={bound[1]}"
+    return list(pins.values())
+
+
+if __name__ == "__main__":
+    print(*oldest_constraints(), sep="\n")
