@@ -68,7 +68,7 @@ def attach_replica(primary, replica):
     replica.run("START SLAVE IO_THREAD")
     query = "SHOW GLOBAL STATUS LIKE 'Slave_connections'"
     wait_until(
-        "the replica", lambda: int(primary.run(query)[0][1]), state=lambda: primary.run(query)
+        lambda: int(primary.run(query)[0][1]), "the replica", state=lambda: primary.run(query)
     )
     replica.run("STOP SLAVE")
 
