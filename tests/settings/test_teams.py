@@ -155,8 +155,8 @@ async def test_auditor_role_survives_other_account_changes(tmp_path):
         data_of(await change_account(admin, "ida", disabled=True))
         data_of(await change_account(admin, "ida", role="agent"))
         assert error_of(await ask(f"{admin.url}/api/me", ida)) == (403, "disabled")
-        data_of(await change_account(admin, "ida", disabled=False))
-        assert data_of(await ask(f"{admin.url}/api/me", ida))["auditor"]
+        enabled = data_of(await change_account(admin, "ida", disabled=False))
+        assert (enabled["auditor"], enabled["disabled"]) == (True, False)
 
         assert error_of(await change_account(admin, DESK, auditor=True)) == FORBIDDEN
         both = await change_account(admin, "ida", role="admin", auditor=True)

@@ -9,6 +9,7 @@ from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, si
 from tests.support.client import DESK
 from tests.web.admin_requests import ACCOUNTS, post
 from tests.web.world import World, noted, world
+from zmqchat.store.accounts import accounts, bots
 
 
 async def enter(here: World, link: str) -> Person:
@@ -58,7 +59,10 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
         refused = await post(here, root, f"{ACCOUNTS}/rosa/link", {})
         assert error_of(refused) == (403, "disabled")
         data_of(await post(here, root, f"{ACCOUNTS}/rosa", {"disabled": False}))
-        assert data_of(await ask(f"{here.url}/api/me", second))["role"] == "admin"
+        assert error_of(await ask(f"{here.url}/api/me", second)) == (401, "unauthenticated")
+        third = await sign_in(here.url, "rosa", "long enough")
+        data_of(await post(here, root, f"{ACCOUNTS}/rosa", {"disabled": False}))  # changes nothing
+        assert data_of(await ask(f"{here.url}/api/me", third))["role"] == "admin"
 
         entries = [one for some in (await noted(here)).values() for one in some]
         by_root = {one.action for one in entries if (one.actor, one.subject) == ("root", "rosa")}
@@ -70,6 +74,39 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
             "user_disabled",
             "user_enabled",
         }
+
+
+async def test_enabling_revives_no_sign_in_by_link(tmp_path):
+    async with world(tmp_path) as here:
+        rosa = {"user": "rosa", "displayName": "Rosa", "role": "agent"}
+        link = data_of(await post(here, here["root"], ACCOUNTS, rosa))["link"]
+        answer = await ask(f"{here.url}/api/sign-in", body={"link": link})
+        browser = Person("rosa", {"Cookie": cookie_of(answer)}, data_of(answer)["xsrf"])
+        for disabled in (True, False):
+            data_of(await post(here, here["root"], f"{ACCOUNTS}/rosa", {"disabled": disabled}))
+        assert error_of(await ask(f"{here.url}/api/me", browser)) == (401, "unauthenticated")
+
+
+async def test_enabling_revives_no_sign_in_that_an_older_release_left(tmp_path):
+    def disable_as_release_0_6(transactions):
+        with transactions.serialized() as now_ms:
+            accounts.change(transactions.database, now_ms, "anna", disabled_at=now_ms)
+
+    async with world(tmp_path) as here:
+        await here.node.services.store.write(disable_as_release_0_6)
+        data_of(await post(here, here["root"], f"{ACCOUNTS}/anna", {"disabled": False}))
+        assert error_of(await ask(f"{here.url}/api/me", here["anna"])) == (401, "unauthenticated")
+
+
+async def test_an_enabled_visitor_and_bot_keep_their_tokens(tmp_path):
+    async with world(tmp_path) as here:
+        store = here.node.services.store
+        bot = await store.write(bots.renew, "orders", None)
+        for name in (here["ann"].user, bot.name):
+            await store.write(accounts.disable_user, name)
+            await store.write(accounts.enable_user, name)
+        data_of(await ask(f"{here.url}/api/me", here["ann"]))
+        assert (await store.read(accounts.get, bot.name)).password_version == bot.password_version
 
 
 async def test_forbidden_admin_actions(tmp_path: Path) -> None:

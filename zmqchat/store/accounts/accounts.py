@@ -105,17 +105,40 @@ def set_first_password(
 
 
 def disable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:
-    """Disable an account; once this returns, no more of its messages are stored."""
+    """Disable an account and revoke its sign-ins; no more of its messages are stored afterwards."""
     with audited(transactions, "user_disabled", name, by=by, exclusive=True) as now_ms:
-        _check_no_lockout(transactions.database, name, by)
+        database = transactions.database
+        _check_no_lockout(database, name, by)
+        _revoke_sign_ins(database, now_ms, get(database, name))
         # The link's expiry stays, for `is_invited`.
-        return change(transactions.database, now_ms, name, disabled_at=now_ms, link_hash=None)
+        return change(database, now_ms, name, disabled_at=now_ms, link_hash=None)
 
 
 def enable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:
     with audited(transactions, "user_enabled", name, by=by) as now_ms:
-        values = enabled_columns(auditor=get(transactions.database, name).auditor)
-        return change(transactions.database, now_ms, name, **values)
+        database = transactions.database
+        account = get(database, name)
+        if account.disabled:  # releases up to 0.6 disabled it without revoking its sign-ins
+            _revoke_sign_ins(database, now_ms, account)
+        return change(database, now_ms, name, **enabled_columns(auditor=account.auditor))
+
+
+def _revoke_sign_ins(database: Database, now_ms: int, account: AccountRecord) -> None:
+    """Invalidate all cookies and tokens, even those without a device. The password stays valid."""
+    if _may_have_sign_ins(database, account):
+        change(database, now_ms, account.name, password_version=account.password_version + 1)
+
+
+def _may_have_sign_ins(database: Database, account: AccountRecord) -> bool:
+    """The token of a bot or a visitor is no sign-in: its owner could not get another one."""
+    if account.role is Role.BOT:
+        return False
+    if account.role is Role.CUSTOMER:
+        return account.password_hash is not None
+    if account.password_version:
+        return True
+    # A link signs in without a password. Invited and imported accounts must keep version 0.
+    return not account.disabled and not is_invited(database, account)
 
 
 def rename_user(

@@ -183,7 +183,7 @@ class AccountRecord(msgspec.Struct, frozen=True):
     role: Role
     display_name: str
     password_hash: str | None  # None if password sign-in is not possible
-    password_version: int  # incremented by each new password; 0 if none was ever set
+    password_version: int  # incremented to revoke all sign-ins, as by a new password
     disabled: bool
     changed_at_ms: int  # the last change of any field
     email: str = ""  # team members only; used for password resets

@@ -19,7 +19,7 @@ class UserTable(Table):
     role = no_names(peewee.CharField(16, index=True))
     display_name = free_text(peewee.CharField(64))
     password_hash = no_names(peewee.CharField(255, null=True))
-    password_version = peewee.BigIntegerField(default=0)  # incremented by each new password
+    password_version = peewee.BigIntegerField(default=0)  # incremented to revoke all sign-ins
     # The hashed one-time link token.
     link_hash = no_names(peewee.CharField(64, null=True, index=True))
     link_expires_at = peewee.BigIntegerField(null=True)
