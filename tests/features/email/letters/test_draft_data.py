@@ -103,6 +103,31 @@ async def test_letters_are_erased_with_their_conversation_or_recipient(tmp_path,
         assert places(db, OTHER) == WHOLE
 
 
+@pytest.mark.parametrize("is_verified", [True, False])
+async def test_letters_are_erased_with_a_chat_that_verified_the_address(tmp_path, db, is_verified):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        name = await shop.chat(ANN.title(), is_verified=is_verified)
+        await save(shop, "draft", await mark(shop, NEW | {"to": ANN}))
+        await schedule(shop, "held", await mark(shop, NEW | {"to": ANN}))
+        await schedule(shop, "copy", NEW | {"msg": "Hello", "cc": [ANN]})
+        before = places(db, TEXT)
+        await asyncio.to_thread(erase, db, name)
+        assert places(db, TEXT) == (set() if is_verified else before)
+        assert bool(places(db, ANN)) != is_verified
+        await deliver(shop, "copy")
+
+
+@pytest.mark.parametrize("is_verified", [True, False])
+async def test_a_reply_in_copy_belongs_to_a_chat_that_verified_it(tmp_path, db, is_verified):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        thread, *_ = await receive(shop)
+        await shop.reply(await shop.sent_key(thread, copies=(TOM,)), TEXT, Cc=ANN, **verified(TOM))
+        name = await shop.chat(TOM, is_verified=is_verified)
+        assert (TEXT in str(await asyncio.to_thread(export, db, name))) == is_verified
+        await asyncio.to_thread(erase, db, name)
+        assert bool(places(db, TEXT, TOM)) != is_verified
+
+
 async def test_an_erased_contact_leaves_the_copies_of_a_letter(tmp_path, db):
     async with open_shop(tmp_path, database=db.url) as shop:
         name, *_ = await receive(shop)

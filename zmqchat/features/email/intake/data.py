@@ -13,7 +13,7 @@ from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, is_chunk, list_deletions
 from zmqchat.features.email.intake.queries import decode_envelope, in_conversation
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.channels import contacts, foreign_mail
+from zmqchat.store.channels import foreign_mail
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
@@ -60,13 +60,12 @@ def is_passed_on(database: Database, row_id: int, contact: str) -> bool:
 def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
     yield from _read(database, _is_set_aside_for(database, name))
     table, owned = IncomingMailTable, list_owned(database, name)
-    contact = contacts.read_heading(database, name).contact
-    for row_id, *_ in traces.list_mails(database, contact):
-        if is_passed_on(database, row_id, contact):  # its copy has the text, and a note the remarks
-            continue
-        # Its seq belongs to another conversation.
-        yield from (one | {"seq": None} for one in _read(database, table.id == row_id))
     for address in owned:
+        for row_id, *_ in traces.list_mails(database, address):
+            if is_passed_on(database, row_id, address):
+                continue  # its copy has the text, and a note the remarks
+            # Its seq belongs to another conversation.
+            yield from (one | {"seq": None} for one in _read(database, table.id == row_id))
         for row_id, is_alone in traces.list_notices(database, address).items():
             if is_alone:
                 yield from _read(database, (table.id == row_id) & table.address.not_in(owned))

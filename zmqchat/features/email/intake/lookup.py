@@ -218,7 +218,10 @@ def _select_recent(address: str) -> Any:
 
 
 def list_owned(database: Database, customer: str) -> list[str]:
-    """List the addresses whose mail belongs to a customer."""
+    """List the addresses whose mail belongs to a customer; export and erasure match only these.
+
+    An address in a chat counts only once it is verified, since a visitor can type any address.
+    """
     if uses_messenger(customer):  # its address there proves nothing, even if it looks like one
         return []
     if (own := addresses.find_by_customer(database, customer)) is not None:

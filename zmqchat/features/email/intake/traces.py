@@ -1,4 +1,4 @@
-"""Finds and erases what an e-mail contact has left outside their own conversations."""
+"""Finds and erases what a customer's e-mail address has left outside their own conversations."""
 
 from __future__ import annotations
 
@@ -10,6 +10,8 @@ import msgspec
 
 from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.intake.originals import list_deletions
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.bulk import RowChange, paced, scan
 from zmqchat.store.db.dialects.base import Database
@@ -30,8 +32,6 @@ def list_mails(database: Database, address: str) -> list[tuple[Any, ...]]:
     These are replies from a person in copy, and the sources and copies of *Answer somebody else*.
     All copies of a mail share its key, but only the last has its author's address.
     """
-    if not address:
-        return []
     table, own = IncomingMailTable, IncomingMailTable.alias()
     keys = own.select(own.key).where(own.address == address)
     # JSON escapes the quotation marks of a text, so no subject can match.
@@ -66,12 +66,24 @@ def _is_address(person: dict[str, Any] | None, address: str) -> bool:
 
 
 def erase(transactions: Transactions, person: Person) -> int:
-    """Erase an address's traces, unless it keeps a separate conversation in another mailbox."""
+    """Erase the traces of a person's addresses, except of one that keeps an e-mail conversation."""
     database = transactions.database
-    address = contacts.read_heading(database, person.name).contact
-    others = contacts.select_customers(address).where(ChannelAddressTable.customer != person.name)
-    if not address or others.where(ChannelAddressTable.thread == "").exists(database):
-        return 0
+    return sum(
+        _erase_address(transactions, address, person)
+        for address in list_owned(database, person.name)
+        if not _keeps_conversation(database, address, person.name)
+    )
+
+
+def _keeps_conversation(database: Database, address: str, erased: str) -> bool:
+    others = contacts.select_customers(address).where(ChannelAddressTable.customer != erased)
+    if get_customer_channel(erased) == EMAIL_CHANNEL:  # its threads are erased with it
+        others = others.where(ChannelAddressTable.thread == "")
+    return bool(others.exists(database))
+
+
+def _erase_address(transactions: Transactions, address: str, person: Person) -> int:
+    database = transactions.database
     row_count = 0
     for row_id, customer, first, last in list_mails(database, address):
         row_count += erase_mail(transactions, row_id, customer, range(first, last + 1))

@@ -9,6 +9,7 @@ import msgspec
 
 from zmqchat.features.email.intake import traces
 from zmqchat.features.email.intake.data import is_passed_on
+from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.intake.originals import list_deletions
 from zmqchat.features.email.letters import draft_data, holding, releasing
 from zmqchat.features.email.letters.records import decode
@@ -44,9 +45,9 @@ def _list_copies(database: Database, customer: str, *where: Any) -> _Copies:
     return copies
 
 
-def _list_copies_elsewhere(database: Database, name: str) -> _Copies:
+def _list_copies_elsewhere(database: Database, address: str) -> _Copies:
     """List the forwards of what a contact wrote in other people's conversations."""
-    mails = traces.list_mails(database, contacts.read_heading(database, name).contact)
+    mails = traces.list_mails(database, address)
     return [
         copy
         for _, customer, seq, _ in mails
@@ -66,11 +67,11 @@ def _export(database: Database, name: str) -> Iterator[Record]:
 
 
 def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
-    contact = contacts.read_heading(database, name).contact
-    for row_id, customer, seq, _ in traces.list_mails(database, contact):
-        is_third_party = is_passed_on(database, row_id, contact)
-        for record in _read_copies(database, customer, seq):
-            yield foreign_mail.mark(record, is_third_party=is_third_party)
+    for address in list_owned(database, name):
+        for row_id, customer, seq, _ in traces.list_mails(database, address):
+            is_third_party = is_passed_on(database, row_id, address)
+            for record in _read_copies(database, customer, seq):
+                yield foreign_mail.mark(record, is_third_party=is_third_party)
 
 
 def _read_copies(database: Database, source: str, source_seq: int) -> Iterator[Record]:
@@ -128,9 +129,12 @@ def _erase(transactions: Transactions, person: Person) -> int:
 
 
 def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
+    owned = list_owned(transactions.database, person.name)
+    return sum(_erase_address(transactions, address) for address in owned)
+
+
+def _erase_address(transactions: Transactions, address: str) -> int:
     database, column = transactions.database, ScheduledMessageTable.letter
-    if not (address := contacts.read_heading(database, person.name).contact):
-        return 0
     mails = {row_id for row_id, *_ in traces.list_mails(database, address)}
     draft_data.erase_contact(transactions, address, mails)  # first, so that none is sent meanwhile
     for row in _list_held(database):
@@ -145,7 +149,7 @@ def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
     is_named = column.contains(msgspec.json.encode(address).decode())
     for change in traces.rewrite(database, column, is_named, remove):
         change.apply_gradually(transactions)
-    return _erase_copies(transactions, _list_copies_elsewhere(database, person.name))
+    return _erase_copies(transactions, _list_copies_elsewhere(database, address))
 
 
 DATA = FeatureData(
