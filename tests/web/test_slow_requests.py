@@ -40,12 +40,32 @@ async def test_waiting_requests_leave_the_desk_alone_and_are_dropped(tmp_path):
             (store.reports, "/api/ratings"),
             (store.searches, "/api/search?q=tent"),
             (store.exports, f"/api/customers/{here['ann'].user}/erasure"),
+            (store.exports, f"/api/conversations/{here['ann'].user}/transcript"),
         ):
             async with occupied(worker):
                 async with requested(here, path):
                     await wait_for_calls(worker, 2)
                     data_of(await ask(f"{here.url}/api/conversations", here["anna"]))
                 await wait_for_calls(worker, 1)
+
+
+async def test_150_transcripts_at_once_all_arrive(tmp_path):
+    async with world(tmp_path) as here:
+        data_of(await ask(f"{here.url}/api/messages", here["ann"], body={"msg": "A tent, please"}))
+        exports = here.node.services.store.exports
+        url = f"{here.url}/api/conversations/{here['ann'].user}/transcript"
+
+        async def download():
+            async with aiohttp.request("GET", url, headers=here["root"].headers) as response:
+                return await response.text()
+
+        downloads = []
+        async with occupied(exports):
+            for _ in range(10):  # a node limits the connections that are being opened
+                downloads += [asyncio.create_task(download()) for _ in range(15)]
+                await wait_for_calls(exports, 1 + len(downloads))
+        for transcript in await asyncio.gather(*downloads):
+            assert "A tent, please" in transcript
 
 
 async def test_a_running_report_delays_no_search_and_ends_early(tmp_path, monkeypatch):

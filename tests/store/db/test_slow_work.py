@@ -21,7 +21,7 @@ async def test_a_full_queue_refuses_calls_and_delays_no_other_kind(tmp_path):
         async with occupied(store.reports):
             queued = asyncio.gather(*(store.reports.compute(order.append, n) for n in numbers))
             await wait_for_calls(store.reports, MAX_PENDING_CALLS)
-            with pytest.raises(Refused, match="100 reports are pending"):
+            with pytest.raises(Refused, match="2000 reports are pending"):
                 await store.reports.read(connection_of)
             for other in (store, store.searches, store.exports):
                 await other.read(connection_of)

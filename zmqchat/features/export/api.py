@@ -19,12 +19,13 @@ from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.declarations import FeatureData
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import operation
 
 _MEDIA_TYPES = {"txt": "text/plain", "html": "text/html", "json": "application/json"}
 
 
-class TranscriptHandler(AttachmentHandler):
+class TranscriptHandler(AttachmentHandler, CancellingHandler):
     """A conversation as a file."""
 
     @operation(
@@ -44,9 +45,10 @@ class TranscriptHandler(AttachmentHandler):
         conversation, services = await self.checked_conversation(user), self.services
         extension, zone = self._choice_argument("format", _MEDIA_TYPES), self._zone_argument()
         internal = self._choice_argument("internal", ("false", "true")) == "true"
-        transcript, last_seq = await services.store.exports.read(
+        reading = services.store.exports.read(
             transcripts.read, conversation, services.clock.now_ms(), internal=internal
         )
+        transcript, last_seq = await self.while_connected(reading)
         language, config = self.get_query_argument("language", ""), services.config
         teams = {team.id: team.name for team in config.teams}
         document = TranscriptDocument(transcript, language, zone, teams, config.phrases)

@@ -14,7 +14,9 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.threads import DatabaseThreadPool, run_in_pool
 
-MAX_PENDING_CALLS = 100  # per worker, including the running one
+# Per worker, including the running call. It is twice the default of `connections_per_address`, so
+# that one program cannot fill the queue. That limit alone is no bound: proxies are exempt from it.
+MAX_PENDING_CALLS = 2000
 
 _Args = ParamSpec("_Args")
 _Result = TypeVar("_Result")
