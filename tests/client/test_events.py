@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import json
+
+import msgspec
 import pytest
 
 from zmqchat.client.events import Event, Failure, decode, encode
@@ -107,3 +110,10 @@ def test_unknown_events_and_values_are_ignored() -> None:
 )
 def test_client_events_round_trip(event: ClientEvent) -> None:
     assert decode_event(encode(event)) == event
+
+
+@pytest.mark.parametrize("adjusted", [None, "2030-01-01T00:00:00.000Z"])
+def test_a_received_case_is_plain_data(adjusted):
+    sent = Case(Status.OPEN, None, "anna", 7, 1, adjusted_deadline=adjusted or msgspec.UNSET)
+    case = decode(frames.encode_case("ann", sent, None)).case
+    assert json.loads(json.dumps(msgspec.structs.asdict(case)))["adjusted_deadline"] == adjusted

@@ -8,6 +8,7 @@ from __future__ import annotations
 from zmqchat.client.bridge import Bridge, read_bridge_event
 from zmqchat.client.client import Client, MailThread
 from zmqchat.client.events import (
+    Case,
     CaseChange,
     CustomerChange,
     Desk,
@@ -35,7 +36,7 @@ from zmqchat.protocol.api_channel import (
     BridgeReceipt,
     BridgeUser,
 )
-from zmqchat.protocol.cases import Case, CaseAction, Entry
+from zmqchat.protocol.cases import CaseAction, Entry
 from zmqchat.protocol.client_events import Announcement, MarkRead, Message, Rate, Typing
 from zmqchat.protocol.delivery import DeliveryReport, FailureReason
 from zmqchat.protocol.server_events import PresenceChange, Receipt, ScheduledMessage, Welcome

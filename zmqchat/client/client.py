@@ -21,7 +21,7 @@ import msgspec
 from msgspec.json import Decoder
 
 from zmqchat.client.connection import retry_delay_s
-from zmqchat.client.events import Event
+from zmqchat.client.events import Case, Event
 from zmqchat.client.logins import Login
 from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
@@ -29,7 +29,7 @@ from zmqchat.client.rest import RestResponse
 from zmqchat.client.scheduling import DeliveryTime, ScheduleFields, schedule_fields, to_ms
 from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
-from zmqchat.protocol.cases import Case, CaseAction, Entry
+from zmqchat.protocol.cases import CaseAction, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage, Welcome
 

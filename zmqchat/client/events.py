@@ -14,7 +14,8 @@ import logging
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import Case, Entry
+from zmqchat.protocol import cases
+from zmqchat.protocol.cases import Entry
 from zmqchat.protocol.client_events import (
     Announcement,
     ClientEvent,
@@ -56,6 +57,12 @@ class TypingStatus(msgspec.Struct, frozen=True, rename="camel"):
     typing: bool
     viewing: bool = False
     display_name: str = ""
+
+
+class Case(cases.Case, frozen=True):
+    """The state of a case, as plain data: a field that the node omits is None."""
+
+    adjusted_deadline: str | None = None  # type: ignore[assignment]
 
 
 class CaseChange(msgspec.Struct, frozen=True):
