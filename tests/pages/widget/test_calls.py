@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -46,10 +48,13 @@ def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
     widget.launcher.click()
     expect(widget.box).to_have_value("a draft")
 
+    windows.expected_error = re.compile("not_booted")
     widget.call("shutdown")
-    widget.call("identify", {"id": "kim"})
-    widget.call("open")
-    assert [error["code"] for error in widget.wait_for("error", 4)[2:]] == ["not_booted"] * 2
+    with widget.page.expect_console_message(lambda one: "not_booted: identify" in one.text):
+        widget.call("identify", {"id": "kim"})
+    with widget.page.expect_console_message(lambda one: "not_booted: open" in one.text):
+        widget.call("open")
+    assert widget.said("error")[2:] == []
     assert widget.kept() == []
 
 

@@ -150,9 +150,9 @@ import { PageUser } from "./page-user.js";
 
   /** @param {string} call one that shows nothing unless `boot` precedes it or follows at once */
   function expectBoot(call) {
-    const message = `${call} shows nothing until the page calls boot`;
+    const hint = `zmqchat: not_booted: ${call} shows nothing until the page calls boot`;
     if (root.isConnected) return;
-    setTimeout(() => root.isConnected || emit("error", { code: "not_booted", message }));
+    setTimeout(() => root.isConnected || console.warn(hint));
   }
 
   /** Show the chat of the page's user. Before `boot`, nothing is stored or requested. */
