@@ -61,6 +61,8 @@ missing_for_long_tests() {
     has mariadbd || echo mariadb-server
     has haproxy || echo haproxy
     has restic || echo restic
+    has curl || echo curl
+    has jq || echo jq
     has ssh || echo openssh-client
     has '/usr/lib/*/libwrap.so.0' || echo libwrap0 # for the unpacked sshd
     has '/usr/lib/*/libnss_wrapper.so' || echo libnss-wrapper # gives it users of its own
@@ -76,7 +78,6 @@ missing_for_large_tests() {
     has mariadb-backup || echo mariadb-backup
     has podman || echo podman netavark aardvark-dns
     has runc || echo runc
-    has curl || echo curl
     has iptables || echo iptables
 }
 
