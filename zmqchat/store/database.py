@@ -252,10 +252,14 @@ class Store:
             with contextlib.suppress(StoreUnavailable, TimeoutError):
                 await asyncio.wait_for(write(witness, retry_for_s=0), WITNESS_TIMEOUT_S)
                 return
+        probe = functools.partial(follower.probe, database)
         try:
-            await write(lambda: follower.probe(database), retry_for_s=0)
-        except StoreUnavailable:  # the open connections may still work
-            await write(witness, WRITE_TIMEOUT_S)
+            await write(probe, retry_for_s=0)
+        except StoreUnavailable as error:
+            # At a connection limit, the open connections work. To a lost server they would hang.
+            cause = error.__cause__
+            is_lost = isinstance(cause, Exception) and self._dialect.is_disconnect(cause)
+            await write(probe if is_lost else witness, WRITE_TIMEOUT_S)
 
     def set_receivers(self, receivers: Sequence[Receiver]) -> None:
         """Queue events for these receivers; running transactions finish with the previous ones."""

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import threading
 import types
 
 import peewee
@@ -213,6 +214,59 @@ async def test_replica_that_is_catching_up_is_neither_read_nor_a_loss(db):
             db.run("SET GLOBAL read_only = 0")
         load_snapshot(db, complete)
         assert (await store_draft(store, draft("ann", "again"))).message.seq == 2
+
+
+@contextlib.asynccontextmanager
+async def before_move(tmp_path):
+    """Yield a store, a function that moves its address to a copy, and that copy."""
+    with MariaServer(tmp_path / "old") as first, MariaServer(tmp_path / "new") as second:
+        old = TempMysql(first)
+        new = TempMysql(second)
+        migrate(dialect_from_url(new.url))
+        with proxied(old) as (link, address):
+            async with following(address) as store:
+                load_snapshot(new, take_snapshot(old))
+                yield store, lambda: link.redirect(second.port), new
+
+
+async def test_write_that_began_before_a_move_is_no_loss(tmp_path, monkeypatch):
+    began = threading.Event()
+    moved = threading.Event()
+
+    def put_after_move(transactions):
+        began.set()
+        moved.wait(PATIENCE_S)
+        put_value(transactions)
+
+    monkeypatch.setattr(RARE_PROBES, 0)
+    async with before_move(tmp_path) as (store, move, new):
+        writing = asyncio.create_task(store.write(put_after_move))
+        await asyncio.to_thread(began.wait, PATIENCE_S)
+        move()
+        await store.check_server()
+        moved.set()
+        await writing
+        assert new.run("SELECT value FROM setting WHERE `key` = 'some'") == [("value",)]
+        assert not store.outdated.is_set()
+
+
+async def test_lost_probe_is_repeated_on_a_new_connection(db, monkeypatch):
+    """A kept connection would hang if the server's machine is gone."""
+    monkeypatch.setattr(RARE_PROBES, 0)
+    with proxied(db) as (link, address):
+        async with following(address) as store:
+            await store.write(put_value)  # leaves a kept connection
+            logins = []
+
+            def lose_first(request):
+                if b"ISOLATION LEVEL" not in request:
+                    return None
+                logins.append(request)
+                return RequestFault(Way.OUT) if len(logins) == 1 else None
+
+            link.choose_fault = lose_first
+            await store.check_server()
+            assert len(logins) == 2
 
 
 async def test_checks_and_transactions_open_no_connection(db, monkeypatch):

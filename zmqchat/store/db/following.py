@@ -28,6 +28,7 @@ from zmqchat.store.db.write_counters import WriteCounters
 log = logging.getLogger(__name__)
 
 OUTDATED = "the database was restored or went back in time"
+_CHANGED = "the database has changed under this connection"
 # Probes are rare where no other server can take over, since connections per hour may be limited.
 RARE_PROBE_INTERVAL_S = 60.0
 _NOT_READY = 1047  # the error code of a cluster member, after which callers reconnect and retry
@@ -64,6 +65,7 @@ class DatabaseFollower:
         self._on_outdated = on_outdated
         self._server = ""
         self._verified: weakref.WeakSet[Any] = weakref.WeakSet()  # connections to that server
+        self._ever_verified: weakref.WeakSet[Any] = weakref.WeakSet()
         self._lock = threading.Lock()
         self._probed_at = -math.inf
         self._is_replicated = False
@@ -80,7 +82,7 @@ class DatabaseFollower:
                 if now_ms is None:
                     with self._lock:
                         self._verified.clear()
-                    raise _refusal("the database has changed under this connection")
+                    raise _refusal(_CHANGED)
                 return now_ms
 
             yield clock
@@ -127,6 +129,9 @@ class DatabaseFollower:
         connection = database.connection()
         if connection in self._verified:
             return
+        # It was in use during the move. The old server lacks the later commits, which is no loss.
+        if connection in self._ever_verified:
+            raise _refusal(_CHANGED)
         try:
             server = self._identify(database)
         except self._errors as error:
@@ -140,6 +145,7 @@ class DatabaseFollower:
                 self._verified.clear()
             self._server = server
             self._verified.add(connection)
+            self._ever_verified.add(connection)
 
     def _identify(self, database: Database) -> str:
         """Return the server's name, or raise if its data contradicts this node's memory."""
