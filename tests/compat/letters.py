@@ -1,4 +1,4 @@
-"""The letters in the database of release 0.5, and the e-mails that they must become."""
+"""The letters in the databases of 0.5 and 0.6, and the e-mails that they must become."""
 
 import contextlib
 
@@ -21,6 +21,15 @@ RECIPIENTS = {
     "undo-forward": "orders@mill.example",
     "undo-new": "orders@mill.example",
 }
+# The database of 0.6 also has these.
+PENDING = "pending-new"  # within its time for Undo
+DRAFTS = {
+    "draft-answer": "uma@home.example",
+    "draft-forward": "orders@mill.example",
+    "draft-new": "orders@mill.example",
+    "undone-new": "orders@mill.example",
+}
+ALL_RECIPIENTS = RECIPIENTS | DRAFTS | {PENDING: "orders@mill.example"}
 
 
 @contextlib.asynccontextmanager
@@ -52,8 +61,8 @@ def check_mails(sent, keys):
     assert [one.mail["Subject"] for one in mails] == [f"About {key}" for key in sorted(keys)]
     for key, (recipients, _, mail) in zip(sorted(keys), mails, strict=True):
         copy = f"cc-{key}@home.example"
-        assert sorted(recipients) == [f"bcc-{key}@home.example", copy, RECIPIENTS[key]]
-        assert (mail["To"], mail["Cc"], mail["Bcc"]) == (RECIPIENTS[key], copy, None)
+        assert sorted(recipients) == [f"bcc-{key}@home.example", copy, ALL_RECIPIENTS[key]]
+        assert (mail["To"], mail["Cc"], mail["Bcc"]) == (ALL_RECIPIENTS[key], copy, None)
         assert mail["From"].addresses[0].addr_spec == "wholesale@shop.example"
         assert f"Text of <strong>{key}</strong>" in mail.get_body(("html",)).get_content()
         assert "4 Mill Lane" in text_of(mail)
@@ -65,9 +74,20 @@ def check_mails(sent, keys):
         assert [(one.get_filename(), one.get_content()) for one in mail.iter_attachments()] == files
 
 
-async def check_due_letters_leave(db, folder):
-    """Their time passes while no node runs. The held letter keeps waiting for its author."""
+async def send_draft(call, key):
+    """Send a draft as it is stored, without the wait for Undo."""
+    draft = await call(f"/api/drafts/{key}")
+    body = {"version": "other.1", "replaces": [draft["version"]], "content": draft["content"]}
+    await call(f"/api/drafts/{key}/send", body | {"deliverAt": 1})
+
+
+async def check_letters_leave(db, folder, keys):
+    """They become due while no node runs; then their author sends the drafts among them.
+
+    The held letter keeps waiting for her.
+    """
     db.run("UPDATE scheduled_message SET due_at = 1 WHERE letter IS NOT NULL AND NOT is_held")
-    due = RECIPIENTS.keys() - {HELD}
-    async with expecting_mails(db, folder, due) as shop:
+    async with expecting_mails(db, folder, set(keys) - {HELD}) as shop:
+        for key in DRAFTS.keys() & keys:
+            await send_draft(shop.call, key)
         await eventually(lambda: list_letters(shop), lambda left: left.keys() == {HELD})

@@ -16,8 +16,8 @@ import pytest
 from tests.support.cluster_processes import OwnArgv
 from tests.support.processes import ROOT
 
-RELEASES = ("819469a", "5e04755", "ab92aa19", "b8508815", "b7955d5e")
-V0_1, V0_2, V0_3, V0_4, V0_5 = RELEASES
+RELEASES = ("819469a", "5e04755", "ab92aa19", "b8508815", "b7955d5e", "ad0efe93")
+V0_1, V0_2, V0_3, V0_4, V0_5, V0_6 = RELEASES
 LAST = RELEASES[-1]
 NO_HISTORY = "earlier releases are missing from a shallow clone or an sdist"
 
@@ -37,11 +37,12 @@ def by_release(source: Path, upgraded: Collection[str]) -> OwnArgv:
     return own_argv
 
 
-def run(source: Path, *argv: str) -> str:
+def run(source: Path, *argv: str, stdin: str = "") -> str:
     """Run Python with a version of the package."""
     env = {**os.environ, "PYTHONPATH": str(source)}
+    command = (sys.executable, *argv)
     return subprocess.run(
-        (sys.executable, *argv), env=env, cwd=source, check=True, capture_output=True, text=True
+        command, input=stdin, env=env, cwd=source, check=True, capture_output=True, text=True
     ).stdout
 
 

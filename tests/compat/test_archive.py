@@ -49,6 +49,8 @@ async def test_archive_of_a_release(exported, db, tmp_path):
         if old["conversation"] in postponed:
             assert new["waitingSince"]
             old.update(done=False, waitingSince=new["waitingSince"])
+    for wait in before["waits"]:  # an import stores the measured start
+        wait["since"] = wait.pop("countedSince", wait["since"])
     for name in DATASETS:
         for old, new in zip(before[name], after[name], strict=True):
             assert {key: new[key] for key in old} == old

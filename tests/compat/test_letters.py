@@ -1,18 +1,19 @@
-"""The letters that release 0.5 has accepted leave once, with all their parts."""
+"""The letters that releases 0.5 and 0.6 have accepted leave once, with all their parts."""
 
 import email.policy
 
 import pytest
 
 from tests.compat.letters import (
+    ALL_RECIPIENTS,
     HELD,
     RECIPIENTS,
     SCHEDULED,
-    check_due_letters_leave,
+    check_letters_leave,
     expecting_mails,
     list_letters,
 )
-from tests.compat.releases import V0_5
+from tests.compat.releases import V0_5, V0_6
 from tests.compat.write_stores import restore
 
 pytestmark = pytest.mark.long
@@ -20,7 +21,21 @@ pytestmark = pytest.mark.long
 
 async def test_letters_that_became_due_during_the_upgrade_leave(unmigrated_db, tmp_path):
     restore(unmigrated_db, V0_5)
-    await check_due_letters_leave(unmigrated_db, tmp_path)
+    await check_letters_leave(unmigrated_db, tmp_path, RECIPIENTS)
+
+
+async def test_stored_drafts_leave(unmigrated_db, tmp_path):
+    restore(unmigrated_db, V0_6)
+    await check_letters_leave(unmigrated_db, tmp_path, ALL_RECIPIENTS)
+
+
+async def test_a_late_save_revives_no_letter_that_has_ended(unmigrated_db, tmp_path):
+    restore(unmigrated_db, V0_6)
+    late = {"version": "page.1", "content": {"kind": "new", "msg": "Late"}}
+    async with expecting_mails(unmigrated_db, tmp_path, []) as shop:
+        for key, state in (("delivered-new", "sent"), ("discarded-new", "discarded")):
+            letter = await shop.call(f"/api/drafts/{key}", late)
+            assert (letter["state"], letter["content"]) == (state, None)
 
 
 async def test_programs_list_deliver_and_cancel_letters(unmigrated_db, tmp_path):

@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
+import shutil
+import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
-from tests.compat.releases import RELEASES, unpack
+from tests.compat.releases import RELEASES, V0_6, unpack
 from tests.support.accounts import PASSWORD
-from tests.support.processes import ROOT
+from tests.support.processes import PATIENCE_S, ROOT
 from tests.web.world import world
 
 
@@ -31,3 +34,28 @@ async def test_a_program_for_the_released_client(tmp_path: Path, release: str, c
         )
         _, errors = await program.communicate()
         assert program.returncode == 0, errors.decode()
+
+
+def run_node_js(*argv) -> str:
+    done = subprocess.run(("node", *argv), stdout=subprocess.PIPE, text=True, timeout=PATIENCE_S)
+    assert done.returncode == 0
+    return done.stdout
+
+
+@pytest.mark.parametrize("clients", ["released released", "released new", "new new"])
+@pytest.mark.long
+async def test_a_program_for_the_released_javascript_client(tmp_path: Path, clients: str) -> None:
+    """A guest visits twice. She keeps her chat and her unsent message if the site upgrades."""
+    if shutil.which("node") is None or "experimental-websocket" not in run_node_js("--help"):
+        pytest.skip("Node.js 20.10 or later is missing")
+    package = "zmqchat/pages/client"
+    unpack(V0_6, tmp_path / "released", package)
+    shutil.copytree(ROOT / package, tmp_path / "new" / package)
+    (tmp_path / "package.json").write_text('{"type": "module"}')
+    script = Path(__file__).with_name(f"program_{V0_6}.mjs")
+    async with world(tmp_path) as here:
+        headers = json.dumps(here["anna"].headers | {"X-XSRF-Token": here["anna"].xsrf})
+        for client in clients.split():
+            module = tmp_path / client / package / "client.js"
+            argv = (script, module, here.url, headers, tmp_path / "storage.json")
+            await asyncio.to_thread(run_node_js, "--experimental-websocket", *argv)

@@ -1,11 +1,11 @@
-"""Release 0.5 rejects a report token, and does not take its row for an account."""
+"""A report token of the last release has the same rights on old and new nodes."""
 
 import asyncio
 
 import pytest
 
-from tests.compat.releases import V0_5, by_release, run, unpack
-from tests.support.accounts import ask, bearer, error_of
+from tests.compat.releases import by_release, run
+from tests.support.accounts import ask, bearer
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
 
@@ -16,27 +16,18 @@ def get(url, token):
     return asyncio.run(ask(url, bearer("weekly", token)))
 
 
-def test_only_new_nodes_accept_a_report_token(tmp_path):
-    source = tmp_path / "source"
-    unpack(V0_5, source)
-    own_argv = by_release(source, ["n2"])
+def test_a_released_token_reads_only_figures_until_it_is_revoked(tmp_path, last_release):
+    own_argv = by_release(last_release, ["n2"])
     with ClusterProcesses(tmp_path, own_argv=own_argv, auth={"mode": "accounts"}) as cluster:
+        command = ("token", "create", "weekly", "--reports", f"--config={cluster.config_file}")
+        token = run(last_release, "-m", "zmqchat", *command).strip()
 
-        def run_old(*args):
-            return run(source, "-m", "zmqchat", *args, "--config", str(cluster.config_file))
+        def statuses(path):
+            return [get(url + path, token).code for url in cluster.urls]
 
-        old, new = cluster.urls
-        token = max(run_command(cluster, "token", "create", "weekly", "--reports").split(), key=len)
-        assert get(f"{new}/api/numbers", token).code == 200
-        assert "weekly" not in run_old("user", "list")
-
-        # Not even a bot of the same name lends it any rights.
-        bot_token = run_old("token", "create", "weekly").strip()
-        assert get(f"{old}/api/me", bot_token).code == 200
-        assert get(f"{new}/api/me", token).code == 403
-        for path in ("/api/me", "/api/numbers", "/chatMsg/getWebSocketAddress/weekly"):
-            assert error_of(get(old + path, token)) == (401, "unauthenticated")
-
+        for path in ("/api/numbers", "/api/numbers/overview", "/api/numbers/now"):
+            assert statuses(path) == [200, 200], path
+        for path in ("/api/me", "/api/conversations", "/api/numbers/conversations"):
+            assert statuses(path) == [403, 403], path
         run_command(cluster, "token", "revoke", "weekly")
-        assert get(f"{new}/api/numbers", token).code == 401
-        assert error_of(get(f"{old}/api/me", bot_token)) == (403, "disabled")
+        assert statuses("/api/numbers") == [401, 401]

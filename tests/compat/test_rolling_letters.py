@@ -1,18 +1,33 @@
-"""Letters and their programs, while the nodes of release 0.5 are upgraded one by one."""
+"""Letters and their programs, while the nodes of the last release are upgraded one by one."""
 
+import asyncio
+import functools
+import itertools
 import json
 import re
 import time
+import uuid
 
 import pytest
+from tornado.simple_httpclient import HTTPStreamClosedError
 
 from tests.compat.differences import differences
-from tests.compat.letters import HELD, RECIPIENTS, SCHEDULED, await_mails, check_mails
-from tests.compat.releases import V0_5, by_release
+from tests.compat.letters import (
+    ALL_RECIPIENTS,
+    DRAFTS,
+    HELD,
+    SCHEDULED,
+    await_mails,
+    check_mails,
+    send_draft,
+)
+from tests.compat.releases import LAST, by_release
+from tests.compat.staff import add_staff
 from tests.compat.write_stores import restore
 from tests.features.email.model.sink import Sink
 from tests.store.stores import TempSqlite
-from tests.support.accounts import address_for, ask, connected_at, data_of, error_of, sign_in
+from tests.support.accounts import address_for, ask, connected_at, data_of, sign_in
+from tests.support.client import until
 from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Key
 
@@ -67,12 +82,13 @@ async def run_program(agent, prefix, writing, acting):
     return responses
 
 
-async def check_drafts_reach_the_other_node(cluster, agent, conversation):
-    person = await sign_in(cluster.url_of["n2"], "anna")
-    desk = await connected_at(await address_for(cluster.url_of["n2"], person) + "&batch=1", person)
+async def check_drafts_reach_the_other_node(cluster, agent, conversation, writing, reading):
+    url, path = cluster.url_of[reading], f"/api/drafts/{uuid.uuid4().hex}"
+    person = await sign_in(url, "anna")
+    desk = await connected_at(await address_for(url, person) + "&batch=1", person)
     content = {"kind": "answer", "conversation": conversation, "msg": "Soon"}
-    await agent.call("n1", "/api/drafts/b", DRAFT | {"content": content})
-    await agent.call("n1", "/api/drafts/b/discard", {"version": "page.2"})
+    await agent.call(writing, path, DRAFT | {"content": content})
+    await agent.call(writing, f"{path}/discard", {"version": "page.2"})
     events = await desk.wait_for(Key.DRAFTS, 2)
     assert [len(one["data"]["drafts"]) for one in events] == [1, 0]
     await desk.close()
@@ -85,7 +101,7 @@ def upgrade(cluster, upgraded, node):
 
 
 async def test_letters_arrive_whole_and_programs_get_the_same_responses(tmp_path, last_release):
-    restore(db := TempSqlite(tmp_path), V0_5)
+    restore(db := TempSqlite(tmp_path), LAST)
     # The mailbox is the only outside service here.
     db.run("DELETE FROM shop_setting WHERE section IN ('mail', 'sso', 'assist', 'orders')")
     db.run("DELETE FROM device")
@@ -109,28 +125,91 @@ async def test_letters_arrive_whole_and_programs_get_the_same_responses(tmp_path
         await anna.call("n1", f"{SCHEDULED}/later-new", {"act": "deliver"})
         await anna.call("n2", f"{SCHEDULED}/later-answer", {"act": "deliver"})
         await await_mails(db, sink, 9)
-        # The old node would neither erase a stored draft, nor keep its files.
-        assert error_of(await anna.ask("n1", "/api/drafts/a", DRAFT))[1] == "old_nodes"
-        assert not db.run("SELECT id FROM letter WHERE content IS NOT NULL")
+        customer = next(one["receiver"] for one in listed if one["clientId"] == HELD)
+        await check_drafts_reach_the_other_node(cluster, anna, customer, "n1", "n2")
+        await check_drafts_reach_the_other_node(cluster, anna, customer, "n2", "n1")
+        for key, node in zip(DRAFTS, itertools.cycle(cluster.nodes)):
+            await send_draft(functools.partial(anna.call, node), key)
+        await await_mails(db, sink, 9 + len(DRAFTS))
 
         upgrade(cluster, upgraded, "n2")
         assert (await anna.call("n1", "/api/drafts/a", DRAFT))["state"] == "draft"
         assert list(differences(expected, await run_program(anna, "zz4", "n1", "n2"))) == []
-        customer = next(one["receiver"] for one in listed if one["clientId"] == HELD)
-        await check_drafts_reach_the_other_node(cluster, anna, customer)
+        await check_drafts_reach_the_other_node(cluster, anna, customer, "n1", "n2")
         await anna.call("n2", f"{SCHEDULED}/{HELD}", {"act": "deliver"})
         db.run("UPDATE scheduled_message SET due_at = 1 WHERE letter IS NOT NULL")
-        await await_mails(db, sink, 8 + len(RECIPIENTS))
+        await await_mails(db, sink, 8 + len(ALL_RECIPIENTS))
 
-        # After a rollback, 0.5 sends a letter of this version, which does not return as a draft.
+        # After a rollback, an old node sends a new one's letter, which does not return as a draft.
         send = DRAFT | {"version": "page.2", "deliverAt": int(time.time() + 3600) * 1000}
         await anna.call("n1", "/api/drafts/a/send", send)
         cluster.stop("n2")
         upgraded.remove("n2")
         cluster.start("n2")
         await anna.call("n2", f"{SCHEDULED}/a", {"act": "deliver"})
-        await await_mails(db, sink, 9 + len(RECIPIENTS))
+        await await_mails(db, sink, 9 + len(ALL_RECIPIENTS))
         assert (await anna.call("n1", "/api/drafts/a"))["state"] == "sent"
     letters = [one for one in sink.sent if one.mail["Subject"] != NEW["subject"]]
-    check_mails(letters, RECIPIENTS)
+    check_mails(letters, ALL_RECIPIENTS)
     assert len(sink.sent) - len(letters) == 9
+
+
+class Typist:
+    """Keeps saving a draft, and asks the nodes in turn. A running node must refuse nothing."""
+
+    def __init__(self, cluster, person, stopping):
+        self._cluster = cluster
+        self._agent = Agent(cluster, person)
+        self._nodes = itertools.cycle(cluster.nodes)
+        self._stopping = stopping  # the processes that were told to stop
+        self.saves = 0
+
+    async def write(self, over):
+        while not over.is_set():
+            version, text = f"page.{self.saves + 1}", f"Text {self.saves + 1}"
+            await self._call({"version": version, "content": {"kind": "new", "msg": text}})
+            for _ in self._cluster.nodes:
+                stored = await self._call()
+                assert (stored["version"], stored["content"]["msg"]) == (version, text)
+            self.saves += 1
+
+    async def _call(self, body=None):
+        while True:
+            node = next(self._nodes)
+            process = self._cluster.processes[node]
+            try:
+                response = await self._agent.ask(node, "/api/drafts/a", body)
+            except (ConnectionError, HTTPStreamClosedError):
+                continue
+            if response.code != 503 or process not in self._stopping:
+                return data_of(response)
+
+
+async def test_people_write_drafts_throughout_the_upgrade(tmp_path, unmigrated_db, last_release):
+    upgraded, stopping, over = set(), [], asyncio.Event()
+    options = {"own_argv": by_release(last_release, upgraded), "database": unmigrated_db.url}
+    with ClusterProcesses(tmp_path, keep_ports=True, **options, **FILE) as cluster:
+        people = await add_staff(last_release, cluster)
+        typists = [Typist(cluster, person, stopping) for person in people.values()]
+
+        async def await_saves():
+            goals = {one: one.saves + 5 for one in typists}
+            await until(
+                "further saves",
+                lambda: all(one.saves >= goal for one, goal in goals.items()),
+                lambda: [one.saves for one in typists],
+            )
+
+        async with asyncio.TaskGroup() as group:
+            for typist in typists:
+                group.create_task(typist.write(over))
+            for node in cluster.nodes:
+                await await_saves()
+                stopping.append(cluster.processes[node])
+                await asyncio.to_thread(cluster.stop, node)
+                await await_saves()
+                upgraded.add(node)
+                cluster.launch(node)
+                await asyncio.to_thread(cluster.await_ready, node)
+            await await_saves()
+            over.set()

@@ -2,12 +2,12 @@
 
 import asyncio
 import json
-import re
 
 import pytest
 
 from tests.compat.differences import differences
-from tests.compat.releases import LAST, by_release, released, run
+from tests.compat.reads import released_reads
+from tests.compat.releases import LAST, by_release, run
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, data_of, sign_in, visitor
@@ -15,26 +15,6 @@ from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import PATIENCE_S, ROOT
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
-
-PARAMETERS = {
-    "seq": "1",
-    "name": "shop",
-    "item": "crm",
-    "slug": "shipping",
-    "mail": "1",
-    "mailbox": "trade",
-}
-QUERIES = {
-    "/api/conversations": [f"list={name}" for name in ("waiting", "snoozed", "done", "all")],
-    "/api/letter-defaults": ["mailbox=trade"],
-    "/api/numbers": ["from=2026-12-20&to=2026-12-24"],
-    "/api/search": ["q=Leuchte", "q=blue"],
-}
-# They describe the answering node, or need a secret link or an id.
-NOT_COMPARED = re.compile(
-    r"/api/(cluster|node|trace|mail/|password-reset|pictures|files|export)|.*(transcript|Address)"
-    r"|.*/(original|html|examples|hook|export)$|/(metrics|livez|readyz)"
-)
 
 
 @pytest.fixture(scope="module")
@@ -49,13 +29,6 @@ def cluster(tmp_path_factory, last_release):
     own_argv = by_release(last_release, {"n2"})
     with ClusterProcesses(folder, own_argv=own_argv, database=db.url, **file) as started:
         yield started
-
-
-def released_reads(customers):
-    for path, methods in json.loads(released(LAST, "docs/openapi.json"))["paths"].items():
-        if "get" in methods and not NOT_COMPARED.match(path):
-            for filled in {path.format(user=user, **PARAMETERS) for user in customers}:
-                yield from (f"{filled}?{query}" for query in QUERIES.get(path, [""]))
 
 
 async def test_every_read_gives_the_same_answer(cluster):

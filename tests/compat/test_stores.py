@@ -13,8 +13,8 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from tests.compat.letters import check_due_letters_leave
-from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, V0_5, unpack
+from tests.compat.letters import ALL_RECIPIENTS, check_letters_leave
+from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, unpack
 from tests.compat.write_stores import UPGRADED_FROM, fill, restore
 from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.features.announcements import queries as announcements
@@ -24,8 +24,8 @@ from zmqchat.features.replies import queries as replies
 from zmqchat.features.search.service import Search
 from zmqchat.protocol.client_events import Recipients, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes, Visit
-from zmqchat.store.accounts import absence, access_checks, accounts, passwords
-from zmqchat.store.cases import case_entries
+from zmqchat.store.accounts import absence, access_checks, accounts, passwords, report_tokens
+from zmqchat.store.cases import case_entries, wait_marks
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects import dialect_from_url
@@ -72,6 +72,7 @@ CUSTOMERS = {
         "Customer 3",
     ],
 }
+CUSTOMERS[V0_6] = [*CUSTOMERS[V0_5], "uma@home.example", "orders@mill.example", "Vic"]
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
 Rows = dict[str, list[dict[str, Any]]]
@@ -166,9 +167,10 @@ async def test_accounts_are_preserved(old: Old) -> None:
         assert (login.user, login.epoch, login.session) == ("mia", 2, "s-2")
         signed_out = await store.read(access_checks.signed_out_since, 0)
         ended = {one for one in signed_out if "challenge" not in one}
-        if (
-            old.release in UPGRADED_FROM
-        ):  # its node has purged the older record, and ended expired sign-ins
+        # The node of an upgraded store has purged older records, and ended expired sign-ins.
+        if old.release == V0_6:
+            assert {"a sign-in of 0.6", "push-sam's sign-in"} <= ended
+        elif old.release in UPGRADED_FROM:
             assert "sam's sign-in" in ended
         else:
             assert ended == {"a sign-in that was ended"}
@@ -247,6 +249,16 @@ async def test_records_introduced_by_0_2_are_readable(old: Old) -> None:
         assert told["mail"] == ["answer"]
 
 
+@pytest.mark.parametrize("old", [V0_6], indirect=True)
+async def test_wait_marks_and_report_tokens_of_0_6_are_readable(old: Old) -> None:
+    async with store_of(old) as store:
+        assert await store.write(report_tokens.list_names) == ["weekly"]
+        assert await store.read(report_tokens.find_id, "weekly")
+        marked = {row["conversation_id"] for row in old.before["wait_mark"]}
+        marks = [mark for one in marked for mark in await store.read(wait_marks.read_own, one)]
+        assert {mark.kind for mark in marks} == {"arrival", "follow_up", "restart", "snooze"}
+
+
 @pytest.mark.long
 @pytest.mark.usefixtures("mail_servers")  # skips the test if they are missing
 async def test_the_last_release_works_with_newer_tables(
@@ -259,7 +271,7 @@ async def test_the_last_release_works_with_newer_tables(
     fill(db, LAST)
     query = "SELECT msg FROM message WHERE 'mia' IN (sender, receiver) ORDER BY seq"
     assert [text for (text,) in db.run(query)] == TEXTS
-    await check_due_letters_leave(db, tmp_path)
+    await check_letters_leave(db, tmp_path, ALL_RECIPIENTS)
 
 
 @pytest.mark.long
@@ -269,6 +281,7 @@ async def test_the_last_release_works_with_newer_tables(
         (V0_3, "store", []),
         (V0_4, "features.backup", ["shipping"]),
         (V0_5, "features.backup", ["shipping"]),
+        (V0_6, "features.backup", ["shipping"]),
     ],
 )
 def test_a_released_backup_is_restored(
@@ -292,9 +305,13 @@ def test_a_released_backup_is_restored(
     backup.restore(db.url, DATA, file, desk="super_admin")
     found = db.run("SELECT msg FROM message WHERE 'mia' IN (sender, receiver) ORDER BY seq")
     assert [text for (text,) in found] == TEXTS
-    if release == V0_5:
+    if release in RELEASES[4:]:
         letters = "SELECT letter FROM scheduled_message WHERE letter IS NOT NULL ORDER BY id"
         assert list(db.run(letters)) == saved.run(letters) != []
+    if release in RELEASES[5:]:
+        for columns in ("state, content FROM letter", "kind, since, at, start FROM wait_mark"):
+            query = f"SELECT {columns} ORDER BY id"
+            assert list(db.run(query)) == saved.run(query) != []
     with open_database(db.url) as transactions:
         assert restore_hold.is_held(transactions.database)
         names = [reply.name for reply in replies.read(transactions.database)]

@@ -11,17 +11,18 @@ import os
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.compat.releases import V0_3, V0_4, V0_5, unpack
+from tests.compat.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, unpack
 from tests.store.stores import TempDatabase, TempMysql, TempSqlite
 from tests.support.databases import MariaServer
 
 STORES = Path(__file__).parent / "stores"
 # These releases continue the database of an earlier one, as an upgraded installation does.
-UPGRADED_FROM = {V0_4: V0_3, V0_5: V0_4}
+UPGRADED_FROM = {V0_4: V0_3, V0_5: V0_4, V0_6: V0_5}
 # The stores have an unfinished download, which a node would request from the real WhatsApp.
 NO_MESSENGERS = {"whatsapp": "http://127.0.0.1:1"}
 
@@ -31,6 +32,8 @@ def restore(db: TempDatabase, release: str) -> None:
     kind = "sqlite" if isinstance(db, TempSqlite) else "server"
     statements = (STORES / f"{release}.{kind}.sql").read_text(encoding="utf-8").splitlines()
     statements.append("UPDATE node SET http = '';")  # another program may have their ports now
+    if release in RELEASES[5:]:  # its drafts would expire as the stored database ages
+        statements.append(f"UPDATE letter SET updated_at = {time.time_ns() // 1_000_000};")
     if isinstance(db, TempSqlite):
         with db._connection() as connection:
             connection.executescript("\n".join(["BEGIN;", *statements, "COMMIT;"]))

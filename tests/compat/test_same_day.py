@@ -1,0 +1,136 @@
+"""The same day on a release and on this version gives the same values, to the millisecond.
+
+Each version writes its own database, so this also finds a changed rule for writing.
+"""
+
+import pytest
+
+from tests.compat.day import day_on
+from tests.compat.differences import differences
+from tests.compat.reads import DAYS, released_reads
+from tests.compat.releases import LAST, V0_5, unpack
+from tests.support.client import eventually
+from tests.support.processes import ROOT
+
+pytestmark = [pytest.mark.cluster, pytest.mark.long]
+
+CLOCKS = {"succeededAt"}  # a health record adds the time since it was queued, which is not stopped
+
+
+async def answer_questions(day):
+    await day.write("ada", "Do you have the blue lamp?", clientId="a")
+    await day.write("ada", "Do you have the blue lamp?", clientId="a")
+    await day.write("ada", "The small one.")
+    await day.act("anna", "ada", "take")
+    await day.answer("anna", "ada", "We do.")
+    await day.answer("anna", "ada", "It costs **40**.", formatted=True, replyTo=1)
+    await day.post("anna", "/api/conversations/ada/messages/4", act="edit", msg="It costs 30.")
+    await day.act("anna", "ada", "done")
+    await day.write("ada", "When does it ship?")
+    day.wait(900)
+    await day.answer("root", "ada", "Today.")
+    await day.act("root", "ada", "done")
+
+    await day.write("bea", "Can I return it?")
+    await day.answer("anna", "bea", "No.")
+    await day.post("anna", "/api/conversations/bea/messages/2", act="withdraw")
+    await day.act("bea", "bea", "done", status=403)
+
+    await day.write("cem", "Are you open?")
+    await day.answer("anna", "cem", "Until five.", delayMs=86_400_000, clientId="b")
+    await day.post("anna", "/api/messages/scheduled/b", act="deliver")
+
+
+async def organise_work(day):
+    await day.write("dov", "Where is my parcel?")
+    await day.post("anna", "/api/conversations/dov/entries", msg="@root Which carrier?")
+    await day.act("anna", "dov", "snooze")
+    day.wait(600)
+    await day.act("anna", "dov", "unsnooze")
+    await day.answer("anna", "dov", "In Rome.")
+    await day.act("anna", "dov", "urgent")
+    await day.act("anna", "dov", "give", to="root", seen="anna")
+    await day.answer("root", "dov", "It arrives tomorrow.")
+
+    await day.write("eli", "Do you give discounts?")
+    await day.act("root", "eli", "give", team="sales")
+    await day.act("root", "eli", "snooze")
+    day.wait(600)
+    await day.answer("root", "eli", "Ten per cent.")
+    await day.act("root", "eli", "snooze")
+
+    await day.write("fay", "Buy followers!")
+    await day.act("root", "fay", "block")
+
+
+async def use_bot(day):
+    await day.write("gus", "What does shipping cost?")
+    await day.answer("bot", "gus", "Nothing.", buttons=["Thanks"])
+    await day.act("bot", "gus", "done")
+
+    await day.write("hal", "My lamp is broken.")
+    await day.answer("bot", "hal", "I cannot help with that.")
+    await day.act("bot", "hal", "wait")
+    await day.answer("anna", "hal", "We replace it.")
+
+
+async def handle_mail(day):
+    await day.receive_mail("ida", "Do you sell tents?")
+    content = {"kind": "answer", "conversation": day.customers["ida"], "msg": "We do."}
+    await day.post("root", "/api/drafts/draft-answer", version="page.1", content=content)
+    await day.receive_mail("jon", "We have moved.")
+    await day.act("anna", "jon", "done", noAnswerNeeded=True)
+
+
+async def compare(release, folder, play):
+    unpack(release, folder / release)
+    results = []
+    for name, source in (("old", folder / release), ("new", ROOT)):
+        async with day_on(source, folder / name) as day:
+            results.append(await play(day))
+    old, new = results
+    found = [place for path in old for place in differences(old[path], new[path], path, CLOCKS)]
+    assert not found, "\n".join(found)
+
+
+async def test_every_change_and_read_gives_the_same_values(tmp_path):
+    async def play(day):
+        for part in (answer_questions, organise_work, use_bot, handle_mail):
+            await part(day)
+        day.wait(60)
+        await eventually(
+            lambda: day.ask("root", "/api/search?q=moved"), lambda got: "jon" in str(got)
+        )
+        reads = {
+            path: await day.ask("root", path) for path in sorted(released_reads(day.customers))
+        }
+        assert reads[f"/api/numbers?{DAYS}"]["data"]["total"]["answers"] > 5
+        assert not [one for path, one in reads.items() if "/numbers" in path and "error" in one]
+        del reads["/api/push/key?"]  # random
+        return day.responses | reads
+
+    await compare(LAST, tmp_path, play)
+
+
+@pytest.mark.parametrize(
+    ("release", "paths"),
+    [
+        (V0_5, [f"/api/numbers?{DAYS}", f"/api/numbers/overview?{DAYS}"]),
+        (LAST, [f"/api/numbers/overview?{DAYS}&counting=team"]),
+    ],
+    ids=["default", "team"],
+)
+async def test_a_bots_handover_gives_the_same_figures(tmp_path, release, paths):
+    """Only 0.6 counted it as an answer without `counting`, so those figures must equal 0.5's."""
+
+    async def play(day):
+        await day.write("ada", "Where is my parcel?")
+        await day.answer("bot", "ada", "I will fetch a colleague.")
+        await day.act("bot", "ada", "give", to="anna")
+        await day.answer("anna", "ada", "In Rome.")
+        day.wait(60)
+        reads = {path: await day.ask("root", path) for path in paths}
+        assert {one["data"]["total"]["answers"] for one in reads.values()} == {1}
+        return reads
+
+    await compare(release, tmp_path, play)
