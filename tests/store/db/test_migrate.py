@@ -10,6 +10,7 @@ from typing import Any
 
 import pytest
 
+from tests.store.db.history_tables import HISTORY_TABLES
 from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StartError
 from zmqchat.store.db import migrate
@@ -93,7 +94,7 @@ def test_failed_migration_is_rolled_back_and_retried(dialect: Dialect, scripts: 
     (scripts / "9003_later.py").write_text(BROKEN)
     with pytest.raises(LookupError):
         migrate.migrate(dialect, scripts)
-    lists = [f"SELECT name FROM {table}" for table in migrate.TABLES]
+    lists = [f"SELECT name FROM {table}" for table in HISTORY_TABLES]
     assert rows(dialect, f"{' UNION '.join(lists)} ORDER BY name") == [(name,) for name in SCRIPTS]
     assert rows(dialect, "SELECT 1 FROM sqlite_schema WHERE name = 'later'") == []
     assert state(dialect, scripts) is SchemaState.PENDING

@@ -11,9 +11,10 @@ from typing import Any
 
 import pytest
 
+from tests.store.db.history_tables import HISTORY_TABLES
 from tests.store.stores import TempDatabase, opened
 from tests.support.processes import PATIENCE_S
-from zmqchat.store.db.migrate import SCRIPTS, TABLES
+from zmqchat.store.db.migrate import SCRIPTS
 from zmqchat.store.messages import conversations
 
 EACH = 400  # messages of a process, in four conversations
@@ -96,6 +97,6 @@ def test_processes_that_start_together_migrate_once(unmigrated_db: TempDatabase)
     db = unmigrated_db
     answers = run_together(db, {name: [["u1", name, name]] for name in ("n1", "n2", "n3")})
     assert sorted(rows[0][1] for rows in answers.values()) == [1, 2, 3]
-    scripts = [name for table in TABLES for (name,) in db.run(f"SELECT name FROM {table}")]
+    scripts = [name for table in HISTORY_TABLES for (name,) in db.run(f"SELECT name FROM {table}")]
     assert sorted(scripts) == sorted(file.stem for file in SCRIPTS.glob("0*.py"))
     assert sorted(db.run("SELECT number FROM node")) == [(1,), (2,), (3,)]

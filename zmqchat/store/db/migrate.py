@@ -37,6 +37,7 @@ _TABLE_FROM = {
     32: "schema_addition_2",
     47: "schema_addition_3",
     56: "schema_addition_4",
+    60: "schema_addition_5",
 }
 TABLES = tuple(_TABLE_FROM.values())
 

@@ -18,6 +18,7 @@ import pytest
 
 import zmqchat.store.database
 from tests.features.search.searching import search_of
+from tests.store.db.history_tables import HISTORY_TABLES
 from tests.store.stores import (
     TempMysql,
     draft,
@@ -38,7 +39,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects import dialect_from_url, mysql, mysql_connections
 from zmqchat.store.db.dialects.base import Dialect, ErrorKind
-from zmqchat.store.db.migrate import SCRIPTS, TABLES, inspect_database, migrate
+from zmqchat.store.db.migrate import SCRIPTS, inspect_database, migrate
 from zmqchat.store.db.records import Side
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import conversations
@@ -447,7 +448,7 @@ def test_interrupted_migration_is_resumed(db: TempMysql) -> None:
         migrate(dialect_from_url(each.url))
     half.run("DROP INDEX message_client_id_conversation_id_author ON message")
     half.run("DROP TABLE node")
-    for history in TABLES:
+    for history in HISTORY_TABLES:
         half.run(f"DELETE FROM {history}")
     assert migrate(dialect_from_url(half.url)) == NAMES
     for table in (model._meta.table_name for model in tables()):
