@@ -141,7 +141,7 @@ for (const [status, code, expected] of [
     let attempts = 0;
     const sendOnce = async () => {
       assert.ok(++attempts <= expected);
-      checkResponse("node", status, { error: code }, new Map());
+      checkResponse("node", status, { code: 0, error: code }, new Map());
     };
     const changes = new Changes(sendOnce, () => {}, { now: () => 0, sleep: async () => {} });
     await assert.rejects(changes.send("/", { repeat: "until-done" }), { code });

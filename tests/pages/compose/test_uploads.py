@@ -90,6 +90,19 @@ def test_upload_is_retried_after_a_network_failure(windows: Windows, urls: list[
     assert len(traffic.sent(Key.MESSAGE)) == 1
 
 
+def test_a_file_that_a_proxy_refuses_blocks_no_other(windows: Windows, urls: list[str]) -> None:
+    windows.expect_outage()
+    customer = enter(windows, urls, "Quirin")
+    customer.page.route(FILES, lambda route: route.fulfill(status=413, body="<h1>No</h1>"), times=1)
+    for text in ("first", "second"):
+        choose(customer, TEXT)
+        send(customer, text)
+    customer.sees("second")
+    expect(customer.bubble("first")).to_contain_text("the file is larger than allowed")
+    customer.bubble("first").get_by_role("button", name="Try again").click()
+    customer.sees("first")
+
+
 def test_persistent_send_failures_are_reported(windows: Windows, urls: list[str]) -> None:
     """Applies to uploads and unacknowledged texts; both can be retried immediately."""
     windows.expect_outage()

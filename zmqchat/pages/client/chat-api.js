@@ -10,10 +10,12 @@
  */
 
 import { download, filesPath, upload } from "./files.js";
+import { RefusalDetector } from "./refusal-detector.js";
 import {
   BadGateway,
   MAX_BALANCER_RETRIES,
   NO_AUTH,
+  ProxyRefused,
   QueryTimeout,
   RateLimited,
   Refused,
@@ -22,10 +24,13 @@ import {
 } from "./rest.js";
 
 const HISTORY_PAGE_SIZE = 100;
+const CONTENT_TOO_LARGE = 413;
 
 export class ChatApi {
   wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
   #nodes;
+  #uploadDetector = new RefusalDetector(this);
+  #messageDetector = new RefusalDetector(this);
   credentials;
 
   /**
@@ -103,11 +108,26 @@ export class ChatApi {
    * @param {import("./files.js").UploadRequest} payload
    * @param {{onProgress: (fraction: number) => void, signal: AbortSignal}} options
    */
-  upload(payload, options) {
-    return this.withCredentials(
-      (node, auth) => upload(node, auth, payload, options),
-      options.signal,
-    );
+  async upload(payload, options) {
+    try {
+      return await this.#uploadDetector.send(
+        payload.file.name,
+        (node, auth) => upload(node, auth, payload, options),
+        options.signal,
+      );
+    } catch (error) {
+      const isTooLarge = error instanceof Refused && error.data?.status === CONTENT_TOO_LARGE;
+      throw isTooLarge ? new Refused(error.message, "file_too_large") : error;
+    }
+  }
+
+  /**
+   * Send a message without a WebSocket.
+   * @param {{clientId: string}} body
+   */
+  sendMessage(body) {
+    const request = { path: "/api/messages", body };
+    return this.#messageDetector.send(body.clientId, (node, auth) => sendOnce(node, request, auth));
   }
 
   /**
@@ -209,7 +229,9 @@ export class ChatApi {
         else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
         else throw error;
         const isBalancer = error instanceof BadGateway || this.#nodes.shared.has(node);
-        if (isBalancer && queue.length < maxAttempts) queue.push(node);
+        // Another node may be behind another proxy, but this one would refuse again.
+        if (error instanceof ProxyRefused) lastError = error;
+        else if (isBalancer && queue.length < maxAttempts) queue.push(node);
       }
     }
     throw lastError;

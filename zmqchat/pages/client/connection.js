@@ -21,7 +21,7 @@
  *   | {name: "closed", cause: string, text: string}} State
  */
 
-import { NO_AUTH, Refused, Unreachable, rethrowUnexpected, sendOnce } from "./rest.js";
+import { Refused, Unreachable, isAccepting } from "./rest.js";
 import { Polling } from "./polling.js";
 import { retryDelayMs } from "./backoff.js";
 import { isTabVisible } from "./wake.js";
@@ -182,8 +182,9 @@ export class Connection {
     if (this.#polling) return this.#retry();
     this.#disconnect();
     const attempt = this.#attempt;
+    // Browsers hide why a handshake has failed, so ask the socket's node.
     // One failure is routine when a node dies, and asking that node would delay the failover.
-    const isUnexplained = this.#failedUpgradeCount === 0 || (await wouldAccept(address));
+    const isUnexplained = this.#failedUpgradeCount === 0 || (await isAccepting(httpOrigin(address)));
     if (attempt !== this.#attempt) return;
     this.#failedUpgradeCount = isUnexplained ? this.#failedUpgradeCount + 1 : 0;
     if (this.#isBlocked && this.#pollingApi) {
@@ -332,20 +333,6 @@ export class Connection {
   #setState(state) {
     this.#state = state;
     this.#onState(state);
-  }
-}
-
-/**
- * Ask a socket's own node whether it would accept it. Browsers hide why a handshake has failed.
- * @param {string} address
- */
-async function wouldAccept(address) {
-  try {
-    await sendOnce(httpOrigin(address), { path: "/api/socket-check" }, NO_AUTH);
-    return true;
-  } catch (error) {
-    rethrowUnexpected(error);
-    return false;
   }
 }
 

@@ -17,7 +17,7 @@
  */
 
 import { toWellFormed } from "./protocol.js";
-import { Unreachable, checkResponse, sendOnce } from "./rest.js";
+import { Unreachable, checkResponse, readJson, sendOnce } from "./rest.js";
 
 const HEADERS_TIMEOUT_MS = 10_000;
 const BODY_TIMEOUT_MS = 120_000;
@@ -66,7 +66,7 @@ export function postFile(url, auth, payload, { onProgress, signal }) {
   const node = url.origin;
   return new Promise((resolve, reject) => {
     const request = new XMLHttpRequest();
-    const fail = () => reject(new Unreachable(`${node}: upload failed`));
+    const fail = () => reject(new Unreachable(`${node}: upload failed`, { isAmbiguous: true }));
     const stallTimer = startTimer(STALLED_MS, () => request.abort());
     request.upload.addEventListener("progress", ({ loaded, total }) => {
       stallTimer.reset();
@@ -74,7 +74,7 @@ export function postFile(url, auth, payload, { onProgress, signal }) {
     });
     request.addEventListener("load", () => {
       try {
-        resolve(parseResponse(node, request).data);
+        resolve(checkResponse(node, request.status, request.response, parseHeaders(request)).data);
       } catch (error) {
         reject(error);
       }
@@ -83,6 +83,7 @@ export function postFile(url, auth, payload, { onProgress, signal }) {
     request.addEventListener("loadend", () => stallTimer.stop());
     signal.addEventListener("abort", () => request.abort());
     request.open("POST", url);
+    request.responseType = "json"; // any other body becomes null
     const headers = fileHeaders(auth, payload);
     for (const [header, value] of Object.entries(headers)) request.setRequestHeader(header, value);
     request.send(payload.file);
@@ -104,9 +105,9 @@ export async function download(node, auth, path) {
     const response = await fetch(url, { credentials, headers, signal: controller.signal });
     timeout.reset(BODY_TIMEOUT_MS);
     if (response.ok) return await response.blob();
-    return checkResponse(node, response.status, await response.json(), response.headers).data;
+    return checkResponse(node, response.status, await readJson(response), response.headers).data;
   } catch (error) {
-    if (error instanceof TypeError || error instanceof DOMException || error instanceof SyntaxError) {
+    if (error instanceof TypeError || error instanceof DOMException) {
       throw new Unreachable(`${node}: ${error}`);
     }
     throw error;
@@ -128,20 +129,6 @@ function uploadUrl(node, { conversation, uploader }) {
 /** @param {string} conversation */
 export function filesPath(conversation) {
   return `/api/files/${encodeURIComponent(conversation)}`;
-}
-
-/**
- * @param {string} node
- * @param {XMLHttpRequest} request
- */
-function parseResponse(node, request) {
-  try {
-    const body = JSON.parse(request.responseText);
-    return checkResponse(node, request.status, body, parseHeaders(request));
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    throw new Unreachable(`${node}: invalid response`);
-  }
 }
 
 /**

@@ -129,7 +129,7 @@ export class Polling {
   /** @param {{clientId: string}} body */
   async #post(body) {
     try {
-      const { data } = await this.#options.api.requestAnyNode({ path: "/api/messages", body });
+      const { data } = await this.#options.api.sendMessage(body);
       this.#emit(KEY.ACK, data.message);
     } catch (error) {
       rethrowUnexpected(error);

@@ -1,9 +1,11 @@
 /**
- * Sends one REST request to one node. The request can fail in six ways:
+ * Sends one REST request to one node. The request can fail in seven ways:
  *
  * `Refused`: the node rejected the request, and so would any other node.
  * `Unreachable`: no usable response; try another node, or retry later.
  * `BadGateway`: a proxy could not reach a node; a load balancer may pick another one next time.
+ * `ProxyRefused`: a proxy or firewall rejected it. That says nothing about the user or the data, so
+ *   loads and connections retry. Only a change or a queued item turns it into `Refused`.
  * `ServerError`: status 500; the request itself may be the cause.
  * `RateLimited`: too many requests; every node will reject this client for a while.
  * `QueryTimeout`: the database query took too long; trying another node would only add load.
@@ -30,9 +32,12 @@ import { estimateServerTime } from "./clock.js";
 const RESPONSE_TIMEOUT_MS = 4000;
 const SLOW_RESPONSE_TIMEOUT_MS = 12_000;
 const SLOW_PERIOD_MS = 60_000;
+const NOT_FOUND = 404;
 const TOO_MANY_REQUESTS = 429;
 const SERVER_ERROR = 500;
 const GATEWAY_STATUSES = [502, 503];
+const RETRY_STATUSES = [408, 421, 425]; // HTTP lets a client repeat the request after these
+export const PROXY_REFUSED = "proxy_refused";
 export const MAX_BALANCER_RETRIES = 4;
 
 let lastSlowTime = -Infinity;
@@ -53,7 +58,35 @@ export class Refused extends Error {
   }
 }
 
-export class Unreachable extends Error {}
+export class Unreachable extends Error {
+  /**
+   * @param {string} [message]
+   * @param {{isAmbiguous?: boolean}} [options] whether both an outage and a proxy's refusal of this
+   *   one request look like this
+   */
+  constructor(message, { isAmbiguous = false } = {}) {
+    super(message);
+    this.isAmbiguous = isAmbiguous;
+  }
+}
+
+export class ProxyRefused extends Unreachable {
+  /** @param {number} status */
+  constructor(status) {
+    // A proxy that discovers its routes has none while the node restarts.
+    super(`a proxy refused the request with status ${status}`, { isAmbiguous: status === NOT_FOUND });
+    this.status = status;
+  }
+
+  toRefusal() {
+    return new Refused(this.message, PROXY_REFUSED, { status: this.status });
+  }
+}
+
+/** @param {unknown} error */
+export function isProxyRefusal(error) {
+  return error instanceof Refused && error.code === PROXY_REFUSED;
+}
 
 export class BadGateway extends Unreachable {}
 
@@ -115,23 +148,56 @@ export async function sendOnce(node, request, auth) {
 }
 
 /**
- * Throw the matching error unless the response is successful.
+ * Classify a response: throw the matching error unless a node reports success.
  * @param {string} node the node's origin
  * @param {number} status
- * @param {any} result
+ * @param {any} result the parsed body, or null if it is not JSON
  * @param {Headers} headers
  * @returns {any} the response body
  */
 export function checkResponse(node, status, result, headers) {
-  if (result.error === "query_timeout") throw new QueryTimeout(result.msg);
-  if (status === SERVER_ERROR) throw new ServerError(`${node}: ${result.msg}`);
-  if (status >= 500) throw new Unreachable(`${node}: ${result.msg}`);
+  const isFromNode = result?.code === 0 || result?.code === 1;
+  const text = isFromNode ? result.msg : `status ${status}`;
+  const code = isFromNode ? (result.error ?? "") : "";
+  if (code === "query_timeout") throw new QueryTimeout(text);
+  if (status === SERVER_ERROR) throw new ServerError(`${node}: ${text}`, { isAmbiguous: !isFromNode });
   // A short wait makes no room for another scheduled message.
-  if (status === TOO_MANY_REQUESTS && result.error !== "too_many_scheduled") {
-    throw new RateLimited(result.msg, Number(headers.get("Retry-After")) || 0);
+  if (status === TOO_MANY_REQUESTS && code !== "too_many_scheduled") {
+    throw new RateLimited(text, Number(headers.get("Retry-After")) || 0);
   }
-  if (result.code !== 1) throw new Refused(result.msg, result.error ?? "", result.data, result);
-  return result;
+  if (!isFromNode && GATEWAY_STATUSES.includes(status)) throw new BadGateway(`${node}: ${text}`);
+  if (status >= 500) throw new Unreachable(`${node}: ${text}`);
+  if (result?.code === 1) return result;
+  if (isFromNode) throw new Refused(text, code, result.data, result);
+  if (RETRY_STATUSES.includes(status)) throw new Unreachable(`${node}: ${text}`);
+  if (status >= 400) throw new ProxyRefused(status);
+  // A network's sign-in page, or a firewall's notice.
+  throw new Unreachable(`${node}: invalid response`, { isAmbiguous: true });
+}
+
+/**
+ * @param {Response} response
+ * @returns {Promise<any>} null if the body is not JSON. A body that breaks off still throws.
+ */
+export function readJson(response) {
+  return response.json().catch((error) => {
+    if (error.name !== "SyntaxError") throw error; // Safari's is a DOMException
+    return null;
+  });
+}
+
+/**
+ * Return whether a node responds, and would accept this client's WebSocket.
+ * @param {string} node the node's origin
+ */
+export async function isAccepting(node) {
+  try {
+    await sendOnce(node, { path: "/api/socket-check" }, NO_AUTH);
+    return true;
+  } catch (error) {
+    rethrowUnexpected(error);
+    return false;
+  }
 }
 
 /**
@@ -150,25 +216,23 @@ async function fetchJson(url, request, { credentials, headers }) {
   if (signal?.aborted) abort();
   signal?.addEventListener("abort", abort);
   /** @type {RequestInit} */
-  const options = { credentials, headers, keepalive, cache: "no-store", signal: controller.signal };
+  const options = { credentials, headers, keepalive, signal: controller.signal };
+  // Nodes forbid caching anyway. This keeps a request from waiting for an equal one in Chromium's
+  // cache, but for another origin it would also disable the cache of preflights.
+  if (url.origin === globalThis.location?.origin) options.cache = "no-store";
   if (body !== undefined) {
     options.method = "POST";
     options.body = body instanceof Blob ? body : JSON.stringify(body);
     options.headers = { "Content-Type": "application/json", ...headers };
   }
-  let status = 0;
   try {
     const response = await fetch(url, options);
-    status = response.status;
-    return [response, await response.json()];
+    return [response, await readJson(response)];
   } catch (error) {
     if (timeoutCode !== undefined && controller.signal.aborted) {
       throw new Refused(`${url.origin}: request timed out`, timeoutCode);
     }
-    if (GATEWAY_STATUSES.includes(status)) throw new BadGateway(`${url.origin}: ${status}`);
-    if (status === SERVER_ERROR) throw new ServerError(`${url.origin}: ${status}`);
-    // Connection refused or reset, timeout, or invalid JSON: this node is unusable for now.
-    throw new Unreachable(`${url.origin}: ${error}`);
+    throw new Unreachable(`${url.origin}: ${error}`, { isAmbiguous: !controller.signal.aborted });
   } finally {
     clearTimeout(timer);
     const isSlow = performance.now() - startTime > RESPONSE_TIMEOUT_MS * 0.9; // timers are not exact

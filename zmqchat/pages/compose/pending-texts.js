@@ -17,7 +17,8 @@
  * @typedef {{response?: any, refusal?: Refused}} TextOutcome empty if this tab has stopped trying
  */
 
-import { Refused, rethrowUnexpected } from "../client/rest.js";
+import { isProxyRefusal, Refused, rethrowUnexpected } from "../client/rest.js";
+import { refusedRepeats } from "../net/changes.js";
 
 /** One key per text, so that two tabs never overwrite each other's. */
 export class PendingTextStorage {
@@ -163,7 +164,9 @@ export class PendingTexts {
     const outcome = await this.#request(text);
     const { response, refusal } = outcome;
     if (!(response || refusal) || !this.#isUnfinished(text)) return {};
-    const isOnNode = text.kind === "cancel" ? refusal : response;
+    // An earlier attempt may have cancelled it. If not, `reconcile` removes the returned copy.
+    const isUnknown = refusal && isProxyRefusal(refusal) && refusedRepeats.has(refusal);
+    const isOnNode = text.kind === "cancel" ? refusal && !isUnknown : response;
     if (isOnNode || refusal?.code === "erased") this.remove(clientId);
     else this.keep(text);
     return outcome;

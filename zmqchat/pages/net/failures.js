@@ -2,8 +2,8 @@
  * User-facing error messages. The server's texts are meant for operators and are only a fallback.
  */
 
-import { OutcomeUnknown } from "./changes.js";
-import { RateLimited, Refused, QueryTimeout, Unreachable } from "../client/rest.js";
+import { OutcomeUnknown, refusedRepeats } from "./changes.js";
+import { isProxyRefusal, ProxyRefused, RateLimited, Refused, QueryTimeout, Unreachable } from "../client/rest.js";
 import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i18n.js";
 
 const BAD_ARGUMENT = "bad_argument";
@@ -33,10 +33,19 @@ export function describeError(error) {
   }
   if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
   if (error instanceof OutcomeUnknown) return t("failed.unknown");
+  if (error instanceof ProxyRefused && !error.isAmbiguous) return describeProxyRefusal(error.toRefusal());
   if (error instanceof Unreachable) return t("failed.unreachable");
   if (!(error instanceof Refused)) throw error;
+  if (isProxyRefusal(error)) return describeProxyRefusal(error);
   const key = error.reason && REASON_TEXTS[error.reason];
   return (key && translateIfKnown(key)) || describeErrorCode(error.code, error.message, error.field);
+}
+
+/** @param {Refused} error */
+function describeProxyRefusal(error) {
+  const status = error.data ? ` (HTTP ${error.data.status})` : "";
+  const doubt = refusedRepeats.has(error) ? ` · ${t("failed.unknown")}` : "";
+  return `${t("refused.proxy_refused")}${status}${doubt}`;
 }
 
 /**

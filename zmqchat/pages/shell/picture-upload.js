@@ -1,7 +1,7 @@
 /** Uploads a picture, rasterised and downscaled to fit the server's limit. */
 
 import { currentAccount } from "../net/account.js";
-import { checkResponse, Refused, Unreachable } from "../client/rest.js";
+import { checkResponse, readJson, Refused, Unreachable } from "../client/rest.js";
 import { make } from "../ui/dom.js";
 
 // The sizes are those of web/api/pictures.py and features/replies/rules.py.
@@ -33,7 +33,7 @@ export async function postFile(path, body) {
   try {
     const { signal } = controller;
     response = await fetch(path, { method: "POST", headers, body, signal });
-    result = await response.json();
+    result = await readJson(response);
   } catch (error) {
     throw new Unreachable(`${location.origin}: ${error}`);
   } finally {

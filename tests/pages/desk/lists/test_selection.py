@@ -10,7 +10,7 @@ from tests.support.messengers.telegram import MockTelegram
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-REFUSAL = {"error": "forbidden"}
+REFUSAL = {"code": 0, "error": "forbidden"}
 
 
 def press(page, name):

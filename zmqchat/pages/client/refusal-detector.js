@@ -1,0 +1,58 @@
+/**
+ * Decides when a proxy has refused the first item of a queue for good.
+ *
+ * A browser reports a refusal as a network failure if it comes from another origin, or cuts off
+ * the request. So an item also counts as refused if it keeps failing while its node responds.
+ *
+ * @typedef {import("./rest.js").Auth} Auth
+ */
+
+import { isAccepting, PROXY_REFUSED, ProxyRefused, Refused, Unreachable } from "./rest.js";
+
+const MIN_FAILURES = 4;
+const MIN_DURATION_MS = 20_000;
+
+export class RefusalDetector {
+  #api;
+  /** @type {{item: string, since: number, count: number} | null} consecutive unexplained failures */
+  #streak = null;
+
+  /** @param {Pick<import("./chat-api.js").ChatApi, "withCredentials">} api */
+  constructor(api) {
+    this.#api = api;
+  }
+
+  /**
+   * Like `withCredentials`, but a proxy's lasting refusal throws `Refused`.
+   * @template T
+   * @param {string} item the same for each repeat
+   * @param {(node: string, auth: Auth) => Promise<T>} attempt
+   * @param {AbortSignal} [signal]
+   */
+  async send(item, attempt, signal) {
+    const streak = this.#streak?.item === item ? this.#streak : { item, since: Date.now(), count: 0 };
+    this.#streak = null;
+    /** @type {Set<string>} */
+    const suspectNodes = new Set();
+    /** @type {typeof attempt} */
+    const watchedAttempt = (node, auth) =>
+      attempt(node, auth).catch((error) => {
+        if (error instanceof Unreachable && error.isAmbiguous) suspectNodes.add(node);
+        throw error;
+      });
+    try {
+      return await this.#api.withCredentials(watchedAttempt, signal);
+    } catch (error) {
+      if (!(error instanceof Unreachable) || signal?.aborted) throw error;
+      if (error instanceof ProxyRefused && !error.isAmbiguous) throw error.toRefusal();
+      const responses = await Promise.all([...suspectNodes].map(isAccepting));
+      if (!responses.includes(true)) throw error;
+      streak.count += 1;
+      if (streak.count >= MIN_FAILURES && Date.now() - streak.since >= MIN_DURATION_MS) {
+        throw new Refused("this request keeps failing while others work; check the proxy", PROXY_REFUSED);
+      }
+      this.#streak = streak;
+      throw error;
+    }
+  }
+}
