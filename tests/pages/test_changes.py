@@ -18,9 +18,9 @@ CHANGE = re.compile(
 # The modules that implement requests, sign-in and uploads.
 TRANSPORT = {
     "client/chat-api.js",
-    "client/connection.js",
     "client/files.js",
     "client/polling.js",
+    "client/refusal-detector.js",
     "client/rest.js",
     "net/account.js",
     "net/api.js",

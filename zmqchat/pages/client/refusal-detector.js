@@ -30,7 +30,8 @@ export class RefusalDetector {
    * @param {AbortSignal} [signal]
    */
   async send(item, attempt, signal) {
-    const streak = this.#streak?.item === item ? this.#streak : { item, since: Date.now(), count: 0 };
+    const streak =
+      this.#streak?.item === item ? this.#streak : { item, since: Date.now(), count: 0 };
     this.#streak = null;
     /** @type {Set<string>} */
     const suspectNodes = new Set();
@@ -49,7 +50,10 @@ export class RefusalDetector {
       if (!responses.includes(true)) throw error;
       streak.count += 1;
       if (streak.count >= MIN_FAILURES && Date.now() - streak.since >= MIN_DURATION_MS) {
-        throw new Refused("this request keeps failing while others work; check the proxy", PROXY_REFUSED);
+        throw new Refused(
+          "this request keeps failing while others work; check the proxy",
+          PROXY_REFUSED,
+        );
       }
       this.#streak = streak;
       throw error;

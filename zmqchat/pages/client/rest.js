@@ -74,7 +74,7 @@ export class ProxyRefused extends Unreachable {
   /** @param {number} status */
   constructor(status) {
     // A proxy that discovers its routes has none while the node restarts.
-    super(`a proxy refused the request with status ${status}`, { isAmbiguous: status === NOT_FOUND });
+    super(`proxy: status ${status}`, { isAmbiguous: status === NOT_FOUND });
     this.status = status;
   }
 
