@@ -18,7 +18,7 @@ from packaging.version import Version
 
 from tests.support.processes import ANY_PORT, ROOT, Process
 from zmqchat import __version__, config
-from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES, STREAMED_PATHS
+from zmqchat.web.server.http import MAX_LETTER_BODY_BYTES, MAX_MESSAGE_BODY_BYTES, STREAMED_PATHS
 
 DEPLOY = ROOT / "docs" / "deploy"
 UNITS = ("zmqchat@.service", "zmqchat-forwarder@.service")
@@ -93,8 +93,8 @@ def test_example_server_is_monitored() -> None:
 def test_nginx_accepts_every_body_that_a_node_accepts() -> None:
     """The routes that stream their bodies have a location without a limit."""
     text = (DEPLOY / "nginx.conf").read_text()
-    (default_kib,) = re.findall(r"client_max_body_size +(\d+)k;", text)
-    assert int(default_kib) * 1024 >= MAX_MESSAGE_BODY_BYTES
+    (default_mib,) = re.findall(r"client_max_body_size +(\d+)m;", text)
+    assert int(default_mib) * 2**20 > max(MAX_MESSAGE_BODY_BYTES, MAX_LETTER_BODY_BYTES)
     (unlimited,) = re.findall(r"location ~ (\S+) {[^}]*client_max_body_size 0;", text)
     paths = json.loads((ROOT / "docs/openapi.json").read_text())["paths"]
     streamed = [path for path in paths if re.match(STREAMED_PATHS, path)]

@@ -70,6 +70,11 @@ def parse(text: str) -> ServerUrl:
 def _parse_options(parts: SplitResult) -> dict[str, str | bool]:
     options: dict[str, str | bool] = {}
     for option, value in parse_qsl(parts.query, keep_blank_values=True):
+        if option.lower() in ("ssl-mode", "ssl_mode", "sslmode"):  # common in providers' URLs
+            raise ValueError(
+                f"unknown option {option}; for TLS, replace it with ssl_ca=/path/to/ca.pem,"
+                " the certificate of the server's CA"
+            )
         if option not in OPTIONS:
             raise ValueError(f"unknown option {option}; expected one of {', '.join(OPTIONS)}")
         if option == "ssl_verify_identity":

@@ -78,6 +78,7 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
     assert "links: 2 of 2 links between nodes are up" in found["fine"]
     for url in cluster.urls:
         assert f"websocket: {url} accepts WebSockets" in found["fine"]
+        assert f"body size: {url} forwards a letter of 1,048,576 bytes" in found["fine"]
     assert "clock: n1: matches the database's clock" in found["fine"]
 
     (tmp_path / "shop.secret").chmod(0o644)

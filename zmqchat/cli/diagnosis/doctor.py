@@ -145,20 +145,22 @@ def _check_nodes(
     if lacks_url(cfg):  # inside the container, the guessed URL always works
         return
     for url in sorted({node.url for node in cluster.nodes if node.status}):
-        yield from _check_url(url, cfg.tls)
+        yield from _check_url(url, cfg)
     if cfg.acme.enabled:  # its certificate has been checked in its folder
         return
     for url in sorted({node.url for node in cluster.nodes}):
         yield from checks.check_served_certificate(url)
 
 
-def _check_url(url: str, tls: config.Tls) -> Iterator[Finding]:
+def _check_url(url: str, cfg: config.Config) -> Iterator[Finding]:
+    from zmqchat.cli.diagnosis.body_size_check import check_body_sizes
     from zmqchat.cli.diagnosis.websocket_check import check_websocket
 
-    by_http = checks.check_public_url(url, tls)
+    by_http = checks.check_public_url(url, cfg.tls)
     yield by_http
     if by_http.verdict is Verdict.OK:
-        yield check_websocket(url, tls)
+        yield check_websocket(url, cfg.tls)
+        yield from check_body_sizes(url, cfg.tls, cfg.limits)
 
 
 # These strings and the keys of `_ADVICE` are `ProblemKind` values. "silent" means that a node does

@@ -6,6 +6,7 @@ import asyncio
 import enum
 import importlib
 import os
+import socket
 import ssl
 import sys
 from collections.abc import Iterable, Mapping
@@ -208,6 +209,8 @@ def _describe_error(error: Exception) -> str:
     if isinstance(error, aiohttp.ClientConnectorSSLError):
         return f"TLS connection failed: {_tls_reason(error.os_error)}"
     if isinstance(error, aiohttp.ClientConnectorError):
+        if isinstance(error.os_error, socket.gaierror):  # its numbers are not errno values
+            return f"cannot be reached: cannot resolve {error.host}: {error.os_error.strerror}"
         error_number = error.os_error.errno
         return f"cannot be reached: {os.strerror(error_number) if error_number else error.os_error}"
     return f"request failed: {error or type(error).__name__}"

@@ -95,6 +95,7 @@ def test_unusable_database_gives_one_line_error_without_password(
     for url, message in [
         (db.url, r"Access denied for user 'zmqchat'@'127.0.0.1' \(using password: YES\)"),
         (db.url.replace(f":{port}/", ":1/"), r"Can't connect to MySQL server .*refused"),
+        ("mysql://me@localhost/chat?ssl-mode=REQUIRED", "for TLS, replace it with ssl_ca="),
         ("mysql://me@localhost/chat?tls=1", "unknown option tls; expected one of socket, ssl_ca"),
     ]:
         with pytest.raises(StartError, match=message) as caught:
