@@ -115,6 +115,7 @@ VALUES: dict[ValueFormat, tuple[str, dict[str, str]]] = {
             "https://müller.example": "https://xn--mller-kva.example",
         },
     ),
+    formats.SITE_ORIGIN: ("site origin", {}),
     formats.IDENTIFIER: ("label", {}),
     formats.NETWORK: ("network", {}),
     formats.FILE_TYPE: ("file type", {}),

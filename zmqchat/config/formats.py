@@ -31,6 +31,9 @@ from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 _HOST = r"\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?"
 _ADDRESS = re.compile(rf"({_HOST}):([0-9]{{1,5}})")
 _ORIGIN = re.compile(rf"(https?)://({_HOST})(?::([0-9]{{1,5}}))?")
+_ANY_ORIGIN = re.compile(rf"([a-z][a-z0-9+.-]*)://({_HOST})(?::([0-9]{{1,5}}))?")
+# Schemes that browsers define. The first alternative also covers mistakes such as "htps".
+_BROWSER_SCHEME = re.compile(r"[htps]+|wss?|ftp|file|data|blob|about|javascript")
 _IMAGE_URL = re.compile(r"(https?://[^/\s]+)/[^\s\"'()\\]*")
 _HTTP_URL = re.compile(r"(https?://[^/?#\s]+)(?:[/?][!-\"$-~]*)?")
 _UPLOADED_PICTURE = re.compile(r"/api/pictures/[0-9a-f]{32}")
@@ -120,6 +123,16 @@ def _is_origin(text: str) -> bool:
     if port is not None and (not 0 < int(port) <= _MAX_PORT or port == _DEFAULT_PORTS[scheme]):
         return False
     return _is_host(host)
+
+
+def is_app_origin(text: str) -> bool:
+    """Whether this is an origin with a packaged app's own scheme."""
+    if (match := _ANY_ORIGIN.fullmatch(text)) is None or text != text.lower():
+        return False
+    scheme, host, port = match.groups()
+    if _BROWSER_SCHEME.fullmatch(scheme):
+        return False
+    return 0 < int(port or 1) <= _MAX_PORT and _is_host(host)
 
 
 def _normalize_origin(text: str) -> str:
@@ -220,6 +233,11 @@ ENDPOINT = ValueFormat("tcp://host:port", lambda text: parse_endpoint(text) is n
 ORIGIN = ValueFormat(
     "http://host[:port] or https://host[:port], without a path",
     _is_origin,
+    normalize=_normalize_origin,
+)
+SITE_ORIGIN = ValueFormat(
+    f"{ORIGIN.expected}, or an app's origin such as capacitor://localhost",
+    lambda text: _is_origin(text) or is_app_origin(text),
     normalize=_normalize_origin,
 )
 NETWORK = ValueFormat(

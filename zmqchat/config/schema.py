@@ -170,10 +170,10 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return next((site for site in self.auth.sites if site.name == name), None)
 
     def website(self, name: str | None) -> str:
-        """Return the first origin of a site, or else of the only site; "" if there is none."""
+        """Return the web address of a site, or else of the only site; "" if there is none."""
         sites = self.auth.sites
         site = self.find_site(name) or (sites[0] if len(sites) == 1 else None)
-        return site.origins[0] if site and site.origins else ""
+        return site.website if site else ""
 
     def site_languages(self, name: str | None) -> list[str]:
         """Return a site's fallback languages, used if a customer's language is unavailable."""

@@ -21,6 +21,7 @@ from zmqchat.config.cards import (
     Values,
     with_values,
 )
+from zmqchat.config.formats import is_app_origin
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings.merging import (
@@ -41,7 +42,7 @@ from zmqchat.settings.sections import (
 )
 from zmqchat.settings.sso_guard import sso_problems
 from zmqchat.store.accounts import pictures, teams
-from zmqchat.store.db import audit_log
+from zmqchat.store.db import audit_log, nodes
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.settings import stored_settings
@@ -256,6 +257,7 @@ class SettingsEdit:
             self._team_problems,
             self._item_problems,
             self._declared_problems,
+            self._upgrade_problems,
         ):
             if problems := list(check(card, changes)):
                 raise InvalidSetting(problems)
@@ -320,6 +322,14 @@ class SettingsEdit:
     def _declared_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         for violation in card.section.check_change(card, changes, self.merged.config):
             yield make_problem(card.id, *violation)
+
+    def _upgrade_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
+        # Upgrade from 0.6: its nodes ignore all of a site's origins if one is an app's.
+        if card.id.section != "site" or not any(map(is_app_origin, changes.get("origins", ()))):
+            return
+        if outdated := nodes.list_outdated(self._database, nodes.FeatureLevel.RELEASE_0_7):
+            text = f"upgrade these nodes before you add an app's origin: {', '.join(outdated)}"
+            yield make_problem(card.id, "origins", "old_nodes", text)
 
     def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "webhook" and (url := changes.get("url")):

@@ -33,10 +33,12 @@ MAX_ADDRESS_CHARS = 255
 _MAX_CHARS = {
     formats.TITLE: formats.MAX_TITLE_CHARS,
     formats.ORIGIN: MAX_ADDRESS_CHARS,
+    formats.SITE_ORIGIN: MAX_ADDRESS_CHARS,
     formats.HOST_PORT: MAX_ADDRESS_CHARS,
 }
 _ADDRESS_FORMATS = (
     formats.ORIGIN,
+    formats.SITE_ORIGIN,
     formats.HTTP_URL,
     formats.IMAGE_URL,
     formats.LINK_URL,
@@ -178,6 +180,11 @@ def _split_url(text: str) -> tuple[str, str]:
     return formats.ORIGIN.normalize(f"{scheme}://{match['host']}"), match["rest"]
 
 
+def _parse_site_origin(text: str) -> str:
+    origin = formats.SITE_ORIGIN.normalize(text)
+    return origin if formats.is_app_origin(origin) else _split_url(text)[0]
+
+
 def _parse_url(text: str) -> str:
     origin, rest = _split_url(text)
     return origin + quote(rest, safe=_URL_PUNCTUATION)
@@ -198,6 +205,7 @@ def parse_mail_server(text: str, scheme: str, default_port: int) -> str:
 
 _PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
     formats.ORIGIN: lambda text: _split_url(text)[0],
+    formats.SITE_ORIGIN: _parse_site_origin,
     formats.HTTP_URL: _parse_url,
     formats.IMAGE_URL: _parse_url,
     formats.LINK_URL: _parse_url,

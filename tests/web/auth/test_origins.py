@@ -16,6 +16,7 @@ from zmqchat.config import Auth, Site
 from zmqchat.config.sections.teams import Routing, TeamConfig
 from zmqchat.features.installed import ROUTES
 from zmqchat.protocol.tokens import Purpose
+from zmqchat.store.db import nodes
 from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_RATE_LIMITED_RESPONSES
 
 SHOP = "https://shop.example"
@@ -23,6 +24,7 @@ CLUB = "https://club.example"
 BOTH = "https://both.example"
 TRUSTED = "https://trusted.example"
 UNKNOWN = "https://unknown.example"
+APP = "capacitor://localhost"
 LONG_NAME = "s" * 46
 
 FOR_SITES = {
@@ -174,6 +176,33 @@ async def test_unknown_origins_are_logged_once_and_can_be_listed_live(tmp_path, 
             for origin in (UNKNOWN, "https://www.unknown.example"):
                 assert (await ask_identity(here, origin, site="new")).code == status
             assert (await ask(f"{here.url}/api/online", here["anna"], Origin=here.url)).code == 200
+
+
+async def save_origins(here, *origins):
+    body = {"changes": {"origins": origins}}
+    return await post(here, here["root"], "/api/settings/site/new", body)
+
+
+async def test_a_packaged_app_acts_only_for_its_sites_customers(tmp_path):
+    async with with_sites(tmp_path) as here:
+        data_of(await save_origins(here, APP))
+        guest = await guest_of(here, "new", APP)
+        assert guest.user in await first_frame(here, guest, APP)
+        body = {"msg": "Hello", "route": {"site": "new", "page": f"{APP}/help"}}
+        sent = await ask(f"{here.url}/api/messages", guest, body, Origin=APP)
+        assert sent.code == 200
+        assert_readable(sent, APP)
+        assert_forbidden(await ask_identity(here, APP, site="shop"), "`site` is 'shop'", APP)
+        assert (await ask_identity(here, "ionic://localhost", site="new")).code == 403
+
+
+async def test_an_apps_origin_is_refused_while_an_old_node_runs(tmp_path, monkeypatch):
+    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
+    async with with_sites(tmp_path) as here:
+        data_of(await save_origins(here, UNKNOWN))
+        refused = await save_origins(here, UNKNOWN, APP)
+        (problem,) = json.loads(refused.body)["data"]["problems"]
+        assert (problem["path"], problem["reason"]) == ("origins", "old_nodes")
 
 
 async def test_open_mode_ignores_the_sites_origins(tmp_path, caplog):

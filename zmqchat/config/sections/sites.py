@@ -14,10 +14,11 @@ from zmqchat.config.formats import (
     IMAGE_URL,
     LANGUAGE,
     LINK_URL,
-    ORIGIN,
     QUESTION_ARTICLE,
     QUESTIONS,
+    SITE_ORIGIN,
     TITLE,
+    is_app_origin,
 )
 from zmqchat.config.key_specs import EDITABLE
 from zmqchat.config.sections.support import Hours
@@ -71,7 +72,7 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " long. Without it, the site cannot identify users. The path is relative to nodes.yaml.",
     ] = None
     origins: Annotated[
-        list[Annotated[str, ORIGIN]],
+        list[Annotated[str, SITE_ORIGIN]],
         EDITABLE,
         "Origins of the pages that may embed the chat, or call the API as this site's customers.",
     ] = []
@@ -114,3 +115,8 @@ class Site(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     offer_articles: Annotated[
         bool, EDITABLE, "Offer help articles that fit a question while no agent is available."
     ] = True
+
+    @property
+    def website(self) -> str:
+        """The first origin that a link can lead to, or ""."""
+        return next((origin for origin in self.origins if not is_app_origin(origin)), "")

@@ -39,6 +39,7 @@ class FeatureLevel(enum.IntEnum):
     """
 
     RELEASE_0_6 = 10
+    RELEASE_0_7 = 11
 
 
 # The level that this node registers. A plain int, so that mypy rejects it in `list_outdated`: such
