@@ -25,6 +25,8 @@ export class Cluster {
   erasedUsers = new Set();
   usersByToken = new Map();
   guestCount = 0;
+  details = [];
+  detailsResponse = null; // sent instead of storing them
   #tokenCount = 0;
   #conversations = new Map();
   #world;
@@ -82,6 +84,10 @@ export class Cluster {
     switch (path) {
       case "/api/identity":
         return this.#identify(user, JSON.parse(body));
+      case `/api/customers/${user}`:
+        if (this.detailsResponse) return this.detailsResponse;
+        this.details.push({ user, ...JSON.parse(body) });
+        return success({ email: "" });
       case "/api/socket-check":
         return this.rejectsSockets ? refusal(503, "busy") : success("ready");
       case "/api/messages":

@@ -3,11 +3,15 @@
 import json
 import shutil
 import subprocess
+import time
 
+import jwt
 import pytest
 
 from tests.pages.client.nodes import shop_nodes
+from tests.support.browser.sites import SECRET
 from tests.support.processes import PATIENCE_S, ROOT
+from zmqchat.store.messages import customer_profile
 from zmqchat.web.assets.bundle import client_script
 
 pytestmark = [
@@ -57,6 +61,13 @@ const { msg, file } = await new Promise((resolve, reject) => {
 console.log(JSON.stringify([msg, file.name, await (await chat.download(file)).text()]));
 chat.stop(); // nothing may keep the process alive
 """
+SIGN_IN = """
+import { Client } from "zmqchat-client";
+const [url, token] = process.argv.slice(2);
+const chat = new Client({ url, site: "shop", getToken: () => token });
+chat.subscribe(({ isLoaded }) => isLoaded && chat.stop());
+chat.start();
+"""
 
 
 def run(folder, *argv):
@@ -94,11 +105,29 @@ def test_types_compile_strictly(project):
     run(project, tsc, *options, "typed.ts")
 
 
-@pytest.mark.cluster
-def test_node_js_sends_and_downloads_a_file(project, tmp_path):
+@pytest.fixture(scope="module")
+def staff(project, tmp_path_factory):
     if "experimental-websocket" not in run(project, "node", "--help"):
         pytest.skip("Node.js 20.10 or later is missing")
+    with shop_nodes(tmp_path_factory.mktemp("nodes"), "https://shop.example.com") as staff:
+        yield staff
+
+
+@pytest.mark.cluster
+def test_node_js_sends_and_downloads_a_file(project, staff):
     (project / "chat.js").write_text(CHAT)
-    with shop_nodes(tmp_path, "https://shop.example.com") as staff:
-        printed = run(project, "node", "--experimental-websocket", "chat.js", staff.urls[0])
+    printed = run(project, "node", "--experimental-websocket", "chat.js", staff.urls[0])
     assert json.loads(printed) == ["My list", "list.txt", "tent, boots"]
+
+
+@pytest.mark.cluster
+def test_address_and_fields_of_the_token_are_stored(project, staff):
+    claims = {"iss": "shop", "sub": "7", "exp": int(time.time()) + 300}
+    claims |= {"email": "zoe@home.example", "email_verified": True, "fields": {"Plan": "pro"}}
+    token = jwt.encode(claims, SECRET)
+    (project / "sign-in.js").write_text(SIGN_IN)
+    run(project, "node", "--experimental-websocket", "sign-in.js", staff.urls[0], token)
+    with staff.transactions() as transactions:
+        proven = customer_profile.find(transactions.database, "shop:7").proven
+    assert (proven.email, proven.is_email_verified) == ("zoe@home.example", True)
+    assert dict(proven.fields) == {"Plan": "pro"}

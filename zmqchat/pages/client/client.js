@@ -11,8 +11,10 @@ import { CustomerChat } from "./public/customer-chat.js";
 import { ClientError, toClientError } from "./public/errors.js";
 import { Identities } from "./public/identities.js";
 import { checkFile, checkOptions, checkRating, toNewMessage } from "./public/input.js";
+import { requireApis } from "./public/runtime.js";
 import { EMPTY_STATE, reuseUnchanged, toPublicUnsent } from "./public/state.js";
 import { ClientStorage } from "./public/storage.js";
+import { TokenDetails } from "./public/token-details.js";
 import { RateLimited, Refused, rethrowUnexpected, Unreachable } from "./rest.js";
 import { checkOnWake } from "./wake.js";
 
@@ -28,6 +30,7 @@ export class Client {
   #nodes;
   #storage;
   #identities;
+  #tokenDetails;
   /** @type {CustomerChat | null} null until the user is known */
   #chat = null;
   /** @type {Pick<State, "status" | "error">} applies while there is no chat */
@@ -52,11 +55,13 @@ export class Client {
    */
   constructor(options) {
     const urls = checkOptions(options);
+    requireApis("URL");
     this.#site = options.site;
     this.#hasSiteUsers = options.getToken !== undefined;
     this.#nodes = new NodeList(urls);
     this.#storage = new ClientStorage(this.#nodes.inOrder()[0], options);
     this.#identities = new Identities(this.#nodes, this.#storage, options);
+    this.#tokenDetails = new TokenDetails(this.#nodes);
   }
 
   /**
@@ -88,6 +93,7 @@ export class Client {
 
   /** Sign in, connect, and stay connected. If already started, check the connection now. */
   start = () => {
+    requireApis("queueMicrotask");
     if (this.getState().status !== "closed") return this.#checkNow();
     this.#close(null);
     this.#announcedUser = this.#storage.readAnnouncedUser();
@@ -204,15 +210,18 @@ export class Client {
     this.#leaveChat({ status: "connecting", error: failures ? this.#standing.error : null });
     const attempt = this.#attempt;
     try {
+      // Retried like an outage, since a polyfill may still be loading.
+      requireApis("AbortController", "Blob", "fetch", "performance.now", "WebSocket");
       const identity = await this.#identities.get();
       if (attempt !== this.#attempt) return;
       // Tabs with different users would otherwise make each other sign in for ever.
       if (!followsOtherTab) this.#storage.announceUser(identity.user);
       this.#announcedUser = this.#storage.readAnnouncedUser();
+      this.#tokenDetails.send(identity);
       this.#openChat(identity);
     } catch (cause) {
       if (attempt !== this.#attempt) return;
-      const error = toClientError(cause);
+      const error = cause instanceof ClientError ? cause : toClientError(cause);
       if (cause instanceof Refused) return this.#close(error);
       this.#leaveChat({ status: "waiting", error });
       const minDelayMs = cause instanceof RateLimited ? cause.retryAfterS * 1000 : 0;
@@ -247,7 +256,10 @@ export class Client {
   async #renew(chat, rejectedToken) {
     if (chat === this.#chat) {
       const identity = await this.#identities.get(rejectedToken);
-      if (chat === this.#chat && identity.user === chat.user) return identity.token;
+      if (chat === this.#chat && identity.user === chat.user) {
+        this.#tokenDetails.send(identity);
+        return identity.token;
+      }
       if (chat === this.#chat) this.#signIn();
     }
     throw new Unreachable("the user has changed");
@@ -288,6 +300,7 @@ export class Client {
   #leaveChat(standing) {
     this.#attempt += 1;
     clearTimeout(this.#retryTimer);
+    this.#tokenDetails.cancel();
     this.#chat?.close();
     this.#chat = null;
     this.#standing = standing;

@@ -43,8 +43,9 @@ export class Identities {
   async get(rejectedToken) {
     const signOutCount = this.#signOutCount;
     const siteToken = await this.#askSite();
+    await this.#storage.whenLoaded();
     this.#checkNoSignOutSince(signOutCount);
-    if (siteToken !== null) return this.#exchange(siteToken);
+    if (siteToken !== null) return this.#exchange(siteToken.trim());
     const guest = this.#storage.loadGuest();
     if (guest && guest.token !== rejectedToken) {
       this.#renewIfDue(guest);
@@ -93,9 +94,9 @@ export class Identities {
   /** @param {string} siteToken */
   async #exchange(siteToken) {
     try {
-      const identity = await this.#api.exchangeSiteToken(siteToken.trim());
+      const identity = await this.#api.exchangeSiteToken(siteToken);
       this.#reportSignIn();
-      return identity;
+      return { ...identity, siteToken };
     } catch (error) {
       throw isUnauthenticated(error) ? new TokenFailed(error.message) : error;
     }

@@ -3,6 +3,7 @@
 import { newClientId } from "../client-id.js";
 import { toWellFormed } from "../protocol.js";
 import { ClientError } from "./errors.js";
+import { requireApis } from "./runtime.js";
 
 /**
  * @typedef {object} Options
@@ -11,7 +12,8 @@ import { ClientError } from "./errors.js";
  * @property {string} [name] The name of a new guest.
  * @property {() => Promise<string | null> | string | null} [getToken] Returns a new token for the
  *   signed-in user, or null for a guest.
- * @property {Storage | null} [storage] By default `localStorage`; null stores nothing.
+ * @property {Storage | import("./async-item.js").AsyncStorage | null} [storage] By default
+ *   `localStorage`; null stores nothing.
  */
 
 /**
@@ -57,6 +59,7 @@ export function toNewMessage(text, options, site) {
   expect(!team || team.length <= MAX_TEAM_LENGTH, "team", "the id of a team");
   if (!file && text.trim() === "") throw new ClientError("empty_message", "the text is empty");
   checkSize(text, MAX_MESSAGE_BYTES);
+  requireApis("crypto.getRandomValues");
   const type = file?.type || "application/octet-stream";
   // The query and the fragment may hold secrets.
   const page = globalThis.location?.href.split(/[?#]/)[0].slice(0, MAX_PAGE_LENGTH);
@@ -102,6 +105,7 @@ function checkNames(options, names) {
  * @param {number} maxBytes
  */
 function checkSize(text, maxBytes) {
+  requireApis("TextEncoder");
   if (new TextEncoder().encode(text).length <= maxBytes) return;
   throw new ClientError("message_too_large", `the text has more than ${maxBytes} bytes`);
 }

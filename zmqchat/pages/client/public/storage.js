@@ -1,20 +1,23 @@
 /**
  * Everything that the client stores: a guest's identity, each user's unsent messages, and the name
  * of the current user, by which other tabs notice a change. A site user's identity is never stored,
- * so only the site can let that user in again.
+ * so only the site can let that user in again. An asynchronous storage holds only the guest.
  *
- * @typedef {Pick<import("../protocol.js").Identity, "user" | "token">} Identity
+ * @typedef {Pick<import("../protocol.js").Identity, "user" | "token"> & {siteToken?: string}} Identity
  * @typedef {Identity & {renewAt: number}} Guest
  */
 
 import { SafeStorage } from "../safe-storage.js";
 import { UnsentStorage } from "../unsent-storage.js";
+import { AsyncItem } from "./async-item.js";
 
 export class ClientStorage {
   #prefix;
   #browser;
   #tab;
-  #getShared;
+  #custom;
+  /** @type {AsyncItem | null | undefined} undefined until the storage is first used */
+  #asyncGuest;
 
   /**
    * @param {string} origin of the first node
@@ -23,15 +26,20 @@ export class ClientStorage {
   constructor(origin, { site = "", storage }) {
     const isDefault = storage === undefined;
     this.#prefix = `zmqchat-client/${origin}/${site}/`;
-    this.#getShared = () => (isDefault ? globalThis.localStorage : storage);
+    this.#custom = storage;
     this.#browser = new SafeStorage(this.#getShared);
     this.#tab = new SafeStorage(() => (isDefault ? globalThis.sessionStorage : null));
+  }
+
+  /** Wait until `loadGuest` can be called. */
+  async whenLoaded() {
+    await this.#findAsyncGuest()?.loaded;
   }
 
   /** @returns {Guest | null} null if none is stored, or the record is damaged */
   loadGuest() {
     try {
-      const { user, token, renewAt } = JSON.parse(this.#browser.get(`${this.#prefix}guest`));
+      const { user, token, renewAt } = JSON.parse(this.#readGuest());
       // A token with other characters cannot even be sent, so no node would ever reject it.
       const isValid = user.startsWith("v-") && token.match(/^[\w.-]+$/);
       return isValid ? { user, token, renewAt } : null;
@@ -42,7 +50,7 @@ export class ClientStorage {
 
   /** @param {Guest} guest */
   saveGuest(guest) {
-    this.#browser.set(`${this.#prefix}guest`, JSON.stringify(guest));
+    this.#writeGuest(JSON.stringify(guest));
   }
 
   /** @param {string} user */
@@ -85,12 +93,13 @@ export class ClientStorage {
   /** @param {string} user */
   removeUser(user) {
     this.openUnsent(user).clear();
-    if (this.loadGuest()?.user === user) this.#browser.set(`${this.#prefix}guest`, "");
+    if (this.loadGuest()?.user === user) this.#writeGuest("");
     if (this.#browser.get(`${this.#prefix}user`) === user) this.announceUser("");
   }
 
   clear() {
     this.announceUser(""); // first, so that other tabs stop sending
+    this.#writeGuest(""); // an app's storage may be unable to list its keys
     this.#browser.removeAll(this.#prefix);
     this.clearThisTab();
   }
@@ -99,5 +108,29 @@ export class ClientStorage {
   clearThisTab() {
     this.#tab.removeAll(this.#prefix);
     this.#browser = new SafeStorage(this.#getShared); // drops the values that did not fit
+  }
+
+  #getShared = () => {
+    if (this.#custom === undefined) return globalThis.localStorage;
+    return this.#findAsyncGuest() ? null : /** @type {Storage | null} */ (this.#custom);
+  };
+
+  #findAsyncGuest() {
+    if (this.#asyncGuest === undefined) {
+      // Not the key "guest": in such a storage, the client of 0.6 left it behind at a sign-out.
+      this.#asyncGuest = AsyncItem.open(this.#custom, `${this.#prefix}async-guest`);
+    }
+    return this.#asyncGuest;
+  }
+
+  #readGuest() {
+    return this.#findAsyncGuest()?.get() ?? this.#browser.get(`${this.#prefix}guest`);
+  }
+
+  /** @param {string} text "" deletes the guest */
+  #writeGuest(text) {
+    const item = this.#findAsyncGuest();
+    if (item) item.set(text);
+    else this.#browser.set(`${this.#prefix}guest`, text);
   }
 }

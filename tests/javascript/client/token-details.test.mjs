@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { World } from "./world.mjs";
+
+const MINUTE = 60_000;
+const BUSY = { status: 503, code: 0, error: "busy" };
+
+async function signIn(detailsResponse, token = "ada") {
+  const world = new World();
+  world.cluster.detailsResponse = detailsResponse;
+  const tab = await world.openTab({ getToken: () => token });
+  await world.run(MINUTE);
+  assert.deepEqual([tab.state.status, tab.state.error], ["online", null]);
+  return { world, tab, cluster: world.cluster };
+}
+
+test("details are sent until a node has them, and again with a new identity", async () => {
+  const { world, cluster } = await signIn(BUSY);
+  cluster.detailsResponse = null;
+  await world.run(MINUTE);
+  assert.deepEqual(cluster.details, [{ user: "shop:ada", token: "ada" }]);
+  cluster.usersByToken.clear();
+  cluster.closeSockets(1012);
+  await world.run(MINUTE);
+  assert.equal(cluster.details.length, 2);
+});
+
+test("a guest sends no details", async () => {
+  const { cluster } = await signIn(null, null);
+  assert.deepEqual(cluster.details, []);
+});
+
+test("stopping ends the retries", async () => {
+  const { world, tab } = await signIn(BUSY);
+  await tab.act((client) => client.stop());
+  await world.run(MINUTE);
+  assert.ok(world.isIdle);
+});
+
+for (const [kind, response] of Object.entries({
+  refused: { status: 403, code: 0, error: "forbidden", msg: "the reason" },
+  ignored: { code: 1, data: { ignored: ["the reason"] } },
+})) {
+  test(`${kind} details are logged once`, async (context) => {
+    const { mock } = context.mock.method(console, "warn", () => {});
+    await signIn(response);
+    assert.equal(mock.calls.length, 1);
+    assert.match(mock.calls[0].arguments[0], /the reason/);
+  });
+}

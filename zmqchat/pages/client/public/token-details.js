@@ -1,0 +1,57 @@
+/** Sends the e-mail address and fields in a site's token. Signing in uses only its id and name. */
+
+import { retryDelayMs } from "../backoff.js";
+import { ChatApi } from "../chat-api.js";
+import { Credentials } from "../credentials.js";
+import { RateLimited, Refused, rethrowUnexpected } from "../rest.js";
+
+export class TokenDetails {
+  #nodes;
+  #attempt = 0;
+  /** @type {number | undefined} */
+  #retryTimer;
+
+  /** @param {import("../nodes.js").NodeList} nodes */
+  constructor(nodes) {
+    this.#nodes = nodes;
+  }
+
+  /**
+   * Retry until a node responds. The chat works without the details, so problems are only logged.
+   * @param {import("./storage.js").Identity} identity
+   */
+  async send(identity, failures = 0) {
+    this.cancel();
+    if (!identity.siteToken) return;
+    const attempt = this.#attempt;
+    // Not the chat's API: it renews a rejected identity, and each renewal would send again.
+    const api = new ChatApi(this.#nodes, new Credentials(true));
+    api.credentials.setBearerToken(identity.token);
+    const path = `/api/customers/${encodeURIComponent(identity.user)}`;
+    try {
+      const { data } = await api.requestAnyNode({ path, body: { token: identity.siteToken } });
+      if (data.ignored) warn(data.ignored.join("; "));
+    } catch (error) {
+      rethrowUnexpected(error);
+      if (attempt !== this.#attempt) return;
+      if (error instanceof Refused) {
+        // After "unauthenticated", the chat renews the identity, which sends the details.
+        if (error.code !== "unauthenticated") warn(error.message);
+        return;
+      }
+      const minDelayMs = error instanceof RateLimited ? error.retryAfterS * 1000 : 0;
+      const retry = () => this.send(identity, failures + 1);
+      this.#retryTimer = setTimeout(retry, minDelayMs + retryDelayMs(failures + 1));
+    }
+  }
+
+  cancel() {
+    this.#attempt += 1;
+    clearTimeout(this.#retryTimer);
+  }
+}
+
+/** @param {string} reason */
+function warn(reason) {
+  console.warn(`zmqchat: customer details were not stored: ${reason}`);
+}
