@@ -1,6 +1,7 @@
 """Saving, sending, undoing and discarding the record of a letter."""
 
 import asyncio
+import itertools
 import json
 
 import pytest
@@ -101,6 +102,32 @@ async def test_a_rewritten_answer_is_unseen_again(tmp_path):
         assert reason_of(await shop.ask(f"{PATH}/send", send, "anna")) == "answer"
         await shop.call(f"{HELD}/x", {"act": "deliver"}, "root")
         assert reason_of(await shop.ask(f"{PATH}/send", send, "anna")) == "answer"
+
+
+async def test_an_own_answer_from_another_browser_is_unseen(tmp_path, db):
+    async def try_sending(**seen):
+        """Take an accepted letter back, so that it does not stop the next."""
+        path = f"/api/drafts/{next(ids)}"
+        response = await shop.ask(f"{path}/send", send | {"seen": {"seq": 1} | seen}, "anna")
+        if response.code != 200:
+            return reason_of(response)
+        await shop.call(f"{path}/undo", {"version": "a.1"}, "anna")
+        return "held"
+
+    async def check_names():
+        assert await try_sending(own={}) == "own_answer"
+        assert await try_sending(own={"x": "laptop.1"}) == "own_answer"
+        assert await try_sending(own={"x": "phone.1"}) == "held"
+        assert await try_sending() == "held"
+
+    ids = itertools.count()
+    async with open_shop(tmp_path, database=db.url) as shop:
+        _, send = await begin_answer(shop)
+        await shop.call(f"{PATH}/send", send | {"version": "phone.1"}, "anna")
+        await check_names()
+        await shop.call(f"{HELD}/x", {"act": "deliver"}, "anna")
+        await check_names()
+        assert await try_sending(seq=2, own={}) == "held"
 
 
 async def test_a_mailed_note_is_unseen(tmp_path):

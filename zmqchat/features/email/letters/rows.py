@@ -78,6 +78,15 @@ def list_open(database: Database, author: str) -> list[Row]:
     return [row for row in found if row.state in OPEN_STATES]
 
 
+def read_versions(database: Database, author: str, client_ids: set[str]) -> dict[str, str]:
+    if not client_ids:
+        return {}
+    table = LetterTable
+    query = table.select(table.client_id, table.version)
+    query = query.where(table.author == author, table.client_id.in_(list(client_ids)))
+    return dict(fetch_rows(database, query))
+
+
 def count_drafts(database: Database, author: str) -> int:
     return int(LetterTable.select().where(_is_draft, LetterTable.author == author).count(database))
 

@@ -1,4 +1,4 @@
-"""Refuses an answer whose author has not seen what another person wrote or did."""
+"""Refuses an answer whose author has not seen what others did, or has since replaced it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,8 @@ from typing import Annotated
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.letters import rows
+from zmqchat.features.email.letters.versions import Version
 from zmqchat.protocol.cases import NOTE, CaseAction, Entry, ReferenceReason
 from zmqchat.protocol.client_events import Number
 from zmqchat.store.cases import case_entries, case_history
@@ -23,6 +25,7 @@ from zmqchat.store.models import (
 )
 
 _AnswerName = Annotated[str, msgspec.Meta(max_length=80)]
+_OwnSends = Annotated[dict[str, Version], msgspec.Meta(max_length=100)]
 
 
 class SeenRows(msgspec.Struct, frozen=True):
@@ -31,6 +34,7 @@ class SeenRows(msgspec.Struct, frozen=True):
     seq: Number
     entry: Number = 0
     held: Annotated[tuple[_AnswerName, ...], msgspec.Meta(max_length=MAX_LISTED_ANSWERS)] = ()
+    own: _OwnSends | None = None  # the versions of the author's known Sends, by letter
 
 
 def name_answer(client_id: str, msg: str) -> str:
@@ -44,6 +48,8 @@ def check(database: Database, case: ConversationTable, author: str, seen: SeenRo
         raise Refused(ErrorCode.UNSEEN, reason="mail")
     if _has_answer(database, case, author, seen) or _has_held(database, case, author, seen):
         raise Refused(ErrorCode.UNSEEN, reason="answer")
+    if _has_own_answer(database, case, author, seen):
+        raise Refused(ErrorCode.UNSEEN, reason="own_answer")
     is_new = (CaseEntryTable.id > seen.entry) & (CaseEntryTable.author != author)
     for entry in case_entries.read_entries(database, case.customer, is_new):
         if reason := _classify(entry, author, case.assignee):
@@ -82,6 +88,35 @@ def _has_held(database: Database, case: ConversationTable, author: str, seen: Se
         for colleague, client_id, msg in pending
         if colleague != author and name_answer(client_id, msg) not in seen.held
     )
+
+
+def _has_own_answer(
+    database: Database, case: ConversationTable, author: str, seen: SeenRows
+) -> bool:
+    """Whether the author has sent an answer of which this browser knew nothing."""
+    if seen.own is None:
+        return False
+    table = ScheduledMessageTable
+    query = table.select(table.client_id).where(table.author == author)
+    query = query.where(table.receiver == case.customer, case_history.is_scheduled_answer())
+    held = {client_id for (client_id,) in fetch_rows(database, query)}
+    stored = _list_own_stored(database, case, author, seen.seq)
+    if not stored.issubset(seen.own):
+        return True
+    # A scheduled message without a record has no version that a desk could name.
+    versions = rows.read_versions(database, author, held | stored)
+    return any(seen.own.get(letter_id) != version for letter_id, version in versions.items())
+
+
+def _list_own_stored(
+    database: Database, case: ConversationTable, author: str, after_seq: int
+) -> set[str]:
+    """Return client ids, without the number that the further messages of a letter add."""
+    table = MessageTable
+    query = table.select(table.client_id)
+    query = query.where(table.conversation == case.id, table.seq > after_seq)
+    query = query.where(case_history.is_answer(case.customer), table.author == author)
+    return {(client_id or "").partition(".")[0] for (client_id,) in fetch_rows(database, query)}
 
 
 def _classify(entry: Entry, author: str, assignee: str | None) -> str | None:
