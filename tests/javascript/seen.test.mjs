@@ -168,3 +168,11 @@ test("a warning covers neither a double press nor a row that is out of sight", (
   assert.equal(memory.isPaused, false);
   assert.equal(memory.findUnseen(rows).seq, 2);
 });
+
+test("a row's first lines may come on screen one after another", () => {
+  const memory = makeMemory();
+  assert.equal(memory.addLines("mail", [true, false, false]), false);
+  assert.equal(memory.addLines("mail", []), false);
+  assert.equal(memory.addLines("note", [false, true, true]), false);
+  assert.equal(memory.addLines("mail", [false, true, true]), true);
+});

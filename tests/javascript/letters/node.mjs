@@ -45,6 +45,7 @@ export class Node {
     }
     if (row && !(row.state === "draft" && descends(body, row.version))) return row;
     this.#check(act);
+    if (body.seen?.own) this.#checkOwnAnswers(content.conversation, body.seen);
     if (act === "send") return this.#hold({ id, version, content });
     return this.#put({ id, version, content, state: content ? "draft" : "discarded" });
   }
@@ -54,6 +55,15 @@ export class Node {
     if (code) throw new Refused(code, code);
   }
 
+  /** A mail's seq is its place among all mails. */
+  #checkOwnAnswers(conversation, { seq, own }) {
+    for (const row of this.rows.values()) {
+      const isNew = row.state === "held" || (row.state === "sent" && row.seq > seq);
+      if (isNew && row.conversation === conversation && own[row.id] !== row.version)
+        throw new Refused("unseen", "unseen", null, { reason: "own_answer" });
+    }
+  }
+
   #put(row) {
     this.rows.set(row.id, row);
     return row;
@@ -61,11 +71,12 @@ export class Node {
 
   #hold(fields) {
     const dueAt = new Date(this.#world.now + HOLD_MS).toISOString();
-    const row = this.#put({ ...fields, state: "held", dueAt });
+    const { conversation } = fields.content;
+    const row = this.#put({ ...fields, conversation, state: "held", dueAt });
     this.#world.after(HOLD_MS, () => {
       if (this.rows.get(row.id) !== row) return;
       this.mails.push(row.content);
-      this.#put({ ...row, state: "sent", content: null });
+      this.#put({ ...row, state: "sent", content: null, seq: this.mails.length });
     });
     return row;
   }

@@ -9,7 +9,7 @@ import { isDraft } from "../../../zmqchat/pages/desk/letters/state/store.js";
 import { World } from "./world.mjs";
 
 const SEEDS = Number(process.env.LETTER_SEEDS ?? 40);
-const STEPS = 60;
+const STEPS = 72;
 const ACTIONS = [
   "begin",
   "type",
@@ -21,6 +21,8 @@ const ACTIONS = [
   "discard",
   "reload",
   "refresh",
+  "answer",
+  "travel",
 ];
 
 /** Each key adds a unique word and makes it the recipient. Each Send has a unique alias. */
@@ -34,21 +36,23 @@ class Agent {
   }
 
   begin(tab) {
-    this.type(tab, tab.store.begin({}));
+    const conversation = this.world.pick(["ann", "bob"]);
+    return this.type(tab, tab.store.begin({ kind: "answer", conversation }));
   }
 
   type({ store }, draft) {
     if (!draft) return;
     const word = this.world.newId();
     this.words.add(word);
-    store.change(draft.id, { msg: `${draft.content.msg} ${word}`, to: word });
+    return store.change(draft.id, { msg: `${draft.content.msg} ${word}`, to: word });
   }
 
   async send(tab, draft) {
     if (!draft) return;
     const alias = this.world.newId();
     this.sends.set(alias, draft.content.msg);
-    await tab.store.send(draft.id, {}, { alias });
+    const seen = { seq: this.world.node.mails.length };
+    await tab.store.send(draft.id, { seen }, { alias });
   }
 
   async undo({ store }) {
@@ -60,6 +64,14 @@ class Agent {
     if (!draft) return;
     for (const word of draft.content.msg.split(" ")) this.words.delete(word);
     store.discard(draft.id);
+  }
+
+  answer(tab) {
+    this.send(tab, this.begin(tab));
+  }
+
+  travel({ browser }) {
+    this.world.cutOff = this.world.cutOff ? null : browser;
   }
 
   reload(tab) {
@@ -83,6 +95,7 @@ async function simulate(seed) {
     await world.pass(world.pick([0, 10, 300, 1000, 4000]));
   }
   world.faultRate = 0;
+  world.cutOff = null;
   await world.pass(90_000);
   checkStorage(world, seed); // nobody had to ask again
   for (let round = 0; round < 2; round += 1) {
@@ -90,7 +103,18 @@ async function simulate(seed) {
     await world.pass(20_000);
   }
   checkStorage(world, seed);
+  checkOrder(world, agent, seed);
   checkResult(world, agent, seed);
+}
+
+function checkOrder({ node }, agent, seed) {
+  const pressed = [...agent.sends.keys()];
+  const newest = new Map();
+  for (const { conversation, alias } of node.mails) {
+    const place = pressed.indexOf(alias);
+    assert.ok(place >= (newest.get(conversation) ?? -1), `seed ${seed}: followed its replacement`);
+    newest.set(conversation, place);
+  }
 }
 
 function checkStorage(world, seed) {
@@ -118,7 +142,7 @@ async function simulateAll() {
   for (let seed = 1; seed <= SEEDS; seed += 1) await simulate(seed);
 }
 
-test("no text is lost, and each mail is one Send", () => simulateAll());
+test("no text is lost, each mail is one Send, and none follows a later one", () => simulateAll());
 
 // Each replaces a method, and gets the original as its first argument.
 const FAULTS = {
@@ -147,6 +171,12 @@ const FAULTS = {
       change.act === "undo" && change.options
         ? { ...change, state: "draft" }
         : submit(change, isExpired),
+  ],
+  "a Send does not ask about the author's own answers": [
+    LetterRequests,
+    "submit",
+    /followed its replacement/,
+    (submit, change, isExpired) => submit({ ...change, options: change.options && {} }, isExpired),
   ],
   "every response counts as success": [
     LetterRequests,

@@ -17,6 +17,8 @@ export class World {
   /** The share of requests that are late, lost or repeated. */
   faultRate = 0;
   responseDelayMs = 0;
+  /** The browser whose changes are all lost. */
+  cutOff = null;
   #timers = [];
   #seed;
   #idCount = 0;
@@ -154,7 +156,7 @@ class Tab {
     const ignore = () => {};
     return new Promise((resolve, reject) => {
       this.#after(TIMEOUT_MS, () => reject(new Unreachable("timeout")));
-      if (this.#isFaulty()) return;
+      if (this.#world.cutOff === this.browser || this.#isFaulty()) return;
       if (this.#isFaulty()) this.#deliver(act, ignore, ignore);
       this.#deliver(act, resolve, reject);
     });

@@ -193,6 +193,11 @@ export class Chat {
     return this.#outgoing.messagesIn(this.name ?? "");
   }
 
+  /** The unacknowledged messages of all conversations. */
+  get outbox() {
+    return this.#outgoing;
+  }
+
   /** Whether there are drafts, unsent messages or selected files. */
   get hasUnsent() {
     return !this.#outgoing.isEmpty || this.#attachments.hasFiles;

@@ -11,7 +11,7 @@
 
 import { makeBubble, updateBubble } from "./bubble.js";
 import { toDateKey, formatDay } from "./days.js";
-import { locateFirstLine } from "./first-line.js";
+import { locateFirstLines } from "./first-lines.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../ui/i18n.js";
@@ -243,7 +243,7 @@ export class Thread {
     const row = this.#rows.child(key);
     const { scrollTop, clientHeight } = this.#log;
     if ((row?.offsetTop ?? 0) >= scrollTop + clientHeight) return true;
-    return Boolean(row && draw && locateFirstLine(row, this.#log) === "below");
+    return Boolean(row && draw && locateFirstLines(row, this.#log).includes("below"));
   }
 
   #onNewestClick() {

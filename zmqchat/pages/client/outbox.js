@@ -46,6 +46,15 @@ export class Outbox {
     return this.#unsent.isEmpty;
   }
 
+  get hasUnconfirmed() {
+    return this.#unsent.hasUnconfirmed;
+  }
+
+  /** @param {import("./unsent.js").StuckCheck} check */
+  setStuckCheck(check) {
+    this.#unsent.stuckCheck = check;
+  }
+
   get isUploading() {
     return this.#uploads.isUploading;
   }

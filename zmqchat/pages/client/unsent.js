@@ -33,6 +33,7 @@
  * @typedef {object} DeliveryStatus
  * @property {"uploading" | "waiting" | "sending" | "refused"} state
  * @property {boolean} isOverdue whether the message has waited long enough to warn the user
+ * @property {boolean} isRestored whether it was written before a reload, or in another tab
  * @property {number | undefined} overdueTimer
  *
  * @typedef {SavedMessage & DeliveryStatus} Unsent
@@ -41,6 +42,10 @@
  * @property {Unsent} unsent
  * @property {number} failures consecutive failures on this connection
  * @property {number} timer for the acknowledgement or, after a failure, for the retry
+ *
+ * @typedef {object} StuckCheck Runs before a message is repeated after a minute or a reload.
+ * @property {(message: SavedMessage) => Promise<boolean | null>} isReplaced null if that is unknown
+ * @property {(message: SavedMessage) => void} onReplaced called once it is refused
  */
 
 import { retryDelayMs } from "./backoff.js";
@@ -50,6 +55,8 @@ import { serverNow } from "./clock.js";
 
 const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
+const STUCK_MS = 60_000;
+const REPLACED = "own_answer"; // the refusal of a message that its author has replaced
 
 /** Error code for a message whose file was lost in a reload. */
 export const UPLOAD_LOST = "upload_lost";
@@ -58,6 +65,8 @@ export const UPLOAD_LOST = "upload_lost";
 const RETRY_DELAYS_MS = Object.freeze({ rate_limited: 1000 });
 
 export class UnsentMessages {
+  /** @type {StuckCheck | null} */
+  stuckCheck = null;
   /** @type {Map<string, Unsent>} */
   #byClientId = new Map();
   /** @type {Map<string, Attempt>} by conversation */
@@ -90,8 +99,7 @@ export class UnsentMessages {
    */
   add(message) {
     const clientId = message.clientId ?? newClientId();
-    // Preserve the order of messages written within a millisecond, or after the clock went back.
-    const writtenAt = Math.max(serverNow(), this.#lastWrittenAt + 1);
+    const writtenAt = this.#nextWrittenAt();
     const unsent = this.#track({ ...message, clientId, writtenAt, refusal: "", refusalText: "" });
     this.#storage.put(unsent);
     this.#sendOrQueue(unsent);
@@ -164,6 +172,10 @@ export class UnsentMessages {
     return this.#byClientId.size === 0;
   }
 
+  get hasUnconfirmed() {
+    return [...this.#byClientId.values()].some(({ state }) => state !== "refused");
+  }
+
   /**
    * Handle an ERROR event.
    * @param {ErrorData} error
@@ -200,6 +212,8 @@ export class UnsentMessages {
   retry(clientId) {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return;
+    // Its author now knows of the other answer, so this counts as writing it again.
+    if (unsent.refusal === REPLACED) unsent.writtenAt = this.#nextWrittenAt();
     Object.assign(unsent, { refusal: "", refusalText: "", after: null });
     this.#setOverdue(unsent, false);
     this.#storage.put(unsent);
@@ -262,6 +276,12 @@ export class UnsentMessages {
     this.#storage.put(unsent);
   }
 
+  /** Preserve the order of messages written within a millisecond, or after the clock went back. */
+  #nextWrittenAt() {
+    this.#lastWrittenAt = Math.max(serverNow(), this.#lastWrittenAt + 1);
+    return this.#lastWrittenAt;
+  }
+
   #getSorted() {
     return [...this.#byClientId.values()].sort((left, right) => left.writtenAt - right.writtenAt);
   }
@@ -321,6 +341,7 @@ export class UnsentMessages {
       if (this.#byClientId.has(saved.clientId)) continue;
       const isLost = !isFileReady(saved) && !saved.refusal;
       const unsent = this.#track(isLost ? { ...saved, refusal: UPLOAD_LOST } : saved);
+      unsent.isRestored = true;
       if (!unsent.refusal) this.#startOverdueTimer(unsent);
     }
     this.#onChanged();
@@ -335,6 +356,7 @@ export class UnsentMessages {
     const delivery = {
       state: saved.refusal ? "refused" : "waiting",
       isOverdue: false,
+      isRestored: false,
       overdueTimer: undefined,
     };
     const unsent = { ...saved, ...delivery };
@@ -360,6 +382,37 @@ export class UnsentMessages {
 
   /** @param {Unsent} unsent */
   #trySend(unsent, failures = 0) {
+    const isStuck = unsent.isRestored || serverNow() - unsent.writtenAt >= STUCK_MS;
+    if (isStuck && this.stuckCheck) this.#sendUnlessReplaced(unsent, failures, this.stuckCheck);
+    else this.#sendNow(unsent, failures);
+  }
+
+  /**
+   * @param {Unsent} unsent
+   * @param {number} failures
+   * @param {StuckCheck} check
+   */
+  async #sendUnlessReplaced(unsent, failures, check) {
+    const { conversation, clientId } = unsent;
+    const attempt = { unsent, failures, timer: 0 };
+    this.#attempts.set(conversation, attempt);
+    this.#setQueueState(conversation, "waiting");
+    const isReplaced = await check.isReplaced(unsent);
+    if (this.#attempts.get(conversation) !== attempt || !this.#byClientId.has(clientId)) return;
+    if (isReplaced === null) return this.#retryLater(unsent, 0);
+    if (!isReplaced) return this.#sendNow(unsent, failures);
+    // Another tab may have returned it already.
+    const isSaved = this.#storage.all().some((saved) => saved.clientId === clientId);
+    if (!isSaved) return void this.#untrack(clientId);
+    this.markRefused(clientId, REPLACED, "");
+    check.onReplaced(unsent);
+  }
+
+  /**
+   * @param {Unsent} unsent
+   * @param {number} failures
+   */
+  #sendNow(unsent, failures) {
     const { msg, sender, receiver, clientId, replyTo, replyRoute, formatted, generated, wantsPerson } = unsent;
     const options = { replyTo, replyRoute, formatted, generated, wantsPerson, route: unsent.route };
     const data = { msg, sender, receiver, clientId, ...options, file: unsent.file?.id };

@@ -12,6 +12,7 @@ import { openUnsentStorage } from "./page-unsent-storage.js";
 
 export const AWAY_PREFIX = "zmqchat-away/"; // see shell/away.js
 export const ACTION_PREFIX = "zmqchat-action/"; // see desk/actions/unconfirmed.js
+export const SENT_PREFIX = "zmqchat-sent/"; // see desk/conversation/own-messages.js
 const NOTE_PREFIXES = [NOTE_PREFIX, ...Object.values(PANEL_PREFIXES)];
 
 /**
@@ -60,6 +61,7 @@ export function clearLocalData(user) {
   new PendingLetters(user, browserStorage).clear();
   openUnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
+  browserStorage.set(SENT_PREFIX + user, "");
   tabStorage.removeAll(`${ACTION_PREFIX}${user}/`);
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
   tabStorage.set(`zmqchat-seen/${user}`, ""); // see desk/seen/seen.js

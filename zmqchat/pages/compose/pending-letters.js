@@ -25,7 +25,7 @@ export class PendingLetters {
     return keys.flatMap((key) => parse(this.#storage.get(key)) ?? []);
   }
 
-  /** @param {Change} change */
+  /** @param {{id: string, version: string}} change */
   has(change) {
     return this.#storage.get(this.#getKey(change)) !== "";
   }
@@ -44,7 +44,7 @@ export class PendingLetters {
     this.#storage.removeAll(this.prefix);
   }
 
-  /** @param {Change} change */
+  /** @param {{id: string, version: string}} change */
   #getKey({ id, version }) {
     return `${this.prefix}${id}/${version}`;
   }

@@ -1,7 +1,6 @@
 /** Creates the desk's components and connects them to each other. */
 
-import { goToSignIn } from "../net/account.js";
-import { leaveIfSignedOut, onDisabled, requireSignIn } from "../shell/agent.js";
+import { leaveIfSignedOut, leavePage, onDisabled, requireSignIn } from "../shell/agent.js";
 import { ActionPause } from "./actions/action-pause.js";
 import { AwayStatus } from "../shell/away.js";
 import { ChangeSync } from "./state/changes.js";
@@ -102,7 +101,7 @@ const getName = {
   team: (id) => directory?.getName(id) || id,
 };
 export const caseRequests = new CaseRequests(api, getName, onCaseChange);
-export const ownMessages = new OwnMessages(account && api, (conversation, seqs) => {
+export const ownMessages = new OwnMessages(account?.user ?? desk, account && api, (conversation, seqs) => {
   answerGuard.onOwnAnswers(conversation, seqs);
   chat.extraRowsChanged(); // quotes of own messages are titled "You"
 });
@@ -230,7 +229,7 @@ const session = startSession(account?.user ?? desk, {
     // With another user's cookie, a new connection is forbidden.
     if (closeKind === "signed-out" || closeKind === "unknown" || cause === "forbidden") leaveIfSignedOut();
   },
-  onSignIn: account ? () => goToSignIn() : undefined,
+  onSignIn: account ? () => leavePage() : undefined,
 });
 export const chat = session.chat;
 export const connection = session.connection;

@@ -3,7 +3,7 @@
 import { staySignedIn } from "../shell/agent.js";
 import { activateDevice } from "./status/device.js";
 import { byId } from "../ui/dom.js";
-import { credentials } from "../chat/session.js";
+import { api, credentials, names } from "../chat/session.js";
 import { activateAppHeader } from "../shell/app-header.js";
 import { activateCommands } from "./search/commands.js";
 import { activateTabs } from "./lists/tabs.js";
@@ -13,9 +13,12 @@ import {
   closeConversation,
   connection,
   lists,
+  navigation,
   noteForm,
   openConversation,
+  ownMessages,
   panes,
+  render,
 } from "./components.js";
 import { activateActionRow } from "./actions/action-row.js";
 import { activateBulkBar } from "./actions/bulk-bar.js";
@@ -37,6 +40,9 @@ import { activateDrafts } from "./lists/drafts.js";
 import { activateSeen } from "./seen/seen.js";
 import { activateRouteMenu } from "./writing/route-menu.js";
 import { activateAssist } from "./assist/menu.js";
+import { guardUnconfirmed } from "../compose/unload-guard.js";
+import { letterStore } from "./letters/state/desk-store.js";
+import { watchStuckAnswers } from "./writing/stuck-answers.js";
 import { acceptInput } from "../ui/readiness.js";
 
 acceptInput();
@@ -47,6 +53,8 @@ activateTabs(byId("tabs", HTMLElement));
 activateActionRow();
 activateBulkBar();
 watchUnconfirmed();
+guardUnconfirmed(() => api.changes.pendingCount > 0 || chat.outbox.hasUnconfirmed || letterStore.hasUnconfirmed);
+if (account) watchStuckAnswers({ api, chat, names, ownMessages, navigation, render });
 activateThanksBar();
 activateMessageActions(chat, () => noteForm.mode.switchTo(false));
 activateEarlierTexts();

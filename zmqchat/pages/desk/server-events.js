@@ -3,6 +3,7 @@
 import { currentAccount } from "../net/account.js";
 import { KEY } from "../client/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
+import { allowInterruption } from "../compose/unload-guard.js";
 import { showForRole } from "../shell/app-header.js";
 import { onConnectedChange } from "../shell/connected.js";
 import { byId } from "../ui/dom.js";
@@ -154,6 +155,7 @@ async function onAccessChanged() {
   const loads = [pruned, directory?.reload(), mentions?.reload()];
   for (const load of [...loads, entries.open(chat.name)]) reportErrors(load);
   const current = await currentAccount();
-  if (Boolean(current.auditor) === isReadOnly) showForRole(current);
-  else location.reload();
+  if (Boolean(current.auditor) === isReadOnly) return showForRole(current);
+  allowInterruption();
+  location.reload();
 }

@@ -11,7 +11,7 @@
 
 import { bindPageTo, goToSignIn, signOut, currentAccount } from "../net/account.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
-import { allowUnload } from "../compose/unload-guard.js";
+import { allowInterruption, allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData, hasLocalData } from "../compose/clear-local-data.js";
 import { confirmDialog } from "../ui/dialog.js";
@@ -162,6 +162,7 @@ export function onDisabled(user) {
  * @param {import("../net/account.js").SignOutReason} [reason]
  */
 export function leavePage(reason = "ended") {
+  allowInterruption();
   return closeNotifications().finally(() => goToSignIn(isSignOutWanted ? "" : reason));
 }
 

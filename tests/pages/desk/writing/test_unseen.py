@@ -8,7 +8,8 @@ from playwright.sync_api import expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.letters import holding_letters, open_mail, staff_with_mailbox
 from tests.support.browser.scrolling import scroll
-from tests.support.browser.traffic import disable_timeouts
+from tests.support.browser.traffic import Traffic, disable_timeouts, wait_for
+from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
@@ -18,6 +19,12 @@ AFTER_SETTLING = "new Promise((resolve) => setTimeout(resolve, 500))"
 # As if a frame fell between the thread's render and the desk's, which asks for the defaults.
 LOOK_AFTER_THREAD = """(log) => new MutationObserver(() => log.dispatchEvent(new Event("scroll")))
     .observe(log, { attributeFilter: ["aria-busy"] })"""
+SHOW_FIVE_LINES = """(text) => {
+    const log = document.getElementById("log");
+    const height = 5 * parseFloat(getComputedStyle(text).lineHeight);
+    log.scrollTop += text.getBoundingClientRect().top + height - log.getBoundingClientRect().bottom;
+}"""
+ASKS_BEFORE_CLOSING = """!dispatchEvent(new Event("beforeunload", { cancelable: true }))"""
 
 
 @pytest.fixture(scope="module")
@@ -79,6 +86,92 @@ def test_only_an_unseen_mail_stops_send_and_done(desk, mailbox, mail_servers):
     expect(desk.box).to_have_value("It ships today.")
     desk.box.press("Alt+Enter")
     expect(page.locator(".toast", has_text="done")).to_be_visible()
+
+
+def test_a_greeting_is_not_the_mail_and_undo_follows_done(desk, mailbox, mail_servers):
+    page = desk.page
+    una = mail_servers.account("una")
+    first = una.compose(mailbox.address, LONG, subject="Pegs")
+    mailbox.put(first)
+    desk.select("Pegs")
+    expect(page.locator("#letter-customer")).to_have_text(una.address)
+    expect(desk.log.locator(".letter-head")).to_be_in_viewport()
+    desk.box.fill("It ships today.")
+    mailbox.put(una.compose_reply(first, "Hello,\n\nme again.\n\nSo:\n\nSTOP.", to=mailbox.address))
+    second = desk.log.locator(".letter .text", has_text="STOP.")
+    scroll(second, SHOW_FIVE_LINES)
+    expect(second).to_be_in_viewport()
+    desk.box.press("Control+Enter")
+    expect(page.locator("#unseen-line")).to_contain_text("The customer has written again")
+
+    expect(page.locator("#send-done")).to_be_enabled()
+    desk.box.press("Control+Enter")
+    expect(desk.log.locator(".held")).to_contain_text("Leaves in")
+    page.locator("#case-done").click()
+    page.locator(".toast", has_text="done").get_by_text("Undo").click()
+    expect(desk.box).to_have_value("It ships today.")
+    expect(page.locator("#case-done-text")).to_have_text("Done")
+
+
+def test_a_stuck_letter_does_not_follow_its_replacement(windows, staff, mailbox, mail_servers):
+    mia = staff.hire("Mia")
+    desk = staff.desk(windows, mia)
+    page = desk.page
+    desk.open_tab("All")
+    zoe = mail_servers.account("zoe")
+    name = open_mail(desk, mailbox, zoe, "Zips")
+    disable_timeouts(page)
+    release = hold_requests(page, "**/api/drafts/*/send")
+    desk.box.fill("We will refund it.")
+    assert not page.evaluate(ASKS_BEFORE_CLOSING)
+    with page.expect_request("**/send"):
+        desk.box.press("Control+Enter")
+    assert page.evaluate(ASKS_BEFORE_CLOSING)
+    content = {"kind": "answer", "conversation": name, "to": zoe.address, "msg": "We cannot."}
+    phone = staff.peer(windows, mia)
+    phone.request("/api/drafts/phone/send", {"version": "phone.1", "content": content})
+    windows.expected_error = re.compile(r"409.*/send")
+    release()
+    expect(page.locator("#unseen-line")).to_contain_text("from another browser")
+    expect(desk.log.locator(".held")).to_contain_text(["We cannot."])
+    expect(desk.box).to_have_value("We will refund it.")
+    expect(page.locator("#send-done")).to_be_enabled()
+    desk.box.press("Control+Enter")
+    expect(desk.log.locator(".held")).to_contain_text(["Leaves in"] * 2)
+
+
+def test_a_stuck_chat_answer_returns_only_if_it_was_replaced(windows, staff):
+    def send_in_vain(*texts):
+        traffic.lets_out = lambda _wire, event: event["key"] != Key.MESSAGE
+        for text in texts:
+            desk.box.fill(text)
+            desk.box.press("Enter")
+            expect(desk.log).to_contain_text(text)
+        assert page.evaluate(ASKS_BEFORE_CLOSING)
+
+    def reload():
+        stuck = len(traffic.wires)
+        traffic.lets_out = lambda wire, _event: wire.number > stuck
+        page.reload()
+
+    mia = staff.hire("Mia")
+    traffic = Traffic()
+    bob = windows.peers.customer(staff.urls[0], "Bob", "Can I return it?")
+    desk = staff.desk(windows, mia, prepare=traffic.prepare)
+    page = desk.page
+    desk.select("Bob")
+    name = desk.person("Bob").get_attribute("data-name")
+    send_in_vain("Hello.", "One moment.")
+    reload()
+    wait_for(page, 1, lambda: [text for text in bob.texts() if text == "One moment."])
+
+    send_in_vain("We will refund it.")
+    staff.peer(windows, mia).request("/api/messages", {"msg": "We cannot.", "receiver": name})
+    reload()
+    page.locator(".toast", has_text="from another browser").get_by_text("Open").click()
+    expect(desk.box).to_have_value("We will refund it.")
+    assert not page.evaluate(ASKS_BEFORE_CLOSING)
+    assert "We will refund it." not in bob.texts()
 
 
 def test_a_row_that_flashes_by_while_loading_is_unseen(windows, staff, desk, mailbox, mail_servers):

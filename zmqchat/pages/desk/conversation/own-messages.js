@@ -6,10 +6,15 @@
  */
 
 import { nullIfNotFound } from "../../client/rest.js";
+import { SENT_PREFIX } from "../../compose/clear-local-data.js";
 import { Resource } from "../../net/resource.js";
+import { browserStorage } from "../../ui/browser/storage.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 
+const MAX_STORED_IDS = 500;
+
 export class OwnMessages {
+  #storageKey;
   #api;
   #onLoaded;
   /** @type {Set<string>} the client ids of messages that were sent from this page */
@@ -21,10 +26,12 @@ export class OwnMessages {
   );
 
   /**
+   * @param {string} user
    * @param {import("../../net/api.js").Api | null} api null if all agents share one account
    * @param {(conversation: string, seqs: number[]) => void} onLoaded
    */
-  constructor(api, onLoaded) {
+  constructor(user, api, onLoaded) {
+    this.#storageKey = SENT_PREFIX + user;
     this.#api = api;
     this.#onLoaded = onLoaded;
     conversationOpened.subscribe((name) => this.open(name));
@@ -33,7 +40,16 @@ export class OwnMessages {
 
   /** @param {{clientId?: string}} [data] the data of an outgoing event */
   onSending(data) {
-    if (data?.clientId) this.#clientIds.add(data.clientId);
+    if (!data?.clientId || this.#clientIds.has(data.clientId)) return;
+    this.#clientIds.add(data.clientId);
+    if (this.#api === null) return;
+    const ids = [...this.#readStoredIds(), data.clientId];
+    browserStorage.set(this.#storageKey, ids.slice(-MAX_STORED_IDS).join("\n"));
+  }
+
+  /** @param {string} clientId in any tab, also before a reload */
+  isFromThisBrowser(clientId) {
+    return this.#clientIds.has(clientId) || this.#readStoredIds().includes(clientId);
   }
 
   /** @param {Message} message */
@@ -55,6 +71,10 @@ export class OwnMessages {
   async reload(conversation) {
     if (conversation === this.#seqs.key) await this.#seqs.refresh();
     else if (this.#api) this.#onLoaded(conversation, await this.#load(conversation));
+  }
+
+  #readStoredIds() {
+    return browserStorage.get(this.#storageKey).split("\n").filter(Boolean);
   }
 
   /** @param {string} user */

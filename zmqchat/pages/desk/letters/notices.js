@@ -43,7 +43,13 @@ function onNotice({ kind, id, newId, error, content }) {
   else if (kind === "stopped") showFailure(id, t("composer.send_anyway"));
   else if (kind === "refused" && error?.code !== "unseen") showFailure(id, describeRefusal(error));
   // In the open conversation, the thread shows the unseen row itself.
-  else if (kind === "refused" && !isShown(id)) reportUnsent(id, t("composer.send_anyway"));
+  else if (kind === "refused" && !isShown(id)) reportUnsent(id, describeUnseen(error));
+}
+
+/** @param {Refused} [error] */
+function describeUnseen(error) {
+  const advice = t("composer.send_anyway");
+  return error?.reason === "own_answer" ? `${t("refused.own_answer")} ${advice}` : advice;
 }
 
 /** @param {unknown} error */

@@ -1,5 +1,5 @@
 /**
- * Remembers which rows an agent has seen. Loaded is not seen: the first line of a row must have
+ * Remembers which rows an agent has seen. Loaded is not seen: the first lines of a row must have
  * been on screen. No DOM.
  *
  * @typedef {import("./rows.js").Row} Row
@@ -15,6 +15,8 @@ export class SeenMemory {
   #seen;
   /** @type {Set<string>} the rows that were unseen at a warning */
   #warnedOf = new Set();
+  /** @type {Map<string, boolean[]>} which lines of an unseen row have been on screen */
+  #lines = new Map();
   #pausedAt = -Infinity;
 
   /**
@@ -56,6 +58,19 @@ export class SeenMemory {
   }
 
   /**
+   * Return whether each of a row's first lines has been on screen. They may not fit there together.
+   * @param {string} id
+   * @param {boolean[]} areShown empty while the row is hidden
+   */
+  addLines(id, areShown) {
+    if (!areShown.includes(true)) return false;
+    const before = this.#lines.get(id) ?? [];
+    const lines = areShown.map((isShown, index) => isShown || Boolean(before[index]));
+    this.#lines.set(id, lines);
+    return !lines.includes(false);
+  }
+
+  /**
    * Return the row to show next. A takeover comes last, because the answer after it says more.
    * @param {Row[]} rows
    */
@@ -81,6 +96,7 @@ export class SeenMemory {
 
   /** @param {Row} row */
   #add({ id }) {
+    this.#lines.delete(id);
     this.#seen.add(id);
     this.#storage.save([...this.#seen].slice(-MAX_IDS));
   }

@@ -3,7 +3,7 @@
  *
  * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {import("../../client/protocol.js").CaseEntry} CaseEntry
- * @typedef {{seq: number, entry: number, held: string[]}} Seen as a Send names it
+ * @typedef {{seq: number, entry: number, held: string[], own?: Record<string, string>}} Seen as a Send names it
  *
  * @typedef {object} Row
  * @property {string} id unique among all conversations

@@ -6,7 +6,7 @@
  * @typedef {import("./rows.js").Seen} Seen
  */
 
-import { locateFirstLine } from "../../chat/first-line.js";
+import { locateFirstLines } from "../../chat/first-lines.js";
 import { desk } from "../../chat/session.js";
 import { staffName } from "../../shell/staff-name.js";
 import { tabStorage } from "../../ui/browser/storage.js";
@@ -92,7 +92,7 @@ export function confirmSeen() {
     reveal(unseen, rows);
     return null;
   }
-  const seen = nameNewest(getLoaded());
+  const seen = { ...nameNewest(getLoaded()), own: letterStore.nameSends(chat.name) };
   lastNamed.set(chat.name ?? "", seen);
   line.replaceChildren();
   return seen;
@@ -153,7 +153,7 @@ function dropWarning(conversation) {
 /** Record which rows are on screen, and return them all. */
 function look(maxRows = Infinity) {
   const rows = getRows();
-  memory.look(rows.slice(0, maxRows), isOnScreen, getWritingSince());
+  memory.look(rows.slice(0, maxRows), hasBeenOnScreen, getWritingSince());
   return rows;
 }
 
@@ -183,14 +183,15 @@ function getLoaded() {
 }
 
 /** @param {Row} row */
-function isOnScreen({ kind, seq, entry, held }) {
+function hasBeenOnScreen({ id, kind, seq, entry, held }) {
   if (held) return byId("colleagues-scheduled", HTMLElement).clientHeight > 0;
   const item = log.querySelector(seq ? `li[data-seq="${seq}"]` : `li[data-key="entry ${entry}"]`);
   if (item === null) return false;
-  const place = locateFirstLine(item, log);
   // A conversation may open below answers and chat messages, but never below an open mail.
   const mayBePassed = kind === "mail" ? !item.matches(".letter") : kind !== "note";
-  return place === "inside" || (place === "above" && mayBePassed);
+  const places = locateFirstLines(item, log);
+  const areShown = places.map((place) => place === "inside" || (place === "above" && mayBePassed));
+  return memory.addLines(id, areShown);
 }
 
 /**
@@ -219,6 +220,10 @@ function showRefusal(conversation) {
   if (reason === undefined) return;
   if (!line.hasChildNodes()) showLine(reason, "");
   if (!isPositioned) return;
+  if (reason === "own_answer") {
+    refusals.delete(conversation);
+    return chat.scrollToEnd();
+  }
   const rows = getRows();
   const named = lastNamed.get(conversation); // unknown after a reload
   const candidates = rows.filter(({ kind }) => kind === reason);
@@ -257,6 +262,7 @@ function showLine(kind, author) {
  */
 function describe(kind, author) {
   const name = author && author !== desk ? staffName(author) : t("composer.colleague");
+  if (kind === "own_answer") return t("refused.own_answer");
   if (kind === "note") return t("composer.unseen_note", { name });
   if (kind === "answer") return t("composer.unseen_answer", { name });
   if (kind !== "takeover") return t("refused.unread");

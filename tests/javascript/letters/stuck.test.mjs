@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { World } from "./world.mjs";
+
+const OPTIONS = { seen: { seq: 0 } };
+const listMails = ({ node }) => node.mails.map(({ msg }) => msg);
+
+function answer({ store }, msg) {
+  const { id } = store.begin({ kind: "answer", conversation: "ann", msg });
+  store.send(id, OPTIONS);
+  return id;
+}
+
+test("a replaced answer returns as a draft, and leaves if she sends it again", async () => {
+  const world = new World();
+  const laptop = world.open();
+  world.faultRate = 1;
+  const id = answer(laptop, "Yes");
+  assert.ok(laptop.store.hasUnconfirmed);
+  laptop.close();
+  world.faultRate = 0;
+  answer(world.open("phone"), "No");
+  await world.pass(1000);
+  const { store, notices } = world.open();
+  await world.pass(20_000);
+  assert.deepEqual(listMails(world), ["No"]);
+  assert.deepEqual([store.get(id).status, notices[0].error.reason], ["saved", "own_answer"]);
+  assert.ok(!store.hasUnconfirmed);
+  store.send(id, OPTIONS);
+  await world.pass(20_000);
+  assert.deepEqual(listMails(world), ["No", "Yes"]);
+});
+
+test("one browser's answers leave in order, without a warning", async () => {
+  const world = new World();
+  const [first, second] = [world.open(), world.open()];
+  world.faultRate = 1;
+  answer(first, "Dear Ann");
+  await world.pass(2000);
+  world.faultRate = 0;
+  answer(second, "PS");
+  await world.pass(30_000);
+  second.store.refresh();
+  await world.pass(1000);
+  answer(second, "PPS"); // their messages have not loaded
+  await world.pass(30_000);
+  assert.deepEqual(listMails(world), ["Dear Ann", "PS", "PPS"]);
+  assert.deepEqual([...first.notices, ...second.notices], []);
+});
