@@ -23,6 +23,7 @@ BUILDS_ON = {
     "welcome": {"settings"},
     "widget": {"customer"},
 }
+MAX_COMPONENT_IMPORTERS = 71  # lower it when a module stops importing desk/components.js
 
 RELATIVE = re.compile(
     r'(?:\bfrom |\bimport[ (]|\{% (?:extends|include) )"([\w./-]+\.(?:js|css|html))"'
@@ -69,3 +70,9 @@ def test_every_stylesheet_is_used() -> None:
     used = {PAGES_DIR / target for _, target in references()}
     used.add(PAGES_DIR / "widget/widget-card.css")  # see widget_bundle.py
     assert {path for path in SOURCES if path.suffix == ".css"} - used == set()
+
+
+def test_no_further_module_imports_the_desk_components() -> None:
+    importers = {path for path, target in references() if target == Path("desk/components.js")}
+    advice = "new desk code takes what it needs as arguments, like desk/letters/state/"
+    assert 0 < len(importers) <= MAX_COMPONENT_IMPORTERS, advice
