@@ -1,5 +1,5 @@
 /**
- * The saved replies picker. Typing a slash in the empty composer opens it, and any text after the
+ * The saved replies picker. Typing a slash at the start of a word opens it, and the text after the
  * slash filters the list. A button also toggles the picker; the text typed next is then the filter.
  * The chosen reply is inserted at the cursor, in the customer's language. Suggested replies come first.
  *
@@ -26,6 +26,8 @@ import { Listbox } from "../../ui/listbox.js";
 
 const SAMPLE_CHARS = 300;
 const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
+const SLASH_IN_TEXT = /[\s,，、。！？][/／]$/; // not that of a link, a date or "and/or"
+const SLASH_WORD = /^[/／]\S*$/;
 const TRAILING_SEARCH = /\s[/／](\p{L}+)\s*$/u;
 
 export class ReplyPicker {
@@ -42,7 +44,7 @@ export class ReplyPicker {
   /** @type {Resource<Reply[]>} */
   #saved;
   #loadState = make("div");
-  /** @type {{before: string, after: string, value: string, query: string} | null} set by the button */
+  /** @type {{before: string, after: string, value: string, query: string, hasSlash?: boolean} | null} a search within the text */
   #search = null;
   #isEnterPending = false; // Enter was pressed while the replies were loading
   #isComposing;
@@ -71,7 +73,10 @@ export class ReplyPicker {
     activateBlanks(field);
     this.#isComposing = watchComposition(field);
     field.addEventListener("beforeinput", () => this.#dropStaleSearch());
-    field.addEventListener("input", () => this.#onInput());
+    field.addEventListener("input", (event) => {
+      this.#onInput();
+      if (event instanceof InputEvent && SLASH.test(event.data ?? "")) this.#openAtSlash();
+    });
     field.addEventListener("blur", () => this.#hide());
     field.addEventListener("keydown", (event) => this.#onKey(event), { capture: true });
     this.#list = new Listbox({
@@ -128,6 +133,14 @@ export class ReplyPicker {
     this.#saved.open("");
   }
 
+  #openAtSlash() {
+    const { value, selectionStart: end } = this.#field;
+    if (this.#isSearching || !SLASH_IN_TEXT.test(value.slice(0, end))) return;
+    this.#search = { before: value.slice(0, end - 1), after: value.slice(end), value, query: value[end - 1], hasSlash: true };
+    this.#applyFilter();
+    this.#saved.open("");
+  }
+
   /** Sending, or opening another conversation, replaces the text without an event. */
   #dropStaleSearch() {
     if (this.#search && this.#search.value !== this.#field.value) this.#hide();
@@ -135,10 +148,12 @@ export class ReplyPicker {
 
   #updateSearch() {
     if (!this.#search) return;
-    const [{ before, after }, { value }] = [this.#search, this.#field];
+    const [{ before, after, hasSlash }, { value }] = [this.#search, this.#field];
     const rest = value.slice(before.length);
     const isSearch = value.startsWith(before) && rest.endsWith(after) && !SLASH.test(value);
-    this.#search = isSearch ? { before, after, value, query: rest.slice(0, rest.length - after.length) } : null;
+    const query = rest.slice(0, rest.length - after.length);
+    const hasEnded = hasSlash && !SLASH_WORD.test(query);
+    this.#search = isSearch && !hasEnded ? { ...this.#search, value, query } : null;
   }
 
   #onInput() {
@@ -172,9 +187,14 @@ export class ReplyPicker {
     if (!this.#isSearching) return this.#hide();
     showLoadState(this.#loadState, this.#saved, t("replies.title"));
     if (this.#saved.state !== "loaded") return;
-    const query = (this.#search?.query ?? this.#field.value.slice(1)).trim();
+    const query = (this.#search?.query ?? this.#field.value).replace(SLASH, "").trim();
     const matches = makeMatcher(query);
     const matchesName = (/** @type {Reply} */ { name, titles }) => matches(name, ...Object.values(titles));
+    if (this.#search?.hasSlash) {
+      // It may be ordinary text, such as "5 /day", so only a reply's name takes over Enter.
+      const named = this.#suggestedFirst().filter(matchesName);
+      return named.length > 0 ? this.#show(named) : this.#list.show([]);
+    }
     const hits = this.#suggestedFirst().filter((reply) => matchesName(reply) || matches(...Object.values(reply.texts)));
     hits.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
     if (hits.length > 0 || query === "") this.#show(hits);
