@@ -1,6 +1,7 @@
 /** A scrolling list of customers. Its rows are not reordered while the agent is using it. */
 
 import { make, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
 import { watchRows } from "./row-gestures.js";
 import { makeRow } from "./rows.js";
 import { VirtualList } from "./virtual-list.js";
@@ -36,6 +37,7 @@ export class CustomerList {
       update: (item, name) => {
         item.classList.toggle("departed", !this.#currentNames.has(name));
         updateRow(item, name);
+        this.#describeGroup(item, name);
       },
     });
     this.#moreButton.addEventListener("click", onMore);
@@ -61,6 +63,17 @@ export class CustomerList {
     setText(this.#footer, hasFrozenRows ? "" : footer);
     setText(this.#moreButton, moreLabel);
     this.#moreButton.hidden = moreLabel === "";
+  }
+
+  /**
+   * The headings are only drawn over the list, so each row tells screen readers its group.
+   * @param {HTMLElement} item
+   * @param {string} name
+   */
+  #describeGroup(item, name) {
+    const button = /** @type {HTMLElement} */ (item.querySelector("button"));
+    const group = this.#firstGroup.has(name) ? "queue.here" : "queue.by_deadline";
+    button.ariaDescription = this.#firstGroup.size > 0 ? t(group) : null;
   }
 
   /** @param {HTMLElement} element */
