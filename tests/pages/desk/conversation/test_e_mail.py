@@ -167,6 +167,7 @@ def test_two_threads_at_once(windows, staff, mailbox, mail_servers):
     mailbox.put(cara.compose(mailbox.address, "When?", subject="Tent", cc=bob.address))
     desk = open_desk(windows, staff, "Cara")
     page, outlook = desk.page, desk.page.locator("#outlook")
+    desk.box.click()
     page.get_by_role("button", name=f"Add {bob.address}").click()
     expect(outlook).to_contain_text(f"{bob.address} · Tent")
     expect(desk.bubble("When?")).to_contain_text("You are answering this e-mail")

@@ -173,7 +173,7 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
     page.route(SEND, lose_the_response, times=1)
     with page.expect_event("requestfailed", lambda request: request.url.endswith("/send")):
         desk.box.press("Control+Enter")
-    expect(page.locator("#letter-keys")).to_contain_text("Sending")
+    expect(page.locator("#scheduled")).to_contain_text("Sending")
     expect(page.locator("#letter-problem")).to_be_empty()
     release_repeat()
     page.locator("#scheduled").get_by_role("button", name="Send now").click()
@@ -222,12 +222,12 @@ def test_undo_while_the_next_answer_is_being_sent(desk, mailbox, mail_servers):
     page.locator("#picker").set_input_files({"name": "a.txt", "mimeType": "", "buffer": b"1"})
     desk.box.fill("Second")
     page.keyboard.press("Control+Enter")
-    expect(desk.box).not_to_be_editable()
-    desk.log.get_by_role("button", name="Undo").click()
-    expect(desk.log.locator(".held")).to_have_count(0)
+    expect(desk.log.locator(".is-sending")).to_contain_text("a.txt")
+    desk.log.get_by_role("button", name="Undo").first.click()
+    expect(desk.log.locator(".held")).to_have_count(1)
     wait_until(lambda: page.title() and delayed, "the upload", state=str)  # a call runs the routes
     delayed["upload"].continue_()
-    expect(desk.log.locator(".held")).to_contain_text("Second")
+    expect(desk.log.locator(".held:not(.is-sending)")).to_contain_text("Second")
     expect(desk.box).to_have_value("First")
 
 
@@ -319,6 +319,7 @@ def test_a_forward_is_never_scheduled_for_the_customer(desk, mailbox, mail_serve
 def test_the_whole_draft_moves_to_somebody_else(desk, mailbox, mail_servers):
     page, lea, books = desk.page, mail_servers.account("lea"), mail_servers.account("books")
     open_mail(desk, mailbox, mail_servers.account("form"), "Enquiry")
+    desk.box.click()
     page.get_by_role("button", name="Bcc").click()
     page.keyboard.insert_text(books.address)
     desk.box.fill("Dear Lea,")
@@ -405,7 +406,7 @@ def test_done_waits_for_the_answer_that_is_being_sent(desk, mailbox, mail_server
     release = hold(page, SEND)
     desk.box.fill("It is.")
     desk.box.press("Control+Enter")
-    expect(desk.box).not_to_be_editable()
+    expect(desk.log.locator(".is-sending")).to_contain_text("It is.")
     page.keyboard.press("Alt+c")
     release()
     expect(page.locator(".toast", has_text="done")).to_be_visible()
@@ -425,3 +426,78 @@ def test_an_interrupted_forward_is_kept_and_delays_done(desk, mailbox, mail_serv
     expect(page.locator("#answered-first")).to_contain_text("not sent your forward")
     page.locator("#field-notice-action").click()
     expect(page.locator("#letter-to")).to_have_value("mill@")
+
+
+def test_a_postscript_stays_with_its_customer_and_in_order(desk, mailbox, mail_servers):
+    page, sent = desk.page, []
+    open_mail(desk, mailbox, mail_servers.account("bob"), "Pegs")
+    open_mail(desk, mailbox, mail_servers.account("amy"), "Voucher")
+    release = hold(page, SEND)
+    page.on("request", lambda one: one.url.endswith("/send") and sent.append(one.post_data))
+    desk.box.fill("It is refunded.")
+    page.keyboard.press("Alt+Enter")
+    page.keyboard.type("PS 4711")
+    expect(desk.box).to_have_value("PS 4711")
+    page.keyboard.press("Control+Enter")
+    page.keyboard.type("PPS")
+    expect(desk.log.locator(".is-sending")).to_contain_text(["It is refunded.", "PS 4711"])
+    assert "PS 4711" not in "".join(sent)
+    release()
+    held = desk.log.locator(".held:not(.is-sending)")
+    expect(held).to_contain_text(["It is refunded.", "PS 4711"])
+    expect(desk.box).to_have_value("PPS")
+    expect(desk.box).to_have_accessible_name(re.compile("Message to amy", re.IGNORECASE))
+
+
+def test_a_postscript_returns_with_the_answer_before_it(desk, mailbox, mail_servers):
+    open_mail(desk, mailbox, mail_servers.account("eli"), "Ropes")
+    release = hold(desk.page, SEND)
+    for text in ("First", "Second"):
+        desk.box.fill(text)
+        desk.box.press("Control+Enter")
+    expect(desk.log.locator(".is-sending")).to_have_count(2)
+    desk.log.get_by_role("button", name="Undo").first.click()
+    expect(desk.page.locator("#drafts-count")).to_have_text("2")
+    release()
+    expect(desk.log.locator(".held")).to_have_count(0)
+
+
+def test_nothing_typed_crosses_to_another_draft_or_is_lost(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("abe"), "Discount")
+    fields = [page.locator(one) for one in ("#text", "#letter-cc", "#note-text")]
+    for field in fields:
+        if field is fields[-1]:
+            page.locator("#note-mode").click()
+        field.fill("Secret")
+        field.clear()
+    open_mail(desk, mailbox, mail_servers.account("bea"), "Gloves")
+    for keys in ["Control+z"] * 5 + ["Control+Shift+z"]:
+        page.keyboard.press(keys)
+        assert [field.input_value() for field in fields] == ["", "", ""]
+
+    desk.box.fill("Dear Bea,")
+    desk.box.clear()
+    page.keyboard.press("Control+z")
+    expect(desk.box).to_have_value("Dear Bea,")
+    copies = page.locator("#letter-cc")
+    copies.fill("tom@")
+    desk.select("Discount")
+    expect(copies).to_be_empty()
+    desk.select("Gloves")
+    expect(copies).to_have_value("tom@")
+    copies.fill("tom@mail.example")
+    page.reload()
+    expect(page.get_by_role("button", name="Remove tom@mail.example")).to_be_visible()
+
+
+def test_the_editor_is_one_line_until_she_writes(desk, mailbox, mail_servers):
+    page, zoe = desk.page, mail_servers.account("zoe")
+    open_mail(desk, mailbox, zoe, "Mittens")
+    expect(desk.box).to_be_focused()
+    expect(desk.box).to_have_attribute("placeholder", f"Reply to {zoe.address}")
+    page.set_viewport_size({"width": 683, "height": 325})  # a laptop at 200 %
+    assert page.locator("#composer").bounding_box()["height"] < 60
+    page.keyboard.type("H")
+    page.keyboard.press("Backspace")
+    expect(page.locator("#letter-customer")).to_be_visible()

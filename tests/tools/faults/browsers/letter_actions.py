@@ -4,14 +4,10 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable
-from contextlib import suppress
-
-from playwright.sync_api import TimeoutError as BrowserTimeout
 
 from tests.tools.faults.browsers.actions import Step, choose_file, draft
 
-EDITABLE = "#composer.is-letter:not(.is-sending)"
-EARLY_UNDO_MS = 1000
+EDITABLE = "#composer.is-letter"
 EXTRA_CHANCE = 0.3  # each of a file, a Cc and a Bcc
 
 
@@ -53,10 +49,6 @@ def send_and_done(step: Step) -> None:
 def undo(step: Step) -> None:
     page = step.tab.page
     send(step)
-    if step.tab.has("#letter-undo:visible"):
-        with suppress(BrowserTimeout):  # the node's response replaces this button with a card
-            page.click("#letter-undo", timeout=EARLY_UNDO_MS)
-            return
     page.locator("#log .held-foot button").last.click()
 
 

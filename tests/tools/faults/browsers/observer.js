@@ -12,7 +12,7 @@
   const MESSAGES = "#log .message[data-state=stored]";
   const ENTRIES = "#log .aside";
   const PENDING = `
-    html.starting, [aria-busy=true], .pending-changes:not(:empty), #composer.is-sending,
+    html.starting, [aria-busy=true], .pending-changes:not(:empty), .is-sending,
     #status[data-state]:not([data-state=online]),
     [data-load-state]:not([data-load-state=loaded]),
     #log .message:not([data-state=stored], [data-state=lost], [data-state=refused])`;
@@ -94,7 +94,7 @@
     );
   });
 
-  const EDITABLE = "#composer.is-letter:not(.is-sending)";
+  const EDITABLE = "#composer.is-letter";
   const undoing = new Set(); // the texts of the letters whose "Undo" was pressed
 
   function readLetter() {
@@ -121,9 +121,9 @@
   });
 
   listen("click", ({ target }) => {
-    if (!target.closest("#letter-undo, .held-foot button")) return;
+    if (!target.closest(".held-foot button")) return;
     const card = target.closest(".message");
-    const marks = marksIn(card ? card.querySelector(".text").textContent : text("#text"));
+    const marks = marksIn(card.querySelector(".text").textContent);
     if (marks.length === 0) throw new Error("the observer cannot read the letter that is undone");
     undoing.add(marks.join(" "));
     report("pressed", ["reopen"]); // after "Send and done"
@@ -210,7 +210,9 @@
     const current = {
       customer: text("#selected"),
       shown: [
-        ...marksAt(`${MESSAGES}, ${ENTRIES}, #scheduled, .field[data-state=saved] input`),
+        ...marksAt(
+          `${MESSAGES}, ${ENTRIES}, #scheduled li:not(.is-sending), .field[data-state=saved] input`,
+        ),
         ...savedReply,
       ],
       empty: findFalseEmpties(),

@@ -158,7 +158,7 @@ function makeOffer(task, text, [label, run]) {
 
 function describeFields() {
   const { text: note, mode } = noteForm;
-  return JSON.stringify([field.value, field.readOnly, isSeparate(), note, mode.isOn]);
+  return JSON.stringify([field.value, isSeparate(), note, mode.isOn]);
 }
 
 /** @returns {Answer} */

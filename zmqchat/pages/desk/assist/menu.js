@@ -67,7 +67,6 @@ export function activateAssist() {
 
 function show() {
   opener.hidden = !getConnected("assist") || isReadOnly || isSeparate();
-  opener.disabled = field.readOnly;
   showAssistNotice();
 }
 

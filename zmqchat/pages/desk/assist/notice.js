@@ -46,7 +46,7 @@ export function showAssistNotice() {
 
 /** @returns {AssistNotice | null} */
 function findNotice() {
-  if (chat.name === null || isSeparate() || field.readOnly) return null;
+  if (chat.name === null || isSeparate()) return null;
   const progress = getProgress();
   const output = noteForm.mode.isOn ? summaries.get(chat.name) : getChange(chat.composer);
   if (!output) return progress ?? offerOriginal();

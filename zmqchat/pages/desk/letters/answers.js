@@ -6,6 +6,7 @@
 
 import { chat } from "../components.js";
 import { warnOfRoute } from "../writing/route-guard.js";
+import { isEditable } from "./open-letter.js";
 import { getSession } from "./sessions.js";
 import { isSame } from "./state/content.js";
 import { letterStore } from "./state/desk-store.js";
@@ -18,15 +19,11 @@ export function rememberAnswer({ id, content }) {
   lastShown.set(content.conversation, id);
 }
 
-/**
- * @param {string | null} conversation
- * @param {Letter["status"]} status
- */
-function findNewest(conversation, status) {
-  const answers = letterStore
+/** @param {string | null} conversation list its answers, oldest first */
+export function listAnswers(conversation) {
+  return letterStore
     .list()
     .filter(({ content }) => content.kind === "answer" && content.conversation === conversation);
-  return answers.filter((one) => one.status === status).at(-1);
 }
 
 /**
@@ -36,21 +33,16 @@ function findNewest(conversation, status) {
 export function findAnswer(conversation, mayBeBlank) {
   const remembered = letterStore.get(lastShown.get(conversation) ?? "");
   const last =
-    remembered?.status !== "held" && remembered?.content.conversation === conversation
-      ? remembered
-      : null;
+    remembered?.content.conversation === conversation && isEditable(remembered) ? remembered : null;
   if (last && (last.status !== "blank" || getSession(last.id).uploads.length > 0)) return last;
-  return (
-    findNewest(conversation, "sending") ??
-    letterStore.findAnswer(conversation) ??
-    (mayBeBlank ? last : null)
-  );
+  return listAnswers(conversation).filter(isEditable).at(-1) ?? (mayBeBlank ? last : null);
 }
 
 /** @param {Partial<Letter["content"]>} [fields] */
 export function beginAnswer(fields = {}) {
-  // The loaded route may not have the Cc of a held answer yet.
-  const { to, cc, replyRoute } = findNewest(chat.name, "held")?.content ?? {};
+  // The loaded route may not have the Cc of an answer that is on its way.
+  const sent = listAnswers(chat.name).filter((one) => !isEditable(one));
+  const { to, cc, replyRoute } = sent.at(-1)?.content ?? {};
   const letter = letterStore.begin({
     to,
     cc,

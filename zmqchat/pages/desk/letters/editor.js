@@ -1,5 +1,5 @@
 /**
- * The letter editor. It shows one letter of the store, and writes every change back to it. Which
+ * The letter editor. It shows one draft of the store, and writes every change back to it. Which
  * one is decided here: a chosen letter, or else the open conversation's answer.
  *
  * @typedef {import("./state/entry.js").Letter} Letter
@@ -18,8 +18,14 @@ import {
 } from "../components.js";
 import { usesMail } from "../conversation/channels.js";
 import { getDraftChannel } from "../mail/threads.js";
-import { answerChanged, letterChanged, letterWanted } from "../state/signals.js";
+import {
+  answerChanged,
+  conversationOpened,
+  letterChanged,
+  letterWanted,
+} from "../state/signals.js";
 import { acceptQuote, forgetRoute } from "../writing/route-guard.js";
+import { UndoHistory } from "../writing/undo-history.js";
 import { beginAnswer, findAnswer, followRoute, rememberAnswer } from "./answers.js";
 import { moveToChat, takeFromChat } from "./carry.js";
 import { followDefaults } from "./defaults.js";
@@ -30,9 +36,11 @@ import {
   changeLetter,
   expand,
   focusLetter,
+  fold,
   getOpenLetter,
   isEditable,
   NEW_MAIL_KEY,
+  openLetter,
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
@@ -41,15 +49,26 @@ import { sendOpenLetter } from "./sending.js";
 import { activateSessions, getOrigin, getSession, moveSession, saveOrigin } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 
+const undoHistory = new UndoHistory(byId("composer", HTMLElement));
+
 /** @type {Letter | null} as it was last drawn */
 let shown = null;
 let isUpdating = false;
+let justLeft = ""; // the id of the last forward or new e-mail, until the agent does something else
 
 export function activateEditor() {
   activateSessions();
   activateParts();
   activateFrame();
+  letterStore.onNotice(reopenRefused); // first, so that the reason appears in the editor
   activateNotices();
+  document.addEventListener("input", () => {
+    justLeft = "";
+  });
+  conversationOpened.subscribe(() => {
+    justLeft = "";
+    undoHistory.clear();
+  });
   letterWanted.subscribe(update);
   chat.replyBar.onChanged = onQuoteChanged;
   letterStore.onNotice(followNewId);
@@ -70,6 +89,13 @@ function followNewId({ id, newId }) {
   if (!shown || chat.composer.letter?.id !== id) return;
   shown = { ...shown, id: newId };
   update(newId);
+}
+
+/** @param {import("./state/store.js").Notice} notice a refused letter takes only an unused field */
+function reopenRefused({ kind, id }) {
+  if (kind !== "refused") return;
+  if (id === justLeft) openLetter(id);
+  else updateEditor();
 }
 
 /** Let the answer follow "Reply" on a mail, or the removal of that choice. */
@@ -105,7 +131,7 @@ function isAnsweredByMail() {
 
 /** @param {Letter | null} wanted */
 function choose(wanted) {
-  const current = wanted?.status === "held" ? null : wanted;
+  const current = wanted && isEditable(wanted) ? wanted : null;
   if (current && current.content.kind !== "answer") return current;
   if (chat.name === null) return null;
   const isMail = isAnsweredByMail();
@@ -130,16 +156,20 @@ function draw(chosen, previous) {
   drawText(chosen, isOther ? null : previous);
   if (kind === "answer") {
     rememberAnswer(chosen);
-    if (isEditable(chosen)) followChannel(chosen);
+    followChannel(chosen);
   }
   const defaults = followDefaults(letterStore.get(id));
   shown = letterStore.get(id) ?? chosen;
   if (isOther) {
-    resetParts();
+    justLeft = "";
+    resetParts(id);
+    fold(kind === "answer");
     expand(kind !== "answer");
   }
   showFrame(shown);
   showParts(shown, defaults);
+  // A chat's draft that becomes an answer is still the same text, and she may be typing in it.
+  if (isOther && (previous || kind !== "answer")) undoHistory.clear();
   letterChanged.emit();
 }
 
@@ -178,7 +208,6 @@ function saveText() {
   const letter = getOpenLetter();
   if (!letter) return;
   const { text, origin } = chat.composer;
-  if (!isEditable(letter)) return drawText(letter, null);
   changeLetter({ msg: toWellFormed(text), generated: Boolean(origin?.generated) });
   saveOrigin(getOpenLetter() ?? letter, origin);
 }
@@ -189,17 +218,19 @@ function close() {
   followDefaults(null);
   showFrame(null);
   expand(false);
+  undoHistory.clear();
   letterChanged.emit();
 }
 
 /** @param {Letter} letter one that was sent, discarded or put aside */
-function onLeft({ content, status }) {
+function onLeft({ id, content, status }) {
   if (chat.name === null) {
     closeConversation();
     byId("mail-new", HTMLElement).focus();
   } else if (content.kind !== "answer") focusLetter();
-  else if (status !== "blank" && chat.composer.hasContent) {
+  if (content.kind !== "answer") justLeft = id;
+  if (status !== "blank" && chat.composer.hasContent) {
     actionPause.start(true); // a double press must not send the next draft
   }
-  render();
+  renderWithThread();
 }

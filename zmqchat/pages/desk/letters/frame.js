@@ -1,5 +1,6 @@
-/** The frame around the open letter: its layout, its progress, "Discard", and "Back" on a phone. */
+/** The frame around the open letter: its layout, its field's name, "Discard", and "Back" on a phone. */
 
+import { names } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
 import { fromHtml } from "../../shell/replies/pasted-text.js";
 import { toMessage } from "../../shell/replies/reply-text.js";
@@ -8,11 +9,14 @@ import { confirmDialog } from "../../ui/dialog.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, lists, noteForm, renderers } from "../components.js";
+import { joinParts } from "../conversation/channels.js";
+import { describeRecipients } from "../mail/headers.js";
 import { getKeycaps } from "../shortcuts.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 import {
   expand,
   focusLetter,
+  fold,
   getOpenLetter,
   isEditable,
   isSeparate,
@@ -20,7 +24,7 @@ import {
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
-import { isLeaving, offerEarlyUndo, undoLetter } from "./held.js";
+import { nameRecipient, offerEarlyUndo } from "./held.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 
@@ -28,13 +32,16 @@ const form = byId("composer", HTMLElement);
 const pane = byId("chat", HTMLElement);
 const field = byId("text", HTMLTextAreaElement);
 
+let wasFolded = false; // before the last single click
+
 export function activateFrame() {
   renderers.unshift(updateEditor);
-  renderers.push(showLiveChats, offerEarlyUndo);
+  renderers.push(nameField, showLiveChats, offerEarlyUndo);
   field.addEventListener("paste", pasteTable);
   conversationOpened.subscribe(() => updateEditor()); // at once, or Enter would still send
   conversationClosed.subscribe(() => updateEditor());
-  part("undo").onclick = () => undoLetter(getOpenLetter()?.id ?? "");
+  conversationOpened.subscribe(nameField);
+  form.addEventListener("click", ignoreSecondClick, { capture: true });
   byId("letter-discard", HTMLElement).onclick = discard;
   // On a phone, writing takes the screen, and "Back" returns to the conversation.
   for (const element of [field, byId("letter-head", HTMLElement)]) {
@@ -44,9 +51,31 @@ export function activateFrame() {
   byId("back", HTMLElement).addEventListener("click", onBack, { capture: true });
 }
 
+/** @param {MouseEvent} event folding or unfolding puts another button under the pointer */
+function ignoreSecondClick(event) {
+  const isFolded = form.classList.contains("is-folded");
+  if (event.detail <= 1) wasFolded = isFolded;
+  else if (isFolded !== wasFolded) event.stopPropagation();
+}
+
+function nameField() {
+  const content = getOpenLetter()?.content;
+  const name = content ? nameRecipient(content) : chat.name && names.get(chat.name);
+  const label = name ? t("composer.label_to", { name }) : t("composer.label");
+  const hint = content ? describeField(content) : t("composer.hint");
+  if (field.getAttribute("aria-label") !== label) field.setAttribute("aria-label", label);
+  if (field.placeholder !== hint) field.placeholder = hint;
+}
+
+/** @param {import("./state/content.js").LetterContent} content */
+function describeField({ kind, to, cc }) {
+  if (kind !== "answer" || !to) return t("letter.hint");
+  return joinParts(t("letter.reply_to", { address: to }), describeRecipients([], cc));
+}
+
 /** @param {ClipboardEvent} event anything without a table is pasted as plain text */
 function pasteTable(event) {
-  if (getOpenLetter() === null || field.readOnly) return;
+  if (getOpenLetter() === null) return;
   const text = fromHtml(event.clipboardData?.getData("text/html") ?? "");
   if (!text.includes("\n| --- |")) return;
   event.preventDefault();
@@ -73,20 +102,13 @@ function onBack(event) {
 
 /** @param {import("./state/entry.js").Letter | null} letter */
 export function showFrame(letter) {
-  const hint = letter ? "letter.hint" : "composer.hint";
-  const isBusy = letter !== null && !isEditable(letter);
-  field.dataset.i18nPlaceholder = hint;
-  field.placeholder = t(hint);
-  field.readOnly = isBusy;
-  for (const input of part("head").querySelectorAll("input")) input.readOnly = isBusy;
+  nameField();
   form.classList.toggle("is-letter", letter !== null);
-  form.classList.toggle("is-sending", isBusy);
+  if (letter?.status !== "blank" || getSession(letter.id).isTouched) fold(false);
   pane.dataset.letter = letter?.content.kind ?? "";
   byId("note-mode", HTMLElement).hidden = isSeparate();
   part("discard").hidden = !letter || (letter.status === "blank" && !isSeparate());
-  part("undo").hidden = !letter || !isLeaving(letter);
-  const progress = t(letter?.status === "undoing" ? "pending.cancelling" : "message.sending");
-  setText(part("keys"), isBusy ? progress : getKeycaps("Control+Enter").join("+"));
+  setText(part("keys"), getKeycaps("Control+Enter").join("+"));
   // A refused "Send" has its own line.
   const error = letter?.status === "local" && !part("problem").textContent ? letter.error : null;
   setText(

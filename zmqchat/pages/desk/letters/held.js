@@ -1,5 +1,5 @@
 /**
- * "Undo" for the e-mails that the node still holds: on their card, and in a toast elsewhere.
+ * "Undo" for the e-mails that have not left yet: on their card, and in a toast elsewhere.
  *
  * @typedef {import("../writing/scheduled-list.js").ScheduledMessage} ScheduledMessage
  */
@@ -52,7 +52,10 @@ export function offerEarlyUndo() {
     const result =
       earlyResults.get(id) ??
       showResult(content.conversation ?? "", text, () => undoLetter(id), "good", Infinity);
-    result.toast.classList.toggle("has-card", id === getOpenLetter()?.id);
+    result.toast.classList.toggle(
+      "has-card",
+      content.kind !== "new" && content.conversation === chat.name,
+    );
     earlyResults.set(id, result);
   }
 }
@@ -92,7 +95,7 @@ export function offerUndo(held) {
  * @returns {import("../../chat/timeline.js").ExtraRow}
  */
 export function makeHeldRow(message) {
-  const date = new Date(message.dueAt);
+  const date = new Date(message.dueAt || serverNow());
   const decorate = (/** @type {HTMLElement} */ item) => {
     const label =
       /** @type {HTMLElement | null} */ (item.querySelector(".countdown")) ??
@@ -101,7 +104,7 @@ export function makeHeldRow(message) {
     setText(label, isUndoing(message.clientId) ? t("pending.cancelling") : progress);
   };
   return {
-    key: `held ${message.clientId} ${date.getTime()}`,
+    key: `held ${message.clientId} ${message.dueAt}`,
     kind: "act",
     title: "",
     text: "",
@@ -133,12 +136,14 @@ function addCard(item, message) {
     make("div", "mail-tools", ...(files ?? [])),
   );
   card.append(make("p", "held-foot", icon("later"), countdown, undo));
+  undo.classList.add("undo");
   item.className = "held";
+  item.classList.toggle("is-sending", !message.dueAt);
   item.append(card);
   return countdown;
 }
 
-/** @param {string} dueAt */
+/** @param {string} dueAt "" until the node has the letter */
 export function describeCountdown(dueAt) {
   const seconds = Math.ceil((Date.parse(dueAt) - serverNow()) / 1000);
   return seconds > 0 ? t("letter.leaves", { seconds }) : t("message.sending");
@@ -166,24 +171,42 @@ export function listHeldAnswers(conversation) {
 export function listHeldLetters() {
   return letterStore.list().flatMap(({ id, content, status, dueAt, isLater }) => {
     if (!dueAt || isLater || (status !== "held" && status !== "undoing")) return [];
-    const { conversation, msg, formatted } = content;
-    const letter = { ...content, later: false };
-    return {
-      clientId: id,
-      receiver: conversation ?? "",
-      msg,
-      formatted,
-      dueAt: new Date(dueAt).toISOString(),
-      letter,
-    };
+    return toScheduled(id, content, new Date(dueAt).toISOString());
   });
+}
+
+/** List the letters whose "Send" no node has confirmed. They have no due time. */
+export function listUnconfirmedLetters() {
+  return letterStore
+    .list()
+    .filter((one) => isLeaving(one) || (one.status === "undoing" && !one.dueAt))
+    .map(({ id, content }) => {
+      const uploads = getSession(id).uploads.map(({ key, file }) => ({
+        id: key,
+        name: file.name,
+        bytes: file.size,
+      }));
+      return toScheduled(id, { ...content, files: [...content.files, ...uploads] }, "");
+    });
+}
+
+/**
+ * @param {string} clientId
+ * @param {import("./state/content.js").LetterContent} content
+ * @param {string} dueAt
+ * @returns {ScheduledMessage}
+ */
+function toScheduled(clientId, content, dueAt) {
+  const { conversation, msg, formatted } = content;
+  const letter = { ...content, later: false };
+  return { clientId, receiver: conversation ?? "", msg, formatted, dueAt, letter };
 }
 
 /** @param {string} id take a letter back, and open it unless the agent has moved on meanwhile */
 export async function undoLetter(id) {
   if (isUndoing(id)) return null;
   if (getSession(id).isPreparing) {
-    getSession(id).isPreparing = false; // its Send still waits for uploads
+    getSession(id).isPreparing = false; // its Send has not been submitted
     openLetter(id);
     return letterStore.get(id);
   }

@@ -27,6 +27,12 @@ export function updateEditor(id = chat.composer.letter?.id ?? "") {
 /** @param {boolean} isExpanded whether writing takes a phone's screen */
 export function expand(isExpanded) {
   byId("chat", HTMLElement).classList.toggle("is-writing", isExpanded);
+  if (isExpanded) fold(false);
+}
+
+/** @param {boolean} isFolded whether the editor is a single line */
+export function fold(isFolded) {
+  byId("composer", HTMLElement).classList.toggle("is-folded", isFolded);
 }
 
 /** Return null while the text box belongs to the chat. */

@@ -6,6 +6,7 @@
  */
 
 import { toWellFormed } from "../../client/protocol.js";
+import { guardUnload } from "../../compose/unload-guard.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { watchComposition } from "../../ui/ime.js";
@@ -17,8 +18,17 @@ import { acceptCopies } from "../writing/route-guard.js";
 import { listOffered } from "../writing/route-menu.js";
 import { ADDRESS, AddressField } from "./address-field.js";
 import { getDefaults, hasNewReader } from "./defaults.js";
-import { changeLetter, expand, getContent, isSeparate, part, updateEditor } from "./open-letter.js";
+import {
+  changeLetter,
+  expand,
+  getContent,
+  getOpenLetter,
+  isSeparate,
+  part,
+  updateEditor,
+} from "./open-letter.js";
 import { activateFoot, showFoot } from "./foot.js";
+import { getSession } from "./sessions.js";
 
 const MAX_ADDRESS_CHARS = 254;
 
@@ -49,6 +59,9 @@ export function activateParts() {
     changeLetter({ to: typedTo });
   };
   for (const { input } of [cc, bcc]) input.oninput = () => changeLetter({});
+  // Leaving the page causes no blur, and iOS has no "beforeunload".
+  guardUnload(() => !commitCopies());
+  addEventListener("pagehide", commitCopies);
   subject.oninput = () => {
     isSubjectCleared = subject.value === "";
     changeLetter({ subject: toWellFormed(subject.value) });
@@ -71,11 +84,23 @@ export function activateParts() {
   });
 }
 
-export function resetParts() {
+/** Return whether the open letter now has everything that was typed into Cc and Bcc. */
+function commitCopies() {
+  if (getOpenLetter() === null) return true;
+  const problems = [cc, bcc].map((row) => row.commit());
+  return !problems.some(Boolean);
+}
+
+/** @param {string} id the letter that is about to be shown */
+export function resetParts(id) {
+  const { typedCopies } = getSession(id);
   for (const { input } of [to, cc, bcc]) Object.assign(input, { value: "", ariaInvalid: null });
   typedTo = "";
   isSubjectCleared = false;
-  for (const name of ["bcc", "subject"]) showRow(name, false);
+  cc.input.value = typedCopies.cc;
+  bcc.input.value = typedCopies.bcc;
+  showRow("bcc", typedCopies.bcc !== "");
+  showRow("subject", false);
   part("quote").removeAttribute("open");
   showProblem("");
 }
@@ -121,6 +146,7 @@ function showRow(name, isShown) {
 export function showParts(letter, mailboxes) {
   const { content } = letter;
   const defaults = getDefaults(content);
+  getSession(letter.id).typedCopies = { cc: cc.input.value, bcc: bcc.input.value };
   // An address counts while it is being typed, since "Send" would add it.
   const mustUnfold = hasNewReader(content) || Boolean(cc.input.value || bcc.input.value);
   showSenders(mailboxes, content.alias || defaults?.sender);

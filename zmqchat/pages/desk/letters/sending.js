@@ -2,6 +2,7 @@
  * Sends the open letter as it is on screen.
  *
  * @typedef {import("./state/content.js").LetterContent} LetterContent
+ * @typedef {import("./state/entry.js").Letter} Letter
  */
 
 import { hasFormatting } from "../../chat/formatting/parse.js";
@@ -14,10 +15,12 @@ import { actionPause, chat, delivery, ownMessages, render } from "../components.
 import { listMailboxes } from "../mail/mail-menu.js";
 import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
 import { confirmSeen } from "../seen/seen.js";
+import { listAnswers } from "./answers.js";
 import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
 import { expand, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
 import { finishUploads } from "./files.js";
 import { revealQuote } from "./foot.js";
+import { isLeaving } from "./held.js";
 import { describeRefusal, showFailure } from "./notices.js";
 import { commitAddresses, showProblem } from "./parts.js";
 import { getSession } from "./sessions.js";
@@ -29,7 +32,7 @@ const POLL_MS = 50;
 
 /** @type {Set<string>} the letters whose "Send" waits for the conversation to load */
 const waiting = new Set();
-/** @type {WeakMap<object, symbol>} the last "Send" that waited for uploads, by session */
+/** @type {WeakMap<object, symbol>} the last "Send" that had to wait, by session */
 const lastAttempts = new WeakMap();
 
 /**
@@ -107,33 +110,49 @@ export async function submitLetter(options, onSending) {
   if (seen === null) return null; // the agent must first see a new row
   const fields = getShownFields(content);
   if (isAnswer) delivery.keepThread(content.replyTo ?? 0);
-  if (getSession(id).uploads.length > 0 && !(await waitForFiles(id, content))) return null;
+  if (isAnswer) chat.scrollToEnd(); // to its card
+  const earlier = isAnswer ? listAnswers(content.conversation).filter(isLeaving) : [];
+  const mustWait = getSession(id).uploads.length > 0 || earlier.length > 0;
+  if (mustWait && !(await prepare(id, content, earlier))) return null;
   ownMessages.onSending({ clientId: id });
   onSending?.();
   const { outcome } = await letterStore.send(id, { ...options, seen }, fields);
   if (outcome !== "held" && outcome !== "sent") return null;
-  if (isAnswer && chat.name === content.conversation) chat.scrollToEnd();
   return { id, outcome, seen };
 }
 
 /**
- * Return whether the letter has its files now, and is otherwise unchanged.
+ * Return whether a node has accepted these answers. A postscript must not overtake them.
+ * @param {Letter[]} answers
+ */
+async function waitForAnswers(answers) {
+  const sessions = answers.map(({ id }) => getSession(id)); // these follow a change of id
+  const listRemaining = () => sessions.flatMap(({ id }) => letterStore.get(id) ?? []);
+  const hasReturned = () => listRemaining().some((one) => one.status !== "held" && !isLeaving(one));
+  while (listRemaining().some(isLeaving) && !hasReturned())
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+  return !hasReturned();
+}
+
+/**
+ * Return whether the letter has its files now, is next in order, and is otherwise unchanged.
  * @param {string} id
  * @param {LetterContent} content
+ * @param {Letter[]} earlier the conversation's unconfirmed answers
  */
-async function waitForFiles(id, content) {
+async function prepare(id, content, earlier) {
   const session = getSession(id);
   const count = content.files.length + session.uploads.length;
   const attempt = Symbol();
   lastAttempts.set(session, attempt);
   session.isPreparing = true;
   updateEditor();
-  const error = await finishUploads(session);
+  const [error, isNext] = await Promise.all([finishUploads(session), waitForAnswers(earlier)]);
   if (!session.isPreparing || lastAttempts.get(session) !== attempt) return false; // undone
   session.isPreparing = false;
   const current = letterStore.get(id)?.content;
-  if (current?.files.length === count && isSame({ ...current, files: content.files }, content))
-    return true;
+  const hasFiles = current?.files.length === count;
+  if (isNext && hasFiles && isSame({ ...current, files: content.files }, content)) return true;
   updateEditor();
   render();
   showFailure(session.id, error ? describeRefusal(error) : t("composer.send_anyway"));

@@ -14,9 +14,11 @@ import { letterStore } from "./state/desk-store.js";
 export class Session {
   /** Whether the agent has worked on it here, so that no other draft may take its place. */
   isTouched = false;
-  /** Whether "Send" waits for uploads. */
+  /** Whether "Send" waits for uploads, or for an earlier answer. */
   isPreparing = false;
   isMovingToChat = false;
+  /** What is still in the inputs of Cc and Bcc. */
+  typedCopies = { cc: "", bcc: "" };
   /** Whether the node's default still decides if the answer quotes. */
   hasDefaultQuote = false;
   /** @type {string[] | undefined} the Cc of the answered mail, as last applied */

@@ -16,9 +16,8 @@ import { KeyedList } from "../../ui/keyed-list.js";
 import { Popover } from "../../ui/popover.js";
 import { chat, lists, render, renderers, roster } from "../components.js";
 import { joinParts } from "../conversation/channels.js";
-import { openLetter } from "../letters/open-letter.js";
+import { isEditable, openLetter } from "../letters/open-letter.js";
 import { letterStore } from "../letters/state/desk-store.js";
-import { isDraft } from "../letters/state/store.js";
 import { describeColleagueDrafts } from "./colleague-drafts.js";
 
 const MAX_PREVIEW_CHARS = 120;
@@ -41,7 +40,7 @@ export function activateDrafts() {
 
 function show() {
   setText(colleagueLine, describeColleagueDrafts(chat.name ?? ""));
-  const drafts = letterStore.list().filter(isDraft).reverse();
+  const drafts = letterStore.list().filter(isEditable).reverse();
   opener.hidden = drafts.length === 0;
   setText(byId("drafts-count", HTMLElement), String(drafts.length));
   rows.show(panel ? drafts : []);

@@ -380,8 +380,8 @@ function listLabelChanges() {
   });
 }
 
-/** While the open letter is on its way, a late result of an earlier action must not get the key. */
+/** While a letter on screen is on its way, a late result of an earlier action must not get the key. */
 function findUndo() {
-  const isSending = byId("composer", HTMLElement).classList.contains("is-sending");
-  return byId(isSending ? "letter-undo" : "case-undo", HTMLElement);
+  const button = [...document.querySelectorAll(".is-sending .undo")].at(-1);
+  return button instanceof HTMLElement ? button : byId("case-undo", HTMLElement);
 }

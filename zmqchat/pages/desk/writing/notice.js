@@ -25,7 +25,7 @@ import { answerSomebodyElse, canRedirect } from "../mail/other-customer.js";
 import { findForgotten, getDraftChannel, getDraftMail, lacksRecipient } from "../mail/threads.js";
 import { listOthers } from "../persons/others.js";
 import { isUnanswered } from "../state/queue.js";
-import { getOpenLetter, isSeparate, openLetter } from "../letters/open-letter.js";
+import { getOpenLetter, isEditable, isSeparate, openLetter } from "../letters/open-letter.js";
 
 const JUST_SENT_MS = 60 * 60_000;
 const MAX_SUBJECT_CHARS = 80;
@@ -90,7 +90,7 @@ function suggestCustomer() {
 
 export function nameForward() {
   const forward = listLetterDrafts(chat.name ?? "").find(
-    ({ content }) => content.kind === "forward",
+    (one) => one.content.kind === "forward" && isEditable(one),
   );
   if (!forward) return null;
   const text = t("letter.unsent_forward");
@@ -99,7 +99,9 @@ export function nameForward() {
 
 /** "Open" leads through the conversation's drafts in turn. */
 function nameOtherDraft() {
-  const ids = listLetterDrafts(chat.name ?? "").map(({ id }) => id);
+  const ids = listLetterDrafts(chat.name ?? "")
+    .filter(isEditable)
+    .map(({ id }) => id);
   const openId = getOpenLetter()?.id ?? "";
   const next = ids[ids.indexOf(openId) + 1] ?? ids[0];
   if (!next || next === openId) return null;

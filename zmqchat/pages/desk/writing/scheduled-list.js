@@ -22,7 +22,7 @@ import { plainText } from "../../chat/formatting/parse.js";
 import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
-import { describeCountdown, describeLetter, isUndoing, listHeldLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
+import { describeCountdown, describeLetter, isUndoing, listHeldLetters, listUnconfirmedLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
@@ -54,6 +54,7 @@ class ScheduledList {
   #messages = new Resource(() => this.#fetch(), () => this.#onLoaded());
   #loadState = make("div");
   #reloadTimer = 0;
+  #unconfirmedIds = "";
   /**
    * @type {Set<string>} ids of delivered or cancelled messages, which a late response must not
    *   restore
@@ -79,7 +80,7 @@ class ScheduledList {
     this.#followPendingTexts();
     this.#followLetters();
     rowSources.push(() => {
-      const held = this.#pending.filter((one) => isHeld(one) && one.receiver === chat.name);
+      const held = this.#listed.filter((one) => isHeld(one) && one.receiver === chat.name);
       return held.map((one) => makeHeldRow(one));
     });
     renderers.push(() => this.#render());
@@ -174,7 +175,7 @@ class ScheduledList {
 
   /** @param {string} clientId return whether its author has the text back */
   async cancel(clientId) {
-    const message = this.#pending.find((one) => one.clientId === clientId);
+    const message = this.#listed.find((one) => one.clientId === clientId);
     if (!message) return false;
     if (message.letter) return (await undoLetter(clientId)) !== null;
     const { response, refusal } = await noteForm.pending.submit({ kind: "cancel", conversation: message.receiver, message });
@@ -226,6 +227,12 @@ class ScheduledList {
       .sort((left, right) => (Date.parse(left.dueAt) || 0) - (Date.parse(right.dueAt) || 0));
   }
 
+  /** Unconfirmed letters are shown too, but count as no answer. */
+  get #listed() {
+    const unconfirmed = listUnconfirmedLetters();
+    return [...this.#pending.filter(({ clientId }) => !unconfirmed.some((one) => one.clientId === clientId)), ...unconfirmed];
+  }
+
   #onChanged() {
     const answers = this.#pending.filter(isAnswer).filter(({ clientId, dueAt }) => dueAt && !this.#overtaken.has(clientId));
     const hasChangedHere = listOpenIds(scheduled.all) !== listOpenIds(this.#pending);
@@ -239,8 +246,11 @@ class ScheduledList {
   }
 
   #render() {
+    const unconfirmedIds = listOpenIds(listUnconfirmedLetters());
+    if (unconfirmedIds !== this.#unconfirmedIds) chat.extraRowsChanged();
+    this.#unconfirmedIds = unconfirmedIds;
     // A new e-mail has no conversation yet, so it is listed while none is open.
-    const here = this.#pending.filter(({ receiver, letter }) => chat.name === (letter?.kind === "new" ? null : receiver));
+    const here = this.#listed.filter(({ receiver, letter }) => chat.name === (letter?.kind === "new" ? null : receiver));
     const settled = here.filter(({ clientId }) => !noteForm.pending.stored.find(clientId));
     this.#rows.show(settled.filter((one) => !isHeld(one) || chat.name === null));
     showLoadState(this.#loadState, this.#messages.error ? this.#messages : LOADED, t("schedule.list"));
@@ -286,7 +296,11 @@ function updateRow(row, message) {
   const route = (!letter?.bcc.length && describeScheduledRoute(clientId)) || describeLetter(message);
   const [time, deliver, cancel] = /** @type {HTMLElement[]} */ ([...row.querySelectorAll("strong, button")]);
   const describeDue = isHeld(message) ? describeCountdown : dueText;
-  const due = dueAt ? describeDue(dueAt) : t("schedule.held");
+  const isUnconfirmed = isHeld(message) && !dueAt;
+  const due = dueAt || isUnconfirmed ? describeDue(dueAt) : t("schedule.held");
+  row.classList.toggle("is-sending", isUnconfirmed);
+  deliver.hidden = isUnconfirmed;
+  cancel.classList.add("undo");
   setText(time, joinParts(isUndoing(clientId) ? t("pending.cancelling") : due, route));
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));

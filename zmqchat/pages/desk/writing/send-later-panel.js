@@ -65,7 +65,7 @@ export async function openSendLaterPanel(anchor) {
 
 /** @param {number} deliverAt */
 async function scheduleLetter(deliverAt) {
-  submitLetter({ deliverAt, holdIfAnswered: !isSeparate() }); // the editor shows the progress
+  submitLetter({ deliverAt, holdIfAnswered: !isSeparate() }); // its card shows the progress
 }
 
 /** Return a function that schedules the current draft. Calling it again creates no duplicate. */
