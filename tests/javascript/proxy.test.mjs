@@ -33,7 +33,7 @@ function send(repeat, ...errors) {
 }
 
 test("a refusal ends a change, and proves nothing about an earlier attempt", async () => {
-  const [lost, refused] = [new Unreachable("timeout"), new ProxyRefused(403)];
+  const [lost, refused] = [new Unreachable("timeout"), new ProxyRefused("no", 403)];
   for (const repeat of ["never", "safe", "until-done"]) {
     await assert.rejects(send(repeat, refused), REFUSED);
   }
@@ -42,7 +42,7 @@ test("a refusal ends a change, and proves nothing about an earlier attempt", asy
 });
 
 test("a missing route is a refusal only after a minute", async () => {
-  const missing = (count) => Array(count).fill(new ProxyRefused(404));
+  const missing = (count) => Array(count).fill(new ProxyRefused("no", 404));
   assert.equal(await send("until-done", ...missing(3)), "done");
   await assert.rejects(send("until-done", ...missing(4)), REFUSED);
 });
@@ -50,7 +50,7 @@ test("a missing route is a refusal only after a minute", async () => {
 /** The proxy refuses every request with the letter's content. */
 function submitLetter(change, record) {
   const submit = async ({ options }) => {
-    if (options) throw new ProxyRefused(403).toRefusal();
+    if (options) throw new ProxyRefused("no", 403).toRefusal();
     return { ...record, state: "draft" };
   };
   return submitOrLookUp({ ...change, options: {} }, submit, async () => record);

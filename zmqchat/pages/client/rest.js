@@ -71,10 +71,13 @@ export class Unreachable extends Error {
 }
 
 export class ProxyRefused extends Unreachable {
-  /** @param {number} status */
-  constructor(status) {
+  /**
+   * @param {string} message
+   * @param {number} status
+   */
+  constructor(message, status) {
     // A proxy that discovers its routes has none while the node restarts.
-    super(`proxy: status ${status}`, { isAmbiguous: status === NOT_FOUND });
+    super(message, { isAmbiguous: status === NOT_FOUND });
     this.status = status;
   }
 
@@ -170,7 +173,7 @@ export function checkResponse(node, status, result, headers) {
   if (result?.code === 1) return result;
   if (isFromNode) throw new Refused(text, code, result.data, result);
   if (RETRY_STATUSES.includes(status)) throw new Unreachable(`${node}: ${text}`);
-  if (status >= 400) throw new ProxyRefused(status);
+  if (status >= 400) throw new ProxyRefused(`${node}: a proxy refused the request with ${text}`, status);
   // A network's sign-in page, or a firewall's notice.
   throw new Unreachable(`${node}: invalid response`, { isAmbiguous: true });
 }
