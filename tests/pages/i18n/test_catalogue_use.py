@@ -56,7 +56,9 @@ TECHNICAL = {
 CODE = re.compile(r"^(?:\S=\S+ ?)+$|^:root\{|^<svg ")
 LITERAL = re.compile(r'"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\.)*)`')
 # Error messages are for the console; pages show translated texts instead.
-THROWN = re.compile(r"(?:new (?:Error|RangeError|Refused|Unreachable|Limited)\()[^;]*;", re.DOTALL)
+THROWN = re.compile(
+    r"(?:new (?:Error|RangeError|Refused|ProxyRefused|Unreachable|Limited)\()[^;]*;", re.DOTALL
+)
 VISIBLE = re.compile(r"[^\W\d_]{2,}[,.:;!?…]* [^\W\d_]+|[\u3000-\u9fff]|^[A-Z][a-z]+[.…]$")
 
 

@@ -23,6 +23,8 @@ import { openPendingTexts } from "./pending-requests.js";
 import { conversationErased, conversationOpened } from "../state/signals.js";
 
 export class NoteForm {
+  /** @type {PendingText | null} the returned note that was last put into the field */
+  #returned = null;
   mode = new NoteMode();
   #getMentionable;
   #picker;
@@ -95,6 +97,7 @@ export class NoteForm {
 
   /** @param {string} conversation whose draft is deleted */
   forget(conversation) {
+    if (this.#returned?.conversation === conversation) this.#returned = null;
     this.#drafts.forget(conversation);
     if (conversation === this.#name) this.#field.value = "";
   }
@@ -137,7 +140,7 @@ export class NoteForm {
     const conversation = this.#name;
     if (this.text.trim() === "") return this.#field.focus();
     const note = this.#toPending();
-    const outcome = this.pending.submit(note);
+    const outcome = this.pending.submit({ ...note, isReturned: false });
     this.forget(conversation);
     this.#showHint();
     this.mode.switchTo(false);
@@ -153,8 +156,10 @@ export class NoteForm {
   }
 
   /** @param {PendingText} note a returned one, which changes places with the text in the field */
-  edit({ message }) {
+  edit(note) {
+    const { message } = note;
     if (this.text.trim() !== "") this.pending.keep(this.#toPending());
+    this.#returned = note;
     this.#field.value = message.msg;
     this.#drafts.save(this.#name, message.msg);
     this.pending.remove(message.clientId);
@@ -163,7 +168,11 @@ export class NoteForm {
 
   /** @returns {PendingText} */
   #toPending() {
-    const message = { clientId: newClientId(), msg: toWellFormed(this.text).trim() };
+    const msg = toWellFormed(this.text).trim();
+    const returned = this.#returned;
+    // An unchanged note keeps its id: a node may have stored it before a proxy refused the repeat.
+    if (returned?.conversation === this.#name && returned.message.msg === msg) return returned;
+    const message = { clientId: newClientId(), msg };
     return { kind: "note", conversation: this.#name, message };
   }
 
