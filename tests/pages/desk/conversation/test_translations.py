@@ -103,3 +103,21 @@ def test_a_letter_shows_plain_text_and_changed_numbers(windows, start_cluster, m
     is_accessible(desk.page)
     desk.page.set_viewport_size(SMALL_PHONE)
     fits(desk.page)
+
+
+def test_the_messages_from_a_duplicate_are_translated(windows, start_cluster, model, mail_servers):
+    mailbox, erika = mail_servers.account("support"), mail_servers.account("erika")
+    settings = mailbox.settings(since="2020-01-01", conversation_per="thread")
+    staff = start_cluster(assist=model.config, mailboxes=[settings])
+    mailbox.put(erika.compose(mailbox.address, "Frage A", subject="Zelt"))
+    mailbox.put(erika.compose(mailbox.address, "Frage B", subject="Heringe"))
+    desk, shown = open_desk(windows, staff, "Zelt", "Frage A")
+    main, other = (desk.person(one).get_attribute("data-name") for one in ("Zelt", "Heringe"))
+    colleague = staff.peer(windows, staff.hire("Ben"))
+    colleague.request(f"/api/conversations/{other}/duplicate", {"of": main})
+    desk.sees("Frage B")
+    Assist(desk).choose("messages")
+    expect(shown).to_contain_text(["Question A", "Question B"])
+    desk.bubble("Frage B").get_by_role("button", name="Hide").click()  # both have seq 1
+    expect(shown).to_have_count(1)
+    expect(shown).to_contain_text("Question A")

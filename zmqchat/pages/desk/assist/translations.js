@@ -19,25 +19,25 @@ import { drawTranslation } from "./translation-view.js";
 const MAX_AUTOMATIC = 10; // each earlier message has a button
 
 /** An edit, or another language of the desk, needs a new translation. */
-const getKey = (/** @type {Message} */ { seq, version = 0 }) =>
-  [seq, version, currentLanguage()].join();
+const getKey = (/** @type {Message} */ { id, version = 0 }) =>
+  [id, version, currentLanguage()].join();
 
-/** List the customer's loaded messages that have a text, newest first. */
-function listWritten() {
-  return chat.messages
-    .filter((message) => message.sender !== desk && !message.withdrawn && getCaption(message))
-    .reverse();
+/** @param {Message} message return whether it has a text from the customer */
+function isWritten(message) {
+  return message.sender !== desk && !message.withdrawn && Boolean(getCaption(message));
 }
 
 class Translations {
   /** Whether new messages are translated. Cancelling and failures turn this off. */
   isOn = false;
   #task = new Task();
+  /** @type {Message[]} the customer's texts in the thread, newest first */
+  #written = [];
   /** @type {Map<string, Translation | null>} by `getKey`; null if the node found no text */
   #results = new Map();
-  /** @type {Map<number, boolean>} by seq, whether the agent has chosen to show or to hide it */
+  /** @type {Map<string, boolean>} by id, whether the agent has chosen to show or to hide it */
   #choices = new Map();
-  /** @type {Set<number>} seqs that go last, so that one that always fails blocks no other */
+  /** @type {Set<string>} ids that go last, so that one that always fails blocks no other */
   #unfinished = new Set();
 
   constructor() {
@@ -47,12 +47,12 @@ class Translations {
   }
 
   get isAvailable() {
-    return listWritten().length > 0;
+    return this.#written.length > 0 || chat.messages.some(isWritten);
   }
 
   /** The language of the customer's newest translated message, as the model named it. */
   get language() {
-    return this.#listResults(listWritten()).find(({ language }) => language)?.language ?? null;
+    return this.#listResults(this.#written).find(({ language }) => language)?.language ?? null;
   }
 
   toggle() {
@@ -63,16 +63,23 @@ class Translations {
 
   /**
    * Add the translations to the thread, and request the missing ones.
-   * @param {Entry[]} entries of the open conversation; changed in place
+   * @param {Entry[]} entries of the thread; changed in place
+   * @param {Map<Entry, Message[]>} [fromDuplicates] the messages of other conversations' entries
    */
-  follow(entries) {
+  follow(entries, fromDuplicates) {
+    const own = new Map(chat.messages.map((message) => [message.seq, message]));
+    const listParts = (/** @type {Entry} */ entry) => {
+      const seqs = entry.seqs ?? [entry.seq];
+      const messages = fromDuplicates?.get(entry) ?? seqs.flatMap((seq) => own.get(seq) ?? []);
+      return messages.filter(isWritten);
+    };
+    this.#written = entries.flatMap(listParts).reverse();
     if (this.isOn && !this.#task.isRunning && this.#findNext()) this.#run();
     if (this.#results.size === 0) return;
-    const written = new Map(listWritten().map((message) => [message.seq, message]));
     const pending = new Set(this.isOn ? this.#listPending() : []);
     for (const entry of entries) {
-      const parts = (entry.seqs ?? [entry.seq]).flatMap((seq) => written.get(seq) ?? []);
-      const isHidden = parts.some(({ seq }) => this.#choices.get(seq) === false);
+      const parts = listParts(entry);
+      const isHidden = parts.some(({ id }) => this.#choices.get(id) === false);
       const isMissing = parts.some((one) => !this.#results.has(getKey(one)) && !pending.has(one));
       const view = {
         parts: isHidden || isMissing ? [] : this.#listResults(parts),
@@ -88,7 +95,7 @@ class Translations {
    * @param {boolean} isShown
    */
   #choose(messages, isShown) {
-    for (const { seq } of messages) this.#choices.set(seq, isShown);
+    for (const { id } of messages) this.#choices.set(id, isShown);
     renderWithThread();
   }
 
@@ -98,14 +105,14 @@ class Translations {
   }
 
   #listPending() {
-    return listWritten()
-      .filter(({ seq }, index) => this.#choices.get(seq) ?? index < MAX_AUTOMATIC)
+    return this.#written
+      .filter(({ id }, index) => this.#choices.get(id) ?? index < MAX_AUTOMATIC)
       .filter((message) => !this.#results.has(getKey(message)));
   }
 
   #findNext() {
     const pending = this.#listPending();
-    return pending.find(({ seq }) => !this.#unfinished.has(seq)) ?? pending.at(0);
+    return pending.find(({ id }) => !this.#unfinished.has(id)) ?? pending.at(0);
   }
 
   #run() {
@@ -134,13 +141,13 @@ class Translations {
    * @param {AbortSignal} signal
    */
   async #translate(message, signal) {
-    const { conversation, seq } = message;
+    const { id, conversation, seq } = message;
     const key = getKey(message);
     const body = { seq, language: currentLanguage() };
-    this.#unfinished.add(seq);
+    this.#unfinished.add(id);
     const result = await nullIfNotFound(askModel(conversation, "translation", body, signal));
     if (signal.aborted) return;
-    this.#unfinished.delete(seq);
+    this.#unfinished.delete(id);
     this.#results.set(key, result);
     renderWithThread();
   }
@@ -152,6 +159,7 @@ class Translations {
 
   #reset() {
     this.isOn = false;
+    this.#written = [];
     for (const state of [this.#results, this.#choices, this.#unfinished]) state.clear();
   }
 }

@@ -120,10 +120,13 @@ function arrange(stored, { isLoaded, hasOlder }) {
     heading: currentSubject(),
   });
   markThreads(own);
-  translations.follow(own);
   if (isLoaded && usesMail(conversation)) foldEarlier(own);
   followThread(own, plan !== null || (isLoaded && !usesMail(conversation)));
-  if (!isLoaded || (histories.size === 0 && envelopes.isEmpty)) return own;
+  if (!isLoaded || (histories.size === 0 && envelopes.isEmpty)) {
+    translations.follow(own);
+    return own;
+  }
+  const fromDuplicates = new Map();
   const via = describeVia(getCustomerChannel(conversation));
   const labels = new Map(own.map((entry) => [entry, entry.isOwn ? "" : via])); // answers have receipts
   const linked = [...listSources()].flatMap(([name, { seqs, isDoubtful }]) => {
@@ -133,12 +136,15 @@ function arrange(stored, { isLoaded, hasOlder }) {
     const otherVia = describeVia(getCustomerChannel(name));
     for (const entry of entries) {
       labels.set(entry, joinParts(otherVia, !entry.isOwn && isDoubtful && t("route.not_proved")));
-      if (seqs) entry.status = joinParts(t("email.from_duplicate"), entry.status);
+      if (!seqs) continue;
+      entry.status = joinParts(t("email.from_duplicate"), entry.status);
+      fromDuplicates.set(entry, entry.messages);
     }
     return entries;
   });
   const merged = mergeByTime(own, linked.filter(({ date }) => !hasOlder || date >= own[0].date));
   markChannels(merged, labels);
+  translations.follow(merged, fromDuplicates);
   return merged;
 }
 

@@ -2,6 +2,7 @@
  * The history of a linked or referenced conversation, for reading only. Nothing in it is marked as read.
  *
  * @typedef {import("../../chat/bubble.js").Entry} Entry
+ * @typedef {import("../../client/protocol.js").Message} Message
  */
 
 import { storedEntry } from "../../chat/bubble.js";
@@ -71,7 +72,7 @@ export class LinkedHistory {
   /**
    * @param {import("../../chat/quote.js").QuoteView} openView that of the open conversation
    * @param {number[]} [seqs] only these messages
-   * @returns {Entry[]} without seqs, which would refer to the open conversation
+   * @returns {(Entry & {messages: Message[]})[]} without seqs, which would refer to the open conversation
    */
   getEntries(openView, seqs) {
     if (this.#isRefused) return [];
@@ -80,6 +81,7 @@ export class LinkedHistory {
     const view = { ...openView, findQuoted, isOwn: () => false, otherReadSeq: 0 };
     const entries = messages.filter(({ seq }) => seqs?.includes(seq) ?? true).map((message) => storedEntry(message, view));
     const troubles = new Map(this.#delivery.data?.states.map((report) => [report.seq, describeTrouble(report)]));
+    const bySeq = new Map(messages.map((message) => [message.seq, message]));
     this.#envelopes.loadFor(messages).catch(rethrowUnexpected);
     for (const entry of entries) Object.assign(entry, troubles.get(entry.seq));
     return combineMails(entries, { envelopes: this.#envelopes, isMail: () => usesMail(name) }).map((entry) => ({
@@ -88,6 +90,7 @@ export class LinkedHistory {
       group: entry.group ?? name,
       seq: 0,
       seqs: [],
+      messages: (entry.seqs ?? [entry.seq]).flatMap((seq) => bySeq.get(seq) ?? []),
       hasHistory: false,
       quote: entry.quote && { ...entry.quote, seq: 0 },
     }));
