@@ -16,6 +16,7 @@ from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.mail.answer_mail import describe_signature
 from zmqchat.outbound.mail.templates import Branding
 from zmqchat.store.channels import addresses
+from zmqchat.store.models import FileChunkTable, FileTable
 
 pytestmark = pytest.mark.long
 
@@ -288,3 +289,22 @@ async def test_a_forward_offers_what_it_leaves_out(tmp_path, mail_servers):
         assert "2 mats" not in shown["quote"]["text"]
         assert "2 mats" in shown["foldedText"]
         assert not any(word in shown["foldedText"] for word in ("4111", "aaaa", "unseen"))
+        assert (shown["hasHiddenText"], shown["hasUnreadText"]) == (True, False)
+
+
+async def test_a_forward_names_what_it_cannot_include(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question()
+        await write(shop)
+        await shop.await_states("sent")
+        assert (await read_defaults(shop, "&seq=2"))["foldedText"] == "> Where is my tent?"
+        text = "\n".join(f"Line {number} of a very long list" for number in range(12_000))
+        attached = {"setup.exe": b"MZ\x90\x00" * 9, "log.txt": b"1"}
+        await shop.receive(shop.ann.compose(shop.account.address, text, files=attached))
+        shown = await read_defaults(shop, "&seq=3")
+        assert shown["missingFiles"] == ["setup.exe"]
+        assert (shown["hasHiddenText"], shown["hasUnreadText"]) == (False, True)
+        assert [one["isDeleted"] for one in shown["files"]] == [False]
+        await shop.store.write(lambda one: FileChunkTable.delete().execute(one.database))
+        await shop.store.write(lambda one: FileTable.delete().execute(one.database))
+        assert (await read_defaults(shop, "&seq=3"))["files"][0]["isDeleted"]

@@ -8,7 +8,7 @@ from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
 from tests.features.email.reading.mails import GIF, LINK, file, has_signature, mail, multipart, part
 from tests.store.stores import TempSqlite
 from tests.support.accounts import connected
-from tests.web.teams import configure, request
+from tests.web.teams import call, configure, request
 from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.intake import intake, storing
 from zmqchat.features.email.reading.limits import MAX_MAIL_BYTES, MAX_PARTS
@@ -81,6 +81,19 @@ async def test_files_pass_the_checks_of_uploads_and_logos_are_not_repeated(tmp_p
         assert first["refusedFiles"] == [refused | {"program": True}]
         path = f"/api/conversations/{log.conversation}/mails/{first['id']}/original"
         assert len((await request(shop.here, "anna", path)).body) == first["originalBytes"]
+
+
+async def test_a_repeated_picture_is_redirected_with_its_mail(tmp_path, db):
+    photo = file(GIF, "image/gif")
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await shop.receive("Hello")
+        await shop.receive(multipart("mixed", part("See"), photo))
+        await shop.receive(multipart("mixed", part("And?"), photo))
+        mail = (await shop.mails())[-1]
+        assert mail["repeatedPictures"] == [{"seq": 2, "name": "picture.gif"}]
+        path = f"/api/conversations/{await shop.customer()}/mails/{mail['id']}/redirect"
+        copy = await call(shop.here, "anna", path, {"address": "lea@home.example"})
+        assert await shop.texts(copy["conversation"]) == ["picture.gif", "My order\n\nAnd?"]
 
 
 async def test_long_and_empty_texts(tmp_path, db):

@@ -12,6 +12,7 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.config import MailboxConfig
+from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.features.email.answers.own_addresses import to_stored
 from zmqchat.store.channels import addresses, receipts
 from zmqchat.store.channels.addresses import ChannelAddress
@@ -38,6 +39,14 @@ def to_key(identity: str) -> str:
 def is_known(database: Database, identity: str) -> bool:
     """Whether a mail has been received or imported."""
     return receipts.has_key(database, identity) or receipts.has_key(database, to_key(identity))
+
+
+def resolve_mailbox(database: Database, customer: str, mailbox_id: str) -> str:
+    """Return the id of a mail's mailbox. A claim leaves the placeholder in the mail's row."""
+    if not mailbox_id.startswith(UNCLAIMED_PREFIX):
+        return mailbox_id
+    known = addresses.find_by_customer(database, customer)
+    return known.channel.removeprefix(CHANNEL_PREFIX) if known else mailbox_id
 
 
 def find_unclaimed(database: Database, channel: str, address: str) -> ChannelAddress | None:

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 import datetime
 import re
+import textwrap
 import zoneinfo
 from typing import Any
 
 import msgspec
 
+from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.config.site_hours import get_hours_site, site_hours
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.accounts.accounts import MailAccounts
-from zmqchat.features.email.answers import reply_keys, sent_mails, threads
+from zmqchat.features.email.answers import imported, reply_keys, sent_mails, threads
 from zmqchat.features.email.answers.account_links import remove_account_links
+from zmqchat.features.email.reading.limits import TEXT_CONTINUES
 from zmqchat.features.email.reading.mail import MailAddress
 from zmqchat.features.email.text.html import split_hidden
 from zmqchat.i18n.translator import Translator
@@ -21,7 +24,7 @@ from zmqchat.outbound.mail.answer_mail import QuotedText
 from zmqchat.outbound.text import inline
 from zmqchat.protocol import formatted_text
 from zmqchat.protocol.channels import ReplyRoute
-from zmqchat.protocol.client_events import Message
+from zmqchat.protocol.client_events import File, Message
 from zmqchat.store.channels import contacts, foreign_mail, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import conversations, customer_profile
@@ -42,6 +45,8 @@ class QuoteSource(msgspec.Struct, rename="camel"):
     sender: MailAddress | None
     subject: str
     refused_files: list[dict[str, Any]] = []
+    repeated_pictures: list[dict[str, Any]] = []
+    problem: str | None = None
     sent_time: str | None = None
     to: list[str] = []
     cc: list[str] = []
@@ -53,6 +58,26 @@ class QuoteSource(msgspec.Struct, rename="camel"):
     mailbox: str = ""  # its id
     recipient: str = ""  # only if the team wrote it
     messages: list[Message] = []
+    repeated: list[Message] = []  # for a forward: the earlier messages that have its pictures
+
+    def list_files(self) -> dict[int, File]:
+        """Return all files that a forward can take, by seq."""
+        return {one.seq: one.file for one in (*self.repeated, *self.messages) if one.file}
+
+    def list_missing_files(self) -> list[str]:
+        """Return the names of its other files."""
+        found = self.list_files()
+        named = (*self.repeated_pictures, *self.refused_files)
+        return [one["name"] for one in named if one["seq"] not in found]
+
+    @property
+    def has_unread_text(self) -> bool:
+        return bool(self.problem) or any(one.msg == TEXT_CONTINUES for one in self.messages)
+
+    @property
+    def has_hidden_text(self) -> bool:
+        texts = (self.folded, *(one.msg for one in self.messages))
+        return any(split_hidden(text)[1] for text in texts)
 
 
 def find_mail(database: Database, customer: str, seq: int) -> QuoteSource | None:
@@ -70,7 +95,7 @@ def find_mail(database: Database, customer: str, seq: int) -> QuoteSource | None
         if authorship.is_foreign(owner):
             mail.is_foreign = True
             mail.sender = mail.via
-        messages = _read_messages(database, customer, MessageTable.seq.between(*seqs))
+        messages = read_messages(database, customer, MessageTable.seq.between(*seqs))
         if messages and messages[0].agent:
             mail.recipient = contacts.read_heading(database, customer).contact
         return msgspec.structs.replace(mail, mailbox=mailbox, folded=folded, messages=messages)
@@ -89,9 +114,17 @@ def starts_quoted(database: Database, customer: str, route: ReplyRoute) -> bool:
 
 def get_forwarded(database: Database, customer: str, seq: int) -> QuoteSource:
     """Return the received or sent mail that has this message, or raise `Refused`."""
-    mail = find_mail(database, customer, seq) or _find_sent(database, customer, seq)
+    mail = (
+        find_mail(database, customer, seq)
+        or _find_sent(database, customer, seq)
+        or _find_imported_answer(database, customer, seq)
+    )
     if mail is None or not mail.messages:
         raise Refused(ErrorCode.NOT_FOUND, "seq: this message is no e-mail")
+    mail.mailbox = imported.resolve_mailbox(database, customer, mail.mailbox)
+    if seqs := [one["seq"] for one in mail.repeated_pictures]:
+        mail.repeated = read_messages(database, customer, MessageTable.seq.in_(seqs))
+        mail.folded_seqs += seqs
     return mail
 
 
@@ -102,14 +135,42 @@ def _find_sent(database: Database, customer: str, seq: int) -> QuoteSource | Non
             return QuoteSource(
                 MailAddress(sent.sender),
                 threads.to_subject(route) if route else "",
+                folded=_read_sent_quote(database, customer, route) if route else "",
                 mailbox=sent.mailbox,
                 recipient=sent.to,
-                messages=_read_messages(database, customer, MessageTable.seq.in_([*sent.attempts])),
+                messages=read_messages(database, customer, MessageTable.seq.in_([*sent.attempts])),
             )
     return None
 
 
-def _read_messages(database: Database, customer: str, where: Any) -> list[Message]:
+def _read_sent_quote(database: Database, customer: str, route: ReplyRoute) -> str:
+    if not (route.letter and route.letter.quotes):
+        return ""
+    answered = find_answered(database, customer, route)
+    return textwrap.indent(_to_text(answered), "> ") if answered else ""
+
+
+def _find_imported_answer(database: Database, customer: str, seq: int) -> QuoteSource | None:
+    """It has only a route. Its messages have the same time, and no client ids."""
+    route = routes.find_for_answers(database, customer, [seq]).get(seq)
+    if route is None or not route.channel.startswith(CHANNEL_PREFIX):
+        return None
+    table = MessageTable
+    is_imported = table.client_id.is_null() & (table.author != customer)
+    query = table.select(table.create_time).join(ConversationTable)
+    query = query.where(ConversationTable.customer == customer, table.seq == seq, is_imported)
+    for (at_ms,) in fetch_rows(database, query):
+        return QuoteSource(
+            MailAddress(route.sender),
+            threads.to_subject(route),
+            mailbox=route.channel.removeprefix(CHANNEL_PREFIX),
+            recipient=route.to,
+            messages=read_messages(database, customer, is_imported & (table.create_time == at_ms)),
+        )
+    return None
+
+
+def read_messages(database: Database, customer: str, where: Any) -> list[Message]:
     where &= (ConversationTable.customer == customer) & ~MessageTable.is_withdrawn
     return [
         row.to_message() for row in conversations.message_rows(database, where, MessageTable.seq)
@@ -140,6 +201,8 @@ async def read_forwarded(services: Services, customer: str, mail: QuoteSource) -
     """Quote a mail below its headers. Its further recipients are not passed on."""
     t, sender = await read_translator(services, customer), mail.sender or MailAddress("")
     mailbox = services.component(MailAccounts).find(mail.mailbox)
+    if mailbox and mail.recipient and not sender.address:
+        sender = MailAddress(mailbox.address)
     headers = {
         "forward_mail.from": f"{sender.name} <{sender.address}>" if sender.name else sender.address,
         "forward_mail.date": f"{_to_time(services, customer, mail):%Y-%m-%d %H:%M %Z}",

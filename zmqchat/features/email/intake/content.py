@@ -5,13 +5,13 @@ from __future__ import annotations
 import dataclasses
 import hashlib
 import itertools
-from collections.abc import Collection
+from collections.abc import Mapping
 
 from zmqchat.config import Config
 from zmqchat.errors import Refused
 from zmqchat.features.email.intake.context import list_picture_hashes
-from zmqchat.features.email.intake.records import RefusedFile
-from zmqchat.features.email.reading.limits import describe_problem
+from zmqchat.features.email.intake.records import RefusedFile, RepeatedPicture
+from zmqchat.features.email.reading.limits import TEXT_CONTINUES, describe_problem
 from zmqchat.features.email.reading.mail import Mail, MailFile
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import ProgramRefused
@@ -39,6 +39,7 @@ class Content:
     logos: dict[int, str] = dataclasses.field(default_factory=dict)  # hashes, by seq
     folded: list[int] = dataclasses.field(default_factory=list)  # seqs, among those
     refused: list[RefusedFile] = dataclasses.field(default_factory=list)
+    repeated: dict[str, RepeatedPicture] = dataclasses.field(default_factory=dict)  # by hash
     is_thanks: bool = False  # the text needs no answer
     uploader: str = ""  # of the files
 
@@ -78,7 +79,7 @@ def make_content(
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     content.is_thanks = says_thanks
     if next(pieces, None):
-        content.parts.append("[the text continues in the original]")
+        content.parts.append(TEXT_CONTINUES)
     return content
 
 
@@ -88,9 +89,9 @@ async def add_files(
     store: Store,
     config: Config,
     customer: str,
-    known_logos: Collection[str],
+    known_logos: Mapping[str, int],
 ) -> None:
-    """Upload the attachments. A logo that the conversation already has is left out.
+    """Upload the attachments. A logo that the conversation already has is only referred to.
 
     A larger picture may be a screenshot, so it is folded only if the sender has used it before.
     Logos go before the text, since lists and alerts show the last message.
@@ -101,9 +102,13 @@ async def add_files(
     used = await store.read(list_picture_hashes, sender.address) if logos and sender else set[str]()
     for file in sorted(mail.attachments, key=lambda file: file not in logos):
         seq, size = len(content.parts), len(file.content)
+        name = one_line(store.mask(file.name))
         if file in logos:
             seq, digest = len(content.logos), hash_logo(file)
-            if digest in known_logos or digest in content.logos.values():
+            if digest in known_logos:
+                content.repeated[digest] = RepeatedPicture(known_logos[digest], name)
+                continue
+            if digest in content.logos.values():
                 continue
             content.logos[seq] = digest
             if digest in used or is_logo(file, mail):
@@ -113,7 +118,6 @@ async def add_files(
                 store, config, customer, file.name, file.mime, file.content
             )
         except Refused as refused:
-            name = one_line(store.mask(file.name))
             part = describe_missing_file(name, size, describe_refusal(refused))
             is_program = isinstance(refused, ProgramRefused)
             content.refused.append(RefusedFile(seq, name, size, refused.code, is_program))

@@ -239,7 +239,7 @@ class Intake:
         )
         if mail.attachments:
             customer = placement.customer or await store.write(storing.create_customer, placement)
-            logos = await store.read(queries.list_logo_hashes, customer)
+            logos = await store.read(queries.read_logo_seqs, customer)
             await add_files(content, mail, store, self._services.config, customer, logos)
         return Prepared(arrival._replace(mail=mail), original={}, content=content)
 

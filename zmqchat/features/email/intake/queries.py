@@ -52,8 +52,13 @@ def list_page(database: Database, customer: str, before: int | None = None) -> l
     ]
 
 
-def list_logo_hashes(database: Database, customer: str) -> set[str]:
-    return {digest for mail in list_page(database, customer) for digest in mail.logo_hashes}
+def read_logo_seqs(database: Database, customer: str) -> dict[str, int]:
+    """Return the seq of each logo, by its hash. Logos are the first messages of their mail."""
+    return {
+        digest: seq
+        for mail in list_page(database, customer)
+        for seq, digest in enumerate(mail.logo_hashes, mail.seq)
+    }
 
 
 def get(database: Database, row_id: int, where: Any) -> StoredMail:

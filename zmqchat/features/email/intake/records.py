@@ -17,6 +17,13 @@ class RefusedFile(msgspec.Struct, frozen=True, omit_defaults=True):
     program: bool = False  # with `file_type`: it is a program, or can start one
 
 
+class RepeatedPicture(msgspec.Struct, frozen=True):
+    """A picture within the text that is stored only once, as the earlier message `seq`."""
+
+    seq: int
+    name: str
+
+
 class Envelope(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     """The headers of a mail, and how it was read."""
 
@@ -32,6 +39,7 @@ class Envelope(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     original_bytes: int
     folded_seqs: list[int] = []  # of small pictures within the text, such as logos
     logo_hashes: list[str] = []  # of those pictures, by which repeated ones are recognised
+    repeated_pictures: list[RepeatedPicture] = []
     refused_files: list[RefusedFile] = []
     via: MailAddress | None = None  # the From of a mail that names its writer in Reply-To
     suggested: MailAddress | None = None  # who seems to have written it, by its text

@@ -105,6 +105,8 @@ def commit(
             raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
         arrival = arrival.move_to(placement.route.channel)
         customer = _lock_customer(transactions, now_ms, placement)
+        if content.repeated and content.uploader != customer:  # seqs of another conversation
+            raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
         drafts = _make_drafts(config, arrival.mail, placement, content, customer)
         if placement.answer:
             stored, recorded = staff_mail.add_answer(
@@ -230,6 +232,7 @@ def _make_placed_envelope(
         from_customer=not (placement.other_sender or placement.answer),
         folded_seqs=[first_seq + index for index in content.folded],
         logo_hashes=list(content.logos.values()),
+        repeated_pictures=list(content.repeated.values()),
         refused_files=[replace(one, seq=first_seq + one.seq) for one in content.refused],
     )
 

@@ -17,6 +17,7 @@ MAX_SUBJECT_CHARS = 300
 MAX_ADDRESSES = 100  # per header
 MAX_REFERENCES = 100  # the first and the newest are retained
 MAX_ID_CHARS = 998  # a longer Message-ID is ignored
+TEXT_CONTINUES = "[the text continues in the original]"  # the message after a shortened text
 
 # What a reply is compared with, besides the mail that it replies to.
 MAX_COMPARED_MESSAGES = 20  # of its conversation

@@ -6,6 +6,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from zmqchat.features.email.answers import imported, quotes
 from zmqchat.features.email.intake import queries
 from zmqchat.features.email.intake.originals import deleted_error
 from zmqchat.features.email.intake.records import Envelope, MailText
@@ -17,8 +18,7 @@ from zmqchat.features.email.text.html import split_hidden
 from zmqchat.protocol.client_events import File, Message
 from zmqchat.store.channels.incoming import split_into_messages
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.messages import conversations
-from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.models import MessageTable, fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 
 
@@ -30,6 +30,7 @@ class SourceMail(NamedTuple):
     address: str  # of the contact with whom it is exported and erased
     seq: int
     messages: list[Message]
+    repeated: list[Message]  # the earlier messages that have its pictures
 
 
 class MailCopy(NamedTuple):
@@ -45,17 +46,22 @@ class MailCopy(NamedTuple):
 def read(database: Database, customer: str, mail_id: int) -> SourceMail:
     table, seq = IncomingMailTable, MessageTable.seq
     mail = queries.get(database, mail_id, queries.in_conversation(customer))
+    mail = mail._replace(mailbox=imported.resolve_mailbox(database, customer, mail.mailbox))
+    repeated_seqs = [one.seq for one in mail.envelope.repeated_pictures]
     query = table.select(table.address, table.seq, table.last_seq).where(mail.row.where)
     for address, first, last in fetch_rows(database, query):
-        where = (ConversationTable.customer == customer) & seq.between(first, last)
-        if rows := conversations.message_rows(database, where & ~MessageTable.is_withdrawn, seq):
-            return SourceMail(customer, mail, address, first, [row.to_message() for row in rows])
+        if messages := quotes.read_messages(database, customer, seq.between(first, last)):
+            earlier = quotes.read_messages(database, customer, seq.in_(repeated_seqs))
+            repeated = [one for one in earlier if one.file]
+            return SourceMail(customer, mail, address, first, messages, repeated)
     raise deleted_error()
 
 
 def make_copy(source: SourceMail, to: MailAddress) -> MailCopy:
     """Copy a mail without its other recipients and, of a forward, only what was forwarded."""
-    old, text, messages = source.mail.envelope, source.mail.text, source.messages
+    old, text = source.mail.envelope, source.mail.text
+    messages = [*source.repeated, *source.messages]
+    folded_seqs = [one.seq for one in source.repeated] + old.folded_seqs
     placeholders = {one.seq for one in old.refused_files}
     attached = [one for one in messages if one.file or one.seq in placeholders]
     parts: list[str | File] = []
@@ -76,7 +82,7 @@ def make_copy(source: SourceMail, to: MailAddress) -> MailCopy:
         sent_time=old.sent_time,
         problem=old.problem,
         original_bytes=0,
-        folded_seqs=[seqs[seq] for seq in old.folded_seqs if seq in seqs],
+        folded_seqs=[seqs[seq] for seq in folded_seqs if seq in seqs],
         refused_files=[
             replace(one, seq=seqs[one.seq]) for one in old.refused_files if one.seq in seqs
         ],

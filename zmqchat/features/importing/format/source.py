@@ -36,6 +36,9 @@ class Placement(Protocol):
     def find_seq(self, source_seq: int) -> int:
         """Translate a seq of the source. A skipped message has the seq of the one before it."""
 
+    def find_quoted(self, source_seq: int, before_seq: int) -> int | None:
+        """Translate the seq of an earlier message, unless it was skipped."""
+
 
 @dataclass(kw_only=True)
 class History:

@@ -58,6 +58,9 @@ class Write:
     def find_seq(self, source_seq: int) -> int:
         return self.plan.numbering.find_seq(source_seq)
 
+    def find_quoted(self, source_seq: int, before_seq: int) -> int | None:
+        return self.plan.numbering.find_quoted(source_seq, before_seq)
+
     @property
     def is_needed(self) -> bool:
         part, is_first = self.part, self.plan.target.origin is None

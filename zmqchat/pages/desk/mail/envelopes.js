@@ -23,6 +23,7 @@
  * @property {boolean} hasFolded
  * @property {string | null} problem why it was not read
  * @property {number[]} foldedSeqs small pictures, such as the logos of a signature
+ * @property {{seq: number}[]} [repeatedPictures] the earlier messages that have its other pictures
  * @property {RefusedFile[]} refusedFiles
  * @property {boolean} hasOriginal
  */
@@ -31,8 +32,20 @@ import { api } from "../../chat/session.js";
 import { conversationPath } from "../../client/chat-api.js";
 import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
+import { usesMail } from "../conversation/channels.js";
 
 const PAGE_SIZE = 100;
+
+/** @param {Message} message imported ones have no client id */
+export function isImportedMail({ clientId, conversation }) {
+  return !clientId && usesMail(conversation);
+}
+
+/** @param {Message} message */
+function mayHaveEnvelope(message) {
+  if (isImportedMail(message)) return message.sender === message.conversation;
+  return message.clientId?.startsWith("email:");
+}
 
 export class Envelopes {
   path;
@@ -80,7 +93,7 @@ export class Envelopes {
   /** @param {Message[]} messages without e-mails among them, nothing is requested */
   async loadFor(messages) {
     const isNew = (/** @type {Message} */ { seq }) => !this.#requested.has(seq) && !this.#bySeq.has(seq);
-    const mailed = messages.filter((message) => isNew(message) && message.clientId?.startsWith("email:"));
+    const mailed = messages.filter((message) => isNew(message) && mayHaveEnvelope(message));
     for (const { seq } of mailed) for (const set of [this.#requested, this.#missing]) set.add(seq);
     if (mailed.length > 0) await this.#loader.request();
   }

@@ -17,6 +17,7 @@ import { catchUp, chat, delivery, isReadOnly } from "../components.js";
 import { usesMail } from "../conversation/channels.js";
 import { carryAnswer, fetchFiles } from "../letters/carry.js";
 import { forwardMail } from "../letters/open-letter.js";
+import { isImportedMail } from "./envelopes.js";
 import { canWriteMail } from "./mail-menu.js";
 import { getDraftMail, getEnvelopes } from "./threads.js";
 
@@ -31,16 +32,27 @@ export const canForward = (mail = getDraftMail()) => mail !== undefined && canWr
 
 export function forwardLatest() {
   const mail = getDraftMail();
-  if (mail) forwardMail(mail);
+  if (mail) forwardReceived(mail);
+}
+
+/** @param {MailEnvelope} mail a repeated picture may be a logo, so it starts left out too */
+function forwardReceived({ id, seq, foldedSeqs, repeatedPictures = [] }) {
+  forwardMail({ id, seq, foldedSeqs: [...foldedSeqs, ...repeatedPictures.map((one) => one.seq)] });
+}
+
+/** @param {number} seq */
+function isSentMail(seq) {
+  const answer = chat.messages.find((one) => one.seq === seq && one.sender !== one.conversation);
+  return Boolean(delivery.findSent(seq) || (answer && isImportedMail(answer)));
 }
 
 /** @param {number} seq a message of the open conversation */
 export function listMailActions(seq) {
   const mail = getEnvelopes().find(seq);
-  const source = mail ?? { seq };
-  const forward = { name: "forward", label: t("letter.forward"), run: () => forwardMail(source) };
+  const run = () => (mail ? forwardReceived(mail) : forwardMail({ seq }));
+  const forward = { name: "forward", label: t("letter.forward"), run };
   if (!mail || chat.messages.some((one) => one.seq === seq && one.agent !== null))
-    return (mail || delivery.findSent(seq)) && canWriteMail() ? [forward] : [];
+    return (mail || isSentMail(seq)) && canWriteMail() ? [forward] : [];
   const other = {
     name: "person",
     label: t("other_customer.open"),

@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 import msgspec
 from msgspec.structs import replace
 
-from zmqchat.features.email.intake.records import Envelope
+from zmqchat.features.email.intake.records import Envelope, RepeatedPicture
 from zmqchat.features.email.reading import limits
 from zmqchat.features.importing.format.records import Time, to_ms
 from zmqchat.features.importing.format.source import PlacedMessage, Placement
@@ -107,6 +107,12 @@ class _Writer:
             envelope,
             subject=self._clean_line(envelope.subject, limits.MAX_SUBJECT_CHARS),
             folded_seqs=[self._find_seq(message, seq) for seq in envelope.folded_seqs],
+            repeated_pictures=[
+                RepeatedPicture(
+                    self._placement.find_quoted(one.seq, message.seq) or 0, self._mask(one.name)
+                )
+                for one in envelope.repeated_pictures
+            ],
             refused_files=[
                 replace(file, seq=self._find_seq(message, file.seq), name=self._mask(file.name))
                 for file in envelope.refused_files

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from zmqchat.features.email.intake import rules
 from zmqchat.features.email.intake.content import make_text
+from zmqchat.features.email.intake.records import RepeatedPicture
 from zmqchat.features.importing.format import records
 from zmqchat.features.importing.format.records import from_ms
 from zmqchat.features.importing.format.report import ImportReport, Skip
@@ -51,10 +52,11 @@ class MailHistory:
         self._topics: list[records.Topic] = []
         self._layouts: dict[int, MailLayout] = {}  # by the seq of the last message
         self._ends: dict[int, list[tuple[int, int]]] = {}  # each mail's time and seq, by thread
+        self._logo_seqs: dict[str, int] = {}  # by hash
         self._lay_out()
 
     def _lay_out(self) -> None:
-        index, seq, known_logos = self._index, 0, {""}
+        index, seq, known_logos = self._index, 0, self._logo_seqs
         # Only the last topic can be open, and an answer goes to its thread.
         threads = sorted(
             index.list_threads(self._customer), key=lambda one: one[0] in self._waiting
@@ -70,8 +72,10 @@ class MailHistory:
             self._topics.append(topic)
             for filing in index.list_thread(self._customer, thread):
                 one = index.get(filing.row)
-                logos = dict.fromkeys(logo for _, logo in one.files if logo not in known_logos)
-                known_logos.update(logos)
+                logos = dict.fromkeys(
+                    logo for _, logo in one.files if logo and logo not in known_logos
+                )
+                known_logos.update((logo, at) for at, logo in enumerate(logos, seq + 1))
                 layout = MailLayout(filing, topic.first_seq, seq + 1, tuple(logos))
                 seq += len(_list_parts(one, layout))
                 self._layouts[seq] = layout
@@ -139,12 +143,22 @@ class MailHistory:
     def _store_mails(self, placement: Placement) -> None:
         for last in placement.messages:
             if layout := self._layouts.get(last.record.seq or 0):
+                one = self._index.get(layout.filing.row)
+                repeated = {
+                    logo: RepeatedPicture(
+                        placement.find_quoted(self._logo_seqs[logo], last.seq) or 0,
+                        clean_name(placement.transactions.mask(file.name)),
+                    )
+                    for file, logo in one.files
+                    if logo and logo not in layout.logos
+                }
                 placed = PlacedMail(
-                    self._index.get(layout.filing.row).mail,
+                    one.mail,
                     layout.filing.at_ms,
                     placement.find_seq(layout.thread_seq),
                     range(placement.find_seq(layout.first_seq), last.seq + 1),
                     layout.logos,
+                    list(repeated.values()),
                 )
                 store_mail(placement, self._owner.addresses, placed)
 

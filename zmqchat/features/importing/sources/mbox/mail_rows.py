@@ -11,6 +11,7 @@ from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.features.email.answers import imported
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import rules
+from zmqchat.features.email.intake.records import RepeatedPicture
 from zmqchat.features.email.intake.storing import make_envelope
 from zmqchat.features.email.reading.mail import Mail
 from zmqchat.features.importing.format.source import Placement
@@ -33,6 +34,7 @@ class PlacedMail(NamedTuple):
     thread_seq: int
     seqs: range
     logos: tuple[str, ...]  # the hashes of its first messages
+    repeated: list[RepeatedPicture]
 
 
 def store_mail(placement: Placement, own: OwnAddresses, placed: PlacedMail) -> None:
@@ -61,6 +63,7 @@ def _store_received(
         make_envelope(mail, own, is_verified=None),
         folded_seqs=list(seqs[: len(placed.logos)]),
         logo_hashes=list(placed.logos),
+        repeated_pictures=placed.repeated,
     )
     for (message_id,) in _select_message(database, placement.conversation_id, seqs[0]):
         _insert(
