@@ -42,7 +42,11 @@ async function visit() {
   const { user, messages } = await until((state) => state.messages.length === 1);
   assert.deepEqual([messages[0].seq, messages[0].clientId, messages[0].agent], [1, clientId, null]);
 
-  await postAsAgent("/api/messages", { receiver: user, msg: "Which one?", buttons: ["Red", "Blue"] });
+  await postAsAgent("/api/messages", {
+    receiver: user,
+    msg: "Which one?",
+    buttons: ["Red", "Blue"],
+  });
   const answered = await until((state) => state.unreadCount === 1);
   assert.deepEqual([answered.status, answered.buttons], ["online", ["Red", "Blue"]]);
   chat.markRead();
