@@ -10,6 +10,7 @@ from tests.support.browser import engines
 from tests.support.browser.sites import AGENT, shop_and_cluster
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S
+from zmqchat.web.assets.bundle import PAGES_DIR
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -81,3 +82,20 @@ def test_widget_and_desk_exchange_messages(tmp_path, engine):
         browser.get(page)  # the chat reopens by itself
         browser.switch_to.frame(window.in_widget("iframe"))
         window.sees("It left today.")
+
+
+@pytest.mark.parametrize("engine", [engines.firefox, engines.webkit])
+def test_undo_stays_within_a_draft(tmp_path, engine):
+    module = (PAGES_DIR / "desk/writing/undo-history.js").read_text().replace("export ", "")
+    erase = "arguments[0].select(); document.execCommand('delete')"
+    undo = "document.execCommand('undo'); return arguments[0].value"
+    with engine(tmp_path) as browser:
+        browser.get("data:text/html,<form><textarea></textarea></form>")
+        browser.execute_script(f"{module}; window.edits = new UndoHistory(document.forms[0])")
+        field = browser.find_element(By.TAG_NAME, "textarea")
+        field.send_keys("Ann")
+        browser.execute_script(erase, field)
+        assert browser.execute_script(undo, field) == "Ann"
+        browser.execute_script(erase, field)
+        browser.execute_script("edits.clear()")
+        assert browser.execute_script(undo, field) == ""

@@ -66,6 +66,7 @@ def test_a_second_mail_is_closed_as_a_duplicate(desk, receive):
     expect(desk.bubble("Still nothing")).to_contain_text("from the duplicate")
     expect(desk.log.get_by_role("button", name="Any news?")).to_be_visible()
     expect(notice).to_be_hidden()
+    page.locator("#text").click()
     expect(page.get_by_role("button", name="Add wife@home.example")).to_be_visible()
     is_accessible(page)
 
@@ -179,6 +180,7 @@ def test_doubtful_recipients_are_pointed_out(desk, receive, mailbox, mail_server
     mailbox.put(site.compose(mailbox.address, subject="Re: Submission", references=first))
     desk.select("Submission")
     expect(page.locator("#outlook")).to_contain_text("Re: Submission")
+    page.locator("#text").click()
     expect(page.get_by_role("button", name="Add max@firm.example")).to_contain_text("Add")
 
     receive(site.address, "Shipping", text)

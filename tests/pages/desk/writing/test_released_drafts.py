@@ -87,6 +87,7 @@ def test_each_kind_of_draft_arrives_complete(windows, mail_servers, start_cluste
     page.goto(conversation_url)
     page.locator("#field-notice").get_by_role("button", name="Open").click()
     send_and_check(desk, "forward", people["forward"])
+    desk.wait_for_actions()
     send_and_check(desk, "answer", people["answer"])
     page.locator("#drafts-open").click()
     page.locator("#drafts .draft", has_text="About the new").click()

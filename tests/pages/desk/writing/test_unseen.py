@@ -196,7 +196,7 @@ def test_a_row_that_flashes_by_while_loading_is_unseen(windows, staff, desk, mai
     page.evaluate(AFTER_SETTLING)
     scroll(desk.log, "log => log.scrollTo(0, 0)")
     release_defaults()
-    expect(page.locator("#letter-quote")).to_be_visible()
+    expect(page.locator("#letter-quote")).to_contain_text("Please send pole")
     desk.box.fill("It ships today.")
     desk.box.press("Control+Enter")
     expect(page.locator("#unseen-line")).to_contain_text("has left a note")
@@ -265,7 +265,7 @@ def test_a_slow_send_is_undone_or_its_refusal_stays(windows, staff, desk, mailbo
         desk.box.press("Control+Enter")
     with page.expect_response("**/undo"):
         desk.box.press("Alt+r")
-    expect(desk.box).to_be_editable()
+    expect(desk.box).to_have_value("It ships today.")
     slow.pop().continue_()
 
     with page.expect_request("**/send"):
