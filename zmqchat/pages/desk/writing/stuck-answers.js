@@ -49,7 +49,7 @@ export function watchStuckAnswers(parts) {
 function restoreIfFree(chat, message) {
   const { conversation, clientId, file } = message;
   // Filling the open field moves the focus there.
-  const isTypingElsewhere = document.activeElement?.matches("input, textarea:not(#text)");
+  const isTypingElsewhere = document.activeElement?.matches(":read-write:not(#text)");
   const isBusy = chat.composer.hasContent || chat.composer.letter || isTypingElsewhere;
   if (file || chat.hasDraft(conversation) || (conversation === chat.name && isBusy)) return;
   chat.outbox.drop(clientId);
