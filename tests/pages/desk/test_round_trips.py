@@ -116,6 +116,8 @@ def shop(windows, staff, mailbox, mail_servers):
 
 
 def test_each_mail_is_one_trip_away(shop):
+    # New mail starts a reload timer in desk/persons/person.js. Timers of one length fire in order.
+    shop.page.evaluate("new Promise((resolve) => setTimeout(resolve, 1000))")
     first, second, third = shop.subjects
     shop.hold(first)
     shop.desk.select(shop.subjects[first])

@@ -22,7 +22,7 @@ export class UndoHistory {
   /** @param {HTMLElement} form */
   constructor(form) {
     this.#fields = /** @type {Field[]} */ ([
-      ...form.querySelectorAll("textarea, input:not([type])"),
+      ...form.querySelectorAll("textarea,input:not([type])"),
     ]);
     for (const type of BEFORE_EDIT) form.addEventListener(type, () => this.#record(), true);
     form.addEventListener("input", (event) => this.#onInput(event), true);
