@@ -75,6 +75,8 @@ services:
 
   mysql:
     image: mysql:8.4
+    # A binary log would keep erased data for 30 days.
+    command: [--skip-log-bin, --skip-name-resolve]
     restart: unless-stopped
     environment:
       MYSQL_DATABASE: zmqchat

@@ -43,10 +43,11 @@ class Replicas:
         self.env = services["node"]["environment"] | SETTINGS | {"ZMQCHAT_MESH_TOPOLOGY": topology}
         self.hosts, self._processes = {}, {}
         self.database = self._new_host("mysql")
+        options = " ".join(services["mysql"]["command"])
         self.database.run(f"""
             apt-get install mariadb-server
             printf '[mysqld]\\nbind_address=0.0.0.0\\n' > /etc/mysql/mariadb.conf.d/90-all.cnf
-            systemctl restart mariadb
+            MYSQLD_OPTS='{options}' systemctl restart mariadb
             mariadb -e "CREATE DATABASE zmqchat;
                 GRANT ALL ON zmqchat.* TO zmqchat IDENTIFIED BY '{DOT_ENV["ZMQCHAT_DB_PASSWORD"]}'"
         """)

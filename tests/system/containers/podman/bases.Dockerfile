@@ -25,7 +25,7 @@ CMD ["caddy", "run"]
 # The package creates the system tables, which the engine copies into a new volume.
 FROM debian AS mysql
 RUN --mount=type=bind,source=packages,target=/packages apt-get -qq install mariadb-server
-CMD printf "CREATE DATABASE IF NOT EXISTS %s;\nGRANT ALL ON %s.* TO %s IDENTIFIED BY '%s';\n" \
-    "$MYSQL_DATABASE" "$MYSQL_DATABASE" "$MYSQL_USER" "$MYSQL_PASSWORD" >/tmp/user.sql && \
-    mkdir -p /run/mysqld && chown mysql /run/mysqld /var/lib/mysql && \
-    exec mariadbd --user mysql --init-file /tmp/user.sql --bind-address '*' --skip-name-resolve
+ENTRYPOINT ["sh", "-ec", "echo \"CREATE DATABASE IF NOT EXISTS $MYSQL_DATABASE;\" >/tmp/user.sql; \
+    echo \"GRANT ALL ON $MYSQL_DATABASE.* TO $MYSQL_USER IDENTIFIED BY '$MYSQL_PASSWORD';\" >>/tmp/user.sql; \
+    mkdir -p /run/mysqld; chown mysql /run/mysqld /var/lib/mysql; \
+    exec mariadbd --user mysql --init-file /tmp/user.sql --bind-address '*' \"$@\"", "sh"]
