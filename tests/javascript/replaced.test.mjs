@@ -29,6 +29,7 @@ for (const [name, rows, expected] of [
   ["a later answer from her phone", [own("phone", 101), own("laptop", 102)], true],
   ["an earlier answer", [own("phone", 99)], false],
   ["an answer from this browser", [own("laptop", 101)], false],
+  ["a file of this browser's letter", [own("laptop.1", 101)], false],
   ["a colleague's answer", [own("phone", 99), own("tom", 101, { isOthers: true })], false],
   ["a withdrawn answer", [own("phone", 101, { withdrawn: true })], false],
   ["an answer after it was stored", [own("stuck", 101), own("phone", 102)], false],

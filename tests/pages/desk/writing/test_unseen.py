@@ -113,6 +113,29 @@ def test_a_greeting_is_not_the_mail_and_undo_follows_done(desk, mailbox, mail_se
     expect(page.locator("#case-done-text")).to_have_text("Done")
 
 
+def test_case_actions_know_a_letter_that_waits_for_its_file(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("ida"), "Ropes")
+    disable_timeouts(page)
+    release = hold_requests(page, "**/api/files/*")
+    desk.box.fill("Here it is.")
+    page.set_input_files("#picker", {"name": "a.txt", "mimeType": "text/plain", "buffer": b"Bill"})
+    desk.box.press("Control+Enter")
+    expect(desk.log.locator(".held.is-sending")).to_be_visible()
+    page.click("#case-snooze")
+    page.press("#snooze-panel [role=combobox]", "Enter")
+    page.locator(".toast", has_text="snoozed").get_by_text("Undo").click()
+    expect(desk.box).to_have_value("Here it is.")
+    expect(page.locator("#case-snooze-text")).to_have_text("Snooze")
+
+    expect(page.locator("#send-done")).to_be_enabled()
+    desk.box.press("Control+Enter")
+    expect(desk.log.locator(".held.is-sending")).to_be_visible()
+    page.click("#case-done")
+    release()
+    expect(page.locator(".toast", has_text="done")).to_be_visible()  # without "no answer yet"
+
+
 def test_a_stuck_letter_does_not_follow_its_replacement(windows, staff, mailbox, mail_servers):
     mia = staff.hire("Mia")
     desk = staff.desk(windows, mia)

@@ -36,7 +36,9 @@ export const scheduled = {
 
 /** @param {import("./state/content.js").LetterContent} content */
 export function nameRecipient({ kind, conversation, to }) {
-  return kind === "answer" && conversation ? names.get(conversation) : to;
+  if (kind !== "answer" || !conversation) return to;
+  // After a reload, a Send can be refused before the names have loaded.
+  return names.has(conversation) || !to ? names.get(conversation) : to;
 }
 
 /** From "Send" on, "Undo" means this letter, even if the agent moves on before the response. */
@@ -63,6 +65,15 @@ export function offerEarlyUndo() {
 /** @param {import("./state/entry.js").Letter} letter */
 export function isLeaving({ id, status }) {
   return status === "sending" || getSession(id).isPreparing;
+}
+
+/** @param {string} conversation return its newest answer that is about to leave */
+export function findLeavingAnswer(conversation) {
+  return letterStore
+    .list()
+    .filter(({ content }) => content.kind === "answer" && content.conversation === conversation)
+    .filter((one) => !one.isLater && (isLeaving(one) || one.status === "held"))
+    .at(-1);
 }
 
 /**

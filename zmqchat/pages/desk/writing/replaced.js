@@ -8,6 +8,8 @@
 
 import { ProxyRefused, Refused, rethrowUnexpected } from "../../client/rest.js";
 
+const PART_NUMBER = /\.\d+$/; // the further messages of a letter add it to the letter's id
+
 /**
  * @param {Api} api
  * @param {SavedMessage} unsent
@@ -25,7 +27,7 @@ export async function isReplaced(api, unsent, isFromThisBrowser) {
     return messages
       .filter(({ seq, withdrawn, interim }) => ownSeqs.includes(seq) && !withdrawn && !interim)
       .filter(({ createTime }) => Date.parse(createTime) > unsent.writtenAt)
-      .some(({ clientId }) => !isFromThisBrowser(clientId ?? ""));
+      .some(({ clientId }) => !isFromThisBrowser(clientId?.replace(PART_NUMBER, "") ?? ""));
   } catch (error) {
     rethrowUnexpected(error);
     // Asking again would not help. Without access, the message itself is refused too.
