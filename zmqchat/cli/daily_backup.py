@@ -21,6 +21,11 @@ FIRST_RETRY_S = 2  # at the first start, a node is still creating the database
 LONGEST_RETRY_S = 900
 _DAY_S = 24 * 3600
 
+snapshot_option = click.option(
+    "--snapshot", metavar="ID", help="Use this backup instead of the newest verified one."
+)
+offsite_option = click.option("--offsite", is_flag=True, help="Read the off-site backups.")
+
 
 @click.command()
 @with_config

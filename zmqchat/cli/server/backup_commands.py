@@ -2,27 +2,28 @@
 
 from __future__ import annotations
 
-import os
-import shutil
 from pathlib import Path
 
 import click
 
 from zmqchat.cli.backup import accept_option
 from zmqchat.cli.common import ERROR, SUCCESS, confirm_action
+from zmqchat.cli.daily_backup import offsite_option, snapshot_option
 from zmqchat.cli.server import backups, checks
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import plan_ownership, require_root_owned
 from zmqchat.cli.server.plan import ServerChange, apply_plan, print_plan
 from zmqchat.cli.server.restic import contents, setup
-from zmqchat.cli.server.restic.recovery import ServerRecovery, choose_snapshot
-from zmqchat.cli.server.restic.repository import LOCAL_FOLDER, ResticRepository
+from zmqchat.cli.server.restic.recovery import ServerRecovery, choose_snapshot, extract_snapshot
+from zmqchat.cli.server.restic.repository import (
+    LOCAL_FOLDER,
+    ResticRepository,
+    WrongRecoveryKeyError,
+)
 from zmqchat.cli.server.restic.settings import ResticSettings, parse_recovery_key
 from zmqchat.cli.server.restic.targets import ask_for_secret, ask_for_target
 from zmqchat.cli.server.setup import plan_account
 from zmqchat.errors import StartError
-from zmqchat.file_access import describe_os_error
-from zmqchat.service_account import rights_for
 
 OFFSITE_ADVICE = (
     "To survive the loss of this server, run: sudo zmqchat server backup offsite TARGET"
@@ -34,10 +35,6 @@ _target_argument = click.argument("address", metavar="[TARGET]", required=False)
 _region_option = click.option(
     "--region", default="", metavar="NAME", help="The S3 region, if the provider needs it."
 )
-_snapshot_option = click.option(
-    "--snapshot", metavar="ID", help="Use this backup instead of the newest verified one."
-)
-_offsite_option = click.option("--offsite", is_flag=True, help="Read the off-site backups.")
 
 
 @click.group("backup", invoke_without_command=True)
@@ -101,7 +98,13 @@ def backup_offsite(layout: ServerLayout, address: str | None, region: str, remov
     target = ask_for_target(address, region)
     apply_plan(list(setup.plan_programs(layout, target)))
     with backups.locked(layout.backups):
-        setup.prepare_target(layout, key, target)
+        try:
+            setup.prepare_target(layout, key, target)
+        except WrongRecoveryKeyError:
+            raise StartError(
+                f"{target.address} has backups with another recovery key. Choose another folder, or"
+                f" restore them with: zmqchat server recover {target.address}"
+            ) from None
         setup.use_target(layout, target)
     if target.folder and target.folder.stat().st_dev == layout.backups.stat().st_dev:
         click.echo(f"warning: {target.folder} is on the same disk as the local backups", err=True)
@@ -143,7 +146,7 @@ def _own_repository(layout: ServerLayout, *, offsite: bool) -> ResticRepository:
 
 
 @server_backup.command("list")
-@_offsite_option
+@offsite_option
 @with_layout
 def backup_list(layout: ServerLayout, offsite: bool) -> None:
     """List the backups, newest first."""
@@ -155,32 +158,20 @@ def backup_list(layout: ServerLayout, offsite: bool) -> None:
 
 @server_backup.command("extract")
 @click.argument("path", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False))
-@_snapshot_option
-@_offsite_option
+@snapshot_option
+@offsite_option
 @with_layout
 def backup_extract(layout: ServerLayout, path: Path, snapshot: str | None, offsite: bool) -> None:
     """Write a backup to FILE, for zmqchat verify or restore."""
     repository = _own_repository(layout, offsite=offsite)
-    if os.path.lexists(path):
-        raise StartError(f"{path} already exists; refusing to overwrite it")
-    with backups.locked(layout.backups), contents.staging_folder(layout.backups) as staging:
-        chosen = choose_snapshot(repository.list_snapshots(), snapshot)
-        repository.download(chosen, staging)
-        try:
-            with (staging / contents.BACKUP_FILE).open("rb") as source, rights_for(path):
-                descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-                with os.fdopen(descriptor, "wb") as file:
-                    shutil.copyfileobj(source, file)
-        except OSError as error:
-            raise StartError(f"cannot write {path}: {describe_os_error(error)}") from error
-    click.echo(f"{path}: {chosen}")
+    extract_snapshot(repository, layout.backups, snapshot, path)
 
 
 @click.command("recover")
 @_target_argument
 @_region_option
 @click.option("--list", "only_list", is_flag=True, help="List the backups, and restore nothing.")
-@_snapshot_option
+@snapshot_option
 @click.option("--keep-config", is_flag=True, help="Keep this server's configuration and secret.")
 @click.option("--config-only", is_flag=True, help="Restore only the configuration and the secret.")
 @accept_option

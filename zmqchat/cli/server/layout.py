@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Protocol
 
 from zmqchat import config, service_account
 from zmqchat.cli.config_file import SERVICE_FILE, check_named_paths
@@ -15,6 +16,18 @@ ACCOUNT = service_account.ACCOUNT
 BACKUP_TIMER = "zmqchat-backup.timer"
 
 
+class BackupLayout(Protocol):
+    """The paths and settings that restic needs, on a server or in a container."""
+
+    backups: Path
+    ssh_folder: Path  # has the key for SFTP
+    own_folders: tuple[Path, ...]  # cannot hold an off-site target
+
+    def read_variables(self) -> dict[str, str]: ...
+
+    def load_config(self) -> config.Config: ...
+
+
 class ServerLayout:
     """The paths of an installation, below ``root``."""
 
@@ -25,6 +38,8 @@ class ServerLayout:
         self.data = root / "var/lib/zmqchat"
         self.database_url = f"sqlite:///{self.data}/zmqchat.db"
         self.backups = root / "var/backups/zmqchat"
+        self.ssh_folder = self.config.with_name("backup-ssh")
+        self.own_folders: tuple[Path, ...] = (self.backups, self.data, self.config.parent)
         self.units = root / "etc/systemd/system"
 
     def packaged_units(self) -> dict[Path, str]:

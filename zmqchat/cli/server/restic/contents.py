@@ -13,7 +13,7 @@ import click
 
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import require_root_owned
-from zmqchat.cli.server.restic.settings import settings_path, ssh_folder
+from zmqchat.cli.server.restic.settings import settings_path
 from zmqchat.config import Config, sqlite_path
 from zmqchat.config.secrets import list_secret_files
 from zmqchat.config.text_file import read_limited
@@ -40,7 +40,7 @@ def copy_config(layout: ServerLayout, config: Config, staging: Path) -> None:
     """Copy the configuration, without the credentials of the backups. Links become files."""
     source, database = layout.config.parent, sqlite_path(config.database)
     excluded = tuple(
-        str(one) for one in (settings_path(layout), ssh_folder(layout), database) if one
+        str(one) for one in (settings_path(layout), layout.ssh_folder, database) if one
     )
     for path in sorted(source.rglob("*")):
         if str(path).startswith(excluded) or (path.is_dir() and not path.is_symlink()):

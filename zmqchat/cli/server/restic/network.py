@@ -6,7 +6,7 @@ import contextlib
 import os
 import socket
 
-from zmqchat.cli.server.layout import ServerLayout
+from zmqchat.cli.server.layout import BackupLayout
 from zmqchat.config.proxy import with_password
 from zmqchat.errors import ConfigError
 
@@ -15,7 +15,7 @@ _SYSTEM_CERTIFICATES = "/etc/ssl/certs"
 _PROXIES = ("HTTPS_PROXY", "HTTP_PROXY")
 
 
-def read_server_variables(layout: ServerLayout, host: str) -> dict[str, str]:
+def read_server_variables(layout: BackupLayout, host: str) -> dict[str, str]:
     """Return the server's own settings, which the timer has too."""
     found: dict[str, str] = {}
     with contextlib.suppress(ConfigError):  # a recovery must work without a valid configuration

@@ -17,12 +17,11 @@ import msgspec
 
 from zmqchat import backoff
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.server.layout import ServerLayout
+from zmqchat.cli.server.layout import BackupLayout
 from zmqchat.cli.server.programs import ProgramError
 from zmqchat.cli.server.restic import network
 from zmqchat.cli.server.restic.contents import BACKUP_FILE
 from zmqchat.cli.server.restic.pieces import join_file
-from zmqchat.cli.server.restic.settings import ssh_folder
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
 from zmqchat.errors import StartError
 from zmqchat.service_account import find_controlling_account
@@ -102,7 +101,7 @@ class ResticRepository:
 
     def __init__(
         self,
-        layout: ServerLayout,
+        layout: BackupLayout,
         key: str,
         target: BackupTarget | None = None,
         *,
@@ -264,7 +263,7 @@ class ResticRepository:
     def _connection_options(self) -> list[str]:
         if (match := SFTP.fullmatch(self.target.address)) is None:
             return ["--option=s3.connections=2"]
-        folder = ssh_folder(self._layout)
+        folder = self._layout.ssh_folder
         command = (
             f"ssh -F none -i {folder}/key -o IdentitiesOnly=yes -o BatchMode=yes -o LogLevel=ERROR"
             f" -o UserKnownHostsFile={folder}/known_hosts -o StrictHostKeyChecking=accept-new"

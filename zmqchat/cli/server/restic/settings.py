@@ -50,10 +50,6 @@ def settings_path(layout: ServerLayout) -> Path:
     return layout.config.with_name("backup.json")
 
 
-def ssh_folder(layout: ServerLayout) -> Path:
-    return layout.config.with_name("backup-ssh")
-
-
 def new_recovery_key() -> str:
     return parse_recovery_key(secrets.token_hex(_KEY_DIGITS // 2))
 

@@ -10,7 +10,7 @@ import click
 from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_unit import allow_folder
-from zmqchat.cli.server.layout import ServerLayout, read_file
+from zmqchat.cli.server.layout import BackupLayout, ServerLayout, read_file
 from zmqchat.cli.server.plan import ServerChange
 from zmqchat.cli.server.programs import ProgramError, plan_packages, run
 from zmqchat.cli.server.restic.contents import set_aside
@@ -18,13 +18,11 @@ from zmqchat.cli.server.restic.repository import (
     FOLDER_ADVICE,
     LOCAL_FOLDER,
     ResticRepository,
-    WrongRecoveryKeyError,
 )
 from zmqchat.cli.server.restic.settings import (
     ResticSettings,
     new_recovery_key,
     settings_path,
-    ssh_folder,
 )
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
 from zmqchat.errors import StartError
@@ -45,14 +43,14 @@ def plan_programs(
     yield from plan_packages({"restic": "restic"})
     if target and SFTP.fullmatch(target.address):
         yield from plan_packages({"ssh": "openssh-client"})
-        if not (ssh_folder(layout) / "key").exists():
+        if not (layout.ssh_folder / "key").exists():
             yield ServerChange(
-                f"create an SSH key in {ssh_folder(layout)}", lambda: _create_ssh_key(layout)
+                f"create an SSH key in {layout.ssh_folder}", lambda: create_ssh_key(layout)
             )
 
 
-def _create_ssh_key(layout: ServerLayout) -> None:
-    key = ssh_folder(layout) / "key"
+def create_ssh_key(layout: BackupLayout) -> None:
+    key = layout.ssh_folder / "key"
     key.parent.mkdir(mode=0o700, exist_ok=True)
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "zmqchat-backup", "-f", key)
 
@@ -86,23 +84,23 @@ def use_key(layout: ServerLayout, key: str) -> None:
 
 
 @contextlib.contextmanager
-def explaining_access(layout: ServerLayout, target: BackupTarget) -> Iterator[None]:
+def explaining_access(layout: BackupLayout, target: BackupTarget) -> Iterator[None]:
     """Add the public key to the error of an SFTP target."""
     try:
         yield
     except ProgramError as error:
         if (match := SFTP.fullmatch(target.address)) is None:
             raise
-        click.echo(f"\n{read_file(ssh_folder(layout) / 'key.pub')}")
+        click.echo(f"\n{read_file(layout.ssh_folder / 'key.pub')}")
         raise StartError(
             f"{error}\nIf access was denied, add the public key above to .ssh/authorized_keys of"
             f" {match['user']} on {match['host']}, and run this command again."
         ) from error
 
 
-def prepare_target(layout: ServerLayout, key: str, target: BackupTarget) -> None:
-    """Create a repository at the target, unless it has one for this key."""
-    own = (layout.backups, layout.data, layout.config.parent)
+def prepare_target(layout: BackupLayout, key: str, target: BackupTarget) -> None:
+    """Create a repository at the target, unless it has one; see `WrongRecoveryKeyError`."""
+    own = layout.own_folders
     if target.folder and any(map(target.folder.resolve().is_relative_to, own)):
         raise StartError(f"expected a folder outside {', '.join(map(str, own))}")
     if target.folder and not target.folder.parent.is_dir():
@@ -111,11 +109,6 @@ def prepare_target(layout: ServerLayout, key: str, target: BackupTarget) -> None
     with explaining_access(layout, target):
         try:
             repository.list_snapshots()
-        except WrongRecoveryKeyError:
-            raise StartError(
-                f"{repository} has backups with another recovery key. Choose another folder, or"
-                f" restore them with: zmqchat server recover {repository}"
-            ) from None
         except ProgramError:
             repository.create()  # refuses to replace a repository
 

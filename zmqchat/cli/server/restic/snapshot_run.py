@@ -1,0 +1,115 @@
+"""One daily backup into the local restic repository, and into an off-site one."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import click
+
+from zmqchat.cli.common import open_database
+from zmqchat.cli.server import backups
+from zmqchat.cli.server.backup_run import BackupRun, VanishedDatabaseError
+from zmqchat.cli.server.restic import contents, pieces
+from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot, make_tags
+from zmqchat.errors import StartError
+from zmqchat.store.db.health import ServiceId
+from zmqchat.store.jobs import restore_hold
+
+_PAUSED = "nothing is copied off-site until you run zmqchat confirm-restore"
+
+
+class SnapshotRun(BackupRun):
+    """The steps that servers and containers share."""
+
+    def _add_files(self, staging: Path) -> None:
+        """Stage what a snapshot has besides the database."""
+
+    def _prepare_offsite(self, offsite: ResticRepository) -> None:
+        """Create the repository, where no command has done so."""
+
+    def _on_stored(self) -> None:
+        """Called for each new snapshot, before it is verified."""
+
+    def _store_locally(self, local: ResticRepository, staging: Path) -> bool:
+        """Return whether a copy is staged, even if it could not be stored."""
+        verified_count, is_staged = 0, False
+        snapshots = None
+        with self._step(self._place):
+            local.create_local()
+            snapshots = local.list_snapshots()
+        if snapshots is not None:
+            self._require_same_database(snapshots)
+            with self._step(self._place):
+                verified_count = self._prune(local, snapshots)
+        with self._step(self._place):
+            spared_count = max(0, backups.SPARED_COUNT - verified_count)
+            backups.delete_expired(self._folder, spared_count, self._suffix or "*")
+        with self._step(self._place):
+            self._copy_database(staging, lambda file: _write_previous(local, file))
+            self._add_files(staging)
+            pieces.split_file(staging / contents.BACKUP_FILE)
+            is_staged = True
+            self._store(local, staging, backups.LOCAL_STAMP)
+        return is_staged
+
+    def _store_offsite(
+        self, offsite: ResticRepository, staging: Path, place: ServiceId, *, is_staged: bool
+    ) -> None:
+        is_held = None  # unknown while the database cannot be read
+        with self._step(place), open_database(self._config) as transactions:
+            is_held = restore_hold.is_held(transactions.database)
+        if is_held:  # a trial recovery must neither add nor delete off-site backups
+            self._errors[place].append(_PAUSED)
+            return
+        with self._step(place):
+            self._prepare_offsite(offsite)
+            snapshots = offsite.list_snapshots()
+            self._require_same_database(snapshots)
+            with self._step(place):
+                self._prune(offsite, snapshots)
+            if is_staged and is_held is not None:
+                self._store(offsite, staging, backups.OFFSITE_STAMP)
+            if not (is_staged and self._is_consistent):
+                raise StartError("there was no verified backup to copy off-site")
+
+    def _require_same_database(self, snapshots: list[ResticSnapshot]) -> None:
+        """On a new machine, only a repository shows which database is being backed up."""
+        latest_id = next((one.database_id for one in snapshots if one.database_id), None)
+        if self._identity and not self._identity.may_follow(latest_id):
+            raise VanishedDatabaseError
+
+    def _prune(self, repository: ResticRepository, snapshots: list[ResticSnapshot]) -> int:
+        """Return the number of verified snapshots that there were."""
+        deletable = backups.without_spared(snapshots, lambda snapshot: snapshot.is_verified)
+        expired = [one for one in deletable if backups.is_expired(one.time.timestamp())]
+        if expired:  # not earlier, since today's clock may be the wrong one
+            expired += [one for one in deletable if one.is_in_future]
+        if expired or self._was_interrupted:
+            folder = repository.target.folder
+            repository.prune(expired, backups.room_bytes(folder, self._config) if folder else None)
+        return sum(snapshot.is_verified for snapshot in snapshots)
+
+    def _store(self, repository: ResticRepository, staging: Path, stamp: str) -> None:
+        folder, size = repository.target.folder, pieces.total_bytes(staging / contents.BACKUP_FILE)
+        if folder and backups.room_bytes(folder, self._config) < size:
+            needed_bytes = repository.store(staging, dry_run=True).data_added
+            backups.require_room(folder, self._config, needed_bytes)
+        database_id = self._identity.id if self._identity else ""
+        stored = repository.store(staging, make_tags(database_id, self._message_count))
+        self._on_stored()
+        if self._is_consistent:
+            repository.verify(stored.snapshot_id, self._folder / stamp)
+            added = f"{stored.data_added / 1e6:,.1f} MB added"
+            click.echo(f"{repository}: the backup is complete and intact; {added}")
+
+
+def _write_previous(repository: ResticRepository, file: Path) -> None:
+    """A database server's copy is an update of the last one, so that restic finds equal parts."""
+    if snapshots := repository.list_snapshots():
+        folder = file.with_name("previous")
+        try:
+            repository.download(snapshots[0], folder)
+            (folder / contents.BACKUP_FILE).replace(file)
+        finally:
+            shutil.rmtree(folder, ignore_errors=True)
