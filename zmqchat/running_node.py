@@ -82,7 +82,7 @@ class RunningNode:
         self._database_watch = DatabaseWatch(store, cluster, self._sockets, self._rng)
         chat = Chat(settings, store, bus, cluster, secret, self._rng)
         clock, tasks = StoreClock(store), Tasks()
-        proxies = Proxies(config.trusted_proxies)
+        proxies = Proxies(config.trusted_proxies, record.url)
         max_connections = max(1, file_limit() - RESERVED_FILES)
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, max_connections)
         outbound = Outbound(settings, store, cluster, tokens, clock.now_ms, self.jobs)

@@ -8,6 +8,7 @@ from tests.web.limits.fake_requests import PROXY, request
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.web.limits.proxies import Operators, Proxies, limit_key
 
+URL = "https://chat.example.com"
 INNER = "10.1.2.3"
 PROXIES = Proxies([PROXY, "10.0.0.0/8", "2001:db8:1::/48"])
 TOKENS = Tokens(b"s" * 32, "test")
@@ -25,6 +26,14 @@ TOKENS = Tokens(b"s" * 32, "test")
         (PROXY, f"10.9.9.9, {INNER}", "10.9.9.9"),
         (PROXY, "198.51.100.1, unknown", PROXY),
         (PROXY, "198.51.100.1, 300.1.1.1", PROXY),
+        (PROXY, f"6.6.6.6, 198.51.100.1:50000, {INNER}:443", "198.51.100.1"),
+        (PROXY, "[2001:db8:2::1]", "2001:db8:2::1"),
+        (PROXY, "[2001:db8:2::1]:443", "2001:db8:2::1"),
+        (PROXY, "2001:db8:2::1:50000", "2001:db8:2::1"),
+        (PROXY, "2001:db8:2::1:443", "2001:db8:2::1:443"),
+        (PROXY, "::ffff:198.51.100.1:443", "198.51.100.1"),
+        (PROXY, "6.6.6.6, example.com:443", PROXY),
+        (PROXY, "198.51.100.1:", PROXY),
         (PROXY, "", PROXY),
         (PROXY, ",,,", PROXY),
         (PROXY, "x" * 9000, PROXY),
@@ -57,6 +66,7 @@ def test_proxy_headers_are_ignored_without_trusted_proxies() -> None:
         ("192.0.2.1", "http", "https", False),
         (PROXY, "http", "https", True),
         (PROXY, "http", "HTTPS ", True),
+        (PROXY, "http", "wss", True),
         (PROXY, "http", "https, http", False),
         (PROXY, "http", "http", False),
         (PROXY, "http", "", False),
@@ -134,3 +144,21 @@ def test_a_command_is_an_operator_for_a_minute() -> None:
     assert not includes(good.replace("Command", "Bearer"))
     now_ms[0] += 60_000
     assert not includes(good)
+
+
+@pytest.mark.parametrize(
+    ("peer", "protocol", "headers", "problems"),
+    [
+        (PROXY, "http", {}, []),
+        (PROXY, "http", {"X_Forwarded_For": PROXY, "X_Forwarded_Proto": "https"}, []),
+        (PROXY, "http", {"X_Forwarded_For": INNER, "X_Forwarded_Proto": "http"}, ["scheme"]),
+        (PROXY, "http", {"Forwarded": f"for={INNER};proto=https"}, ["address", "scheme"]),
+        (PROXY, "http", {"Origin": URL}, ["address", "scheme"]),
+        (PROXY, "https", {"Origin": URL}, []),
+        (PROXY, "https", {"X_Forwarded_For": "unknown"}, ["address"]),
+        ("192.0.2.1", "http", {"X_Forwarded_For": INNER}, ["untrusted"]),
+        ("192.0.2.1", "https", {"X_Forwarded_For": INNER}, []),
+    ],
+)
+def test_headers_that_switch_a_protection_off(peer, protocol, headers, problems):
+    assert Proxies([PROXY], URL).find_problems(request(peer, protocol, **headers)) == problems

@@ -154,12 +154,14 @@ def _check_nodes(
 
 def _check_url(url: str, cfg: config.Config) -> Iterator[Finding]:
     from zmqchat.cli.diagnosis.body_size_check import check_body_sizes
+    from zmqchat.cli.diagnosis.proxy_header_check import check_proxy_headers
     from zmqchat.cli.diagnosis.websocket_check import check_websocket
 
     by_http = checks.check_public_url(url, cfg.tls)
     yield by_http
     if by_http.verdict is Verdict.OK:
         yield check_websocket(url, cfg.tls)
+        yield from check_proxy_headers(url, cfg.tls)
         yield from check_body_sizes(url, cfg.tls, cfg.limits)
 
 

@@ -9,6 +9,7 @@ from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.limits.proxies import PROBLEMS_HEADER
 from zmqchat.web.monitoring.health_report import ServiceHealth
 from zmqchat.web.monitoring.node_status import READY_TIMEOUT_S
 from zmqchat.web.rest.handler import ApiHandler
@@ -22,6 +23,8 @@ class LiveHandler(ApiHandler):
 
     @operation("/livez", Right.ANYBODY, "Check that the node responds", response=str)
     async def get(self) -> None:
+        if problems := self.services.access.proxies.find_problems(self.request):
+            self.set_header(PROBLEMS_HEADER, " ".join(problems))  # for zmqchat doctor
         self.respond("alive")
 
 

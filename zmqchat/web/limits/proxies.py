@@ -11,6 +11,8 @@ from __future__ import annotations
 import contextlib
 import functools
 import ipaddress
+import logging
+import re
 from collections.abc import Callable, Iterable
 from typing import NamedTuple
 from urllib.parse import urlsplit
@@ -18,6 +20,8 @@ from urllib.parse import urlsplit
 from tornado.httputil import HTTPServerRequest
 
 from zmqchat.protocol.tokens import BadToken, Tokens
+
+log = logging.getLogger(__name__)
 
 FORWARDED_FOR = "X-Forwarded-For"
 MAX_HOPS = 32
@@ -34,7 +38,35 @@ PROXY_HEADERS = (
 )
 IPV6_PREFIX = 64  # the smallest network that a provider assigns to a customer
 
+_HOP = re.compile(r"\[(?P<bracketed>.+)](?::\d{1,5})?|(?P<bare>.+):\d{1,5}")
+_SECURE_SCHEMES = ("https", "wss")  # Traefik reports the second for a WebSocket
+
 _Ip = ipaddress.IPv4Address | ipaddress.IPv6Address
+
+
+class ProxyProblem(NamedTuple):
+    """A way in which a proxy's headers switch a protection off."""
+
+    text: str
+    advice: str
+
+
+PROBLEMS_HEADER = "Zmqchat-Proxy-Problems"  # of /livez, with keys of `PROBLEMS`
+PROBLEMS = {
+    "untrusted": ProxyProblem(
+        "the proxy is not trusted, so its clients share the limits of one address, and cookies"
+        " are not marked as secure",
+        "if it is your proxy, add its address to trusted_proxies",
+    ),
+    "address": ProxyProblem(
+        "the proxy reports no usable address in X-Forwarded-For, so limits per address are off",
+        "let it append the client's IP address to that header",
+    ),
+    "scheme": ProxyProblem(
+        "the proxy does not report https in X-Forwarded-Proto, so cookies are not marked as secure",
+        "let it set that header, or pass it on from the proxy that ends TLS",
+    ),
+}
 
 
 def limit_key(address: str) -> str:
@@ -55,10 +87,12 @@ class Networks:
 
 
 class Proxies:
-    """Reads forwarding headers, but only from trusted proxies."""
+    """Reads forwarding headers, but only from trusted proxies. ``url`` is the node's public one."""
 
-    def __init__(self, trusted: Iterable[str]) -> None:
+    def __init__(self, trusted: Iterable[str], url: str = "") -> None:
         self._trusted = Networks(trusted)
+        self._url = url.lower()
+        self._logged_problems: set[str] = set()
 
     def trusts(self, address: str) -> bool:
         return address in self._trusted
@@ -70,14 +104,14 @@ class Proxies:
     def verified_address(self, request: HTTPServerRequest) -> str | None:
         """Return the client address, or None if a proxy is untrusted or omits the address."""
         peer = peer_address(request)
-        if not any(header in request.headers for header in PROXY_HEADERS):
+        if not _has_proxy_headers(request):
             return _normalize(peer)
         if not self.trusts(peer):
             return None
         hops = request.headers.get(FORWARDED_FOR, "").rsplit(",", MAX_HOPS)
         hop = None
         for text in reversed(hops):
-            if (hop := _ip(text.strip())) is None or not self.trusts(str(hop)):
+            if (hop := _read_hop(text.strip())) is None or not self.trusts(str(hop)):
                 break
         return None if hop is None else str(hop)
 
@@ -86,7 +120,30 @@ class Proxies:
         if request.protocol == "https":
             return True
         scheme = request.headers.get("X-Forwarded-Proto", "").rpartition(",")[2]
-        return scheme.strip().lower() == "https" and self.trusts(peer_address(request))
+        return scheme.strip().lower() in _SECURE_SCHEMES and self.trusts(peer_address(request))
+
+    def find_problems(self, request: HTTPServerRequest) -> list[str]:
+        """Return the keys of the `PROBLEMS` that apply to a request."""
+        proxy_ends_tls = self._url.startswith("https:") and request.protocol == "http"
+        # A proxy that adds no header shows only in this way.
+        is_from_page = proxy_ends_tls and request.headers.get("Origin", "").lower() == self._url
+        if not (is_from_page or _has_proxy_headers(request)):
+            return []
+        if not self.trusts(peer_address(request)):
+            return ["untrusted"] if proxy_ends_tls else []  # or else it may be a visitor's proxy
+        problems = []
+        if FORWARDED_FOR not in request.headers or self.verified_address(request) is None:
+            problems.append("address")
+        if proxy_ends_tls and not self.is_secure(request):
+            problems.append("scheme")
+        return problems
+
+    def log_problems(self, request: HTTPServerRequest) -> None:
+        """Warn of each problem once, since it recurs with every request."""
+        for key in self.find_problems(request):
+            if key not in self._logged_problems:
+                self._logged_problems.add(key)
+                log.warning("%s: %s; %s", _normalize(peer_address(request)), *PROBLEMS[key])
 
 
 class Operators:
@@ -138,6 +195,20 @@ class Operators:
 
 def peer_address(request: HTTPServerRequest) -> str:
     return str(request.remote_ip)
+
+
+def _has_proxy_headers(request: HTTPServerRequest) -> bool:
+    return any(header in request.headers for header in PROXY_HEADERS)
+
+
+def _read_hop(text: str) -> _Ip | None:
+    """Read an entry of X-Forwarded-For, which may have brackets and a port."""
+    if (
+        ip := _ip(text)
+    ) is not None:  # first, since the end of an IPv6 address can look like a port
+        return ip
+    match = _HOP.fullmatch(text)
+    return _ip(match["bracketed"] or match["bare"]) if match else None
 
 
 def _normalize(address: str) -> str:

@@ -26,6 +26,8 @@ class RequestLimiter:
         self._files_by_address = per_minute(limits.files_per_address_per_min)
 
     def check_request(self, request: HTTPServerRequest) -> None:
+        if request.path.startswith("/api/"):  # a proxy's own health checks have no client
+            self._context.proxies.log_problems(request)
         text = f"more than {self._limits.requests_per_address_per_s:g} requests per second"
         self._context.take_for_address(
             request, self._requests_by_address, "requests_per_address_per_s", text

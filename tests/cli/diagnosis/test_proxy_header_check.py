@@ -1,0 +1,41 @@
+"""The log and `zmqchat doctor` report a proxy whose headers switch a protection off."""
+
+import asyncio
+
+import aiohttp
+import pytest
+from aiohttp import test_utils, web
+
+from tests.web.one_node import one_node
+from zmqchat.cli.diagnosis.proxy_header_check import check_proxy_headers
+from zmqchat.config import Tls
+
+URL = "https://chat.example.com"
+
+
+@pytest.mark.cluster
+async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
+    headers = {"Origin": URL, "X-Forwarded-For": "unknown", "X-Forwarded-Proto": "http"}
+
+    async def forward(request):
+        url = f"http://{node.record.http}{request.path}"
+        async with aiohttp.request("GET", url, headers=headers) as response:
+            return web.Response(body=await response.read(), headers=response.headers)
+
+    async with (
+        one_node(tmp_path, url=URL, trusted_proxies=["127.0.0.1"]) as node,
+        test_utils.RawTestServer(forward) as proxy,
+    ):
+        url = f"http://127.0.0.1:{proxy.port}"
+        address, scheme = await asyncio.to_thread(list, check_proxy_headers(url, Tls()))
+        assert "limits per address are off" in address.text
+        assert "cookies are not marked as secure" in scheme.text
+        assert "X-Forwarded" not in caplog.text
+
+        for _ in range(2):
+            async with aiohttp.request("GET", f"{url}/api/socket-check"):
+                assert caplog.text.count("X-Forwarded-For") == 1
+                assert caplog.text.count("X-Forwarded-Proto") == 1
+
+        headers |= {"X-Forwarded-For": "192.0.2.1:50000", "X-Forwarded-Proto": "https"}
+        assert await asyncio.to_thread(list, check_proxy_headers(url, Tls())) == []
