@@ -1,6 +1,7 @@
 """Private database clusters: three servers with a single writer, behind a proxy.
 
-They use the configuration files from docs/operators/databases.md, with different ports.
+They use the configuration files from docs/operators/databases.md, with different ports, and with a
+small limit for transactions, so that one that grows with the data fails in a test.
 """
 
 from __future__ import annotations
@@ -22,6 +23,7 @@ import pymysql
 
 from tests.support import mysql
 from tests.support.databases import (
+    DOCUMENTED,
     USER,
     MariaServer,
     MysqlServer,
@@ -29,12 +31,12 @@ from tests.support.databases import (
     die_with_parent_prefix,
 )
 from tests.support.ports import free_ports
-from tests.support.processes import ROOT, Process, thread_states, wait_until
+from tests.support.processes import Process, thread_states, wait_until
 from tests.support.resource import Resource
 
-DOCUMENTED = ROOT / "docs" / "databases"
 HOST = "127.0.0.1"
 MEMBERS = 3
+MAX_TRANSACTION_BYTES = 8 * 2**20
 ROUTER_PORTS = 5  # MySQL Router opens other ports besides the read-write one
 GALERA_PORTS = 4  # per member: clients, group communication and two kinds of state transfer
 HAPROXY = shutil.which("haproxy") or shutil.which("/usr/sbin/haproxy")
@@ -163,6 +165,11 @@ class DatabaseCluster(Resource):
         self.proxy.kill()
 
 
+class GroupMember(MysqlServer):
+    def _shipped_command(self) -> Sequence[str]:
+        return mysql.server_command(f"--defaults-file={DOCUMENTED / 'group-replication.cnf'}")
+
+
 class GroupReplication(DatabaseCluster):
     """MySQL servers and MySQL Router."""
 
@@ -174,14 +181,13 @@ class GroupReplication(DatabaseCluster):
     def _make_members(self) -> list[Server]:
         ports = free_ports(MEMBERS)
         return [
-            MysqlServer(
+            GroupMember(
                 self.folder / f"member{number}",
-                "--log-bin=binlog",
                 f"--server-id={number}",
                 f"--report-host={HOST}",
                 f"--group-replication-local-address={HOST}:{port}",
                 f"--group-replication-group-seeds={_addresses(ports)}",
-                config=DOCUMENTED / "group-replication.cnf",
+                f"--group-replication-transaction-size-limit={MAX_TRANSACTION_BYTES}",
                 port=port,
             )
             for number, port in enumerate(ports, 1)
@@ -231,6 +237,14 @@ class GroupReplication(DatabaseCluster):
 class GaleraMember(MariaServer):
     """A server that recovers its replication position before starting, like Debian's service."""
 
+    FILES = ("server.cnf", "galera.cnf", "galera-tls.cnf")
+
+    def _adapt(self, config: str) -> str:
+        start = 'wsrep_provider_options="'
+        group = f"gmcast.listen_addr=ssl://{HOST}:{self.port + 1}"
+        transfer = f"ist.recv_addr={HOST}:{self.port + 2}"
+        return super()._adapt(config).replace(start, f"{start}{group};{transfer};")
+
     def _argv(self, port: int) -> Sequence[str]:
         user = (*NOT_ROOT, "env", f"--chdir={self.folder}", f"TMPDIR={self.folder}")
         return (*(user if IS_ROOT else ()), "sh", "-c", RECOVERING, "sh", *super()._argv(port))
@@ -256,10 +270,9 @@ class Galera(DatabaseCluster):
     well = f"{MEMBERS},Synced"
 
     def held(self) -> Iterator[None]:
-        # Another user may not be able to enter the test's folder, or the checkout.
+        # Another user may not be able to enter the test's folder.
         with tempfile.TemporaryDirectory(prefix="zmqchat-galera-", dir="/tmp") as home:
             self._home = Path(home)
-            shutil.copy(DOCUMENTED / "galera.cnf", home)
             yield from super().held()
 
     def _make_members(self) -> list[Server]:
@@ -270,10 +283,9 @@ class Galera(DatabaseCluster):
                 self._home / f"member{number}",
                 f"--wsrep-node-address={HOST}",
                 f"--wsrep-cluster-address=gcomm://{_addresses(group_ports)}",
-                f"--wsrep-provider-options=gmcast.listen_addr=tcp://{HOST}:{group_port};"
-                f"ist.recv_addr={HOST}:{group_port + 1}",
                 f"--wsrep-sst-receive-address={HOST}:{group_port + 2}",
-                config=self._home / "galera.cnf",
+                "--wsrep-sst-auth=root:",  # the server does not run as the user mysql
+                f"--wsrep-max-ws-size={MAX_TRANSACTION_BYTES}",
                 port=group_port - 1,
             )
             for number, group_port in enumerate(group_ports, 1)
@@ -282,16 +294,22 @@ class Galera(DatabaseCluster):
     def _form(self) -> None:
         first, *joining = self.members
         first.install()
+        # Members that start with the cluster's state need no transfer, which waits for 10 s.
+        self._bootstrap(first)
+        first.stop()
         for member in joining:
-            shutil.copytree(first.folder, member.folder)  # faster than installing again
-        if IS_ROOT:
-            _check("chown", "-R", f"{NOBODY}:{NOBODY}", str(self._home))
-        first.launch("--wsrep-new-cluster")
-        first.await_ready()
+            shutil.copytree(first.folder, member.folder, ignore=shutil.ignore_patterns("*.cache"))
+        self._bootstrap(first)
         for member in joining:
             member.start()
         self.await_all_joined()
         first.run("CREATE USER haproxy")
+
+    def _bootstrap(self, member: Server) -> None:
+        if IS_ROOT:
+            _check("chown", "-R", f"{NOBODY}:{NOBODY}", str(self._home))
+        member.launch("--wsrep-new-cluster")
+        member.await_ready()
 
     def _set_up_proxy(self) -> None:
         (self.port,) = free_ports(1)

@@ -4,6 +4,8 @@ with MariaServer(folder) as server:
     url = server.fresh()     # of an empty database
     server.kill()            # as a crash would
     server.start()           # on the same port, with what was committed
+
+Servers use the shipped configuration. Change only paths, addresses and sizes here.
 """
 
 from __future__ import annotations
@@ -24,23 +26,20 @@ import pymysql
 from pymysql.constants import CR
 
 from tests.support import mysql
+from tests.support.certificates import make_authority
+from tests.support.compose import read_services
 from tests.support.freezing import freeze
 from tests.support.ports import free_ports
-from tests.support.processes import Process
+from tests.support.processes import ROOT, Process
 
+DOCUMENTED = ROOT / "docs" / "databases"
 PROGRAM = "/usr/sbin/mariadbd"  # not always on PATH
 INSTALLER = "mariadb-install-db"
 USER = "zmqchat"
 MISSING = "mariadbd is missing"
 
 _TAKEN = "Address already in use"
-_SETTINGS = (
-    "--bind-address=127.0.0.1",
-    "--skip-name-resolve",
-    "--skip-log-bin",
-    "--innodb-flush-log-at-trx-commit=1",
-    "--innodb-buffer-pool-size=64M",
-)
+_BUFFER_POOL = "innodb-buffer-pool-size=64M"
 
 
 def is_installed() -> bool:
@@ -61,7 +60,7 @@ def die_with_parent_prefix() -> Sequence[str]:
 class Server(abc.ABC):
     """A server with its data in ``folder``; it picks a free port unless given one.
 
-    ``options`` are command-line options in addition to ``config``.
+    ``options`` are command-line options in addition to the shipped configuration.
 
     Call `start` and `launch` from the main thread: the server is killed when the thread that
     started it exits.
@@ -69,14 +68,11 @@ class Server(abc.ABC):
 
     WITHOUT_TLS: str  # an option
 
-    def __init__(
-        self, folder: Path, *options: str, config: Path | None = None, port: int = 0
-    ) -> None:
+    def __init__(self, folder: Path, *options: str, port: int = 0) -> None:
         self.folder = folder
         self.port = port
         self.process: Process | None = None
         self._options = options
-        self._defaults = "--no-defaults" if config is None else f"--defaults-file={config}"
         self._numbers = itertools.count(1)
         # Unix socket paths are limited in length, and a test's folder may exceed the limit.
         self.socket = Path(f"/tmp/zmqchat-{os.getpid()}-{id(self):x}.sock")
@@ -150,7 +146,7 @@ class Server(abc.ABC):
         return (
             *die_with_parent_prefix(),
             *self._command(),
-            *_SETTINGS,
+            "--bind-address=127.0.0.1",
             f"--datadir={self.folder / 'data'}",
             f"--tmpdir={self.folder}",  # at startup, a server deletes all temporary tables in it
             f"--socket={self.socket}",
@@ -215,14 +211,29 @@ class MariaServer(Server):
     """A server that runs the installed MariaDB."""
 
     WITHOUT_TLS = "--skip-ssl"
+    FILES: Sequence[str] = ("server.cnf",)
 
     def _command(self) -> Sequence[str]:
         program = _program()
         assert program is not None, MISSING
-        return (program, self._defaults, "--innodb-log-file-size=64M", *mysql.AS_ROOT)
+        defaults = f"--defaults-file={self._write_config()}"
+        return (program, defaults, *mysql.AS_ROOT)
+
+    def _write_config(self) -> Path:
+        text = "".join((DOCUMENTED / name).read_text() for name in self.FILES)
+        path = self.folder / "my.cnf"
+        # Galera would pass command-line options on to mariadb-backup, which rejects these.
+        sizes = f"[mysqld]\n{_BUFFER_POOL}\ninnodb-log-file-size=64M\n"
+        path.write_text(self._adapt(text) + sizes)
+        return path
+
+    def _adapt(self, config: str) -> str:
+        config = config.replace("/etc/mysql/server-cert.pem", f"{self.folder}/server.pem")
+        return config.replace("/etc/mysql/server-key.pem", f"{self.folder}/server.key")
 
     def install(self) -> None:
         self.folder.mkdir(parents=True, exist_ok=True)
+        make_authority(self.folder, "server")
         installed = subprocess.run(
             [
                 INSTALLER,
@@ -241,16 +252,17 @@ class MariaServer(Server):
 
 
 class MysqlServer(Server):
-    """A server that runs the MySQL downloaded by `mysql.fetch`."""
+    """A server that runs the MySQL of `mysql.fetch`, with the options of the Compose cluster."""
 
     WITHOUT_TLS = "--tls-version="
 
     def _command(self) -> Sequence[str]:
-        return (
-            *mysql.server_command(self._defaults),
-            "--innodb-redo-log-capacity=64M",
-            "--mysqlx=OFF",
-        )
+        sizes = (f"--{_BUFFER_POOL}", "--innodb-redo-log-capacity=64M")
+        return (*self._shipped_command(), *sizes, "--mysqlx=OFF")
+
+    def _shipped_command(self) -> Sequence[str]:
+        service = read_services("compose.cluster.yaml")["mysql"]
+        return (*mysql.server_command(), *service["command"])
 
     def install(self) -> None:
         assert mysql.is_fetched(), mysql.MISSING

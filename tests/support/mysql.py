@@ -2,10 +2,13 @@
 
 `python -m tests.support.mysql` fetches them once, some 70 MB. They come with the libraries and the
 loader that they were built for, so any Debian will do.
+
+The variable MYSQLD selects another version of the server, by the path of its program.
 """
 
 from __future__ import annotations
 
+import hashlib
 import os
 import shutil
 import subprocess
@@ -16,7 +19,9 @@ from pathlib import Path
 SUITE = "sid"  # the only one that has MySQL
 PACKAGES = ("mysql-server-core", "mysql-client-core", "mysql-router")
 FOLDER = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqchat" / "mysql"
-DATA = FOLDER / "data"  # a fresh data folder, used as a template
+OTHER_SERVER = os.environ.get("MYSQLD", "")
+_DATA_SUFFIX = OTHER_SERVER and hashlib.sha256(OTHER_SERVER.encode()).hexdigest()[:8]
+DATA = FOLDER / f"data{_DATA_SUFFIX}"  # a fresh data folder of that server, used as a template
 AS_ROOT = ("--user=root",) if os.geteuid() == 0 else ()  # servers refuse to be root otherwise
 MISSING = "MySQL is missing; fetch it with: python -m tests.support.mysql"
 
@@ -29,22 +34,24 @@ def is_fetched() -> bool:
     return DATA.is_dir()
 
 
-def command(program: str, folder: Path = FOLDER) -> Sequence[str]:
+def command(program: str) -> Sequence[str]:
     """The command for ``mysqld``, ``mysql`` or ``mysqlrouter``, using the bundled loader."""
-    (loader,) = folder.glob("usr/lib/*/ld-linux*")
-    (path,) = folder.glob(f"usr/*bin/{program}")
-    private = (folder / "usr/lib" / name for name in ("mysql/private", "mysql-router"))
+    (loader,) = FOLDER.glob("usr/lib/*/ld-linux*")
+    (path,) = FOLDER.glob(f"usr/*bin/{program}")
+    private = (FOLDER / "usr/lib" / name for name in ("mysql/private", "mysql-router"))
     return (str(loader), "--library-path", ":".join(map(str, (loader.parent, *private))), str(path))
 
 
-def server_command(defaults: str = "--no-defaults", folder: Path = FOLDER) -> Sequence[str]:
+def server_command(defaults: str = "--no-defaults") -> Sequence[str]:
     """The command for a server, with the paths to its unpacked files."""
+    if OTHER_SERVER:
+        return (OTHER_SERVER, defaults, *AS_ROOT)
     return (
-        *command("mysqld", folder),
+        *command("mysqld"),
         defaults,
-        f"--basedir={folder / 'usr'}",
-        f"--plugin-dir={folder / 'usr/lib/mysql/plugin'}",
-        f"--lc-messages-dir={folder / 'usr/share/mysql'}",
+        f"--basedir={FOLDER / 'usr'}",
+        f"--plugin-dir={FOLDER / 'usr/lib/mysql/plugin'}",
+        f"--lc-messages-dir={FOLDER / 'usr/share/mysql'}",
         "--secure-file-priv=NULL",
         *AS_ROOT,
     )
@@ -52,8 +59,13 @@ def server_command(defaults: str = "--no-defaults", folder: Path = FOLDER) -> Se
 
 def fetch() -> None:
     """Download MySQL into `FOLDER` if needed; raise `FetchError` on failure."""
-    if is_fetched():
-        return
+    if not FOLDER.is_dir():
+        _unpack()
+    if not is_fetched():
+        _initialize()
+
+
+def _unpack() -> None:
     for program in ("apt-get", "dpkg-deb"):
         if shutil.which(program) is None:
             raise FetchError(f"{program} is missing: MySQL can only be fetched on Debian")
@@ -63,12 +75,16 @@ def fetch() -> None:
         new.mkdir()
         for package in _download(Path(name) / "apt"):
             _run("dpkg-deb", "--extract", str(package), str(new))
-        data = new / "data"
-        small = "--innodb-redo-log-capacity=8M"
-        _run(*server_command(folder=new), "--initialize-insecure", f"--datadir={data}", small)
-        (data / "auto.cnf").unlink()  # so that each copy generates a unique server UUID
-        shutil.rmtree(FOLDER, ignore_errors=True)
         new.rename(FOLDER)
+
+
+def _initialize() -> None:
+    with tempfile.TemporaryDirectory(dir=FOLDER) as name:
+        data = Path(name) / "data"
+        small = "--innodb-redo-log-capacity=8M"
+        _run(*server_command(), "--initialize-insecure", f"--datadir={data}", small)
+        (data / "auto.cnf").unlink()  # so that each copy generates a unique server UUID
+        data.rename(DATA)
 
 
 def _download(folder: Path) -> list[Path]:
