@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { ProxyRefused } from "../../../zmqchat/pages/client/rest.js";
 import { World } from "./world.mjs";
 
 const OPTIONS = { seen: { seq: 0 } };
@@ -46,4 +47,21 @@ test("one browser's answers leave in order, without a warning", async () => {
   await world.pass(30_000);
   assert.deepEqual(listMails(world), ["Dear Ann", "PS", "PPS"]);
   assert.deepEqual([...first.notices, ...second.notices], []);
+});
+
+test("a save that a proxy refuses waits until she returns to the tab", async ({ mock }) => {
+  const world = new World();
+  const post = mock.method(world.node, "post", () => {
+    throw new ProxyRefused("no", 403).toRefusal();
+  });
+  const { store } = world.open();
+  const { id } = store.begin({ kind: "answer", conversation: "ann", msg: "<script>" });
+  await world.pass(2000);
+  store.onStorage("another letter");
+  await world.pass(20_000);
+  assert.deepEqual([post.mock.callCount(), store.get(id).status], [1, "local"]);
+  post.mock.restore();
+  store.refresh();
+  await world.pass(1000);
+  assert.equal(store.get(id).status, "saved");
 });
