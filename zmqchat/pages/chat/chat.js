@@ -212,6 +212,7 @@ export class Chat {
     const isOther = name !== this.name;
     if (isOther) this.close();
     else this.#closeThread();
+    this.#thread.setBusy(true);
     this.#current = new OpenConversation(name, this.#conversationOptions, startSeq);
     if (startSeq) this.#thread.seek(startSeq);
     if (isOther) {
@@ -246,6 +247,7 @@ export class Chat {
   /** Close the open conversation. */
   close() {
     this.#closeThread();
+    this.#thread.setBusy(false);
     this.#attachments.open(null);
     this.composer.setLetter(null, { text: "" });
     this.replyBar.render();

@@ -111,7 +111,12 @@ export class Thread {
     this.#scrollToTarget();
     this.#readSeq = readSeq;
     this.#collectUnseen();
-    this.#log.setAttribute("aria-busy", String(!isLoaded));
+    this.setBusy(!isLoaded);
+  }
+
+  /** @param {boolean} isBusy whether messages are loading */
+  setBusy(isBusy) {
+    this.#log.setAttribute("aria-busy", String(isBusy));
   }
 
   /**
@@ -281,7 +286,7 @@ export class Thread {
 
   #requestOlder() {
     // Keep screen readers from announcing the old messages.
-    this.#log.setAttribute("aria-busy", "true");
+    this.setBusy(true);
     this.#isPinnedToEnd = false;
     this.#onLoadOlder();
   }
