@@ -144,7 +144,14 @@ def restore(config: Config, path: Path, yes: bool, accept: tuple[str, ...]) -> i
     return restore_file(config, path, yes=yes, accept=accept)
 
 
-def restore_file(config: Config, path: Path, *, yes: bool, accept: Collection[str] = ()) -> int:
+def restore_file(
+    config: Config,
+    path: Path,
+    *,
+    yes: bool,
+    accept: Collection[str] = (),
+    temp_folder: Path | None = None,
+) -> int:
     """Verify a file, ask, and restore it. Exits if the operator declines."""
     from zmqchat.features.backup.backup import restore as restore_backup
     from zmqchat.features.backup.secret import describe_wrong_secret
@@ -175,7 +182,13 @@ def restore_file(config: Config, path: Path, *, yes: bool, accept: Collection[st
     with Progress() as progress:
         desk = config.support.account
         erasures = restore_backup(
-            config.database, DATA, path, desk=desk, approve=approve, report=progress
+            config.database,
+            DATA,
+            path,
+            desk=desk,
+            approve=approve,
+            report=progress,
+            temp_folder=temp_folder,
         )
     click.echo(summary)
     if erasures:
@@ -200,11 +213,16 @@ def _require_accepted(path: Path, problems: list[BackupProblem], accept: Collect
 def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> str:
     """Ask before messages are replaced; return the location of the database."""
     from zmqchat.store.db.dialects import dialect_from_url
-    from zmqchat.store.db.migrate import inspect_database, migrate
+    from zmqchat.store.db.migrate import HalfRestoredError, inspect_database, migrate
     from zmqchat.web.monitoring.release_check import refuse_old_nodes
 
     refuse_old_nodes(config)
-    migrate(dialect_from_url(config.database))
+    dialect = dialect_from_url(config.database)
+    try:
+        migrate(dialect)
+    except HalfRestoredError:  # the operator has already given up its messages
+        click.echo("note: an earlier restore was interrupted; starting it again", err=True)
+        return dialect.location
     current = inspect_database(config.database)
     contents = format_count(current.rows["messages"], "message")
     question = (

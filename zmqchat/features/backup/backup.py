@@ -5,44 +5,39 @@ each table's row count and checksum. It can therefore be restored to any support
 Data that nodes can rebuild, such as the search index, is not copied to or from a database server.
 
 A restore works on a copy of the backup. The copy is migrated to this version and given a new
-*epoch*, the id that identifies the database. Erasures made since the backup are reapplied. The copy
-then replaces the database in one transaction. No notifications are sent, and nothing is purged,
-until an admin confirms the restore; see `restore_hold`.
+*epoch*, the id that identifies the database. Erasures made since the backup are reapplied; see
+`carryover`. The copy then replaces the database; see `server_restore`. No notifications are sent,
+and nothing is purged, until an admin confirms the restore; see `restore_hold`.
 """
 
 from __future__ import annotations
 
 import contextlib
+import functools
 import secrets
 import sqlite3
 from collections.abc import Callable, Collection
 from pathlib import Path
 
-import msgspec
-import peewee
-
 from zmqchat import __version__
 from zmqchat.errors import StartError
-from zmqchat.features.backup.channels import claim_queued_answers, copy_keys_of_deleted_messages
-from zmqchat.features.backup.imports import copy_erased_addresses
+from zmqchat.features.backup import carryover
+from zmqchat.features.backup.channels import claim_queued_answers
 from zmqchat.features.backup.inconsistencies import repair
-from zmqchat.features.backup.letters import copy_ended_drafts
 from zmqchat.features.backup.manifest import Manifest, checksum, read_manifest, write_manifest
+from zmqchat.features.backup.server_restore import ServerRestore
 from zmqchat.features.backup.server_snapshot import copy_from_server, prepare_base
 from zmqchat.features.backup.source_file import working_copy
-from zmqchat.features.backup.table_copy import read_used_ids, replace_rows, reserve_ids
 from zmqchat.features.backup.verification import inspect_backup
-from zmqchat.features.privacy import privacy
 from zmqchat.file_access import describe_os_error
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.service_account import find_controlling_account, rights_for
-from zmqchat.store.db import audit_log, backup_health, backup_identity, health, key_values
+from zmqchat.store.db import audit_log, backup_identity, key_values
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Database, Dialect
 from zmqchat.store.db.dialects.sqlite import SqliteDialect, copy_file
 from zmqchat.store.db.dialects.sqlite_rights import connect
-from zmqchat.store.db.erased_names import ErasedNames
-from zmqchat.store.db.migrate import migrate
+from zmqchat.store.db.migrate import is_half_restored, migrate
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import (
     OPERATOR,
@@ -54,13 +49,8 @@ from zmqchat.store.db.transactions import (
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models import (
-    ConversationTable,
-    ErasureTable,
     NodeTable,
     SettingTable,
-    SignOutTable,
-    columns_with_names,
-    fetch_rows,
     table_name,
     tables,
 )
@@ -135,14 +125,6 @@ def verify(file: Path, report: ProgressCallback = ignore_progress) -> tuple[Mani
 # -- restore ------------------------------------------------------------------------------------
 
 
-class _Revocations(msgspec.Struct):
-    """Erasures and revoked sign-ins of the replaced database, which must remain effective."""
-
-    names: ErasedNames  # hashes names with the replaced database's key
-    erased: dict[str, int]  # name hash -> erasure time
-    signed_out: list[tuple[str, int]]  # (sign-in id, revocation time)
-
-
 def restore(
     url: str,
     data: FeatureData,
@@ -151,17 +133,19 @@ def restore(
     desk: str,
     approve: Callable[[Path], Collection[str]] = lambda _: (),
     report: ProgressCallback = ignore_progress,
+    temp_folder: Path | None = None,
 ) -> int:
     """Replace a database with a backup or a plain database file. Blocking.
 
     ``desk`` is the name of the shared account that agents send messages as. ``approve`` verifies
-    the working copy, and either raises or returns the kinds of inconsistency to repair.
+    the working copy, and either raises or returns the kinds of inconsistency to repair. For a
+    database server, that copy is made in ``temp_folder``; by default, in ``TMPDIR``.
 
     Returns the number of reapplied erasures. Raises `StartError` if the database is in use. Apart
-    from migrations, the database is left unchanged until the last step.
+    from migrations, the database is left unchanged until the copy is ready.
     """
     dialect = dialect_from_url(url)
-    parent = None
+    parent = temp_folder
     if isinstance(dialect, SqliteDialect):
         if dialect.exists() and file.exists() and file.samefile(dialect.path):
             raise StartError(f"{file} is the database itself; move it and its -wal file away first")
@@ -171,21 +155,15 @@ def restore(
     try:
         with working_copy(file, parent) as copy, contextlib.ExitStack() as stack:
             detail = _prepare_copy(copy, approve(copy))
-            migrate(dialect)
+            migrate(dialect, for_restore=True)
             target = stack.enter_context(dialect.exclusive())
             staged = SqliteDialect(str(copy))
             migrate(staged)
-            revocations = _read_revocations(target)
             with open_database(f"sqlite:///{staged.path}") as transactions:
                 _renew_epoch(transactions)
                 restore_hold.begin(transactions)
                 backup_identity.mark_chosen(transactions)
-                _reset_backup_health(transactions, target)
-                _reserve_used_ids(transactions, target)
-                erased = _reapply_erasures(transactions, data, revocations, desk)
-                copy_keys_of_deleted_messages(transactions, target)
-                copy_erased_addresses(transactions, target)
-                copy_ended_drafts(transactions, target)
+                erased = _carry_over(transactions, target, data, desk)
                 claim_queued_answers(transactions)
                 entry = AuditEntry("restore", OPERATOR, detail=detail)
                 audit_log.record(transactions, entry)
@@ -207,13 +185,10 @@ def _prepare_copy(copy: Path, accepted: Collection[str]) -> str:
     return f"{description}; accepted {', '.join(accepted)}" if accepted else description
 
 
-def _reset_backup_health(transactions: Transactions, replaced: Database) -> None:
-    """Expect the nightly backups of this machine, not those of the machine that was backed up."""
-    with replaced.connection_context():
-        monitored = {service for service, _ in health.read(replaced)}
-    backup_health.forget(transactions)
-    for service in monitored & {backup_health.LOCAL, backup_health.OFFSITE}:
-        backup_health.expect(transactions, service)
+def _carry_over(transactions: Transactions, target: Database, data: FeatureData, desk: str) -> int:
+    with target.connection_context():
+        read = carryover.read_saved if is_half_restored(target) else carryover.read_current
+        return carryover.apply(transactions, functools.partial(read, target), data, desk)
 
 
 def _replace_database(
@@ -224,21 +199,7 @@ def _replace_database(
         return
     source = staged.database(for_writing=False)
     with source.connection_context(), target.connection_context():
-        replace_rows(source, target, report)
-
-
-def _read_revocations(database: Database) -> _Revocations:
-    names = ErasedNames.load(database)
-    with database.connection_context():
-        erased = dict(
-            fetch_rows(
-                database, ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at)
-            )
-        )
-        signed_out = fetch_rows(
-            database, SignOutTable.select(SignOutTable.sign_in, SignOutTable.at)
-        )
-    return _Revocations(names, erased, signed_out)
+        ServerRestore(source, dialect, target, report).run()
 
 
 def _renew_epoch(transactions: Transactions) -> None:
@@ -248,54 +209,3 @@ def _renew_epoch(transactions: Transactions) -> None:
         epoch = SettingTable.update(value=secrets.token_hex(8))
         epoch.where(SettingTable.key == key_values.DATABASE_EPOCH).execute(database)
         NodeTable.update(http="").execute(database)  # a node without an address is stopped
-
-
-def _reserve_used_ids(transactions: Transactions, replaced: Database) -> None:
-    """Never reuse an id of the replaced database: receivers discard events that they know."""
-    with replaced.connection_context():
-        used = read_used_ids(replaced)
-    # Conversations list deleted labels, whose ids are missing from release 0.3's server backups.
-    lists = ConversationTable.select(ConversationTable.labels).distinct()
-    with transactions.write():
-        rows = fetch_rows(transactions.database, lists)
-        labels = [int(label) for (text,) in rows for label in (text or "").split(",") if label]
-        reserve_ids(transactions.database, used | {"label": max([used.get("label", 0), *labels])})
-
-
-def _reapply_erasures(
-    transactions: Transactions, data: FeatureData, revocations: _Revocations, desk: str
-) -> int:
-    """Reapply the erasures and sign-outs that are newer than the backup."""
-    database, to_erase = transactions.database, set()
-    with database.connection_context():
-        restored_hashes = {
-            name_hash
-            for (name_hash,) in fetch_rows(database, ErasureTable.select(ErasureTable.name_hash))
-        }
-        if missing := revocations.erased.keys() - restored_hashes:
-            to_erase = {
-                name
-                for name in _collect_names(database)
-                if revocations.names.hash_name(name) in missing
-            }
-    for name in sorted(to_erase):
-        privacy.erase(transactions, data, name, desk=desk)
-    with database.connection_context(), database.atomic():
-        for sign_in, at_ms in revocations.signed_out:
-            SignOutTable.insert(sign_in=sign_in, at=at_ms).on_conflict_ignore().execute(database)
-        # Also copy the erasures of people who are not in the backup, provided the hash keys match.
-        if revocations.names.hash_name("") == transactions.erased_names.hash_name(""):
-            for name_hash, at_ms in revocations.erased.items():
-                row = ErasureTable.insert(name_hash=name_hash, erased_at=at_ms)
-                row.on_conflict_ignore().execute(database)
-    return len(to_erase)
-
-
-def _collect_names(database: Database) -> set[str]:
-    """Collect the account names that appear in any table."""
-    names: set[str] = set()
-    for model in tables():
-        for column in columns_with_names(model):
-            query: peewee.Query = model.select(column).distinct()
-            names.update(name for (name,) in fetch_rows(database, query) if name is not None)
-    return names

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
+import sqlite3
+from collections.abc import Iterable, Iterator
+
 from msgspec.json import decode
 
+from zmqchat.features.backup.table_copy import Row, stream_rows
 from zmqchat.store.channels import receipts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.channels import (
     ChannelKeyTable,
     MessengerBacklogTable,
@@ -17,29 +21,36 @@ from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.store.outbound.event_queue import claim_all_answers
 
 
-def copy_keys_of_deleted_messages(transactions: Transactions, replaced: Database) -> None:
-    """Make deleted messages count as received, since channels are read from the backup's position.
+def read_keys_of_deleted_messages(replaced: Database) -> Iterator[Row]:
+    """These must count as received, since channels are read from the backup's position.
 
-    So do messages that their customer has changed, which would return with their original text.
+    So must messages that their customer has changed, which would return with their original text.
     """
-    keys = ChannelKeyTable.select(ChannelKeyTable.key_hash)
-    mails = IncomingMailTable.select(IncomingMailTable.key_hash)
-    table = MessengerMessageTable
-    unchanged = table.select(table.key_hash).where(table.changed_at == 0)
-    with replaced.connection_context():
-        deleted = set(fetch_rows(replaced, keys)).difference(
-            fetch_rows(replaced, mails), fetch_rows(replaced, unchanged)
+    # A temporary database: the keys may not fit into memory, and those of mails have no index.
+    with contextlib.closing(sqlite3.connect("")) as scratch:
+        scratch.execute("CREATE TABLE present (hash TEXT PRIMARY KEY) WITHOUT ROWID")
+        scratch.executemany(
+            "INSERT OR IGNORE INTO present VALUES (?)", _read_present_keys(replaced)
         )
-        deleted -= _list_backlog_keys(replaced)
+        for row in stream_rows(replaced, ChannelKeyTable.select(ChannelKeyTable.key_hash)):
+            if not scratch.execute("SELECT 1 FROM present WHERE hash = ?", row).fetchone():
+                yield row
+
+
+def _read_present_keys(database: Database) -> Iterator[Row]:
+    yield from stream_rows(database, IncomingMailTable.select(IncomingMailTable.key_hash))
+    table = MessengerMessageTable
+    yield from stream_rows(database, table.select(table.key_hash).where(table.changed_at == 0))
+    # These updates are waiting for a download, and so have no message yet.
+    backlog = MessengerBacklogTable.select(MessengerBacklogTable.content)
+    for (content,) in stream_rows(database, backlog):
+        yield (decode(content)["key"],)
+
+
+def add_keys(transactions: Transactions, keys: Iterable[Row]) -> None:
     with transactions.write():
-        for (key_hash,) in deleted.difference(fetch_rows(transactions.database, keys)):
+        for (key_hash,) in keys:
             receipts.add_key(transactions.database, key_hash)
-
-
-def _list_backlog_keys(database: Database) -> set[tuple[str]]:
-    """Return the keys of updates that are waiting for a download, and so have no message yet."""
-    query = MessengerBacklogTable.select(MessengerBacklogTable.content)
-    return {(decode(content)["key"],) for (content,) in fetch_rows(database, query)}
 
 
 def claim_queued_answers(transactions: Transactions) -> None:

@@ -20,7 +20,7 @@ from zmqchat.features.backup.verification import inspect_backup
 from zmqchat.service_account import rights_for
 from zmqchat.store.db.dialects.base import Dialect
 from zmqchat.store.db.dialects.sqlite import SqliteDialect
-from zmqchat.store.db.migrate import migrate
+from zmqchat.store.db.migrate import HalfRestoredError, is_half_restored, migrate
 from zmqchat.store.db.transactions import ProgressCallback
 
 log = logging.getLogger(__name__)
@@ -64,5 +64,7 @@ def copy_from_server(dialect: Dialect, file: Path, report: ProgressCallback) -> 
         # All reads from here on see the database as it is at this moment.
         source.execute_sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         source.execute_sql("START TRANSACTION WITH CONSISTENT SNAPSHOT")
+        if is_half_restored(source):  # a restore may have begun since the database was opened
+            raise HalfRestoredError(dialect)
         update_rows(source, destination, report)
         source.execute_sql("ROLLBACK")

@@ -19,6 +19,8 @@ from zmqchat.service_account import rights_for
 from zmqchat.store.db.dialects.sqlite_rights import connect
 
 _FOLDER_PREFIX = "zmqchat-working-copy-"
+# Up to 0.6, copies in TMPDIR had the prefix above but no lock, so they would look abandoned.
+_TMPDIR_PREFIX = "zmqchat-temporary-copy-"
 # Files that are mistaken for a backup, by their first two bytes.
 _OTHER_FORMATS = {
     b"\x1f\x8b": "is a gzip file; decompress it first",
@@ -61,13 +63,13 @@ def find_journal(file: Path) -> Path | None:
 @contextlib.contextmanager
 def working_copy(file: Path, parent: Path | None = None) -> Iterator[Path]:
     """Yield a temporary copy of a file, with its journal applied; by default, in ``TMPDIR``."""
+    prefix = _FOLDER_PREFIX if parent else _TMPDIR_PREFIX
+    parent = parent or Path(tempfile.gettempdir())
     with contextlib.ExitStack() as stack:
-        if parent:
-            with rights_for(parent), contextlib.suppress(OSError):  # not every folder can be locked
-                _delete_abandoned_copies(parent, stack)
-        parent = parent or Path(tempfile.gettempdir())
         with rights_for(parent):
-            folder = Path(tempfile.mkdtemp(prefix=_FOLDER_PREFIX, dir=parent))
+            with contextlib.suppress(OSError):  # not every folder can be locked
+                _delete_abandoned_copies(parent, prefix, stack)
+            folder = Path(tempfile.mkdtemp(prefix=prefix, dir=parent))
         stack.callback(_delete_folder, folder)
         copy = folder / "restored.db"
         before = _read_versions(file)
@@ -81,12 +83,12 @@ def working_copy(file: Path, parent: Path | None = None) -> Iterator[Path]:
         yield copy
 
 
-def _delete_abandoned_copies(parent: Path, stack: contextlib.ExitStack) -> None:
+def _delete_abandoned_copies(parent: Path, prefix: str, stack: contextlib.ExitStack) -> None:
     """No erasure reaches the copy of a killed restore. Running ones share a lock on ``parent``."""
     stack.callback(os.close, lock := os.open(parent, os.O_RDONLY | os.O_DIRECTORY))
     with contextlib.suppress(BlockingIOError):
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        for folder in parent.glob(f"{_FOLDER_PREFIX}*"):
+        for folder in parent.glob(f"{prefix}*"):
             shutil.rmtree(folder, ignore_errors=True)
     fcntl.flock(lock, fcntl.LOCK_SH)
 

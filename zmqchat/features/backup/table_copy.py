@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager
 from typing import Any
 
 import peewee
@@ -16,17 +17,37 @@ from zmqchat.store.models import FileChunkTable, SettingTable, Table, fetch_rows
 BATCH_ROWS = 500
 BATCH_BYTES = 1024 * 1024  # exceeded by at most one row
 
+Row = tuple[Any, ...]
+_Step = Callable[[], AbstractContextManager[object]]
 
-def replace_rows(source: Database, target: Database, report: ProgressCallback) -> None:
-    """Replace all rows in ``target`` with those from ``source``, in one transaction."""
-    with target.atomic():
-        for model in reversed(tables()):
-            model.delete().execute(target)
+
+def replace_rows(
+    source: Database,
+    target: Database,
+    report: ProgressCallback,
+    step: _Step,
+    step_bytes: int = BATCH_BYTES,
+) -> None:
+    """Replace all rows in ``target`` with those from ``source``; ``step`` wraps each write."""
+    for model in reversed(tables()):
+        _empty_table(target, model, report, step, step_bytes)
+    with step():
         reserve_ids(target, read_used_ids(source))
-        for model in _copied_tables():
-            for _, rows in _read_batches(source, model, report):
+    for model in _copied_tables():
+        for _, rows in _read_batches(source, model, report, step_bytes):
+            with step():
                 target.cursor().executemany(f"INSERT {_into_sql(model, target.param)}", rows)
+    with step():
         _reset_index_progress(target)
+
+
+def _empty_table(
+    database: Database, model: type[Table], report: ProgressCallback, step: _Step, step_bytes: int
+) -> None:
+    key: Any = model._meta.primary_key  # noqa: SLF001 - public in peewee
+    for keys in _track_batches(database, model, lambda text: report(f"deleted {text}"), step_bytes):
+        with step():
+            model.delete().where(key.between(keys[0], keys[-1])).execute(database)
 
 
 def update_rows(source: Database, target: Database, report: ProgressCallback) -> None:
@@ -85,11 +106,13 @@ def read_used_ids(database: Database) -> dict[str, int]:
 
 def reserve_ids(database: Database, used: Mapping[str, int]) -> None:
     """Keep tables from assigning ids up to these. On a server, the tables must be empty."""
-    current = read_used_ids(database)
+    is_sqlite = isinstance(database, peewee.SqliteDatabase)
+    # A server's counter proves nothing: a rolled-back insert raises it, but not on its replicas.
+    current = read_used_ids(database) if is_sqlite else {}
     for table in _table_names():
         if used.get(table, 0) <= current.get(table, 0):
             continue
-        if isinstance(database, peewee.SqliteDatabase):
+        if is_sqlite:
             statements = [
                 f"DELETE FROM sqlite_sequence WHERE name = '{table}'",  # nosec B608 # noqa: S608 - our own names
                 f"INSERT INTO sqlite_sequence VALUES ('{table}', {used[table]:d})",  # nosec B608 # noqa: S608
@@ -122,32 +145,62 @@ def _into_sql(model: type[Table], placeholder: str) -> str:
     return f"INTO `{meta.table_name}` ({', '.join(columns)}) VALUES ({placeholders})"
 
 
+def stream_rows(database: Database, query: Any) -> Iterator[Row]:
+    """Yield the result of a query of one table, with only one batch in memory."""
+    key = query.model.id
+    batch = query.select_extend(key).order_by(key).limit(BATCH_ROWS)
+    last_key = -1
+    while rows := fetch_rows(database, batch.where(key > last_key)):
+        yield from (row[:-1] for row in rows)
+        last_key = rows[-1][-1]
+
+
+def measure_batches(database: Database) -> Iterator[int]:
+    """Yield sizes that add up to less than the bytes in the copied tables."""
+    for model in _copied_tables():
+        yield from (size for _, size in _plan_batches(database, model, BATCH_BYTES))
+
+
 def _read_batches(
-    database: Database, model: type[Table], report: ProgressCallback
-) -> Iterator[tuple[list[int], list[tuple[Any, ...]]]]:
+    database: Database, model: type[Table], report: ProgressCallback, max_bytes: int = BATCH_BYTES
+) -> Iterator[tuple[list[int], list[Row]]]:
     """Yield the keys and the rows of a table in batches, ordered by key."""
     key: Any = model._meta.primary_key  # noqa: SLF001 - public in peewee
-    copied = 0
-    for keys in _plan_batches(database, model):
+    for keys in _track_batches(database, model, lambda text: report(f"copied {text}"), max_bytes):
         query = model.select().where(key.between(keys[0], keys[-1])).order_by(key)
         yield keys, fetch_rows(database, query)
-        copied += len(keys)
-        report(f"copied {copied:,} rows of {table_name(model)}")
 
 
-def _plan_batches(database: Database, model: type[Table]) -> Iterator[list[int]]:
-    """Group the keys of a table by the sizes of their rows."""
+def _track_batches(
+    database: Database, model: type[Table], report: ProgressCallback, max_bytes: int
+) -> Iterator[list[int]]:
+    """Yield the keys of each batch, and report it once the caller has handled it."""
+    total = model.select(peewee.fn.COUNT(peewee.SQL("*"))).scalar(database)
+    if not total:
+        return
+    done = 0
+    for keys, _ in _plan_batches(database, model, max_bytes):
+        yield keys
+        done += len(keys)
+        report(f"{done:,} of {total:,} rows of {table_name(model)}")
+
+
+def _plan_batches(
+    database: Database, model: type[Table], max_bytes: int
+) -> Iterator[tuple[list[int], int]]:
+    """Group the keys of a table by the sizes of their rows; yield each group with its size."""
     meta: Any = model._meta  # noqa: SLF001 - public in peewee
     key, last_key = meta.primary_key, -1
-    large = [f for f in meta.sorted_fields if isinstance(f, peewee.TextField | peewee.BlobField)]
+    kinds = (peewee.CharField, peewee.TextField, peewee.BlobField)
+    large = [field for field in meta.sorted_fields if isinstance(field, kinds)]
     query = model.select(key, *map(peewee.fn.LENGTH, large)).order_by(key).limit(BATCH_ROWS)
     while rows := database.execute(query.where(key > last_key)).fetchall():
         keys: list[int] = []
         size = 0
         for last_key, *lengths in rows:
-            if size >= BATCH_BYTES:
-                yield keys
+            if size >= max_bytes:
+                yield keys, size
                 keys, size = [], 0
             keys.append(last_key)
             size += sum(filter(None, lengths))
-        yield keys
+        yield keys, size

@@ -40,6 +40,31 @@ _TABLE_FROM = {
     60: "schema_addition_5",
 }
 TABLES = tuple(_TABLE_FROM.values())
+# Listed as a migration in the first table, this mark stops every release. Old ones print it.
+_HALF_RESTORED = "9999_half_restored_run_the_restore_again"
+
+
+class HalfRestoredError(StartError):
+    """A restore in steps is running, or was interrupted."""
+
+    def __init__(self, dialect: Dialect) -> None:
+        super().__init__(
+            f"database {dialect.location} is half restored; unless the restore is still running,"
+            " repeat it with zmqchat restore or zmqchat server recover"
+        )
+
+
+def mark_half_restored(server: Database) -> None:
+    insert = "INSERT INTO schema_migration (name, applied) VALUES (%s, NOW())"
+    server.execute_sql(insert, (_HALF_RESTORED,))
+
+
+def mark_restored(server: Database) -> None:
+    server.execute_sql("DELETE FROM schema_migration WHERE name = %s", (_HALF_RESTORED,))
+
+
+def is_half_restored(database: Database) -> bool:
+    return schema_state(database) is SchemaState.HALF_RESTORED
 
 
 class SchemaState(enum.Enum):
@@ -48,17 +73,19 @@ class SchemaState(enum.Enum):
     CURRENT = "current"
     PENDING = "pending"  # some scripts have not run yet
     NEWER = "newer"  # a newer release has run migrations that this release does not know
+    HALF_RESTORED = "half restored"
 
 
-def migrate(dialect: Dialect, scripts: Path = SCRIPTS) -> list[str]:
+def migrate(dialect: Dialect, scripts: Path = SCRIPTS, *, for_restore: bool = False) -> list[str]:
     """Run the pending migrations and return their names. Blocking.
 
     Raises `StartError` if the database cannot be used, or has the schema of a newer version.
+    Only a restore accepts a half-restored database.
     """
     with as_start_error(dialect), dialect.migration_lock() as database:
         dialect.prepare()
         with database.connection_context():
-            return _run(dialect, database, scripts)
+            return _run(dialect, database, scripts, for_restore=for_restore)
 
 
 def _table_of(script: Migration) -> str:
@@ -88,8 +115,12 @@ def _pending_and_unknown(database: Database, scripts: Path) -> tuple[list[Migrat
     return pending, sorted(applied - {script.name for script in known})
 
 
-def _run(dialect: Dialect, database: Database, scripts: Path) -> list[str]:
+def _run(dialect: Dialect, database: Database, scripts: Path, *, for_restore: bool) -> list[str]:
     pending, unknown = _pending_and_unknown(database, scripts)
+    if _HALF_RESTORED in unknown:
+        if not for_restore:
+            raise HalfRestoredError(dialect)
+        unknown.remove(_HALF_RESTORED)
     if unknown:
         raise StartError(
             f"database {dialect.location}: a newer zmqchat has changed its tables"
@@ -117,6 +148,8 @@ def load_erased_names(dialect: Dialect) -> ErasedNames:
 
 def schema_state(database: Database, scripts: Path = SCRIPTS) -> SchemaState:
     pending, unknown = _pending_and_unknown(database, scripts)
+    if _HALF_RESTORED in unknown:
+        return SchemaState.HALF_RESTORED
     if unknown:
         return SchemaState.NEWER
     return SchemaState.PENDING if pending else SchemaState.CURRENT
@@ -150,6 +183,8 @@ def inspect_database(url: str) -> DatabaseOverview:
     database = dialect.database(for_writing=False, no_timeout=True)
     with as_start_error(dialect), database.connection_context():
         state = schema_state(database)
+        if state is SchemaState.HALF_RESTORED:
+            raise HalfRestoredError(dialect)
         counted = _COUNTED_TABLES if state is SchemaState.CURRENT else {}
         rows = {name: model.select().bind(database).count() for name, model in counted.items()}
         if rows and (unindexed := _count_unindexed(database)):

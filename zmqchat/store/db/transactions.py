@@ -120,6 +120,8 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
         with as_start_error(dialect), kept:
             with database.connection_context():
                 state = migrate.schema_state(database)
+            if state is SchemaState.HALF_RESTORED:
+                raise migrate.HalfRestoredError(dialect)
             if state is not SchemaState.CURRENT:
                 raise StartError(f"database {dialect.location}: its schema is {state.value}")
             statements = dialect.statements

@@ -12,6 +12,7 @@ import click
 from zmqchat.cli.backup import restore_file
 from zmqchat.cli.common import load_config
 from zmqchat.cli.counts import format_count
+from zmqchat.cli.progress import Progress
 from zmqchat.cli.server import backups, setup
 from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.certificate import NoCertificateError
@@ -130,7 +131,8 @@ class ServerRecovery:
         from zmqchat.features.backup.verification import inspect_backup
 
         self._source.download(snapshot, self._staging)
-        manifest, problems, _ = inspect_backup(self._file)
+        with Progress() as progress:
+            manifest, problems, _ = inspect_backup(self._file, progress)
         for problem in problems:
             if problem.kind not in self._accept:
                 advice = f"add --accept {problem.kind}, or " if problem.kind else ""
@@ -149,7 +151,10 @@ class ServerRecovery:
             advice += _SQLITE_ADVICE if sqlite_path(config.database) else _SERVER_ADVICE
             if config.database != self._layout.load_config().database:
                 raise StartError("a ZMQCHAT_ variable of this shell names another database")
-            restore_file(config, self._file, yes=True, accept=self._accept)
+            # TMPDIR may be in memory, as on Debian 13.
+            restore_file(
+                config, self._file, yes=True, accept=self._accept, temp_folder=self._staging
+            )
         except ZmqchatError as error:
             raise StartError(f"{error}\n{advice}") from error
         self._file.unlink()

@@ -1,0 +1,67 @@
+"""Keeps the erasures and sign-outs of the replaced database effective after a restore."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from zmqchat.features.backup.table_copy import Row, stream_rows
+from zmqchat.features.privacy import privacy
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.erased_names import ErasedNames
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import FeatureData
+from zmqchat.store.models import ErasureTable, SignOutTable, columns_with_names, tables
+
+
+def read_erase_key(replaced: Database) -> Iterator[Row]:
+    yield (key_values.get(replaced, key_values.ERASE_KEY) or "",)
+
+
+def read_erasures(replaced: Database) -> Iterator[Row]:
+    query = ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at)
+    return stream_rows(replaced, query)
+
+
+def read_sign_outs(replaced: Database) -> Iterator[Row]:
+    return stream_rows(replaced, SignOutTable.select(SignOutTable.sign_in, SignOutTable.at))
+
+
+def reapply_erasures(
+    transactions: Transactions, key: str, erasures: Iterable[Row], data: FeatureData, desk: str
+) -> int:
+    """Reapply the erasures that are newer than the backup, and count the erased people."""
+    database = transactions.database
+    missing = {
+        name_hash: at_ms
+        for name_hash, at_ms in erasures
+        if not ErasureTable.select().where(ErasureTable.name_hash == name_hash).exists(database)
+    }
+    if not missing:
+        return 0
+    names = ErasedNames(bytes.fromhex(key))
+    to_erase = {name for name in _read_names(database) if names.hash_name(name) in missing}
+    for name in sorted(to_erase):
+        privacy.erase(transactions, data, name, desk=desk)
+    # Also copy the erasures of people who are not in the backup, provided the hash keys match.
+    if key == key_values.get(database, key_values.ERASE_KEY):
+        with transactions.write():
+            for name_hash, at_ms in missing.items():
+                row = ErasureTable.insert(name_hash=name_hash, erased_at=at_ms)
+                row.on_conflict_ignore().execute(database)
+    return len(to_erase)
+
+
+def _read_names(database: Database) -> Iterator[str]:
+    """Yield the account names that appear in any table."""
+    for model in tables():
+        for column in columns_with_names(model):
+            rows = database.execute(model.select(column).distinct())
+            yield from (name for (name,) in rows if name is not None)
+
+
+def add_sign_outs(transactions: Transactions, sign_outs: Iterable[Row]) -> None:
+    with transactions.write():
+        for sign_in, at_ms in sign_outs:
+            row = SignOutTable.insert(sign_in=sign_in, at=at_ms)
+            row.on_conflict_ignore().execute(transactions.database)
