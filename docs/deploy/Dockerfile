@@ -9,6 +9,9 @@ RUN pip install --upgrade "/src[compile,mysql]" && \
     ZMQCHAT_COMPILE=$COMPILE pip wheel --no-build-isolation --wheel-dir /wheels "/src[mysql]"
 
 FROM python:3.11-slim
+# For encrypted and off-site backups.
+RUN apt-get -qq update && apt-get -qq install --no-install-recommends restic openssh-client && \
+    rm -rf /var/lib/apt/lists/*
 # Podman's cache overlooks changes in a mount. Without this, an upgrade would keep the old code.
 COPY --from=build /wheels/zmqchat-*.whl /usr/src/
 RUN --mount=type=bind,from=build,source=/wheels,target=/wheels \

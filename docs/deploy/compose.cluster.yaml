@@ -4,15 +4,16 @@ name: zmqchat
 
 x-zmqchat: &zmqchat
   image: zmqchat
-  build: {context: ../.., dockerfile: docs/deploy/Dockerfile}
   restart: unless-stopped
   stop_grace_period: 30s
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
+  logging: &logging {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
 x-forwarder: &forwarder
   <<: *zmqchat
+  pull_policy: never
   command: [forwarder, --xsub, "tcp://0.0.0.0:5559", --xpub, "tcp://0.0.0.0:5560"]
   environment: {ZMQCHAT_MESH_KEYS: "${ZMQCHAT_MESH_KEYS:?}"}
   healthcheck:  # ZeroMQ greets each connection, unless the process hangs
@@ -37,25 +38,39 @@ x-settings: &settings
   ZMQCHAT_DAILY_BACKUP_FOLDER: /backups/daily
   TMPDIR: /var/tmp  # on disk, for imports and restores; /tmp is memory
 
+x-node: &node
+  <<: *zmqchat
+  networks: {default: {aliases: [node]}}
+  environment: *settings
+  volumes: ["./backups:/backups", /var/tmp]
+  depends_on:
+    mysql: {condition: service_healthy}
+    f1: {condition: service_started}
+    f2: {condition: service_started}
+
 services:
-  # A node with a fixed name, for commands.
-  n1: &node
-    <<: *zmqchat
-    networks: {default: {aliases: [node]}}
-    environment: *settings
-    volumes: ["./backups:/backups", /var/tmp]
-    depends_on:
-      mysql: {condition: service_healthy}
-      f1: {condition: service_started}
-      f2: {condition: service_started}
+  # A node with a fixed name, for commands. It builds the image for all services.
+  n1:
+    <<: *node
+    build: {context: ../.., dockerfile: docs/deploy/Dockerfile}
 
   node:
     <<: *node
+    pull_policy: never
     deploy: {replicas: "${CHAT_REPLICAS:-2}"}
 
   backup:
     <<: *node
+    pull_policy: never
     command: [daily-backup]
+    environment:
+      <<: *settings
+      # For encrypted and off-site backups. Nodes don't get these.
+      ZMQCHAT_RECOVERY_KEY: ${ZMQCHAT_RECOVERY_KEY:-}
+      ZMQCHAT_OFFSITE_TARGET: ${ZMQCHAT_OFFSITE_TARGET:-}
+      AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
+      AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
+      AWS_DEFAULT_REGION: ${AWS_DEFAULT_REGION:-}
     networks: [default]  # without the alias, to which Caddy sends requests
     healthcheck: {test: [CMD, "true"]}  # the nodes report a missing backup
     depends_on: {n1: {condition: service_healthy}}
@@ -66,6 +81,7 @@ services:
   caddy:
     image: caddy:2
     restart: unless-stopped
+    logging: *logging
     environment:
       CHAT_DOMAIN: ${CHAT_DOMAIN:?}
     volumes: ["./Caddyfile.compose:/etc/caddy/Caddyfile:ro", "caddy:/data"]
@@ -78,6 +94,7 @@ services:
     # A binary log would keep erased data for 30 days.
     command: [--skip-log-bin, --skip-name-resolve]
     restart: unless-stopped
+    logging: *logging
     environment:
       MYSQL_DATABASE: zmqchat
       MYSQL_USER: zmqchat

@@ -4,7 +4,7 @@ name: zmqchat
 
 x-zmqchat: &zmqchat
   image: zmqchat
-  environment:
+  environment: &settings
     ZMQCHAT_URL: https://${CHAT_DOMAIN:?see docs/operators/containers.md}
     ZMQCHAT_SECRET: ${ZMQCHAT_SECRET:?see docs/operators/containers.md}
     ZMQCHAT_NODES: '[{name: n1, http: "*:8443"}]'
@@ -18,6 +18,7 @@ x-zmqchat: &zmqchat
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
 
 services:
   chat:
@@ -30,6 +31,14 @@ services:
     <<: *zmqchat
     pull_policy: never  # chat builds the image
     command: [daily-backup]
+    environment:
+      <<: *settings
+      # For encrypted and off-site backups. Nodes don't get these.
+      ZMQCHAT_RECOVERY_KEY: ${ZMQCHAT_RECOVERY_KEY:-}
+      ZMQCHAT_OFFSITE_TARGET: ${ZMQCHAT_OFFSITE_TARGET:-}
+      AWS_ACCESS_KEY_ID: ${AWS_ACCESS_KEY_ID:-}
+      AWS_SECRET_ACCESS_KEY: ${AWS_SECRET_ACCESS_KEY:-}
+      AWS_DEFAULT_REGION: ${AWS_DEFAULT_REGION:-}
     healthcheck: {test: [CMD, "true"]}  # the node reports a missing backup
     depends_on: {chat: {condition: service_healthy}}
 

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import calendar
+import io
 import os
 import shutil
+import tempfile
+import time
 from pathlib import Path
 
 import pytest
 
 from tests.cli.runner import NODES
+from tests.support.backups.targets import GARAGE, NSS_WRAPPER, SSHD, s3_bucket, sftp_server
 from tests.support.processes import ZMQCHAT, Process
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import ERROR, SUCCESS
@@ -18,6 +22,8 @@ from zmqchat.store.db import key_values
 from zmqchat.store.db.backup_identity import ID_FILE
 from zmqchat.store.db.transactions import open_database
 
+KEY, TARGET = "ZMQCHAT_RECOVERY_KEY", "ZMQCHAT_OFFSITE_TARGET"
+RESTIC = shutil.which("restic")
 ONCE = ("daily-backup", "--once")
 SETTINGS = f"{NODES}daily_backup_folder: daily\nlimits: {{free_disk_bytes: 0}}\n"
 
@@ -106,3 +112,65 @@ def test_service_waits_for_the_database_and_stops_cleanly(tmp_path):
         (tmp_path / "new.db").rename(tmp_path / "zmqchat.db")
         service.expect(".*complete and intact")
         assert service.stop() == SUCCESS
+
+
+@pytest.mark.parametrize(
+    ("key", "target", "error"),
+    [
+        ("hunter2", "", f"{KEY}: expected 40 hexadecimal digits"),
+        ("", "/mnt/disk", f"{TARGET}: needs {KEY}"),
+        ("a" * 40, "hunter2", f"{TARGET}: expected a target"),
+    ],
+)
+def test_a_wrong_variable_never_leads_to_a_plain_file(run, monkeypatch, key, target, error):
+    Path("nodes.yaml").write_text(SETTINGS)
+    monkeypatch.setenv(KEY, key)
+    monkeypatch.setenv(TARGET, target)
+    (line,) = run(*ONCE).err
+    assert error in line
+    assert "hunter2" not in line
+    assert not Path("daily").exists()
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not (RESTIC and GARAGE), reason="needs restic and Garage")
+def test_a_lost_machine_is_restored_from_s3(run, expired, monkeypatch, tmp_path):
+    own = Path(shutil.copy2(expired[0], "daily/1970-01-01-000000.backup"))
+    monkeypatch.setattr("sys.stdin", io.TextIOWrapper(io.BytesIO(b"a long password 17\n")))
+    assert run("user", "add", "rosa", "--password-stdin").code == SUCCESS
+    with s3_bucket(tmp_path / "s3") as (address, credentials):
+        for name, value in {KEY: "a" * 40, TARGET: address, **credentials}.items():
+            monkeypatch.setenv(name, value)
+        started_s = time.time()
+        assert is_due(Path("daily"), started_s, uses_restic=True)
+        assert run(*ONCE).out.count("complete and intact") == 2
+        assert not is_due(Path("daily"), started_s, uses_restic=True)
+        assert list_backups() == [own, *expired[1:]]
+
+        shutil.rmtree("daily")
+        lose_database()
+        assert "has vanished" in run(*ONCE).err[0]
+        assert run("daily-backup", "extract", "--offsite", "saved").code == SUCCESS
+    assert run("restore", "saved").code == SUCCESS
+    assert "rosa" in run("user", "list").out
+
+
+@pytest.mark.long
+@pytest.mark.skipif(
+    not (RESTIC and SSHD and NSS_WRAPPER) or os.geteuid() != 0, reason="needs restic, sshd and root"
+)
+def test_an_sftp_target_is_a_problem_until_it_accepts_the_printed_key(run, expired, monkeypatch):
+    # The unprivileged server cannot enter the tests' own TMPDIR.
+    with tempfile.TemporaryDirectory(dir="/tmp") as host, sftp_server(Path(host)) as address:
+        monkeypatch.setenv(KEY, "a" * 40)
+        monkeypatch.setenv(TARGET, address)
+        refused = run(*ONCE)
+        assert refused.code == ERROR
+        assert "restic: the backup is complete" in refused.out
+        assert "restic init failed" in run("doctor").out
+
+        Path(host, "authorized_keys").write_text(refused.out[refused.out.index("ssh-ed25519") :])
+        assert run(*ONCE).code == SUCCESS
+        assert "restic init failed" not in run("doctor").out
+        assert run("daily-backup", "list", "--offsite").out.count("  verified") == 1
+        assert list_backups() == expired[2:]

@@ -92,9 +92,21 @@ def test_published_ports_have_ipv6(name):
 def test_backup_service_shares_the_nodes_data_but_gets_no_requests(name, node):
     services = read_services(name)
     backup = services["backup"]
-    assert backup["environment"] == services[node]["environment"]
+    added = dict(backup["environment"].items() ^ services[node]["environment"].items())
+    s3 = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_DEFAULT_REGION"]
+    assert added == dict.fromkeys(["ZMQCHAT_RECOVERY_KEY", "ZMQCHAT_OFFSITE_TARGET", *s3])
+    assert added.keys() <= backup["environment"].keys()
     assert backup["volumes"] == services[node]["volumes"]
     assert backup.get("networks", ["default"]) == ["default"]
+
+
+@pytest.mark.parametrize("name", ["compose.yaml", "compose.cluster.yaml"])
+def test_logs_are_bounded_and_the_image_is_built_once(name):
+    services = read_services(name).values()
+    assert all(one["logging"]["options"]["max-size"] for one in services)
+    builder, *others = (one for one in services if one["image"] == "zmqchat")
+    assert "build" in builder
+    assert all("build" not in one and one["pull_policy"] == "never" for one in others)
 
 
 def test_temporary_files_are_on_disk():

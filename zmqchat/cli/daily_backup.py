@@ -6,13 +6,18 @@ import os
 import signal
 import time
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from zmqchat import backoff
-from zmqchat.cli.common import with_config
+from zmqchat.cli.common import config_option, load_config, with_config
 from zmqchat.config import Config
+from zmqchat.config.environment import RECOVERY_KEY_VARIABLE
 from zmqchat.errors import ConfigError, StartError
+
+if TYPE_CHECKING:
+    from zmqchat.cli.server.restic.settings import ResticSettings
 
 SUFFIX = "-daily"  # operators name their own files by the time too
 HOUR_UTC = 3
@@ -27,29 +32,71 @@ snapshot_option = click.option(
 offsite_option = click.option("--offsite", is_flag=True, help="Read the off-site backups.")
 
 
-@click.command()
-@with_config
+@click.group(invoke_without_command=True)
+@config_option
 @click.option("--once", is_flag=True, help="Make one backup now, and exit.")
-def daily_backup(config: Config, once: bool) -> None:
-    """Keep running, and write a backup file every day.
+def daily_backup(file: Path | None, once: bool) -> None:
+    """Keep running, and make a backup every day.
 
-    The files are in daily_backup_folder. Each is verified, and expires after 14 days. A server
-    does not need this command; see zmqchat help server backup.
+    The backups are files in daily_backup_folder. Each is verified, and expires after 14 days. With
+    ZMQCHAT_RECOVERY_KEY, restic deduplicates and encrypts them, and copies them to any
+    ZMQCHAT_OFFSITE_TARGET. A server does not need this command; see zmqchat help server backup.
     """
+    from zmqchat.cli.daily_snapshots import read_settings
+
+    if command := click.get_current_context().invoked_subcommand:
+        if file or once:
+            raise click.UsageError(f"expected no option before {command}")
+        return
+    config = load_config(file)
+    folder = _require_folder(config)
+    if once:
+        _back_up(config, folder, read_settings(), is_unattended=False)
+    else:
+        _back_up_daily(config, folder, read_settings())
+
+
+@daily_backup.command("list")
+@with_config
+@offsite_option
+def list_snapshots(config: Config, offsite: bool) -> None:
+    """List restic's backups, newest first."""
+    from zmqchat.cli.daily_snapshots import open_repository
+
+    with open_repository(config, _require_folder(config), offsite=offsite) as repository:
+        click.echo("\n".join(map(str, repository.list_snapshots())) or "there is no backup yet")
+
+
+@daily_backup.command("extract")
+@with_config
+@click.argument("path", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False))
+@snapshot_option
+@offsite_option
+def extract(config: Config, path: Path, snapshot: str | None, offsite: bool) -> None:
+    """Write one of restic's backups to FILE, for zmqchat restore."""
+    from zmqchat.cli.daily_snapshots import open_repository
+    from zmqchat.cli.server.restic.extraction import extract_snapshot
+
+    folder = _require_folder(config)
+    with open_repository(config, folder, offsite=offsite) as repository:
+        extract_snapshot(repository, folder, snapshot, path)
+
+
+def _require_folder(config: Config) -> Path:
     if config.daily_backup_folder is None:
         raise ConfigError("set daily_backup_folder, or the variable ZMQCHAT_DAILY_BACKUP_FOLDER")
-    folder = Path(config.daily_backup_folder)
-    if once:
-        _back_up(config, folder)
-        return
+    return Path(config.daily_backup_folder)
+
+
+def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None) -> None:
     # An exception at an arbitrary point can get lost, or leave a lock held. The next run cleans up.
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     click.echo(f"backing up into {folder} every day at {HOUR_UTC:02}:00 UTC")
     retries = 0
     while True:
         try:
-            if is_due(folder, time.time()):
-                _back_up(config, folder)
+            if is_due(folder, time.time(), uses_restic=settings is not None):
+                _back_up(config, folder, settings, is_unattended=True)
         except (StartError, OSError) as error:
             delay_s = backoff.exponential(retries, FIRST_RETRY_S, LONGEST_RETRY_S)
             click.echo(f"the backup failed, checking again in {delay_s} s: {error}", err=True)
@@ -60,20 +107,34 @@ def daily_backup(config: Config, once: bool) -> None:
         time.sleep(delay_s)
 
 
-def is_due(folder: Path, now_s: float) -> bool:
+def is_due(folder: Path, now_s: float, *, uses_restic: bool = False) -> bool:
     """The files are the only state, so a restart neither repeats nor skips a backup.
 
     An unverified file counts: further copies of an inconsistent database would only fill the disk.
     """
-    from zmqchat.cli.server.backups import list_files
+    from zmqchat.cli.server.backups import STORED_STAMP, list_files
 
     due_at_s = now_s - (now_s - HOUR_UTC * 3600) % _DAY_S
-    times = (file.stat().st_mtime for file in list_files(folder, SUFFIX))
+    files = folder.glob(STORED_STAMP) if uses_restic else list_files(folder, SUFFIX)
+    times = (file.stat().st_mtime for file in files)
     return not any(due_at_s <= made_at_s < now_s + _DAY_S for made_at_s in times)
 
 
-def _back_up(config: Config, folder: Path) -> None:
+def _back_up(
+    config: Config, folder: Path, settings: ResticSettings | None, *, is_unattended: bool
+) -> None:
+    from zmqchat.cli.daily_snapshots import DailySnapshot
     from zmqchat.cli.server.backup_run import BackupRun
+    from zmqchat.cli.server.restic.repository import LOCAL_FOLDER
     from zmqchat.store.db import backup_health
 
+    if settings:
+        DailySnapshot(config, folder, SUFFIX, settings, is_unattended=is_unattended).run()
+        return
+    if (folder / LOCAL_FOLDER).exists():
+        click.echo(
+            f"warning: {RECOVERY_KEY_VARIABLE} is not set, so this backup is not encrypted, and"
+            f" those in {folder / LOCAL_FOLDER} never expire; set it, or delete that folder",
+            err=True,
+        )
     BackupRun(config, folder, backup_health.FILES, SUFFIX).run()

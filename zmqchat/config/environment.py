@@ -34,13 +34,16 @@ SECRET_VARIABLE = "ZMQCHAT_SECRET"  # nosec B105 # noqa: S105 - the name of the 
 PREVIOUS_SECRET_VARIABLE = "ZMQCHAT_PREVIOUS_SECRET"  # nosec B105 # noqa: S105 - likewise
 DB_PASSWORD_VARIABLE = "ZMQCHAT_DB_PASSWORD"  # nosec B105 # noqa: S105 - likewise
 HEARTBEAT_VARIABLE = "ZMQCHAT_HEARTBEAT_URL"
-# The secrets of a node that have no key in nodes.yaml.
+RECOVERY_KEY_VARIABLE = "ZMQCHAT_RECOVERY_KEY"  # makes zmqchat daily-backup use restic
+OFFSITE_VARIABLE = "ZMQCHAT_OFFSITE_TARGET"
+# The secrets that have no key in nodes.yaml.
 SECRET_VARIABLES = (
     SECRET_VARIABLE,
     PREVIOUS_SECRET_VARIABLE,
     DB_PASSWORD_VARIABLE,
     PROXY_PASSWORD_VARIABLE,
     HEARTBEAT_VARIABLE,
+    RECOVERY_KEY_VARIABLE,
 )
 SECRET_FILE_VARIABLES = tuple(name + FILE_SUFFIX for name in SECRET_VARIABLES)
 # An invalid value in these is always an error: 0.3 read them too, or they supply mesh keys.
@@ -136,6 +139,7 @@ def _find_typos(environ: Mapping[str, str]) -> Iterator[str]:
     known = [
         *map(variable_name, leaf_keys(Config)),
         NODE_VARIABLE,
+        OFFSITE_VARIABLE,
         *SECRET_VARIABLES,
         *SECRET_FILE_VARIABLES,
     ]

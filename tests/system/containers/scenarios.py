@@ -55,6 +55,21 @@ def newest_daily_backup():
     return max(Path("backups/daily").glob("*.backup")).name
 
 
+def use_encrypted_backups(visitor, url, adapt=lambda commands: commands):
+    switch, restore = read_commands("Encrypted and off-site backups")
+    assert "/backups/daily/restic: the backup is complete" in run(switch)
+    run("docker compose exec backup ssh -V")
+    run("flock backups/daily true")  # the service may be making its own first one
+    visitor.write("after the snapshot", url)
+    run(adapt(restore).replace(" restore ", " restore --yes "))
+    visitor.texts.remove("after the snapshot")
+    visitor.write("after the restore of a snapshot", url)
+
+
+def for_cluster(commands):
+    return commands.replace("stop chat", "stop n1 node").replace(" chat ", " n1 ")
+
+
 def one_command():
     start, back_up, restore = read_commands("One command")
     _, run_container, _ = start.splitlines()
@@ -112,13 +127,14 @@ def one_node():
         run("docker compose exec chat zmqchat confirm-restore")
         run(back_up)
         wait_for("docker compose exec chat zmqchat status")
+        use_encrypted_backups(visitor, f"https://{DOMAIN}")
 
 
 def cluster():
     preparation = read_commands("One node")[0].partition("docker ")[0]
     (start,) = read_commands("A cluster")
     back_up, restore = read_commands("Backups")
-    restore = restore.replace("stop chat", "stop n1 node").replace(" chat ", " n1 ")
+    restore = for_cluster(restore)
     url = f"https://{LOCAL_DOMAIN}"
     visitor = ReturningVisitor()
     run("cd new\n" + preparation.replace(DOMAIN, LOCAL_DOMAIN))
@@ -134,6 +150,7 @@ def cluster():
         run(restore.replace("FILE", newest_daily_backup()).replace(" restore ", " restore --yes "))
         visitor.texts.remove("after the backup")
         visitor.write("after a restore", url)
+        use_encrypted_backups(visitor, url, for_cluster)
 
 
 def upgrade():

@@ -14,7 +14,8 @@ from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import plan_ownership, require_root_owned
 from zmqchat.cli.server.plan import ServerChange, apply_plan, print_plan
 from zmqchat.cli.server.restic import contents, setup
-from zmqchat.cli.server.restic.recovery import ServerRecovery, choose_snapshot, extract_snapshot
+from zmqchat.cli.server.restic.extraction import choose_snapshot, extract_snapshot
+from zmqchat.cli.server.restic.recovery import ServerRecovery
 from zmqchat.cli.server.restic.repository import (
     LOCAL_FOLDER,
     ResticRepository,

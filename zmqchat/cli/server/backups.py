@@ -22,6 +22,7 @@ RETENTION_DAYS = 14
 SPARED_COUNT = 2  # the newest good backups never expire
 # Empty files, whose times are those of the last verified snapshots.
 LOCAL_STAMP, OFFSITE_STAMP = "last-local", "last-offsite"
+STORED_STAMP = "last-stored"  # likewise for any snapshot of `zmqchat daily-backup`, even unverified
 _DATED = "????-??-??-??????{suffix}.backup"
 
 _Backup = TypeVar("_Backup")

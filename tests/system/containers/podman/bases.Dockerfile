@@ -9,6 +9,9 @@ RUN echo force-unsafe-io >/etc/dpkg/dpkg.cfg.d/fast && \
 FROM debian AS slim
 RUN --mount=type=bind,source=packages,target=/packages \
     apt-get -qq install ca-certificates netbase python3-venv && python3 -m venv /usr/local
+# There is no network, so the packages that our image installs wait in apt's cache.
+RUN --mount=type=bind,source=packages,target=/mnt mkdir -p /packages/partial && cd /mnt && \
+    cp $(apt-get -qq install --print-uris restic openssh-client | cut -d ' ' -f 2) /packages
 
 FROM slim AS python
 RUN --mount=type=bind,source=packages,target=/packages apt-get -qq install gcc python3-dev
