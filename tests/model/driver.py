@@ -69,6 +69,7 @@ from zmqchat.store.messages import (
     delivery_states,
     earlier_texts,
     scheduled_lists,
+    scheduled_review,
 )
 from zmqchat.store.notifications import bell
 from zmqchat.store.outbound import answer_mails, channel_answers
@@ -251,6 +252,16 @@ class Driver:
                 return seq
 
         return self._write(receive)
+
+    def review_scheduled(self) -> None:
+        """Treat the scheduled messages as after a restore."""
+
+        def request(transactions) -> None:
+            with transactions.write():
+                scheduled_review.request(transactions.database)
+
+        self._write(request)
+        self._run(self._node.scheduled.recover())
 
     def release(self, author: str, written_ms: int) -> int:
         release = self._node.scheduled.release(self._identity(author), f"m{written_ms}")

@@ -384,6 +384,12 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         self._note_cancelled(record, letter)
         record.scheduled.remove(letter)
 
+    @event(2, when=lambda record: record.scheduled, customer=customers, is_slow=st.booleans())
+    def database_is_restored(self, customer, is_slow):
+        if not self.records[customer].scheduled:
+            raise NothingToDo
+        self.restore(outage_ms=2 * MINUTE_MS if is_slow else 0)
+
     @event(12, when=lambda record: record.held, customer=customers, send=st.booleans())
     def decide_held_answer(self, customer, send):
         record = self.records[customer]

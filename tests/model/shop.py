@@ -70,6 +70,18 @@ class ShopModel:
             elif job == "closing" and new.is_done and not old.is_done:
                 record.close(self.now_ms, None)
 
+    def restore(self, outage_ms: int) -> None:
+        self.product.now_ms += outage_ms
+        self.product.review_scheduled()
+        for customer, record in self.records.items():
+            for answer in list(record.scheduled):
+                if answer.is_letter or answer.due_ms <= self.now_ms:
+                    record.scheduled.remove(answer)
+                    self._check_trace(customer, answer)
+                else:
+                    self._check_note(customer, answer, [answer.author])
+        self.run_job("delivery")
+
     def _check_deliveries(self, customer: str, after_seq: int) -> None:
         """Check that each answer that is due was sent once, or else left a trace."""
         record = self.records[customer]

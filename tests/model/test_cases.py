@@ -86,6 +86,7 @@ LETTER = step("write_letter", by="anna")
 UNDO = step("unschedule_answer", send_now=False)
 SEND_AND_DONE = step("send_draft", by="anna", done=True)
 UNDO_SEND = step("undo_letter")
+RESTORE = step("database_is_restored", is_slow=False)
 UNTIL_REPLY = step("snooze", by="anna", delay_ms=None, is_stale=False)
 COLLEAGUE = step("answer", by="root")
 CLOSE = step("close", by="anna", as_thanks=False, is_stale=False)
@@ -199,6 +200,9 @@ STORIES = {
     "answer after retention starts a topic": [CLOSE, EXPIRY, ANSWER, MAIL, BY_BOT, CLOSE, RATE],
     "held, and sent": [AT_DESK, COLLEAGUE, MAIL, LATER, step("decide_held_answer", send=True)],
     "held, and dropped": [AT_DESK, COLLEAGUE, LATER, step("decide_held_answer", send=False)],
+    "restored before Undo ends": [SEND_AND_DONE, RESTORE, LATER, ANSWER],
+    "restored before it is due": [SCHEDULE, CLOSE, RESTORE, LATER],
+    "restored when overdue": [SCHEDULE, CLOSE, step("database_is_restored", is_slow=True), LATER],
     "held after closing": [AT_DESK, COLLEAGUE, MAIL, CLOSE, LATER],
     "not held for a bot, its author or a lost answer": [
         *(AT_DESK, BY_BOT, ANSWER, COLLEAGUE, FAIL, LATER),

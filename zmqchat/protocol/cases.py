@@ -110,6 +110,7 @@ class RequeueReason(enum.StrEnum):
     UNDELIVERED = "undelivered"  # the answer could not be delivered
     COPY_FAILED = "copy_failed"  # only a note: an e-mail missed a recipient in Cc or Bcc
     NOT_SENT = "not_sent"  # the scheduled answer failed; set on a note that holds its text
+    MAYBE_SENT = "maybe_sent"  # likewise, but it was stopped after a restore or lost commits
     NOT_CHANGED = "not_changed"  # an edit or a withdrawal has not reached the customer
 
 
@@ -117,6 +118,7 @@ class HoldReason(enum.StrEnum):
     """Used as `Entry.reason` on a note that has the text of a scheduled answer."""
 
     HELD = "held"  # a colleague has answered first
+    MAYBE_CANCELLED = "maybe_cancelled"  # it is still scheduled after a restore or lost commits
 
 
 class ArticleReason(enum.StrEnum):

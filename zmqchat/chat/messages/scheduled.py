@@ -28,7 +28,7 @@ from zmqchat.protocol.server_events import Receipt
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Stored
-from zmqchat.store.messages import scheduled, scheduled_answers, scheduled_claims
+from zmqchat.store.messages import scheduled, scheduled_answers, scheduled_claims, scheduled_review
 from zmqchat.store.messages.scheduled import DueMessage
 from zmqchat.tasks import PeriodicTask
 
@@ -40,6 +40,8 @@ MIN_POLL_INTERVAL_S = 0.02
 
 class LetterSender(Protocol):
     """Handles the rows that have a letter, and deletes them."""
+
+    to_note: scheduled_review.LetterNoter
 
     async def deliver(self, due: DueMessage) -> Stored: ...
 
@@ -71,6 +73,7 @@ class MessageScheduler:
         self._teams = teams
         self._limits = limits
         self._node = node
+        self._has_recovered = False
         self._next_due_in_s = math.inf  # time until the next message is due, as of the last check
         # Delivered or discarded messages whose rows have not been deleted yet.
         self._processed: list[DueMessage] = []
@@ -153,8 +156,18 @@ class MessageScheduler:
             if viewer.auditor or not may_write:
                 raise write_denied_error(viewer, client_id)
 
+    async def recover(self) -> None:
+        """Prepare the first delivery. Every node restarts after a restore or lost commits."""
+        note_letter = self._letters.to_note if self._letters else None
+        while await self._store.read(scheduled_review.is_pending):
+            updates = await self._store.write(scheduled_review.review_next, note_letter)
+            self._cases.publish_all(updates)
+        self._has_recovered = True
+
     async def _poll(self) -> None:
         self._next_due_in_s = math.inf  # fall back to the regular interval if the query fails
+        if not self._has_recovered:
+            await self.recover()
         due_in_s = await self._store.seconds_until_scheduled(self._node)
         if due_in_s <= 0 or self._processed:
             processed, self._processed = self._processed, []

@@ -286,6 +286,8 @@ export function describeBellItem({ kind, author, authorName, customerName, team,
   if (reason === "messenger") return t("bell.messenger", { name: text });
   if (reason === "disk") return t("bell.disk");
   if (reason === "backup") return t("bell.backup");
+  if (reason === "maybe_sent") return `${customerName} · ${t("entry.maybe_sent")}`;
+  if (reason === "maybe_cancelled") return `${customerName} · ${t("entry.maybe_cancelled")}`;
   if (reason === "copy_failed") return `${customerName} · ${t("entry.copy_failed")}`;
   if (reason === "forward_failed") return `${customerName} · ${t("entry.forward_failed")}`;
   const keys = /** @type {const} */ ({
@@ -307,5 +309,5 @@ function isFromColleague({ kind, reason }) {
 
 /** @param {BellItem["reason"]} reason */
 function isUnsentAnswer(reason) {
-  return ["not_sent", "held", "copy_failed", "forward_failed"].includes(reason ?? "");
+  return ["not_sent", "held", "maybe_sent", "maybe_cancelled", "copy_failed", "forward_failed"].includes(reason ?? "");
 }

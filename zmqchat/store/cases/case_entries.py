@@ -54,6 +54,7 @@ ADDED_REASONS = (
     RequeueReason.UNDELIVERED,
     RequeueReason.COPY_FAILED,
     RequeueReason.NOT_SENT,
+    RequeueReason.MAYBE_SENT,
     RequeueReason.NOT_CHANGED,
     ClosingReason.NO_ANSWER_NEEDED,
     ClosingReason.SPAM,

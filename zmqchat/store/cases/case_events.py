@@ -139,6 +139,14 @@ class ScheduledAnswerFailed(Event, frozen=True):
     text: str
     written_at: int
     admins: tuple[str, ...]
+    may_have_left: bool = False
+
+
+class ScheduledAnswerRestored(Event, frozen=True):
+    """An answer is still scheduled, but the database may have lost its cancellation."""
+
+    by: Author
+    text: str
 
 
 class ScheduledAnswerHeld(Event, frozen=True):

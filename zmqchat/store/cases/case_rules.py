@@ -21,7 +21,8 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     an edit is not delivered     open    again                           -
     a scheduled answer is sent   -       only for what came since (5)    -
       after the time for Undo    -       the same                        the agent, if none
-      fails                      open    yes                             -
+      fails, or may have left    open    yes                             -
+      may have been cancelled    -       -                               -
       is cancelled or held       (3)     again, if closed unanswered     -
     take, give back              open    again, if closed unanswered     the agent; none
     give to a colleague          open    again, unless a person answered the colleague

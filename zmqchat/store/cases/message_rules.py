@@ -175,12 +175,20 @@ def _letter_sent(case: CaseState, event: events.LetterSent, _now_ms: int) -> Cha
 def _scheduled_answer_failed(
     case: CaseState, event: events.ScheduledAnswerFailed, now_ms: int
 ) -> Change:
-    entry = NewEntry(NOTE, event.by, msg=event.text, reason=RequeueReason.NOT_SENT)
+    reason = RequeueReason.MAYBE_SENT if event.may_have_left else RequeueReason.NOT_SENT
+    entry = NewEntry(NOTE, event.by, msg=event.text, reason=reason)
     recipients = {case.assignee, event.by[0], *event.admins}
     if waits.is_closed_unanswered(case, event.written_at) and not case.late_answer:
         case = waits.resume(case, now_ms)
     case = waits.start(case, case.waiting_since or now_ms)
     return Change(case, entry, steps.notify(recipients, NotificationKind.NOTE))
+
+
+def _scheduled_answer_restored(
+    case: CaseState, event: events.ScheduledAnswerRestored, _now_ms: int
+) -> Change:
+    entry = NewEntry(NOTE, event.by, msg=event.text, reason=HoldReason.MAYBE_CANCELLED)
+    return Change(case, entry, steps.notify([event.by[0]], NotificationKind.NOTE))
 
 
 def _scheduled_answer_held(
@@ -220,6 +228,7 @@ RULES: Final[Rules] = {
     events.ScheduledAnswerSent: _scheduled_answer_sent,
     events.LetterSent: _letter_sent,
     events.ScheduledAnswerFailed: _scheduled_answer_failed,
+    events.ScheduledAnswerRestored: _scheduled_answer_restored,
     events.ScheduledAnswerHeld: _scheduled_answer_held,
     events.ScheduledAnswerCancelled: _scheduled_answer_cancelled,
 }

@@ -159,7 +159,8 @@ def _derive_topics(
         return []  # all messages have been purged
     table = CaseEntryTable
     # The note about an answer that was not sent reopens the case too.
-    is_not_sent = table.added_reason == str(RequeueReason.NOT_SENT)
+    reasons = [str(RequeueReason.NOT_SENT), str(RequeueReason.MAYBE_SENT)]
+    is_not_sent = table.added_reason.in_(reasons)
     kind = peewee.Case(None, [(is_not_sent, str(CaseAction.WAIT))], table.kind)
     query = table.select(table.id, kind, table.reason, table.create_time, _entry_seq()).where(
         table.conversation == conversation.id, _entry_seq() >= first.first_seq

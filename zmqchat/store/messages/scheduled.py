@@ -35,6 +35,7 @@ _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 # JSON escapes the quotation marks of a text, so no subject can match.
 IS_LATER_LETTER = ScheduledMessageTable.letter.contains('"later":true')
+AWAITS_UNDO = ScheduledMessageTable.letter.is_null(False) & ~IS_LATER_LETTER
 
 
 class DueMessage(NamedTuple):
@@ -126,8 +127,7 @@ def insert(
 def _count_scheduled(database: Database, author: str) -> int:
     """Count an author's rows, except letters that only wait for Undo."""
     table = ScheduledMessageTable
-    is_scheduled = table.letter.is_null() | IS_LATER_LETTER
-    return int(table.select().where(_author == author, is_scheduled).bind(database).count())
+    return int(table.select().where(_author == author, ~AWAITS_UNDO).bind(database).count())
 
 
 def find(database: Database, draft: Draft) -> Receipt | None:

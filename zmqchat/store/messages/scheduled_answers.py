@@ -93,18 +93,24 @@ def fail(transactions: Transactions, author: str, client_id: str) -> cases.CaseU
 
 
 def note_failure(
-    transactions: Transactions, now_ms: int, due: DueMessage
+    transactions: Transactions, now_ms: int, due: DueMessage, *, may_have_left: bool = False
 ) -> cases.CaseUpdate | None:
     database, draft = transactions.database, due.draft
-    file_name = FileTable.select(FileTable.name).where(FileTable.key == draft.file)
     admins = accounts.read(database, UserTable.role == Role.ADMIN)
     event = ScheduledAnswerFailed(
         (draft.author, draft.agent or draft.author),
-        draft.msg or file_name.scalar(database) or "",
+        read_text(database, due),
         due.written_at or now_ms,
         tuple(admin.name for admin in admins),
+        may_have_left,
     )
     return cases.apply_if_exists(transactions, now_ms, draft.conversation, event)
+
+
+def read_text(database: Database, due: DueMessage) -> str:
+    """Return the text for a note about an answer."""
+    file_name = FileTable.select(FileTable.name).where(FileTable.key == due.draft.file)
+    return due.draft.msg or file_name.scalar(database) or ""
 
 
 def fail_all(transactions: Transactions, author: str) -> None:

@@ -28,7 +28,7 @@ from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs.leases import RECEIVER_PREFIX
-from zmqchat.store.messages import customer_profile, delivery_states
+from zmqchat.store.messages import customer_profile, delivery_states, scheduled_review
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -334,5 +334,9 @@ def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]
 
 
 def claim_all_answers(database: Database) -> None:
-    """Let queued answers end as ``unknown``, since they may have left; see `channel_answers`."""
+    """Leave answers to a person after a restore or lost commits, since they may have left.
+
+    Queued ones end as ``unknown``; see `channel_answers`. Repeating this is harmless.
+    """
+    scheduled_review.request(database)
     EventTable.update(target="restore").where(IS_CHANNEL_ANSWER).execute(database)

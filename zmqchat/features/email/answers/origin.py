@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import json
 import logging
 from collections.abc import Awaitable, Callable, Sequence
 from email.message import EmailMessage
@@ -51,6 +52,7 @@ class MailboxOrigin(MailOrigin):
         self._earlier = earlier  # the mails before a chat mail, oldest first
         self._route = handover.answers[0].route if handover else ReplyRoute()
         self._marked = SentMail("", "", mailbox.id, "")
+        self._is_key_new = False
         self._alias = alias
         route = self._route
         self.copies = tuple(one for one in route.copies if not self.refuses(one))
@@ -68,8 +70,8 @@ class MailboxOrigin(MailOrigin):
 
     def mark(self, mail: EmailMessage, event: str, to: str, answers: Sequence[Message]) -> None:
         customer, sender = answers[0].conversation, self.sender
-        domain, texts = sender.rpartition("@")[2], [(one.id, one.version) for one in answers]
-        key = reply_keys.make_key(self._store.name_hash, f"{event} {to} {texts}")
+        domain = sender.rpartition("@")[2]
+        key = reply_keys.make_key(self._store.name_hash, self._identify(event, to, answers))
         del mail["Message-ID"]
         mail.set_raw("Message-ID", f"<{reply_keys.to_message_id(key)}@{domain}>")
         # Mails that answer none share an invented parent, and so form one thread.
@@ -96,6 +98,20 @@ class MailboxOrigin(MailOrigin):
             is_automatic=self._handover is not None and self._handover.answers[0].is_automatic,
         )
 
+    def _identify(self, event: str, to: str, answers: Sequence[Message]) -> str:
+        """Return the input of the reply key.
+
+        A letter's has no row ids, which differ after lost commits. It includes the content, since
+        mail programs would hide a corrected letter that has the same Message-ID.
+        """
+        letter = self._route.letter
+        if letter is None:
+            return f"{event} {to} {[(one.id, one.version) for one in answers]}"
+        texts = [(one.client_id, one.msg) for one in answers]
+        files = [(one.file.name, one.file.bytes) for one in answers if one.file]
+        subject = threads.to_subject(self._route)
+        return json.dumps([letter.id, to, self.copies, subject, texts, files])
+
     async def send(self, build: Callable[[], Awaitable[OutgoingMail]], at_ms: int) -> MailResult:
         record = functools.partial(self._record, build)
         result = await self.gateway.send(build, Priority.NORMAL, at_ms, before_data=record)
@@ -105,7 +121,9 @@ class MailboxOrigin(MailOrigin):
         refused |= dict.fromkeys(invalid, FailureReason.NO_SUCH_ADDRESS)
         try:
             # A chat mail keeps its key: it is not claimed, so another node may have sent it too.
-            if sent.is_reply and self.attempts and not (result.reply.ok or result.is_unconfirmed):
+            # So does a letter whose earlier attempt may have arrived.
+            may_have_left = result.reply.ok or result.is_unconfirmed
+            if sent.is_reply and self._is_key_new and not may_have_left:
                 await self._store.write(sent_mails.remove, sent.key)
             elif refused:
                 noted = await self._store.write(sent_mails.fail_copies, sent, refused)
@@ -121,7 +139,8 @@ class MailboxOrigin(MailOrigin):
         else:
             find, seqs = delivery_states.find_next_attempts, list(sent.attempts)
             self.attempts = await self._store.read(find, sent.customer, EMAIL_CHANNEL, seqs)
-        await self._store.write(sent_mails.add, sent._replace(attempts=self.attempts))
+        sent = sent._replace(attempts=self.attempts)
+        self._is_key_new |= await self._store.write(sent_mails.add, sent)
         if (letter := self._route.letter) and letter.subject:
             await self._store.write(routes.keep_subject, sent.customer, self._route, letter.subject)
         if self._handover is not None:

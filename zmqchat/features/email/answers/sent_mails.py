@@ -61,14 +61,18 @@ class SentMail(NamedTuple):
         )
 
 
-def add(transactions: Transactions, sent: SentMail) -> None:
-    """Store an e-mail before it is sent, since a bounce can be faster than the server's reply."""
+def add(transactions: Transactions, sent: SentMail) -> bool:
+    """Store an e-mail before it is sent, since a bounce can be faster than the server's reply.
+
+    Return whether its key is new.
+    """
     database = transactions.database
     with transactions.write() as now_ms:
         lock_case(database, sent.customer)
         if (conversation := topics.find_conversation(database, sent.customer)) is None:
-            return
-        SentMailTable.delete().where(SentMailTable.reply_key == sent.key).execute(database)
+            return False
+        is_same = SentMailTable.reply_key == sent.key
+        replaced = SentMailTable.delete().where(is_same).execute(database)
         SentMailTable.insert(
             reply_key=sent.key,
             conversation=conversation.id,
@@ -81,6 +85,7 @@ def add(transactions: Transactions, sent: SentMail) -> None:
             is_automatic=sent.is_automatic,
             at=now_ms,
         ).execute(database)
+        return not replaced
 
 
 def remove(transactions: Transactions, key: str) -> None:

@@ -182,23 +182,34 @@ def _update_case(
 
 
 def fail(transactions: Transactions, author: str, client_id: str) -> cases.Updates:
-    """Replace a letter with a note, exactly once. A new e-mail gets a conversation for it."""
+    """Replace a letter with a note, exactly once."""
     database = transactions.database
     with transactions.write() as now_ms:
         due = scheduled.remove_undelivered(database, author, client_id)
         if due is None or due.letter is None:
             return []
+        note = to_note(transactions, now_ms, due, is_stopped=True)
+        update = scheduled_answers.note_failure(transactions, now_ms, note)
+        return [(note.draft.conversation, update)] if update else []
+
+
+def to_note(
+    transactions: Transactions, now_ms: int, due: DueMessage, *, is_stopped: bool
+) -> DueMessage:
+    """The `LetterNoter`. A new e-mail gets a conversation, and a stopped letter becomes a draft."""
+    database = transactions.database
+    author, client_id = due.draft.author, str(due.draft.client_id)
+    letter = decode(str(due.letter))
+    customer = due.draft.conversation
+    if is_stopped:
         rows.end_hold(database, now_ms, author, client_id)
-        letter = decode(due.letter)
-        customer = due.draft.conversation
         routes.unpin(database, customer, routes.answer_key(author, client_id))
-        if letter.kind == "new":
-            customer = _create_customer(transactions, now_ms, letter)
-            seqs = dict.fromkeys(("last_seq", "customer_read_seq", "desk_read_seq"), 0)
-            row = {"customer": customer, "team": letter.team, "updated_at": now_ms, **seqs}
-            ConversationTable.insert(row).on_conflict_ignore().execute(database)
-        to = letter.to if letter.kind == "forward" else ""
-        lines = (to, letter.subject, due.draft.msg, *(one.name for one in letter.files))
-        note = replace(due.draft, conversation=customer, msg="\n".join(filter(None, lines)))
-        update = scheduled_answers.note_failure(transactions, now_ms, due._replace(draft=note))
-        return [(customer, update)] if update else []
+    if letter.kind == "new":
+        customer = _create_customer(transactions, now_ms, letter)
+        seqs = dict.fromkeys(("last_seq", "customer_read_seq", "desk_read_seq"), 0)
+        row = {"customer": customer, "team": letter.team, "updated_at": now_ms, **seqs}
+        ConversationTable.insert(row).on_conflict_ignore().execute(database)
+    to = letter.to if letter.kind == "forward" else ""
+    lines = (to, letter.subject, due.draft.msg, *(one.name for one in letter.files))
+    note = replace(due.draft, conversation=customer, msg="\n".join(filter(None, lines)))
+    return due._replace(draft=note)

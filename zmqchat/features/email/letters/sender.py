@@ -15,12 +15,14 @@ from zmqchat.protocol.server_events import Receipt
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.messages.scheduled import DueMessage, Schedule
+from zmqchat.store.messages.scheduled_review import LetterNoter
 
 
 class Letters:
     """The scheduler's `LetterSender`."""
 
     def __init__(self, store: Store, delivery: Delivery, cases: Cases, drafts: DraftRelay) -> None:
+        self.to_note: LetterNoter = releasing.to_note
         self._store = store
         self._delivery = delivery
         self._cases = cases

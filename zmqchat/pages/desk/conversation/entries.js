@@ -58,6 +58,8 @@ const REASON_LABELS = Object.freeze({
   cancelled: "entry.cancelled",
   not_sent: "entry.not_sent",
   held: "entry.held",
+  maybe_sent: "entry.maybe_sent",
+  maybe_cancelled: "entry.maybe_cancelled",
   no_answer_needed: "entry.no_answer_needed",
   inactive: "entry.inactive",
   thanks: "entry.thanks",

@@ -88,7 +88,7 @@ class ScheduledList {
     observers.push({
       onEvent: ({ key, data }) => {
         if ((key === KEY.WELCOME && this.#messages.key === null) || key === KEY.ERASED) this.reload();
-        else if (key === KEY.CASE && data.entry?.reason === "held") this.reload();
+        else if (key === KEY.CASE && ["held", "maybe_sent"].includes(data.entry?.reason ?? "")) this.reload();
         else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.#reloadSoon();
         else if (key === KEY.MESSAGE) this.#onMessage(data);
       },
