@@ -250,3 +250,11 @@ async def test_only_one_node_plans_for_many_agents(db):
             await shop.store.write(accounts.add_user, f"a{number}", role=Role.AGENT, password=None)
         await shop.settings.reload()
         assert shop.job.is_costly()
+
+
+async def test_alerts_escalate_after_the_clock_was_set_back(db):
+    async with alert_shop(db) as shop:
+        await shop.write("zoe")
+        shop.now_ms -= 2 * 3_600_000
+        assert await shop.after(1) == to_agents("push", "zoe")
+        assert (await shop.after(2 * 600)).items() >= to_team("zoe").items()

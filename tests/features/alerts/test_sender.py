@@ -145,3 +145,8 @@ async def test_alerts_follow_the_sender_that_uses_the_same_server(db):
         gate.receiver_failed()
         gate.recover()
         assert await recorder.run(sender) == ["phone"]
+
+
+async def test_an_alert_leaves_after_the_clock_was_set_back(db):
+    async with waiting_customer(db, "phone") as (_, recorder, sender):
+        assert await recorder.run(sender, -60_000) == ["phone"]

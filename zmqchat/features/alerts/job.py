@@ -20,6 +20,7 @@ from zmqchat.store.jobs import restore_hold
 from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.store.notifications import alert_preferences, looking
 from zmqchat.store.notifications.notifications import Medium
+from zmqchat.store.outbound.clock_correction import TOLERANCE_MS
 from zmqchat.store.queue.reader import QueueContext
 
 # Planning reads every waiting case, so it runs less often while many cases are waiting.
@@ -116,6 +117,7 @@ class Alerter:
         # The last input for which nothing was due, and the period in which that remains true.
         self._idle_input: object = None
         self._idle_period_ms = range(0)
+        self._last_times_ms = (0, 0)  # of the last plan: the clock, and its own time
 
     def _is_costly(self) -> bool:
         return self._case_count >= MANY_CASES or len(self._settings.teams.staff) >= MANY_AGENTS
@@ -163,16 +165,32 @@ class Alerter:
         last_alerts = decisions.last_alerts(database)
         # The decision's timestamp must not be earlier than any message that it covers.
         at_ms = max(now_ms, previous_ms + 1, *(case.last_message_ms for case in cases))
-        decision = decide(cases, roster, last_alerts, config, at_ms, only_live=only_live)
+        at_ms = self._keep_time_running(now_ms, at_ms)
+        ahead_ms = at_ms - now_ms if at_ms > now_ms + TOLERANCE_MS else 0
+        decision = decide(
+            cases, roster, last_alerts, config, at_ms, only_live=only_live, ahead_ms=ahead_ms
+        )
         if decision.steps or decision.notifications:
             return _AlertPlan(
                 decision, previous_ms, {agent.user: agent.devices for agent in contacts}
             )
-        if only_live:
+        if only_live or ahead_ms:
             return None
         self._idle_input = current_input
         self._idle_period_ms = range(now_ms, next_deadline_ms(cases, last_alerts, config, at_ms))
         return None
+
+    def _keep_time_running(self, now_ms: int, at_ms: int) -> int:
+        """Return the time of a plan, which is ``at_ms`` or later.
+
+        After the clock was set back, ``at_ms`` stands still, and no step or throttle would end.
+        The time then runs at half speed, until the clock has caught up.
+        """
+        last_now_ms, last_at_ms = self._last_times_ms
+        if last_at_ms > last_now_ms + TOLERANCE_MS:
+            at_ms = max(at_ms, last_at_ms + (now_ms - last_now_ms) // 2)
+        self._last_times_ms = (now_ms, at_ms)
+        return at_ms
 
     def _build_roster(
         self, contacts: Sequence[AgentContact], reachable: set[Destination], viewing_desk: set[str]

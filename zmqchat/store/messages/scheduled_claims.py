@@ -16,10 +16,17 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.store.cases import case_history
+from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Clock, Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.messages.scheduled import DueMessage, delete_rows, read_and_lock, start_delivery
+from zmqchat.store.messages.scheduled import (
+    AWAITS_UNDO,
+    DueMessage,
+    delete_rows,
+    read_and_lock,
+    start_delivery,
+)
 from zmqchat.store.models import MessageTable, ScheduledMessageTable, fetch_rows
 
 TAKEOVER_DELAY_MS = 500
@@ -81,6 +88,15 @@ def claim_due(
         delete_rows(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
         return start_delivery(database, now_ms, [row for row in rows if not row[1]])
+
+
+def limit_waits(transactions: Transactions, undo_ms: int) -> None:
+    """Shorten the waits that a fast clock has computed. Times that authors chose stay."""
+    table = ScheduledMessageTable
+    now_ms = transactions.now_ms()
+    is_computed = (AWAITS_UNDO | table.node.is_null()) & ~_is_held
+    is_too_far = is_computed & (_due_at > now_ms + 2 * undo_ms)
+    RowChange(table, is_too_far, {"due_at": now_ms + undo_ms}).apply_gradually(transactions)
 
 
 def is_overtaken() -> Any:

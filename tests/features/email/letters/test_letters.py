@@ -21,8 +21,17 @@ from zmqchat.store.channels import routes
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.messages import conversation_lists, files, scheduled
-from zmqchat.store.models import EventTable, FileTable, ScheduledMessageTable, fetch_rows, tables
+from zmqchat.store.models import (
+    EventTable,
+    FileTable,
+    MessageTable,
+    ScheduledMessageTable,
+    fetch_rows,
+    tables,
+)
 from zmqchat.store.models.sent_copies import SentCopyTable
+from zmqchat.store.notifications import bell
+from zmqchat.store.outbound.event_queue import claim_all_answers
 
 PDF = b"%PDF-1.4\nwool"
 MAIL = multipart("mixed", part("Is alpaca safe?"), file(PDF, "application/pdf", "alpaca.pdf"))
@@ -369,3 +378,70 @@ async def test_the_files_of_an_attached_mail_are_listed(tmp_path):
     async with open_shop(tmp_path) as shop:
         await shop.receive(multipart("mixed", part("See"), file(inner, "message/rfc822", "a.eml")))
         assert (await shop.texts(await shop.customer()))[1:] == ["a.eml", "bill.pdf"]
+
+
+async def test_letters_wait_for_a_person_after_a_loss(tmp_path):
+    def lose_commits(transactions):
+        with transactions.write():
+            claim_all_answers(transactions.database)
+
+    async with open_shop(tmp_path) as shop:
+        await shop.node.jobs.stop()  # so that the poll below is the node's first
+        name, table = await receive(shop), ScheduledMessageTable
+        later = {"deliverAt": shop.services.clock.now_ms() + 3_600_000}
+        await write(shop, conversation=name, clientId="held", msg="held")
+        await write(shop, conversation=name, clientId="overdue", msg="overdue", **later)
+        await write(shop, **NEW, clientId="later", msg="later", **later)
+        await change(shop, table.update(due_at=1).where(table.client_id == "overdue"))
+        for _ in range(2):
+            await shop.store.write(lose_commits)
+        await write(shop, conversation=name, clientId="since")
+
+        scheduler = shop.services.chat.scheduled
+        await asyncio.gather(scheduler.recheck._work(), scheduler.recover())  # as two nodes do
+        assert len(await shop.history(name)) == 2  # the question and its file
+        assert [one["clientId"] for one in await shop.call(HELD, who="anna")] == ["later", "since"]
+        items = await shop.store.read(
+            bell.list_items, shop.services.settings.teams.viewer_for("anna")
+        )
+        assert [(one.text.split()[-1], one.reason) for one in items] == [
+            ("later", "maybe_cancelled"),
+            ("overdue", "maybe_sent"),
+            ("held", "maybe_sent"),
+        ]
+        assert await end_hold(shop, "later") == items[0].conversation
+
+
+@pytest.mark.long
+async def test_a_repeated_letter_keeps_its_message_id_unless_changed(tmp_path, mail_servers):
+    async with answering.open_shop(tmp_path, mail_servers) as shop:
+        await shop.question()
+        await write(shop, conversation=shop.customer)
+        (row,) = await shop.store.read(
+            lambda db: list(ScheduledMessageTable.select().dicts().execute(db))
+        )
+        await end_hold(shop)
+        await shop.await_states("sent")
+        for count, text in enumerate((row["msg"], "Corrected"), 2):
+            # As after lost commits, the letter is held, and no message has its id.
+            await change(shop, MessageTable.update(client_id=None))
+            await change(shop, ScheduledMessageTable.insert(row | {"msg": text}))
+            await end_hold(shop)
+            mails = await answering.inbox(shop.ann, count)
+        first, repeated, corrected = (one["Message-ID"] for one in mails)
+        assert first == repeated != corrected
+
+
+async def test_a_corrected_clock_shortens_only_the_time_for_undo(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        table, now_ms = ScheduledMessageTable, shop.services.clock.now_ms()
+        far_ms = now_ms + 10 * api.UNDO_MS
+        await write(shop, **NEW)
+        await write(shop, **NEW, clientId="b", deliverAt=far_ms)
+        await change(shop, table.update(due_at=far_ms))
+        await shop.node.jobs.run("check the times of held e-mails")
+        (held_ms,), (chosen_ms,) = await shop.store.read(
+            fetch_rows, table.select(table.due_at).order_by(table.id)
+        )
+        assert now_ms < held_ms < now_ms + 2 * api.UNDO_MS
+        assert chosen_ms == far_ms

@@ -221,7 +221,7 @@ class SingleSignOn:
                 await self._end(session, reason)
             elif not session.refresh_token:
                 await self._handle_unconfirmed(session, "the provider sent no refresh token")
-            elif session.check_at_ms <= self._now_ms():
+            elif session.is_check_due(self._now_ms()):
                 due.append(session)
         if due:
             due.sort(key=lambda session: session.check_at_ms)
@@ -244,7 +244,7 @@ class SingleSignOn:
         if session.issuer is None or session.issuer != self._settings.config.sso.active_issuer:
             return "the provider is no longer in use"
         is_unused = session.has_successor and not session.has_device
-        if is_unused and session.check_at_ms <= self._now_ms():
+        if is_unused and session.is_check_due(self._now_ms()):
             return "signed out"
         return None
 
