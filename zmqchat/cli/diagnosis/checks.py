@@ -190,7 +190,7 @@ def _check_expiry(source: str, pem: str) -> Finding:
 
 def check_database(cfg: config.Config) -> Iterator[Finding]:
     from zmqchat.store.db.dialects import dialect_from_url
-    from zmqchat.store.db.migrate import SchemaState, inspect_database
+    from zmqchat.store.db.migrate import HalfRestoredError, SchemaState, inspect_database
 
     try:
         overview = inspect_database(cfg.database)
@@ -214,7 +214,9 @@ def check_database(cfg: config.Config) -> Iterator[Finding]:
                 yield _check_connections(transactions.database, len(cfg.nodes))
     except StartError as error:
         text = str(error).removeprefix("database ")
-        if config.sqlite_path(cfg.database) is None:
+        if isinstance(error, HalfRestoredError):
+            advice = "see docs/operators/restore-problems.md"
+        elif config.sqlite_path(cfg.database) is None:
             advice = "check the server, the network to it, and its address in nodes.yaml"
             if "Unknown database" in text:
                 advice = "correct its name in nodes.yaml, or create it and restore a backup"
