@@ -41,6 +41,12 @@ def test_admin_invites_disables_and_enables_a_colleague(windows: Windows, staff:
     expect(row).to_contain_text("Invited")
     expect(page.locator("#link-address")).to_be_visible()
     link = page.get_by_role("dialog").get_by_role("textbox").input_value()
+    page.evaluate("delete Navigator.prototype.clipboard")  # as over plain HTTP
+    page.evaluate(
+        "addEventListener('copy', e => window.copiedText = e.clipboardData.getData('text'))"
+    )
+    page.locator("#copy").click()
+    assert page.evaluate("window.copiedText") == link
 
     windows.expect_outage()
     hers = windows.page(link.replace(staff.urls[0], staff.urls[1]))

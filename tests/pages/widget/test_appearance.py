@@ -122,6 +122,10 @@ def test_look_page_previews_the_chat_and_builds_the_tag(windows: Windows, urls: 
         expect(tag).to_contain_text(part)
     passes_axe(page)
 
+    page.evaluate("delete Navigator.prototype.clipboard")  # as over plain HTTP
+    page.locator("#copy").click()
+    expect(page.locator("#copied")).not_to_be_empty()
+
 
 COLOUR = "root => getComputedStyle(root).getPropertyValue('--colour')"
 

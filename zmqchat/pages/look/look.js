@@ -1,5 +1,6 @@
 /** The appearance page: a site owner previews the widget and copies its script tag. */
 
+import { copyText } from "../ui/browser/clipboard.js";
 import { byId, setText } from "../ui/dom.js";
 import "../ui/theme.js";
 import { t, currentLanguage } from "../ui/i18n.js";
@@ -21,10 +22,9 @@ form.addEventListener("input", () => {
 });
 form.querySelector("select[name=site]")?.addEventListener("change", fillForm);
 form.addEventListener("submit", (event) => event.preventDefault());
-byId("copy", HTMLButtonElement).addEventListener("click", async () => {
-  getSelection()?.selectAllChildren(embedCode); // allows manual copying on plain HTTP
-  await navigator.clipboard?.writeText(embedCode.textContent ?? "");
-  setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
+byId("copy", HTMLButtonElement).addEventListener("click", () => {
+  const isCopied = copyText(embedCode);
+  setText(byId("copied", HTMLElement), isCopied ? t("look.copied") : "");
 });
 fillForm();
 updatePreview();

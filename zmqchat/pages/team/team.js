@@ -18,6 +18,7 @@ import { StaffApi } from "../net/staff.js";
 import { showLedTeams } from "./led-teams.js";
 import { Roster } from "./roster.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
+import { copyText } from "../ui/browser/clipboard.js";
 import { byId, icon, make, metaContent, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { Menu } from "../ui/menu.js";
@@ -365,11 +366,12 @@ function showLink({ link, expiresAt, emailedTo }, name) {
   address.select();
 }
 
-async function copyLink() {
+function copyLink() {
   const address = byId("link-address", HTMLInputElement);
-  address.select(); // allows manual copying on plain HTTP
-  await navigator.clipboard?.writeText(address.value);
-  setText(byId("copied", HTMLElement), navigator.clipboard ? t("look.copied") : "");
+  // An input has no children that could be selected.
+  const isCopied = copyText(byId("link-hint", HTMLElement), address.value);
+  address.select();
+  setText(byId("copied", HTMLElement), isCopied ? t("look.copied") : "");
 }
 
 /**
