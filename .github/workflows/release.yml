@@ -127,4 +127,4 @@ jobs:
       pages: write
     steps:
       - id: pages
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5
