@@ -234,7 +234,7 @@ def erase(config: Config, name: str, verify: bool, linked: bool, yes: bool) -> i
     If an erasure is interrupted, run it again.
     """
     from zmqchat.features.installed import DATA
-    from zmqchat.features.privacy import privacy
+    from zmqchat.features.privacy import privacy, server_logs
 
     if verify and linked:
         raise click.UsageError("--verify checks one user; omit --linked")
@@ -247,7 +247,12 @@ def erase(config: Config, name: str, verify: bool, linked: bool, yes: bool) -> i
             for one in reversed(names):  # after an interruption, the rest is still linked
                 rows = privacy.erase(transactions, DATA, one, desk=config.support.account)
                 click.echo(f"erased {one}: {format_counts(rows)}")
-        return max(_report_remaining(transactions, person) for person in persons)
+        exit_code = max(_report_remaining(transactions, person) for person in persons)
+        if logs := server_logs.list_enabled(transactions.database):
+            click.echo("this covers the tables; the database server may keep copies in:", err=True)
+            for description in logs:
+                click.echo(f"  {description}", err=True)
+    return exit_code
 
 
 def _report_remaining(transactions: Transactions, person: Person) -> int:

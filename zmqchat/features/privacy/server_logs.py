@@ -1,0 +1,22 @@
+"""The logs of a database server, which keep copies of data that an erasure has deleted."""
+
+from __future__ import annotations
+
+import peewee
+
+from zmqchat.store.db.dialects.base import Database
+
+_LOGS = {  # by the variable that enables each
+    "log_bin": "the binary log, until it expires or is purged",
+    "wsrep_on": "each member's galera.cache, until later writes replace them",
+    "general_log": "the general query log, until you delete it",
+    "slow_query_log": "the slow query log, until you delete it",
+}
+
+
+def list_enabled(database: Database) -> list[str]:
+    """Describe each enabled log, and how long it keeps the copies."""
+    if isinstance(database, peewee.SqliteDatabase):
+        return []
+    variables = dict(database.execute_sql("SHOW GLOBAL VARIABLES"))
+    return [text for name, text in _LOGS.items() if variables.get(name) == "ON"]
