@@ -166,6 +166,8 @@ class DatabaseCluster(Resource):
 
 
 class GroupMember(MysqlServer):
+    """A server that is configured for Group Replication."""
+
     def _shipped_command(self) -> Sequence[str]:
         return mysql.server_command(f"--defaults-file={DOCUMENTED / 'group-replication.cnf'}")
 

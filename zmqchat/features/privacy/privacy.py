@@ -32,6 +32,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import LOOK_BACK_MS, AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.declarations import FeatureData, PersonalData, Record, in_order
+from zmqchat.store.messages import files
 from zmqchat.store.models import (
     ErasureTable,
     columns_with_names,
@@ -105,6 +106,7 @@ def erase(
             thread = identify(transactions, other)
             rows.update(_erase_one(transactions, thread_kinds, thread, by, is_searched=is_searched))
     rows.update(_erase_one(transactions, kinds, person, by, is_searched=False))
+    files.delete_discarded(transactions)  # those that were uploaded meanwhile
     return dict(rows)
 
 
@@ -131,6 +133,7 @@ def _erase_one(
         skips_scan = is_searched and kind in (AUDIT, READ_LOG_ENTRY, MESSAGE)
         changes = kind.rows(database, recent if skips_scan else person)
         rows[kind.name] += sum(change.apply_gradually(transactions) for change in changes)
+    files.delete_discarded(transactions)  # while an interrupted erasure can still be repeated
     with transactions.exclusive() as now_ms:
         tombstone = {"name_hash": transactions.erased_names.hash_name(name), "erased_at": now_ms}
         ErasureTable.insert(tombstone).on_conflict_ignore().execute(database)

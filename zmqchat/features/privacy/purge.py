@@ -58,6 +58,7 @@ def purge(
         row_count = _delete(transactions, rule, cutoff_ms, pause, report)
         if rule.is_in_summary:
             rows[rule.name] = row_count
+    files.delete_discarded(transactions)
     rows[UNATTACHED_UPLOADS] = files.delete_unsent(transactions)
     counts = ", ".join(f"{count} {kind}" for kind, count in rows.items() if count)
     detail = f"older than {days} days: {counts or 'nothing'}"
@@ -89,7 +90,7 @@ def _delete(
 def next_batch(database: Database, rule: PurgeRule, where: Any, limit: int) -> list[int]:
     """Return the first matching ids, limited to what one transaction may delete."""
     key = rule.model.id
-    query = rule.model.select(key, rule.chars).where(where).order_by(key).limit(limit)
+    query = bulk.select_sizes(rule.model, rule.chars).where(where).order_by(key).limit(limit)
     return next(bulk.batches(fetch_rows(database, query), limit), [])
 
 

@@ -30,6 +30,7 @@ from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.declarations import FeatureData, PurgeRule, in_order
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.jobs.timed_worker import TimedJob
+from zmqchat.store.messages import files
 from zmqchat.store.models import ConversationTable, MessageTable
 
 BATCH_ROWS = 200
@@ -112,6 +113,8 @@ def step(transactions: Transactions, data: FeatureData, periods: Retention) -> N
             _move_counts_to_audit_log(transactions, now_ms)
             run = _Run(run.started_ms, run.periods)
         key_values.swap(database, _KEY, "", msgspec.json.encode(run).decode())
+    if ids:
+        files.delete_discarded(transactions)
 
 
 def _cutoff_ms(rule: PurgeRule, periods: Retention, now_ms: int) -> int:

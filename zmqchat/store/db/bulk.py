@@ -2,6 +2,7 @@
 
 On SQLite, every write transaction blocks the messages of all nodes. Rows are therefore found
 outside transactions, and changed in small ones. Each is followed by a pause as long as it took.
+Replicated servers also limit the size of a transaction, and count the rows that it deletes.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from peewee import Value
+from peewee import BlobField, TextField, Value, fn
 
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -19,6 +20,7 @@ from zmqchat.store.models import fetch_rows
 
 BATCH_ROWS = 200
 BATCH_CHARS = 20_000  # deleting a text also deletes its search tokens, which is slow
+BATCH_BYTES = 2**20
 SCAN_ROWS = 2000
 PAUSE_S = 0.01  # minimum pause between transactions
 
@@ -45,7 +47,7 @@ class RowChange(NamedTuple):
 
     def apply_gradually(self, transactions: Transactions) -> int:
         """Change the rows that exist now, in many transactions; return how many."""
-        query = self.model.select(self.model.id, self.chars).where(self.where)
+        query = select_sizes(self.model, self.chars).where(self.where)
         rows = fetch_rows(transactions.reader, query.order_by(self.order or self.model.id))
         row_count = 0
         for ids in batches(rows, BATCH_ROWS):
@@ -54,16 +56,27 @@ class RowChange(NamedTuple):
         return row_count
 
 
+def select_sizes(model: Any, chars: Any) -> Any:
+    """Select each row's id, text length and approximate size, for `batches`."""
+    fields = model._meta.sorted_fields  # noqa: SLF001 - peewee's API
+    long_fields = (field for field in fields if isinstance(field, TextField | BlobField))
+    lengths = (fn.COALESCE(fn.LENGTH(field), 0) for field in long_fields)
+    return model.select(model.id, chars, sum(lengths, Value(0)))
+
+
 def batches(rows: Sequence[tuple[int, ...]], max_rows: int) -> Iterator[list[int]]:
-    """Group pairs of an id and a text length into the ids that one transaction may change."""
+    """Group the rows of `select_sizes` into the ids that one transaction may change."""
     ids: list[int] = []
     chars = 0
-    for row_id, length in rows:
-        if ids and (len(ids) == max_rows or chars + length > BATCH_CHARS):
+    size = 0
+    for row_id, row_chars, row_size in rows:
+        is_too_large = chars + row_chars > BATCH_CHARS or size + row_size > BATCH_BYTES
+        if ids and (len(ids) == max_rows or is_too_large):
             yield ids
-            ids, chars = [], 0
+            ids, chars, size = [], 0, 0
         ids.append(row_id)
-        chars += length
+        chars += row_chars
+        size += row_size
     if ids:
         yield ids
 

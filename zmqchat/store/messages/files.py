@@ -5,6 +5,10 @@ is deleted after an hour unless it is attached to a sent or scheduled message, o
 
 Each transaction writes only one chunk, because SQLite has a single write lock. Unsent files are
 also deleted chunk by chunk, because SQLite may overwrite deleted data, which is as slow as a write.
+
+A replicated server counts deleted rows towards its limit for transactions. On a server, a file of
+several chunks is therefore first *discarded*: it loses its id, name and owner. `delete_discarded`
+then deletes the chunks; if it is not called, the next `delete_unsent` does.
 """
 
 from __future__ import annotations
@@ -47,6 +51,14 @@ MIN_BYTES = 4096  # smaller files count as this size towards the quota, which li
 QUOTA_PERIOD_MS = 7 * 24 * 3600 * 1000
 
 _COUNTED_BYTES = Case(None, [(FileTable.bytes < MIN_BYTES, MIN_BYTES)], FileTable.bytes)
+_DISCARDED = {
+    "conversation": "",
+    "uploader": "",
+    "name": "",
+    "bytes": None,
+    "message": None,
+    "created_at": 0,
+}
 
 
 class FileLimits(NamedTuple):
@@ -166,7 +178,16 @@ def delete_unused(transactions: Transactions, uploader: str, keys: Sequence[str]
 
 def delete_unsent(transactions: Transactions) -> int:
     """Delete old unattached uploads, in several transactions; return how many."""
-    unsent = _is_expired_upload(transactions)
+    return _delete_all_gradually(transactions, _is_expired_upload(transactions))
+
+
+def delete_discarded(transactions: Transactions) -> None:
+    """Finish the deletion of large files. Call this outside a transaction."""
+    is_discarded = (FileTable.conversation == "") & (FileTable.created_at == 0)
+    _delete_all_gradually(transactions, is_discarded)
+
+
+def _delete_all_gradually(transactions: Transactions, unsent: Any) -> int:
     query = FileTable.select(FileTable.key).where(unsent).limit(BATCH_ROWS)
     deleted = 0
     with transactions.database.connection_context():
@@ -304,15 +325,27 @@ def _delete_all(database: Database, where: Any) -> int:
 
 
 def _delete_batch(database: Database, where: Any) -> int:
-    """Delete one batch of matching files and their chunks."""
+    """Delete or discard one batch of matching files."""
     rows = fetch_rows(database, FileTable.select(FileTable.key).where(where).limit(BATCH_ROWS))
     # Use the same lock order and index as write batches do, to prevent deadlocks.
     locked = (_lock(database, key, where) for key in sorted(key for (key,) in rows))
     ids = [file_id for file_id in locked if file_id is not None]
-    if ids:
-        FileChunkTable.delete().where(FileChunkTable.file.in_(ids)).execute(database)
-        FileTable.delete().where(FileTable.id.in_(ids)).execute(database)
+    discarded = _discard_large(database, ids) if ids and database.for_update else []
+    if rest := [file_id for file_id in ids if file_id not in discarded]:
+        FileChunkTable.delete().where(FileChunkTable.file.in_(rest)).execute(database)
+        FileTable.delete().where(FileTable.id.in_(rest)).execute(database)
     return len(ids)
+
+
+def _discard_large(database: Database, ids: list[int]) -> list[int]:
+    """Discard those of the locked files that have several chunks; return their ids."""
+    table = FileChunkTable
+    query = table.select(table.file).where(table.file.in_(ids), table.number > 0).distinct()
+    large = [file_id for (file_id,) in fetch_rows(database, query)]
+    for file_id in large:
+        update = FileTable.update(**_DISCARDED, key="-" + secrets.token_hex(15))
+        update.where(FileTable.id == file_id).execute(database)
+    return large
 
 
 def _lock(database: Database, key: str, where: Any) -> int | None:

@@ -61,6 +61,8 @@ class History:
     place: str = ""  # for the report, such as "contact 7"; never a name or an address
     # Writes the rows of other tables. It may run after later histories, and again after a rollback.
     store_extras: Callable[[Placement], None] | None = None
+    # The length of the texts that it writes for a message, which limits the size of a transaction.
+    count_extra_chars: Callable[[records.Message], int] = lambda _: 0
 
 
 @dataclass(kw_only=True)

@@ -30,6 +30,7 @@ from zmqchat.store.models import TopicTable
 PART_ROWS = 10_000
 _FILE_ROWS = 50  # a part's files must all arrive before its first upload expires
 _EDIT_ROWS = 50
+_EXTRA_CHARS_PER_ROW = 400  # they are not indexed, but a server may limit a transaction's size
 
 
 class PartBuilder:
@@ -76,16 +77,17 @@ class PartBuilder:
         self.part.keys.append((key, 0))
         return True
 
-    def add_message(self, message: NewMessage, key: int) -> None:
+    def add_message(self, message: NewMessage, key: int, extra_chars: int) -> None:
         row, part = message.row, self.part
         part.messages.append(message)
         part.keys.append((key, row.seq))
         part.weight += (_FILE_ROWS if message.attachment else 1) + len(row.msg) / CHARS_PER_ROW
+        part.weight += extra_chars / _EXTRA_CHARS_PER_ROW
         self.last_seq, self.updated_at = row.seq, max(self.updated_at, row.create_time)
 
     def add_edit(self, edit: ImportedEdit) -> None:
         self.part.edits.append(edit)
-        self.part.weight += _EDIT_ROWS
+        self.part.weight += _EDIT_ROWS + len(edit.text or "") / CHARS_PER_ROW
 
     def add_entry(self, row: EntryRow) -> None:
         words = sorted(NOTES.extract_words(row.kind, row.msg)) if row.msg else []

@@ -103,7 +103,8 @@ class Plan:
         self._threads.before_message(fate, seq, time_ms)
         if fate == Fate.NEW:
             message = self._convert.message(record, seq, time_ms)
-            self.builder.add_message(message, numbering.keys[position])
+            extra_chars = self.staged.history.count_extra_chars(record)
+            self.builder.add_message(message, numbering.keys[position], extra_chars)
         elif fate != Fate.KNOWN or seq <= numbering.own_seq:
             return
         elif record.version:

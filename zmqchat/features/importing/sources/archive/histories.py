@@ -54,6 +54,7 @@ def read(archive: Archive, name: str) -> History:
         site=get_customer_site(name) or None,
         place=index.locate(CONVERSATIONS, name) or index.locate(MESSAGES, name),
         store_extras=message_extras.prepare(index, name),
+        count_extra_chars=lambda one: message_extras.count_chars(index, name, str(one.id)),
     )
 
 

@@ -34,6 +34,12 @@ def prepare(index: RecordIndex, name: str) -> Callable[[Placement], None] | None
     return lambda placement: _Writer(index, name, placement).write()
 
 
+def count_chars(index: RecordIndex, name: str, message_id: str) -> int:
+    texts = index.read_at(datasets.EARLIER_TEXTS, name, message_id)
+    mails = index.read_at(datasets.MAILS, name, message_id)
+    return sum(len(one.msg) for one in texts) + sum(len(one.text + one.folded) for one in mails)
+
+
 class _Writer:
     def __init__(self, index: RecordIndex, name: str, placement: Placement) -> None:
         self._index = index

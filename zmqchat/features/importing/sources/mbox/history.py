@@ -103,6 +103,7 @@ class MailHistory:
             topics=self._topics,
             place=self._index.get(next(iter(self._ends))).place,
             store_extras=self._store_mails,
+            count_extra_chars=self._count_mail_chars,
         )
 
     def _read_messages(self) -> Iterator[records.Message]:
@@ -139,6 +140,12 @@ class MailHistory:
     def _find_seq_before(self, note: Filing) -> int:
         ends = self._ends[note.thread]
         return ends[bisect.bisect(ends, note.at_ms, key=lambda end: end[0]) - 1][1]
+
+    def _count_mail_chars(self, message: records.Message) -> int:
+        if (layout := self._layouts.get(message.seq or 0)) is None:
+            return 0
+        mail = self._index.get(layout.filing.row).mail
+        return len(mail.body) + len(mail.folded)
 
     def _store_mails(self, placement: Placement) -> None:
         for last in placement.messages:
