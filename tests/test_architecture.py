@@ -85,7 +85,7 @@ ORDERS = {
     ),
     "web": (
         *("limits", "server", "certificates", "uploads", "auth", "monitoring", "rest", "api"),
-        *("assets", "chat_socket", "routes", "openapi", "app"),
+        *("assets", "chat_socket", "routes", "openapi", "request_metrics", "app"),
     ),
     "features": ("record", *installed.NAMES, "installed"),
 }

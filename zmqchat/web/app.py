@@ -7,7 +7,7 @@ import itertools
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
-from tornado.web import Application
+from tornado.web import Application, RequestHandler
 
 from zmqchat.web.assets.bundle import PAGE_CATALOGUES, PAGES_DIR
 from zmqchat.web.assets.embedding import (
@@ -31,6 +31,7 @@ from zmqchat.web.assets.static import (
 )
 from zmqchat.web.chat_socket import ChatSocketHandler
 from zmqchat.web.openapi import OpenApiHandler
+from zmqchat.web.request_metrics import RequestMetrics
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.services import Services
 from zmqchat.web.routes import PREFIX, Routes
@@ -80,6 +81,12 @@ def make_app(
     preview = ("/preview", PreviewHandler, {"services": services, "page": "preview"})
     look_redirect = ("/look", MovedHandler, {"path": "/settings/website"})
     account_routes: list[Any] = [preview, look_redirect] if has_accounts else []
+    metrics = RequestMetrics(routes, services.registry)
+
+    def on_response(handler: RequestHandler) -> None:
+        count_rate_limited(handler)
+        metrics.observe(handler)
+
     app = Application(
         [
             (
@@ -123,7 +130,7 @@ def make_app(
         origins=services.access.origins,
         versions=versions,
         site_origins=SiteOrigins(services),
-        log_function=count_rate_limited,  # there is no access log; this hook counts 429s
+        log_function=on_response,  # there is no access log
     )
     app.add_transform(Compression)
     return app

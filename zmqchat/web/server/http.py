@@ -19,6 +19,7 @@ import logging
 import re
 import socket
 import ssl
+import time
 from collections.abc import Iterable
 from http import HTTPStatus
 from typing import Any
@@ -95,6 +96,7 @@ class ClientStream(CallbackStream):
     max_body_bytes = MAX_BODY_BYTES  # of the current request
     lingering: LingeringSockets
     rate_limited_count = 0  # consecutive 429 responses
+    received_at = 0.0  # monotonic time of the current request's headers, and then of its end
     _timer: asyncio.TimerHandle | None = None
 
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
@@ -307,6 +309,7 @@ class _Request(HTTPMessageDelegate):
         self, start_line: RequestStartLine | ResponseStartLine, headers: HTTPHeaders
     ) -> Any:
         self._stream.had_request = True
+        self._stream.received_at = time.monotonic()
         self._stream.has_unread_body = True
         self._stream.max_body_bytes = MAX_BODY_BYTES
         self._stream.end_half_open()
@@ -335,6 +338,7 @@ class _Request(HTTPMessageDelegate):
 
     def finish(self) -> None:
         self._stream.has_unread_body = False
+        self._stream.received_at = time.monotonic()
         self._set_timeout("answer_timeout_s", self._limiter.limits.answer_timeout_s)
         self._delegate.finish()
 
@@ -390,6 +394,12 @@ def restart_answer_timeout(handler: RequestHandler) -> None:
     if isinstance(connection, HTTP1Connection) and isinstance(connection.stream, ClientStream):
         stream = connection.stream
         stream.start_timer("answer_timeout_s", stream.limiter.limits.answer_timeout_s, connection)
+
+
+def seconds_since_received(handler: RequestHandler) -> float:
+    """Unlike Tornado's ``request_time``, this ignores slow uploads and changes of the clock."""
+    stream = getattr(handler.request.connection, "stream", None)
+    return time.monotonic() - stream.received_at if isinstance(stream, ClientStream) else 0.0
 
 
 def count_rate_limited(handler: RequestHandler) -> None:
