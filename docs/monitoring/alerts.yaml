@@ -64,6 +64,16 @@ groups:
         annotations:
           summary: "The database permanently rejected messages from {{ $labels.instance }}"
           description: "The node's log has a traceback for each. Their senders were notified."
+      # By route, so that requests for static files cannot hide a broken one. Probes answer 503 on purpose.
+      - alert: ZmqchatHttpErrors
+        expr: >-
+          sum by (instance, route) (rate(zmqchat_http_request_seconds_count{status="5xx", route!~"/readyz|/api/socket-check"}[5m]))
+          / sum by (instance, route) (rate(zmqchat_http_request_seconds_count[5m])) > 0.05
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the requests for {{ $labels.route }} fail on {{ $labels.instance }}"
+          description: "Look for tracebacks in the node's log. Without any, the node or the database is overloaded or unavailable: run zmqchat doctor."
       - alert: ZmqchatTwoVersions
         expr: count(count by (version) (zmqchat_build_info)) > 1
         for: 1h
@@ -74,11 +84,24 @@ groups:
       # All nodes report the same values for the next rules, so max() yields one alert. The nodes have
       # already waited for a minute, and max_over_time() bridges the restart of a single node.
       - alert: ZmqchatServiceProblem
-        expr: max by (kind, service) (max_over_time(zmqchat_service_problem{kind!~"disk|backup|tls"}[1m])) == 1
+        expr: max by (kind, service) (max_over_time(zmqchat_service_problem{kind!~"disk|node_disk|database_members|backup|tls"}[1m])) == 1
         labels: {severity: ticket}
         annotations:
           summary: "{{ $labels.service }} is failing, behind or slow"
           description: "zmqchat doctor shows the cause, and what to do. Events and e-mails to customers are retried for a day, alerts for 15 minutes."
+      - alert: ZmqchatDatabaseMemberMissing
+        expr: max(max_over_time(zmqchat_service_problem{kind="database_members"}[1m])) == 1
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "A member of the database cluster is missing"
+          description: "Another failure can stop the chat. Run zmqchat doctor, and start the missing database server."
+      - alert: ZmqchatNodeDiskLow
+        expr: max by (service) (max_over_time(zmqchat_service_problem{kind="node_disk"}[1m])) == 1
+        labels: {severity: ticket}
+        annotations:
+          summary: "The {{ $labels.service }} is running out"
+          description: "zmqchat status names the folder. Enlarge its disk, or free up space on it."
       - alert: ZmqchatDiskLow
         expr: max(max_over_time(zmqchat_service_problem{kind="disk"}[1m])) == 1
         labels: {severity: ticket}

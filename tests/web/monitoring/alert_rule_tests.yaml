@@ -68,3 +68,31 @@ tests:
       - expr: count by (alertname) (ALERTS{severity="page", alertstate="firing"})
         eval_time: 4m
         exp_samples: [{labels: '{alertname="ZmqchatDiskFull"}', value: 1}]
+  - name: a missing member and a node's disk have alerts of their own
+    interval: 1m
+    input_series:
+      - series: zmqchat_service_problem{instance="n1", kind="database_members", service="database cluster"}
+        values: 1+0x6
+      - series: zmqchat_service_problem{instance="n1", kind="node_disk", service="disk space on n2"}
+        values: 1+0x6
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="ZmqchatDatabaseMemberMissing"}', value: 1}
+          - {labels: '{alertname="ZmqchatNodeDiskLow"}', value: 1}
+  - name: a broken route alerts beside busy ones, but a probe or a short outage does not
+    interval: 1m
+    input_series:
+      - series: zmqchat_http_request_seconds_count{instance="n1", route="/pages/*", status="2xx"}
+        values: 0+1000x12
+      - series: zmqchat_http_request_seconds_count{instance="n1", route="/api/letters", status="5xx"}
+        values: 0+1x12
+      - series: zmqchat_http_request_seconds_count{instance="n1", route="/readyz", status="5xx"}
+        values: 0+60x12
+      - series: zmqchat_http_request_seconds_count{instance="n1", route="/api/me", status="5xx"}
+        values: 0+0x9 50+0x2
+    promql_expr_test:
+      - expr: count by (alertname, route) (ALERTS{alertstate="firing"})
+        eval_time: 12m
+        exp_samples: [{labels: '{alertname="ZmqchatHttpErrors", route="/api/letters"}', value: 1}]

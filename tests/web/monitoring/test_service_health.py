@@ -4,6 +4,7 @@ import asyncio
 import datetime
 import shutil
 import socket
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -21,6 +22,8 @@ from zmqchat.cli.diagnosis.ops import fetch_status
 from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.config import Alerts, GroupChatConfig, Limits, Mail, Tls, Webhook
 from zmqchat.config.sections.sso import SsoConfig
+from zmqchat.features.alerts.problems.notice import ProblemNotice
+from zmqchat.i18n.translator import StaffTranslator
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.accounts import devices
 from zmqchat.store.accounts.devices import DeviceUpdate, PushSubscription
@@ -185,6 +188,45 @@ async def test_low_disk_is_reported_before_the_reserve(tmp_path, monkeypatch, ca
         assert 10**8 <= value("zmqchat_disk_free_bytes") < value("zmqchat_disk_reserved_bytes")
         assert await check(3 * 10**9) == ([], Verdict.OK, [])
     assert caplog.text.count("disk space: only") == 2
+
+
+@pytest.mark.long
+async def test_a_filling_disk_beside_a_database_server(server, tmp_path, monkeypatch, caplog):
+    name = "disk space on n1"
+    usages = {}
+
+    def disk_usage(folder):
+        free, used = usages.get(folder.resolve(), (10**12, 0))
+        return SimpleNamespace(free=free, used=used)
+
+    monkeypatch.setattr(shutil, "disk_usage", disk_usage)
+    monkeypatch.chdir(tmp_path)
+    data_folder = Path(server.run("SELECT @@datadir")[0][0])
+    async with admin_node(tmp_path, database=server.fresh(), limits=Limits()) as admin:
+
+        async def check(folder, free, used=10**12):
+            usages[folder.resolve()] = (free, used)
+            await admin.node.services.monitor.health.check()
+            await admin.store.health.flush()
+            return await reported(admin)
+
+        assert await check(tmp_path, 10**8, used=10**6) == {}  # a small volume
+        for folder in (data_folder, tmp_path):
+            assert await check(folder, 10**8) == {name: f"only 100 MB free on the disk of {folder}"}
+            assert await check(folder, 10**10) == {}
+        for _ in range(2):
+            await check(tmp_path, 0)
+        assert caplog.text.count("only 0 MB free") == 1
+        assert "enlarge the disk" in (await doctor(admin))[name].advice
+        assert set((await get(admin, "/readyz"))["checks"].values()) == {"ok"}
+        problems = admin.node.services.monitor.health.report.serious_problems
+        alert = ProblemNotice(problems, [], StaffTranslator("en")).as_push()
+        assert alert.body.startswith("Disk space (n1): Enlarge")
+
+        # A record that is not renewed lasts as long as its node.
+        admin.store.health.begin("node_disk", "removed").failed("only 0 MB free")
+        monkeypatch.setattr(health_report, "JOB_FAILURE_TTL_MS", -60_000)
+        assert list(await reported(admin)) == [name]
 
 
 @pytest.mark.long

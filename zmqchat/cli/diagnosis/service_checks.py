@@ -36,6 +36,9 @@ _ADVICE = {
     "certificate": "remove the cause, then run zmqchat certificate renew",
     "backup": "make one now, which shows any error: zmqchat server backup; check the nightly ones:"
     " systemctl status zmqchat-backup.timer zmqchat-backup",
+    "database_members": "start the missing database server, since another failure can stop the"
+    ' chat; if it is gone for good, see "Database members" in docs/operators/monitoring.md',
+    "node_disk": "enlarge the disk of that node's machine, or free up space on it",
     "heartbeat": "check ZMQCHAT_HEARTBEAT_URL, and restart the nodes after changing it",
     "job": "the log of a node has the traceback; the job is retried within 10 minutes",
     "model": "run zmqchat model download on that node's machine, which also replaces a damaged"

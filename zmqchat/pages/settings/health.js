@@ -149,6 +149,7 @@ export function describeName({ kind, item, name }) {
     const title = t(place === "offsite" ? "health.offsite" : "health.backup");
     return host ? `${title} (${host})` : title;
   }
+  if (kind === "node_disk") return `${t("health.disk")} (${item})`;
   return kind in KINDS ? t(KINDS[kind][0], { name: name.slice(kind.length + 1) }) : name;
 }
 
@@ -159,7 +160,7 @@ export function describeState({ kind, state, cause, causeCode, succeededAt, resp
       return t("health.working", { time: formatTimeAgo(succeededAt ?? 0) });
     case "failing":
       if (kind === "sender_check") return t("health.none_verified", { setting: t("mailbox.checking_server") });
-      if (kind === "disk" || kind === "database") return cause;
+      if (["disk", "node_disk", "database", "database_members"].includes(kind)) return cause;
       return t("health.failing", { cause: explainCause({ cause, causeCode }) });
     case "behind":
       return t("health.behind", { time: formatDuration(Math.round(queueAgeSeconds / 60), "minute") });

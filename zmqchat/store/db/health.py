@@ -55,6 +55,8 @@ class ServiceKind(enum.StrEnum):
     TLS = "tls"  # the name of a node whose certificate file expires
     DISK = "disk"  # the one with the SQLite database
     DATABASE = "database"  # it went back in time; see `epochs`
+    DATABASE_MEMBERS = "database_members"  # see `members`
+    NODE_DISK = "node_disk"  # the name of a node that uses a database server
     BACKUP = "backup"  # see `backup_health`
     HEARTBEAT = "heartbeat"  # the outside monitor
     MACHINE = "machine"  # the name of its node; see `machines`
@@ -67,6 +69,8 @@ INTERNAL_KINDS = (
     ServiceKind.CERTIFICATE,
     ServiceKind.TLS,
     ServiceKind.DISK,
+    ServiceKind.DATABASE_MEMBERS,
+    ServiceKind.NODE_DISK,
     ServiceKind.HEARTBEAT,
     ServiceKind.SENDER_CHECK,
 )

@@ -1,7 +1,11 @@
-"""Judges the room that is left for an SQLite database."""
+"""Judges the room that is left for an SQLite database, or on a node's machine."""
 
 from __future__ import annotations
 
+import contextlib
+import os
+import shutil
+from pathlib import Path
 from typing import NamedTuple
 
 from zmqchat.config import Config
@@ -40,7 +44,7 @@ class DiskSpace(NamedTuple):
 
 
 def measure(database: Database, config: Config) -> DiskSpace | None:
-    """Return None for a database server, whose disk the nodes cannot see."""
+    """Return None for a database server; see `check_machine`."""
     dialect = dialect_from_url(config.database)
     try:
         free_bytes = dialect.free_bytes(database)
@@ -49,3 +53,20 @@ def measure(database: Database, config: Config) -> DiskSpace | None:
     if free_bytes is None:
         return None
     return DiskSpace(free_bytes, config.limits.free_disk_bytes, dialect.full_disk_warning())
+
+
+def check_machine(database: Database, config: Config) -> str:
+    """Describe a lack of space on the machine of a node with a database server, or return ""."""
+    # The server may be another member, but equal machines use the same folder.
+    (data_folder,) = database.execute_sql("SELECT @@datadir").fetchone()
+    folders = [Path(data_folder)] if data_folder else []
+    if os.access(".", os.W_OK):  # a read-only image has no free space, and needs none
+        folders.append(Path())
+    for folder in folders:
+        with contextlib.suppress(OSError):  # this machine has no such folder
+            usage = shutil.disk_usage(folder)
+            disk = DiskSpace(usage.free, config.limits.free_disk_bytes)
+            # A small volume is not filling while most of it is free.
+            if usage.free < min(disk.warning_bytes, usage.used):
+                return f"only {usage.free / 1e6:,.0f} MB free on the disk of {folder.absolute()}"
+    return ""

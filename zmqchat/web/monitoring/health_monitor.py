@@ -97,6 +97,7 @@ class HealthMonitor:
         self._conditions: dict[ServiceId, Callable[[], str]] = {
             DISK: lambda: self.report.disk.problem if self.report.disk else ""
         }
+        self._condition_readers: list[Callable[[], Awaitable[dict[ServiceId, str]]]] = []
         self.check_task = PeriodicTask(
             "check the outside services", self.check, lambda: self._pause_s
         )
@@ -126,6 +127,10 @@ class HealthMonitor:
     def add_condition(self, service: ServiceId, find_problem: Callable[[], str]) -> None:
         """Record one of `health.INTERNAL_KINDS` as failing while the function returns a text."""
         self._conditions[service] = find_problem
+
+    def add_conditions(self, read_problems: Callable[[], Awaitable[dict[ServiceId, str]]]) -> None:
+        """Like `add_condition`, for those that need a query."""
+        self._condition_readers.append(read_problems)
 
     def _on_settings(self) -> None:
         cipher = self._settings.sources.cipher
@@ -157,7 +162,7 @@ class HealthMonitor:
         self._pause_s = CHECK_INTERVAL_S
         report, now_ms = await self.read(), self._now_ms()
         self._record_stopped_readers(report, now_ms)
-        self._record_conditions(report, now_ms)
+        await self._record_conditions(report, now_ms)
         changes = await self._store.read(service_notifications.plan, _list_problems(report), now_ms)
         due = [
             assessed.service
@@ -174,10 +179,12 @@ class HealthMonitor:
         await asyncio.gather(*(self._probe(service, report) for service in due))
         await self._store.health.flush()
 
-    def _record_conditions(self, report: HealthReport, now_ms: int) -> None:
+    async def _record_conditions(self, report: HealthReport, now_ms: int) -> None:
         failed_at = {one.service.id: one.health.failed_at or 0 for one in report.services}
-        for service, find_problem in self._conditions.items():
-            problem = find_problem()
+        problems = {service: find_problem() for service, find_problem in self._conditions.items()}
+        for read_problems in self._condition_readers:
+            problems |= await read_problems()
+        for service, problem in problems.items():
             if problem and now_ms >= failed_at.get(service, 0) + RECORD_INTERVAL_MS:
                 self._store.health.begin(*service).failed(problem)
             elif not problem and service in failed_at:

@@ -15,7 +15,7 @@ from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.settings.services import Queue, Service, list_services
 from zmqchat.store.accounts import devices
-from zmqchat.store.db import backup_health, epochs, health, secret_fingerprints
+from zmqchat.store.db import backup_health, epochs, health, nodes, secret_fingerprints
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import SLOW_MS, HealthRecord, ServiceId, ServiceKind, Stage
 from zmqchat.store.db.health_causes import (
@@ -36,8 +36,15 @@ DISK = ServiceId(ServiceKind.DISK.value)
 DISK_NAME = "disk space"
 DATABASE = ServiceId(ServiceKind.DATABASE.value)
 DATABASE_NAME = "database"
+MEMBERS_NAME = "database cluster"
 _LOSS_ADVICE = 'see "After a loss" in docs/operators/replicas.md'
-_SELF_EXPLAINING_KINDS = (ServiceKind.DISK, ServiceKind.TLS, ServiceKind.DATABASE)
+_SELF_EXPLAINING_KINDS = (
+    ServiceKind.DISK,
+    ServiceKind.NODE_DISK,
+    ServiceKind.TLS,
+    ServiceKind.DATABASE,
+    ServiceKind.DATABASE_MEMBERS,
+)
 BACKUP_NAMES = {
     backup_health.LOCAL: "nightly backup",
     backup_health.OFFSITE: "off-site backup",
@@ -158,7 +165,8 @@ def read_report(
     records, queues = health.read(database), backlog.read_queues(database)
     is_held = restore_hold.is_held(database)
     services = list_services(merged, devices.list_subscribed(database, now_ms))
-    services += _list_failing_jobs(records, now_ms) + _list_backups(records, merged, now_ms)
+    services += _list_failing_jobs(database, records, now_ms)
+    services += _list_backups(records, merged, now_ms)
     services += _list_hidden_backup_failures(records, now_ms)
     services += list_missing_machines(database, merged.config, now_ms)
     if loss := epochs.describe_loss(database, now_ms):
@@ -195,19 +203,30 @@ _INTERNAL_NAMES: dict[str, str] = {
     ServiceKind.CERTIFICATE: "certificate renewal",
     ServiceKind.TLS: "certificate of {}",
     ServiceKind.DISK: DISK_NAME,
+    ServiceKind.NODE_DISK: DISK_NAME + " on {}",
+    ServiceKind.DATABASE_MEMBERS: MEMBERS_NAME,
     ServiceKind.HEARTBEAT: "heartbeat URL",
     ServiceKind.SENDER_CHECK: "sender check {}",
 }
 
 
-def _list_failing_jobs(records: _Records, now_ms: int) -> list[Service]:
+def _list_failing_jobs(database: Database, records: _Records, now_ms: int) -> list[Service]:
     return [
         Service(service, _INTERNAL_NAMES[service.kind].format(service.item))
         for (service, _), record in sorted(records.items())
         if service.kind in health.INTERNAL_KINDS
         and record.failing_since is not None
-        and now_ms < (record.failed_at or 0) + JOB_FAILURE_TTL_MS
+        and _is_current(database, service, record, now_ms)
     ]
+
+
+def _is_current(database: Database, service: ServiceId, record: HealthRecord, now_ms: int) -> bool:
+    if now_ms < (record.failed_at or 0) + JOB_FAILURE_TTL_MS:
+        return True
+    # Once the database's disk is full, a running node cannot renew its record.
+    return service.kind == ServiceKind.NODE_DISK and any(
+        node.name == service.item and node.http for node in nodes.list_registered(database)
+    )
 
 
 def _list_backups(records: _Records, merged: MergedSettings, now_ms: int) -> list[Service]:

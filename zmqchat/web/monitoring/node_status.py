@@ -31,6 +31,7 @@ from zmqchat.timeouts import scaled
 from zmqchat.web.monitoring.health_monitor import HealthMonitor
 from zmqchat.web.monitoring.health_report import ServiceHealth
 from zmqchat.web.monitoring.outages import ClockJumpDetector, ForwarderMonitor
+from zmqchat.web.monitoring.redundancy import RedundancyWatch
 from zmqchat.web.server.tls import Certificate
 
 TICK_S = 0.25
@@ -113,6 +114,7 @@ class NodeMonitor:
         config, own = settings.file_config, chat.cluster.peers.own
         self.last_checks: dict[str, str | None] = {}  # the last result of `run_checks`
         self.health = HealthMonitor(settings, store, clock.now_ms, own.session_name(0))
+        self.health.add_conditions(RedundancyWatch(config, store, own.name).find_problems)
         if certificate is not None and not config.acme.enabled:  # renewals have their own record
             self.health.add_condition(ServiceId(ServiceKind.TLS, own.name), certificate.problem)
         self._forwarder_monitor = ForwarderMonitor()

@@ -16,6 +16,7 @@ from tests.store.stores import draft, opened, send, store_draft
 from tests.support.database_clusters import HAPROXY, Galera
 from tests.support.databases import MariaServer
 from tests.support.processes import PATIENCE_S, wait_until
+from tests.web.one_node import GENEROUS, one_node
 from zmqchat.errors import Refused, StartError, StoreUnavailable
 from zmqchat.features.email.letters import drafting
 from zmqchat.features.email.letters.content import LetterContent
@@ -32,6 +33,7 @@ from zmqchat.store.jobs import leases
 from zmqchat.store.messages import conversations, files, scheduled
 from zmqchat.store.models import EventTable
 from zmqchat.store.outbound import channel_answers
+from zmqchat.web.monitoring import health_report
 
 pytestmark = pytest.mark.long
 
@@ -267,3 +269,36 @@ def test_migration_lock_is_renewed_and_expires(urls, monkeypatch):
         database.connection()._force_close()  # as in a crash, the lock is not released
     monkeypatch.setattr(galera, "MIGRATION_POLL_S", 0.001)
     assert migrate(second) == []
+
+
+async def test_a_missing_member_is_a_problem_of_a_ready_node(cluster, urls, tmp_path, monkeypatch):
+    monkeypatch.setattr(health_report, "FAILURE_GRACE_MS", 0)
+    first, _, third = cluster.members
+
+    async def list_problems(node):
+        monitor = node.services.monitor
+        await monitor.health.check()
+        await node.services.store.health.flush()
+        assert not any((await monitor.run_checks()).values())
+        return [one.health.describe() for one in (await monitor.health.read()).serious_problems]
+
+    def state():
+        return first.run(cluster.state_query)
+
+    def cut_off():
+        third.run("SET GLOBAL wsrep_provider_options = 'gmcast.isolate=1'")
+        wait_until(lambda: state() == [("2,Synced",)], "two members", state=state)
+
+    def reconnect():
+        third.run("SET GLOBAL wsrep_provider_options = 'gmcast.isolate=0'")
+        cluster.await_all_joined()
+
+    async with contextlib.AsyncExitStack() as stack:
+        try:
+            cut_off()
+            running = one_node(tmp_path, database=urls[0], limits=GENEROUS)
+            node = await stack.enter_async_context(running)
+            assert await list_problems(node) == ["Galera has only 2 of 3 members"]
+        finally:
+            await asyncio.to_thread(reconnect)
+        assert await list_problems(node) == []

@@ -15,7 +15,13 @@ from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.db.health_causes import (
     CauseCode,
 )
-from zmqchat.web.monitoring.health_report import BACKUP_NAMES, DATABASE_NAME, DISK_NAME, Assessed
+from zmqchat.web.monitoring.health_report import (
+    BACKUP_NAMES,
+    DATABASE_NAME,
+    DISK_NAME,
+    MEMBERS_NAME,
+    Assessed,
+)
 
 PATH = "/settings/channels"  # it lists all problems
 # These keep a message within the limits of group chats and push services.
@@ -30,6 +36,7 @@ _CAUSE_REMEDIES: dict[str, str] = {
 }
 _NAMES = {
     DATABASE_NAME: "problem.database",
+    MEMBERS_NAME: "problem.members",
     DISK_NAME: "problem.disk",
     BACKUP_NAMES[backup_health.LOCAL]: "problem.backup",
     BACKUP_NAMES[backup_health.OFFSITE]: "problem.offsite",
@@ -38,6 +45,8 @@ _NAMES = {
 _REMEDIES: dict[str, str] = {
     ServiceKind.DATABASE: "problem.database_remedy",
     ServiceKind.DISK: "problem.disk_remedy",
+    ServiceKind.NODE_DISK: "problem.disk_remedy",
+    ServiceKind.DATABASE_MEMBERS: "problem.members_remedy",
     ServiceKind.BACKUP: "problem.backup_remedy",
     ServiceKind.CERTIFICATE: "problem.certificate_remedy",
     ServiceKind.TLS: "problem.tls_remedy",
@@ -73,6 +82,9 @@ class ProblemNotice:
         self._intro = t("problem.intro" if lasting else "problem.over_intro")
 
     def _translate(self, name: str) -> str:
+        subject, _, machine = name.partition(" on ")
+        if machine and subject in _NAMES:
+            return f"{self.t(_NAMES[subject])} ({machine})"
         return self.t(_NAMES[name]) if name in _NAMES else name
 
     def _describe(self, problem: Assessed) -> _NoticeItem:
