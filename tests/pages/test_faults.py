@@ -6,6 +6,7 @@ from typing import NamedTuple
 import pytest
 
 from tests.tools.faults.browsers.run import BrowserPlan, run_browsers
+from zmqchat.web.assets.bundle import page_script
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
@@ -54,12 +55,35 @@ DEFECTS = {
         BrowserPlan(SEED, 0, [], ["send-letter"]),
         r"Letter\(.*envelope='boss@mill.example .*\) left, but the screen had \[Letter.*",
     ),
+    "left after undo": Defect(  # Undo returns the draft without asking the node
+        "return this.#undo(change,isExpired)",
+        'return{...change,version:change.sentAs,state:"draft"}',
+        BrowserPlan(SEED, 0, [], ["undo-letter"], rounds=2),
+        r"(mk\d+x ?)+",
+    ),
+    "left late": Defect(  # a Send does not ask the node to check its author's other answers
+        "{...options.seen,own}",
+        "{...options.seen,own:null}",
+        BrowserPlan(SEED, 0, [], ["switch-device"]),
+        r"mk\d+x, although mk\d+x had replaced it",
+    ),
+    "interrupted": Defect(  # the desk moves on although the agent is typing
+        "chat.name===conversation&&!isBusy",
+        "chat.name===conversation",
+        BrowserPlan(SEED, 0, [], ["type-during-send"], rounds=2),
+        r"(Anna|Ben)'s mk\d+x mk\d+x went to (Eva|Finn) and \w*",
+    ),
 }
 
 
 def test_the_pages_tell_the_truth_whatever_breaks(browser, tmp_path):
     outcome = run_browsers(BrowserPlan(SEED, 30), browser, tmp_path)
     assert not outcome.violations, outcome.report
+
+
+def test_each_defect_can_still_be_planted():
+    script = page_script("desk", "").decode()
+    assert [name for name, defect in DEFECTS.items() if defect.correct not in script] == []
 
 
 @pytest.mark.large

@@ -99,6 +99,34 @@ def test_each_mail_equals_one_send(observations, mails, expected):
     assert [one.kind for one in check_mails(observations, mails)] == expected
 
 
+@pytest.mark.parametrize(
+    ("texts", "expected"),
+    [(["mk20x", MARK], ["left late"]), ([MARK], []), (["mk20x", f"{MARK} mk30x"], [])],
+)
+def test_a_replaced_letter_leaves_only_if_it_is_sent_again(texts, expected):
+    sends = [SEND._replace(subject=json.dumps(ON_SCREEN | {"text": text})) for text in texts]
+    replaced = Observation("Anna", "replaced", f"{MARK} mk20x")
+    mails = [MAIL._replace(text=text) for text in texts]
+    assert [one.kind for one in check_mails([*sends, replaced], mails)] == expected
+
+
+@pytest.mark.parametrize(
+    ("customers", "expected"),
+    [
+        ("Eva Eva", []),
+        ("Eva Finn", ["interrupted"]),
+        ("Eva", ["interrupted"]),
+        ("", ["interrupted"]),
+    ],
+)
+def test_words_that_are_typed_in_a_row_reach_one_conversation(customers, expected):
+    typed = [
+        Observation("Anna", "typed", f"mk{number}x", customer, "letter")
+        for number, customer in enumerate(customers.split())
+    ]
+    assert find([*typed, Observation("Anna", "continued", "mk0x mk1x")]) == expected
+
+
 def test_a_letter_leaves_as_a_mail_or_stays_with_its_author():
     typed = observe("typed", kind="letter", customer="")
     assert list_vanished(typed, [MAIL], set()) == []

@@ -158,6 +158,14 @@ def test_a_lost_request_never_arrives() -> None:
         assert client.recv(9) == b""
 
 
+def test_a_refused_request_gets_the_response_of_the_link() -> None:
+    with linked() as (link, server), connected(link, server) as (client, accepted):
+        link.choose_fault = lambda _: RequestFault(Way.OUT, refusal=b"no")
+        client.sendall(b"ask")
+        assert client.recv(9) == b"no"
+        assert accepted.recv(9) == b""
+
+
 def test_a_lost_response_breaks_off_after_the_request_has_arrived() -> None:
     with linked() as (link, server), connected(link, server) as (client, accepted):
         link.choose_fault = lambda _: RequestFault(Way.IN)

@@ -3,7 +3,7 @@
 A link can be cut (connections close, new ones are refused) or held in one or both directions
 (connections stay open, and data waits until the link is healed). A link to a ZeroMQ socket can also
 drop single frames sent to the connecting side. Any link can delay or lose a single request or its
-response.
+response, or refuse a request.
 
 The proxies run in a separate thread and event loop, so that they work while the main thread waits
 for processes to start. All methods are thread-safe and blocking.
@@ -46,6 +46,7 @@ class RequestFault(NamedTuple):
 
     way: Way
     delay_s: float | None = None  # None: it is lost, and its connection ends
+    refusal: bytes = b""  # the link's own response to a request that it drops
 
 
 class Network(Resource):
@@ -225,6 +226,9 @@ class _Pipe:
         fault = self._faults.pop(end, None)
         if fault is None:
             other.write(data)
+        elif fault.refusal and end.transport is not None:
+            end.transport.write(fault.refusal)
+            end.transport.close()
         elif fault.delay_s is not None:
             end.pause_for(_End.DELAYED)
             asyncio.get_running_loop().call_later(fault.delay_s, self._forward_late, end, data)

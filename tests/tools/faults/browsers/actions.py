@@ -22,6 +22,10 @@ class Step(NamedTuple):
     def file_mark(self) -> str:
         return f"mk{self.number}1x"
 
+    @property
+    def postscript_marks(self) -> tuple[str, str]:
+        return f"mk{self.number}2x", f"mk{self.number}3x"
+
 
 def _append(tab: Tab, selector: str, text: str) -> None:
     tab.page.locator(f"{selector}:visible").first.press("Control+End")

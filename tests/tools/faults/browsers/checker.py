@@ -19,6 +19,7 @@ class Observation(NamedTuple):
     The subject is a mark for the events typed, discarded, submitted, cancelled, shown (as stored)
     and seen. It is a case action for pressed, a `StoredText.position` for read, and the page's
     claim for empty. It is a letter's parts as JSON for mailed, and its text for undone.
+    It is two marks for continued (typed in a row) and replaced (sent from two devices).
     """
 
     person: str
@@ -58,6 +59,7 @@ class FinalState:
 def check(observations: Sequence[Observation], state: FinalState) -> list[Violation]:
     violations = [
         *_check_texts(observations, state),
+        *_check_typing(observations),
         *_check_case_actions(observations, state),
         *_check_read_marks(observations, state),
     ]
@@ -112,6 +114,16 @@ def _is_retained(origin: Observation, state: FinalState) -> bool:
         return True  # the page warns that a reload drops files
     key = (origin.person, origin.subject)
     return key in state.on_screen or (origin.kind in FOLDED_KINDS and key in state.in_storage)
+
+
+def _check_typing(observations: Sequence[Observation]) -> Iterator[Violation]:
+    typed_for = {one.subject: one.customer for one in observations if one.event == "typed"}
+    for one in observations:
+        if one.event == "continued":
+            first, second = (typed_for.get(mark) for mark in one.subject.split())
+            if first is None or first != second:
+                text = f"{one.person}'s {one.subject} went to {first} and {second}"
+                yield Violation("interrupted", text)
 
 
 def _check_case_actions(

@@ -6,16 +6,18 @@ import random
 import re
 import time
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 from tests.support.cluster_processes import ClusterProcesses, Config
 from tests.support.smtp_sink import Sink
+from tests.tools.faults.browsers.database import MARK
 from tests.tools.faults.browsers.post_office import make_mailbox
 from tests.tools.faults.links import HOST, Link, Network, RequestFault, Way
 
 REQUEST_FAULTS = ("delay-request", "delay-response", "lose-request", "lose-response")
-BROWSER_FAULTS = (*REQUEST_FAULTS, "reload", "kill-node", "smtp-outage")
+BROWSER_FAULTS = (*REQUEST_FAULTS, "refuse-request", "reload", "kill-node", "smtp-outage")
 DELAYS_S = (0.7, 1.5, 5.0)  # the last exceeds the pages' timeout
 # Pages and scripts are spared: without them, there is only the browser's error page to test.
 CHANCES = {
@@ -23,6 +25,7 @@ CHANCES = {
     re.compile(rb"GET /(api|chatMsg)/[^ ?]+"): 0.1,
     re.compile(rb"(?=[\x81\xc1])"): 0.05,  # a WebSocket text frame, plain or compressed
 }
+REFUSAL = b"HTTP/1.1 403 Forbidden\r\nConnection: close\r\nContent-Length: 7\r\n\r\nBlocked"
 
 
 class Journal:
@@ -60,6 +63,8 @@ class FaultyCluster:
             mailboxes=[make_mailbox(self._smtp.address)],
         )
         self.dead_node: str | None = None
+        self.refused_marks: set[str] = set()  # for good, even after the other faults have stopped
+        self._stalled_mark: str | None = None
         self._network = network
         self._journal = journal
         self._links: dict[str, Link] = {}
@@ -69,6 +74,15 @@ class FaultyCluster:
     def disturb(self, faults: Sequence[str]) -> None:
         """From now on, requests suffer these faults."""
         self._faults = [name for name in faults if name in REQUEST_FAULTS]
+
+    @contextmanager
+    def stall(self, mark: str) -> Iterator[None]:
+        """Lose every request that contains a mark."""
+        self._stalled_mark = mark
+        try:
+            yield
+        finally:
+            self._stalled_mark = None
 
     def kill(self, node: str) -> None:
         self.processes.kill(node)
@@ -111,6 +125,17 @@ class FaultyCluster:
         return config
 
     def _choose_fault(self, data: bytes) -> RequestFault | None:
+        marks = MARK.findall(data.decode("latin-1"))
+        if self._stalled_mark in marks:
+            return RequestFault(Way.OUT)
+        # Only the newest mark counts, so a text passes once its author has changed it.
+        newest = max(marks, key=lambda mark: (len(mark), mark), default="")
+        if newest in self.refused_marks:
+            self._journal.add_fault("refuse-request", newest)
+            return RequestFault(Way.OUT, refusal=REFUSAL)
+        return self._choose_random_fault(data)
+
+    def _choose_random_fault(self, data: bytes) -> RequestFault | None:
         faults = self._faults  # the main thread may replace them
         for pattern, chance in CHANCES.items():
             request = pattern.match(data)

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from tests.tools.faults.browsers.actions import Step, choose_file, draft
 
 EDITABLE = "#composer.is-letter"
+REFUSED_FILE = "#letter-files li:has-text('HTTP 403') button"
 EXTRA_CHANCE = 0.3  # each of a file, a Cc and a Bcc
 
 
@@ -16,6 +17,8 @@ def write(step: Step) -> None:
     chance = random.Random(step.number)
     page.locator(EDITABLE).wait_for()
     draft(step)
+    while step.tab.has(REFUSED_FILE):
+        page.locator(REFUSED_FILE).first.click()
     if chance.random() < EXTRA_CHANCE:
         choose_file(step)
     for field in ("cc", "bcc"):

@@ -53,6 +53,19 @@ def check_mails(
             yield Violation("left after undo", text)
         if count > 1:
             yield Violation("left twice", text)
+    yield from _check_replaced(observations, mails)
+
+
+def _check_replaced(
+    observations: Sequence[Observation], mails: Sequence[Letter]
+) -> Iterator[Violation]:
+    """A text's last mark names its Send: an agent adds one before she sends a draft again."""
+    sends = {mail.text.rpartition(" ")[2] for mail in mails}
+    for one in observations:
+        if one.event == "replaced":
+            stuck, replacement = one.subject.split()
+            if stuck in sends and replacement in sends:
+                yield Violation("left late", f"{stuck}, although {replacement} had replaced it")
 
 
 def list_vanished(

@@ -288,7 +288,14 @@
       .map((one) => `${one.id || one.className}: ${one.textContent.slice(0, 80)}`);
   }
 
+  /** List all marks of the stored values that contain one of these. */
+  function listStoredWith(marks) {
+    const values = Object.values(localStorage).map(marksIn);
+    return values.filter((value) => value.some((mark) => marks.includes(mark))).flat();
+  }
+
   window.observer = {
+    listStoredWith,
     setVisible,
     scrollList,
     readScreen,

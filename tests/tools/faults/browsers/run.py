@@ -29,7 +29,16 @@ from tests.tools.faults.browsers.faults import BROWSER_FAULTS, DELAYS_S, FaultyC
 from tests.tools.faults.browsers.letter_actions import LETTER_ACTIONS
 from tests.tools.faults.browsers.letter_checker import Letter, check_mails, list_vanished
 from tests.tools.faults.browsers.post_office import Inbox, read_letter
-from tests.tools.faults.browsers.tabs import AGENTS, CORRESPONDENTS, CUSTOMERS, BrowserUser, Tab
+from tests.tools.faults.browsers.stall_actions import STALL_ACTIONS, switch_device, type_during_send
+from tests.tools.faults.browsers.tabs import (
+    AGENTS,
+    CORRESPONDENTS,
+    CUSTOMERS,
+    DEVICES,
+    SECOND_DEVICE,
+    BrowserUser,
+    Tab,
+)
 from tests.tools.faults.links import Network
 from zmqchat.outbound.gate import MAX_PAUSE_S
 from zmqchat.protocol.client_events import Role
@@ -42,7 +51,10 @@ KILL_EVERY_STEPS = 20
 DEAD_STEPS = range(8, 12)  # of these
 OUTAGE_EVERY_STEPS = 35
 OUTAGE_STEPS = range(5, 15)  # of these
-MAIL_ACTIONS = ("receive-mail", *LETTER_ACTIONS)
+MAIL_ACTIONS = ("receive-mail", *LETTER_ACTIONS, *STALL_ACTIONS)
+REFUSAL_CHANCE = 0.15
+# A refused setting rightly differs from a fresh tab, and a stalled Send must arrive in the end.
+NEVER_REFUSED = ("edit-setting", *STALL_ACTIONS)
 SECONDS_PER_REQUIRED_ROUND = 120
 MIN_STORED_SHARE = 1 / 3  # the others may be refused, replaced or cancelled
 
@@ -81,7 +93,7 @@ def run_browsers(plan: BrowserPlan, browser: Browser, folder: Path) -> BrowserOu
         cluster = FaultyCluster(folder, network, mail_server, journal, plan.seed)
         stack.enter_context(cluster.processes)
         contexts = {}
-        for name in (*CUSTOMERS, *AGENTS):
+        for name in DEVICES:
             context = new_context(browser, locale="en-US", reduced_motion="reduce")
             contexts[name] = stack.enter_context(context)
             plan.prepare(context)
@@ -147,8 +159,8 @@ class BrowserRun:
         }
         return BrowserOutcome(figures, violations, self._journal.lines)
 
-    def _open(self, person: str, kind: str, url: str) -> Tab:
-        tab = Tab(self._users[person], kind, url)
+    def _open(self, device: str, kind: str, url: str) -> Tab:
+        tab = Tab(self._users[device], kind, url)
         tab.bring_to_front()
         tab.page.locator("html:not(.starting)").wait_for(state="attached")
         self._tabs.append(tab)
@@ -165,16 +177,17 @@ class BrowserRun:
 
     def _open_desks(self) -> None:
         staff = Staff(self._cluster.processes)
-        for name, url in zip(AGENTS, staff.urls, strict=True):
-            link = staff.link(staff.hire(name, role=Role.ADMIN))
-            request = self._users[name].context.request
+        accounts = {name: staff.hire(name, role=Role.ADMIN) for name in AGENTS}
+        urls = {"Anna": staff.urls[0], "Ben": staff.urls[1], SECOND_DEVICE: staff.urls[1]}
+        for device, url in urls.items():
+            link = staff.link(accounts[DEVICES[device]])
+            request = self._users[device].context.request
             request.post(f"{url}/api/sign-in", data={"link": link}, fail_on_status_code=True)
         self._inbox = Inbox(self._users["Anna"].context.request, staff.urls[0])
         for name in self._correspondents:
             self._inbox.receive(self._cluster.direct_url, name, next(self._numbers))
-        self._open("Anna", "desk", f"{staff.urls[0]}/desk")
-        self._open("Anna", "desk", f"{staff.urls[0]}/desk")
-        self._open("Ben", "desk", f"{staff.urls[1]}/desk")
+        for device in ("Anna", *urls):  # she has two tabs there
+            self._open(device, "desk", f"{urls[device]}/desk")
         kinds = {kind for name in self._plan.actions for kind in _list_tab_kinds(name)}
         if "settings" in kinds:
             self._open("Ben", "settings", f"{staff.urls[1]}/settings/appearance")
@@ -225,9 +238,7 @@ class BrowserRun:
                 self._cluster.kill(next(nodes))
             is_outage = index % OUTAGE_EVERY_STEPS in OUTAGE_STEPS
             self._cluster.set_smtp(is_down=is_outage and "smtp-outage" in faults)
-            tab = self._chance.choice(
-                [one for one in self._tabs if one.kind in _list_tab_kinds(action)]
-            )
+            tab = self._chance.choice(self._list_tabs(action))
             self._act(action, tab)
             tab.page.wait_for_timeout(PAUSE_MS)
             wants_reload = self._chance.random() < RELOAD_CHANCE and "reload" in faults
@@ -235,27 +246,48 @@ class BrowserRun:
                 self._journal.add_fault("reload", tab.name)
                 tab.reload()
 
+    def _list_tabs(self, action: str) -> list[Tab]:
+        if action == "switch-device":
+            return [one for one in self._tabs if one.user.name == DEVICES[SECOND_DEVICE]]
+        return [one for one in self._tabs if one.kind in _list_tab_kinds(action)]
+
+    def _should_refuse(self, action: str) -> bool:
+        if "refuse-request" not in self._plan.faults or action in NEVER_REFUSED:
+            return False
+        is_overdue = self._list_missing() == ["refuse-request"]
+        return self._chance.random() < REFUSAL_CHANCE or is_overdue
+
     def _act(self, action: str, tab: Tab) -> None:
         step = Step(tab, next(self._numbers))
         customers = CORRESPONDENTS if action in MAIL_ACTIONS else CUSTOMERS
         customer = self._chance.choice(customers) if tab.kind == "desk" else ""
         self._journal.add(f"{tab.name}: {action} {step.mark} {customer}")
+        if self._should_refuse(action):
+            self._cluster.refused_marks.update((step.mark, step.file_mark))
         tab.bring_to_front()
         try:
             if customer:
                 tab.leave_panel()
                 tab.open_conversation(customer)
-            if action in ACTIONS:
-                ACTIONS[action][0](step)
-            elif action in LETTER_ACTIONS:
-                LETTER_ACTIONS[action](step)
-            else:
-                self._inbox.receive(self._cluster.direct_url, customer, step.number)
+            self._perform(action, step, customer)
         except BrowserTimeout as error:
             self._abandoned[action] += 1
             self._journal.add(f"    abandoned: {' '.join(error.message.split())[:160]}")
         else:
             self._completed[action] += 1
+
+    def _perform(self, action: str, step: Step, customer: str) -> None:
+        if action in ACTIONS:
+            ACTIONS[action][0](step)
+        elif action in LETTER_ACTIONS:
+            LETTER_ACTIONS[action](step)
+        elif action == "type-during-send":
+            type_during_send(step, self._cluster)
+        elif action == "switch-device":
+            other = next(one for one in self._list_tabs(action) if one.user is not step.tab.user)
+            switch_device(step, Step(other, next(self._numbers)), customer, self._cluster)
+        else:
+            self._inbox.receive(self._cluster.direct_url, customer, step.number)
 
     def _repair(self) -> None:
         self._journal.add("the faults stop")
@@ -268,11 +300,17 @@ class BrowserRun:
     def _list_mails(self) -> list[Letter]:
         return [read_letter(one) for one in self._cluster.mail_server.sent]
 
+    def _read_refused_drafts(self) -> set[tuple[str, str]]:
+        """Return each mark with its author. No node can get these, so a browser must have them."""
+        call = f"listStoredWith({sorted(self._cluster.refused_marks)})"
+        return {(tab.user.name, mark) for tab in self._tabs for mark in tab.ask(call)}
+
     def _wait_for_letters(self) -> list[Violation]:
         """Wait until each text has left as a mail, or is a draft on the node."""
         deadline = time.monotonic() + MAX_PAUSE_S + PATIENCE_S
         while True:
             kept = database.read_kept_letters(self._cluster.processes.database)
+            kept |= self._read_refused_drafts()
             missing = list_vanished(self._observations, self._list_mails(), kept)
             if not missing or time.monotonic() > deadline:
                 return [Violation("vanished", one) for one in missing]

@@ -15,17 +15,21 @@ from tests.tools.faults.browsers.checker import Observation
 CUSTOMERS = ("Carla", "David")
 CORRESPONDENTS = ("Eva", "Finn")  # they write e-mails
 AGENTS = ("Anna", "Ben")
+SECOND_DEVICE = "Anna's laptop"
+# The person at each device.
+DEVICES = {name: name for name in (*CUSTOMERS, *AGENTS)} | {SECOND_DEVICE: "Anna"}
 OBSERVER = Path(__file__).with_name("observer.js").read_text(encoding="utf-8")
 REPORT_PREFIX = "observed "
 
 
 class BrowserUser:
-    """A person with their own cookies and storage."""
+    """A person at one device, which has its own cookies and storage."""
 
     def __init__(
-        self, name: str, context: BrowserContext, observe: Callable[[Observation], None]
+        self, device: str, context: BrowserContext, observe: Callable[[Observation], None]
     ) -> None:
-        self.name = name
+        self.device = device
+        self.name = DEVICES[device]
         self.context = context
         self.front_tab: Tab | None = None
         self.script_errors: list[str] = []
@@ -41,13 +45,16 @@ class BrowserUser:
             self.front_tab.ask("setVisible(false)")
             self.front_tab = None
 
+    def report(self, event: str, subject: str) -> None:
+        self._observe(Observation(self.name, event, subject))
+
     def _on_console(self, message: ConsoleMessage) -> None:
         if not message.text.startswith(REPORT_PREFIX):
             return
         fields = json.loads(message.text.removeprefix(REPORT_PREFIX))
         if self.name in CUSTOMERS:
             fields["customer"] = self.name
-        elif fields["customer"] not in CUSTOMERS:
+        elif fields["customer"] not in (*CUSTOMERS, *CORRESPONDENTS):
             fields["customer"] = ""
         self._observe(Observation(self.name, **fields))
 
@@ -60,7 +67,7 @@ class Tab:
         self.kind = kind
         self.url = url
         self.page = user.context.new_page()
-        self.name = f"{user.name}'s tab {len(user.context.pages)} ({kind})"
+        self.name = f"{user.device}, tab {len(user.context.pages)} ({kind})"
         self.page.goto(url)
 
     def ask(self, call: str) -> Any:
