@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import os
-import shutil
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator
 from pathlib import Path
 
 import click
@@ -13,7 +11,7 @@ from zmqchat.cli.backup import restore_file
 from zmqchat.cli.common import load_config
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
-from zmqchat.cli.server import backups, setup
+from zmqchat.cli.server import setup
 from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.certificate import NoCertificateError
 from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout
@@ -25,53 +23,12 @@ from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.cli.server.restic.setup import use_key, use_target
 from zmqchat.config import sqlite_path
 from zmqchat.errors import StartError, ZmqchatError
-from zmqchat.file_access import describe_os_error
-from zmqchat.service_account import rights_for
 
 _SQLITE_ADVICE = " If the database file is damaged, move it and its -wal file away first."
 _SERVER_ADVICE = (
     ' If the database server is new, see "Replace the first machine" in'
     " docs/operators/several-machines.md."
 )
-
-
-def choose_snapshot(snapshots: Sequence[ResticSnapshot], wanted: str | None) -> ResticSnapshot:
-    """Return the snapshot with the id ``wanted``; by default, the newest verified one."""
-    if not snapshots:
-        raise StartError("there is no backup yet")
-    if wanted is not None:
-        found = [one for one in snapshots if wanted in (one.id, one.id[:8])]
-        cause = "no such backup"
-    elif any(one.is_in_future for one in snapshots):
-        found, cause = [], "a backup is dated in the future, so check the clock"
-    else:
-        found, cause = [one for one in snapshots if one.is_verified], "no backup is verified"
-    if not found:
-        raise StartError(
-            "\n".join([f"{cause}; choose one with --snapshot ID:", *map(str, snapshots)])
-        )
-    if wanted is None and found[0] != snapshots[0]:
-        click.echo(f"note: --snapshot can choose a newer backup: {snapshots[0]}", err=True)
-    return found[0]
-
-
-def extract_snapshot(
-    repository: ResticRepository, folder: Path, wanted: str | None, path: Path
-) -> None:
-    """Write a snapshot as a backup file, by way of the backups' ``folder``."""
-    if os.path.lexists(path):
-        raise StartError(f"{path} already exists; refusing to overwrite it")
-    with backups.locked(folder), contents.staging_folder(folder) as staging:
-        chosen = choose_snapshot(repository.list_snapshots(), wanted)
-        repository.download(chosen, staging)
-        try:
-            with (staging / contents.BACKUP_FILE).open("rb") as source, rights_for(path):
-                descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-                with os.fdopen(descriptor, "wb") as file:
-                    shutil.copyfileobj(source, file)
-        except OSError as error:
-            raise StartError(f"cannot write {path}: {describe_os_error(error)}") from error
-    click.echo(f"{path}: {chosen}")
 
 
 class ServerRecovery:
