@@ -79,7 +79,8 @@ def retention_job(
 
 def is_due(database: Database, periods: Retention, now_ms: int) -> bool:
     run = msgspec.json.decode(key_values.get(database, _KEY) or _NO_RUN, type=_Run)
-    is_next_day = periods != Retention() and now_ms >= run.started_ms + DAY_MS
+    # The last run is in the future if the clock has been set back.
+    is_next_day = periods != Retention() and abs(now_ms - run.started_ms) >= DAY_MS
     should_start = is_next_day or run.periods != _days(periods)
     return (should_start or bool(run.rule)) and not restore_hold.is_held(database)
 
