@@ -198,3 +198,29 @@ for (const msg of ["Price 40", "Price 50"]) {
     );
   });
 }
+
+for (const [outcome, offlineMs] of [
+  ["undone", 1000],
+  ["too-late", 60_000],
+]) {
+  test(`text typed during an Undo survives a reload: ${outcome}`, async () => {
+    const { world, tab, store, id } = start();
+    const other = world.open();
+    store.send(id, {}, { msg: "It is" });
+    await world.pass(100);
+    world.cutOff = "laptop";
+    store.undo(id);
+    await world.pass(100);
+    store.change(id, { msg: "It is not" });
+    assert.equal((await store.send(id, {})).outcome, "changed");
+    await world.pass(offlineMs);
+    assert.deepEqual(other.texts, ["It is not"]);
+    world.cutOff = null;
+    const reloaded = tab.reload();
+    await world.pass(30_000);
+    assert.ok([...reloaded.notices, ...other.notices].some(({ kind }) => kind === outcome));
+    const phone = world.open("phone");
+    await world.pass(100);
+    assert.deepEqual(phone.texts, ["It is not"]);
+  });
+}

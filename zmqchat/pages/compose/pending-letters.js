@@ -1,6 +1,6 @@
 /**
  * The changes of letters that no node has confirmed, in browser storage. Each version has its own
- * key and is never rewritten, so one tab cannot overwrite another's.
+ * key, so one tab cannot overwrite another's. Only an Undo is rewritten, with the text typed since.
  *
  * @typedef {{id: string, version: string, replaces: string[],
  *   content: {conversation: string | null}}} StoredChange

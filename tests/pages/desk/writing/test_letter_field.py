@@ -421,11 +421,20 @@ def test_an_interrupted_forward_is_kept_and_delays_done(desk, mailbox, mail_serv
     page.locator("#letter-to").fill("mill@")
     open_mail(desk, mailbox, mail_servers.account("ted"), "Shuttles")
     desk.select("Spindles")
-    expect(page.locator("#field-notice")).to_contain_text("not sent your forward")
+    expect(page.locator("#letter-to")).to_have_value("mill@")
     page.locator("#case-done").click()
     expect(page.locator("#answered-first")).to_contain_text("not sent your forward")
-    page.locator("#field-notice-action").click()
+    page.reload()
     expect(page.locator("#letter-to")).to_have_value("mill@")
+
+    page.locator("#letter-to").fill("mill@mail.example")
+    expect(page.locator("#letter-subject")).to_have_value("Fwd: Spindles")
+    desk.box.fill("Can we trust her?")
+    desk.hold_letter()
+    page.keyboard.type("PS internal")
+    expect(desk.log).to_be_focused()
+    expect(desk.box).to_be_empty()
+    expect(desk.log.locator(".held .author")).to_have_text("Forward")
 
 
 def test_a_postscript_stays_with_its_customer_and_in_order(desk, mailbox, mail_servers):
@@ -501,3 +510,67 @@ def test_the_editor_is_one_line_until_she_writes(desk, mailbox, mail_servers):
     page.keyboard.type("H")
     page.keyboard.press("Backspace")
     expect(page.locator("#letter-customer")).to_be_visible()
+
+
+def test_undo_acts_at_once_and_its_response_moves_nothing(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("gus"), "Thimbles")
+    desk.box.fill("It is")
+    desk.hold_letter()
+    release = hold(page, "**/undo")
+    page.keyboard.press("Alt+r")
+    page.keyboard.type(" not")
+    expect(desk.box).to_have_value("It is not")
+    expect(desk.log.locator(".held")).to_contain_text("may still leave")
+    expect(page.locator("#case-result")).to_be_empty()
+    page.keyboard.press("Alt+n")
+    page.keyboard.type("fra")
+    release()
+    expect(desk.log.locator(".held")).to_have_count(0)
+    page.keyboard.type("ud")
+    expect(desk.note).to_have_value("fraud")
+
+    page.keyboard.press("Escape")
+    desk.hold_letter()
+    release = hold(page, "**/undo")
+    page.keyboard.press("Alt+r")
+    page.keyboard.type(" red")
+    page.keyboard.press("Control+Enter")
+    with page.expect_response(SEND) as sent:
+        release()
+    assert sent.value.json()["data"]["content"]["msg"] == "It is not red"
+    expect(desk.log.locator(".held")).to_have_count(1)
+
+
+def test_nothing_leaves_that_she_has_overlooked(desk, mailbox, mail_servers):
+    page = desk.page
+    release = hold(page, "**/api/letter-defaults?*")
+    open_mail(desk, mailbox, mail_servers.account("hal"), "Ribbons")
+    desk.box.fill("It is.")
+    page.keyboard.press("Control+Enter")
+    with page.expect_response(SEND) as sent:
+        release()
+    content = sent.value.request.post_data_json["content"]
+    assert (content["signature"], content["quote"]) == (False, False)
+
+    desk.box.fill("/parc\n")
+    page.locator("#send").click()
+    expect(page.locator("#internal")).to_be_visible()
+    desk.box.press_sequentially("Hi")
+    expect(page.locator("#internal")).to_be_visible()
+    desk.box.fill("Hi")
+    expect(page.locator("#internal")).to_be_hidden()
+
+
+def test_undoing_spam_takes_the_letter_back_too(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("jo"), "Tassels")
+    desk.box.fill("It is.")
+    desk.hold_letter()
+    page.keyboard.press("Alt+q")
+    expect(page.locator("#case-result")).to_contain_text("Spam")
+    with page.expect_response("**/not-spam*") as reversal:
+        page.keyboard.press("Alt+r")
+    assert reversal.value.ok
+    expect(desk.box).to_have_value("It is.")
+    expect(desk.log.locator(".held")).to_have_count(0)

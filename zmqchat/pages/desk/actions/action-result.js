@@ -47,9 +47,7 @@ export function showResult(conversation, text, undo, kind = "good", durationMs =
   button.title = menuItem.title;
   button.tabIndex = -1; // toasts are hidden from screen readers
   button.onclick = menuItem.onclick = () => {
-    menuItem.hidden = true;
-    menuItem.onclick = null;
-    toast.remove();
+    forgetResult(null);
     undo();
   };
   toast.append(button);

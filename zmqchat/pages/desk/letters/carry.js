@@ -9,10 +9,11 @@ import { showError } from "../../ui/toasts.js";
 import { chat, navigation } from "../components.js";
 import { getDraftChannel } from "../mail/threads.js";
 import { beginAnswer } from "./answers.js";
-import { getOpenLetter, isEditable, returnToAnswer, updateEditor } from "./open-letter.js";
+import { getOpenLetter, returnToAnswer, updateEditor } from "./open-letter.js";
 import { addFiles } from "./files.js";
 import { getSession, saveOrigin } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
+import { isDraft } from "./state/store.js";
 
 /** Return the files of the open answer. An upload belongs to one conversation, so they are downloaded. */
 export async function fetchFiles() {
@@ -50,13 +51,14 @@ function toLetter({ text, files, origin }, fields) {
 /** @param {string} id the open answer, in a conversation that now uses the chat */
 export async function moveToChat(id) {
   const session = getSession(id);
+  if (!isDraft(letterStore.get(id))) return;
   if (session.isMovingToChat || chat.hasDraft(chat.name ?? "")) return;
   session.isMovingToChat = true;
   try {
     const files = await fetchFiles();
     session.isMovingToChat = false;
     const letter = getOpenLetter();
-    if (letter?.id !== id || !isEditable(letter) || getDraftChannel()?.active) return;
+    if (letter?.id !== id || !isDraft(letter) || getDraftChannel()?.active) return;
     chat.composer.setLetter(null);
     chat.saveDraft();
     chat.addFiles(files);
@@ -73,7 +75,7 @@ export async function moveToChat(id) {
  */
 export function carryAnswer(conversation, letterFiles) {
   const source = getOpenLetter();
-  if (source && !isEditable(source)) return navigation.openForReply(conversation);
+  if (source && !isDraft(source)) return navigation.openForReply(conversation);
   const { text, origin } = chat.composer;
   const files = source ? letterFiles : chat.composer.files;
   const { bcc, subject, quote, signature } = source?.content ?? {};

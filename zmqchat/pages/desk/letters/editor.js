@@ -2,6 +2,9 @@
  * The letter editor. It shows one draft of the store, and writes every change back to it. Which
  * one is decided here: a chosen letter, or else the open conversation's answer.
  *
+ * Only the agent's own act changes what the field under her cursor is for, and it does so at once.
+ * If the field changes its purpose in any other way, the cursor leaves it.
+ *
  * @typedef {import("./state/entry.js").Letter} Letter
  */
 
@@ -13,6 +16,8 @@ import {
   chat,
   closeConversation,
   isReadOnly,
+  listLetterDrafts,
+  noteForm,
   render,
   renderWithThread,
 } from "../components.js";
@@ -41,6 +46,7 @@ import {
   isEditable,
   NEW_MAIL_KEY,
   openLetter,
+  releaseCursor,
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
@@ -55,6 +61,7 @@ const undoHistory = new UndoHistory(byId("composer", HTMLElement));
 let shown = null;
 let isUpdating = false;
 let justLeft = ""; // the id of the last forward or new e-mail, until the agent does something else
+let isOpening = false; // until the drafts have loaded, or the agent does something
 
 export function activateEditor() {
   activateSessions();
@@ -65,21 +72,38 @@ export function activateEditor() {
   document.addEventListener("input", () => {
     justLeft = "";
   });
+  for (const type of ["keydown", "pointerdown"]) addEventListener(type, endOpening, true);
   conversationOpened.subscribe(() => {
     justLeft = "";
     undoHistory.clear();
+    isOpening = true;
+    resumeForward();
   });
   letterWanted.subscribe(update);
   chat.replyBar.onChanged = onQuoteChanged;
   letterStore.onNotice(followNewId);
   letterStore.onChange(() => {
     updateEditor();
+    resumeForward();
     render();
   });
   // The chat has put a text into the box, which may have to become a letter.
   answerChanged.subscribe(() => {
     if (!chat.composer.letter && isAnsweredByMail()) queueMicrotask(updateEditor);
   });
+}
+
+function endOpening() {
+  isOpening = false;
+}
+
+/** A conversation opens with its unfinished forward, unless it has another draft. */
+function resumeForward() {
+  if (!isOpening || isUpdating || letterStore.resource.state !== "loaded") return;
+  endOpening();
+  if (chat.composer.hasContent || noteForm.mode.isOn) return;
+  const drafts = listLetterDrafts(chat.name ?? "").filter(isEditable);
+  if (drafts.length === 1 && drafts[0].content.kind === "forward") updateEditor(drafts[0].id);
 }
 
 /** @param {import("./state/store.js").Notice} notice nothing on screen changes with a letter's id */
@@ -94,7 +118,7 @@ function followNewId({ id, newId }) {
 /** @param {import("./state/store.js").Notice} notice a refused letter takes only an unused field */
 function reopenRefused({ kind, id }) {
   if (kind !== "refused") return;
-  if (id === justLeft) openLetter(id);
+  if (id === justLeft && !document.activeElement?.matches("input, textarea")) openLetter(id);
   else updateEditor();
 }
 
@@ -227,10 +251,19 @@ function onLeft({ id, content, status }) {
   if (chat.name === null) {
     closeConversation();
     byId("mail-new", HTMLElement).focus();
-  } else if (content.kind !== "answer") focusLetter();
+  } else if (content.kind !== "answer" || status === "undoing") placeCursor(id);
   if (content.kind !== "answer") justLeft = id;
   if (status !== "blank" && chat.composer.hasContent) {
     actionPause.start(true); // a double press must not send the next draft
   }
   renderWithThread();
+}
+
+/** @param {string} id the letter that has left the field, which now writes to the customer */
+function placeCursor(id) {
+  const letter = letterStore.get(id);
+  const isPutAside = letter !== null && isEditable(letter);
+  if (isPutAside) focusLetter();
+  else if (!noteForm.mode.isOn && document.activeElement?.matches("body, #composer *"))
+    releaseCursor();
 }

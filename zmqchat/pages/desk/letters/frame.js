@@ -27,6 +27,7 @@ import {
 import { nameRecipient, offerEarlyUndo } from "./held.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
+import { isDraft } from "./state/store.js";
 
 const form = byId("composer", HTMLElement);
 const pane = byId("chat", HTMLElement);
@@ -107,14 +108,13 @@ export function showFrame(letter) {
   if (letter?.status !== "blank" || getSession(letter.id).isTouched) fold(false);
   pane.dataset.letter = letter?.content.kind ?? "";
   byId("note-mode", HTMLElement).hidden = isSeparate();
-  part("discard").hidden = !letter || (letter.status === "blank" && !isSeparate());
+  part("discard").hidden = !isDraft(letter) || (letter?.status === "blank" && !isSeparate());
   setText(part("keys"), getKeycaps("Control+Enter").join("+"));
   // A refused "Send" has its own line.
   const error = letter?.status === "local" && !part("problem").textContent ? letter.error : null;
-  setText(
-    part("status"),
-    error && error.code !== "unseen" ? `${t("drafts.local")} · ${describeError(error)}` : "",
-  );
+  const unsaved =
+    error && error.code !== "unseen" ? `${t("drafts.local")} · ${describeError(error)}` : "";
+  setText(part("status"), letter?.status === "undoing" ? t("letter.undoing") : unsaved);
 }
 
 async function discard() {

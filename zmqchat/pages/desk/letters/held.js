@@ -12,7 +12,7 @@ import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showToast } from "../../ui/toasts.js";
 import { showResult } from "../actions/action-result.js";
-import { chat, noteForm, renderWithThread } from "../components.js";
+import { chat, renderWithThread } from "../components.js";
 import { describeRecipients } from "../mail/headers.js";
 import { getOpenLetter, openLetter } from "./open-letter.js";
 import { getSession } from "./sessions.js";
@@ -77,16 +77,17 @@ export function findLeavingAnswer(conversation) {
 }
 
 /**
- * @param {ScheduledMessage[]} held earliest first
+ * @param {ScheduledMessage[]} letters the held ones, earliest first
  */
-export function offerUndo(held) {
+export function offerUndo(letters) {
+  const held = letters.filter(({ clientId }) => !isUndoing(clientId));
   for (const [id, { dismiss }] of results) {
     if (held.some(({ clientId }) => clientId === id)) continue;
     dismiss();
     results.delete(id);
   }
   for (const { clientId, receiver, letter, dueAt } of held) {
-    const name = letter?.kind === "answer" ? names.get(receiver) : (letter?.to ?? "");
+    const name = letter ? nameRecipient({ ...letter, conversation: receiver }) : "";
     const [text, undo] = [t("letter.sending", { name }), () => undoLetter(clientId)];
     const result =
       results.get(clientId) ??
@@ -112,7 +113,7 @@ export function makeHeldRow(message) {
       /** @type {HTMLElement | null} */ (item.querySelector(".countdown")) ??
       addCard(item, message);
     const progress = describeCountdown(message.dueAt);
-    setText(label, isUndoing(message.clientId) ? t("pending.cancelling") : progress);
+    setText(label, isUndoing(message.clientId) ? t("letter.undoing") : progress);
   };
   return {
     key: `held ${message.clientId} ${message.dueAt}`,
@@ -131,8 +132,9 @@ export function makeHeldRow(message) {
 function addCard(item, message) {
   const { clientId, msg: text, formatted = false, letter } = message;
   const countdown = Object.assign(make("span", "countdown"), { ariaLive: "off" });
+  const isForward = letter?.kind === "forward";
   const people = [
-    make("bdi", "author", t("message.you")),
+    make("bdi", "author", t(isForward ? "letter.kind_forward" : "message.you")),
     make("span", "addresses", describeLetter(message)),
   ];
   const files = letter?.files.map(({ name }) =>
@@ -146,7 +148,7 @@ function addCard(item, message) {
     ...makeText({ text, formatted }, Infinity),
     make("div", "mail-tools", ...(files ?? [])),
   );
-  card.append(make("p", "held-foot", icon("later"), countdown, undo));
+  card.append(make("p", "held-foot", icon(isForward ? "forward" : "later"), countdown, undo));
   undo.classList.add("undo");
   item.className = "held";
   item.classList.toggle("is-sending", !message.dueAt);
@@ -213,7 +215,7 @@ function toScheduled(clientId, content, dueAt) {
   return { clientId, receiver: conversation ?? "", msg, formatted, dueAt, letter };
 }
 
-/** @param {string} id take a letter back, and open it unless the agent has moved on meanwhile */
+/** @param {string} id take a letter back, and open it at once; the response opens nothing */
 export async function undoLetter(id) {
   if (isUndoing(id)) return null;
   if (getSession(id).isPreparing) {
@@ -221,12 +223,10 @@ export async function undoLetter(id) {
     openLetter(id);
     return letterStore.get(id);
   }
-  const getInput = () => JSON.stringify([chat.name, chat.composer.text, noteForm.text]);
-  const input = getInput();
   const row = scheduled.all.find(({ clientId }) => clientId === id);
-  const draft = await letterStore.undo(id, row);
-  if (!draft) return null;
-  if (input === getInput() || getOpenLetter()?.id === draft.id) openLetter(draft.id);
-  else showToast(t("letter.undone"), "good");
+  const undone = letterStore.undo(id, row);
+  if (isUndoing(id)) openLetter(id);
+  const draft = await undone;
+  if (draft && getOpenLetter()?.id !== draft.id) showToast(t("letter.undone"), "good");
   return draft;
 }

@@ -14,7 +14,7 @@ import { showProblem } from "./parts.js";
 import { letterStore } from "./state/desk-store.js";
 import { isDraft } from "./state/store.js";
 
-/** @type {Map<string, {toast: HTMLElement, conversation?: string | null}>} by letter */
+/** @type {Map<string, {toast: HTMLElement, line: string, conversation?: string | null}>} by letter */
 const toasts = new Map();
 /** @type {Map<string, string>} the line that each unsent letter gets when it is opened */
 const problems = new Map();
@@ -91,7 +91,7 @@ function showLasting(id, text, content = letterStore.get(id)?.content) {
   const toast = showToast(line, "bad", Infinity);
   toast.classList.add("letter-failure");
   toast.append(make("span", "", ...buttons));
-  toasts.set(id, { toast, conversation: content?.conversation });
+  toasts.set(id, { toast, line, conversation: content?.conversation });
   announceError(line);
 }
 
@@ -107,6 +107,8 @@ function followUnsent() {
 
 /** @param {string} id */
 function dismiss(id) {
+  const announced = byId("failure", HTMLElement);
+  if (announced.textContent === toasts.get(id)?.line) announced.textContent = "";
   toasts.get(id)?.toast.remove();
   toasts.delete(id);
 }

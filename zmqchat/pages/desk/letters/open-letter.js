@@ -47,18 +47,23 @@ export function isSeparate() {
 
 /** @param {Letter} letter */
 export function isEditable(letter) {
-  return isDraft(letter) && !getSession(letter.id).isPreparing;
+  return (isDraft(letter) || letter.status === "undoing") && !getSession(letter.id).isPreparing;
 }
 
 export function focusLetter() {
   chat.composer.focus();
 }
 
+/** Take the cursor out of the editor, so that her next words reach nobody. */
+export function releaseCursor() {
+  byId("log", HTMLElement).focus({ preventScroll: true });
+}
+
 /** @param {Partial<LetterContent>} fields */
 export function changeLetter(fields) {
   const letter = getOpenLetter();
   if (letter && isEditable(letter)) {
-    setText(part("problem"), "");
+    if (!fields.msg) setText(part("problem"), ""); // she may type on without having seen "Not sent"
     getSession(letter.id).isTouched = true;
     letterStore.change(letter.id, fields);
   }

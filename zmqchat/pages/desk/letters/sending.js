@@ -17,15 +17,16 @@ import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
 import { confirmSeen } from "../seen/seen.js";
 import { listAnswers } from "./answers.js";
 import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
-import { expand, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
+import { expand, getContent, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
 import { finishUploads } from "./files.js";
 import { revealQuote } from "./foot.js";
-import { isLeaving } from "./held.js";
+import { isLeaving, isUndoing } from "./held.js";
 import { describeRefusal, showFailure } from "./notices.js";
 import { commitAddresses, showProblem } from "./parts.js";
 import { getSession } from "./sessions.js";
 import { isSame } from "./state/content.js";
 import { letterStore } from "./state/desk-store.js";
+import { isDraft } from "./state/store.js";
 
 const LOAD_WAIT_MS = 10_000;
 const POLL_MS = 50;
@@ -41,10 +42,16 @@ const lastAttempts = new WeakMap();
  * @param {() => void} [onSending] called when it has passed the page's checks
  */
 export async function sendOpenLetter(options = {}, onSending = undefined) {
+  const sawDefaults = hasDefaults(); // they may arrive during the check
   if (!(await checkLetter())) return null;
-  if (chat.composer.hooks.maySend()) return submitLetter(options, onSending);
+  if (chat.composer.hooks.maySend()) return submitLetter(options, onSending, sawDefaults);
   byId("letter-sheet", HTMLElement).scrollTop = 0; // most warnings concern the recipients
   return null;
+}
+
+/** Return whether the editor can show the signature and the quote. */
+function hasDefaults() {
+  return getDefaults(getContent()) !== undefined;
 }
 
 /** Return whether the open letter is complete, and show what it lacks. */
@@ -59,13 +66,16 @@ export async function checkLetter() {
     byId("letter-subject", HTMLElement).offsetParent !== null && !areDefaultsLoading();
   const isLoading = () => getOpenLetter()?.id === id && kind === "answer" && isMailLoading();
   if (isLoading()) forgetResult(null); // meanwhile, "Undo" must not reverse the action before
+  const wasUndoing = isUndoing(id);
   waiting.add(id);
-  for (let ms = 0; ms < LOAD_WAIT_MS && isLoading(); ms += POLL_MS)
+  for (let ms = 0; ms < LOAD_WAIT_MS && (isLoading() || isUndoing(id)); ms += POLL_MS)
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   waiting.delete(id);
   const current = getOpenLetter();
-  if (current?.id !== id || current.content.msg !== msg || isLoading())
-    showFailure(id, t("route.loading"));
+  const hasUndoFailed = wasUndoing && !isUndoing(id) && !isDraft(letterStore.get(id));
+  if (hasUndoFailed) return false; // that has its own warning
+  if (current?.id !== id || current.content.msg !== msg || isLoading() || isUndoing(id))
+    showFailure(id, t(wasUndoing ? "composer.send_anyway" : "route.loading"));
   else if (actionPause.blocksSending) showProblem(t("route.check"));
   else if (kind !== "answer" && !to) showProblem(t("new_mail.bad_address"), "to");
   else if (kind === "new" && !subject.trim()) showProblem(t("letter.no_subject"), "subject");
@@ -98,8 +108,9 @@ function isMailLoading() {
  * Send the open letter, which has passed `checkLetter`.
  * @param {{done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} options
  * @param {() => void} [onSending]
+ * @param {boolean} [sawDefaults] whether the signature and the quote had loaded at "Send"
  */
-export async function submitLetter(options, onSending) {
+export async function submitLetter(options, onSending, sawDefaults = hasDefaults()) {
   const letter = getOpenLetter();
   if (!letter || !isEditable(letter)) return null;
   const { id, content } = letter;
@@ -109,6 +120,8 @@ export async function submitLetter(options, onSending) {
   const seen = isAnswer ? confirmSeen() : undefined;
   if (seen === null) return null; // the agent must first see a new row
   const fields = getShownFields(content);
+  if (!sawDefaults) fields.signature = false;
+  if (!sawDefaults && isAnswer) fields.quote = false;
   if (isAnswer) delivery.keepThread(content.replyTo ?? 0);
   if (isAnswer) chat.scrollToEnd(); // to its card
   const earlier = isAnswer ? listAnswers(content.conversation).filter(isLeaving) : [];
@@ -168,8 +181,7 @@ function getShownFields(content) {
   const defaults = getDefaults(content);
   const msg = addMarks(content.msg.trimEnd());
   const fields = { msg, formatted: hasFormatting(msg), subject: content.subject.trim() };
-  if (content.kind === "answer")
-    return { ...fields, quote: content.quote && defaults !== undefined };
+  if (content.kind === "answer") return fields;
   if (content.kind === "new")
     return { ...fields, mailbox: defaults?.mailbox ?? (content.mailbox || listMailboxes()[0]?.id) };
   return {

@@ -18,6 +18,7 @@ import { chat, lists, render, renderers, roster } from "../components.js";
 import { joinParts } from "../conversation/channels.js";
 import { isEditable, openLetter } from "../letters/open-letter.js";
 import { letterStore } from "../letters/state/desk-store.js";
+import { isDraft } from "../letters/state/store.js";
 import { describeColleagueDrafts } from "./colleague-drafts.js";
 
 const MAX_PREVIEW_CHARS = 120;
@@ -40,7 +41,7 @@ export function activateDrafts() {
 
 function show() {
   setText(colleagueLine, describeColleagueDrafts(chat.name ?? ""));
-  const drafts = letterStore.list().filter(isEditable).reverse();
+  const drafts = letterStore.list().filter(isDraft).filter(isEditable).reverse();
   opener.hidden = drafts.length === 0;
   setText(byId("drafts-count", HTMLElement), String(drafts.length));
   rows.show(panel ? drafts : []);

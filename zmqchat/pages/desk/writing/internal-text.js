@@ -16,6 +16,7 @@ export class InternalTextGuard {
   #notice = byId("internal", HTMLElement);
   #noteButton = byId("internal-note", HTMLElement);
   #confirmedText = "";
+  #blockedText = "";
 
   constructor() {
     this.#noteButton.addEventListener("click", moveToNote);
@@ -32,19 +33,28 @@ export class InternalTextGuard {
   maySend() {
     const { text } = chat.composer;
     const isMention = hasMention(text);
-    const isSearch = REPLY_SEARCH.test(text.trim()) || replies.endsWithSearch(text);
+    const checked = this.#isContinued ? [text, this.#blockedText] : [text];
+    const isSearch = checked.some((one) => REPLY_SEARCH.test(one.trim()) || replies.endsWithSearch(one));
     const hasBlank = selectBlank(byId("text", HTMLTextAreaElement));
     const isBlocked = text !== this.#confirmedText && (isMention || isSearch || hasBlank);
     const unfinished = hasBlank ? "composer.has_blank" : "composer.is_command";
     const reason = t(isMention ? "composer.is_mention" : unfinished);
+    this.#blockedText = isBlocked ? this.#blockedText || text : "";
     this.#notice.hidden = !isBlocked;
     this.#noteButton.hidden = !isMention;
     setText(byId("internal-reason", HTMLElement), isBlocked ? reason : "");
     return !isBlocked;
   }
 
+  /** Whether she has only typed on after the blocked text, perhaps believing that it was sent. */
+  get #isContinued() {
+    return this.#blockedText !== "" && chat.composer.text.startsWith(this.#blockedText);
+  }
+
   reset() {
     this.#confirmedText = "";
+    if (this.#isContinued) return;
+    this.#blockedText = "";
     this.#notice.hidden = true;
   }
 }

@@ -301,7 +301,7 @@ function updateRow(row, message) {
   row.classList.toggle("is-sending", isUnconfirmed);
   deliver.hidden = isUnconfirmed;
   cancel.classList.add("undo");
-  setText(time, joinParts(isUndoing(clientId) ? t("pending.cancelling") : due, route));
+  setText(time, joinParts(isUndoing(clientId) ? t("letter.undoing") : due, route));
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
 }

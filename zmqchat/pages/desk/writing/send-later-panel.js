@@ -12,7 +12,7 @@ import { chat } from "../components.js";
 import { TimePicker } from "../actions/time-picker.js";
 import { hasFormatting } from "../../chat/formatting/parse.js";
 import { takeReplyRoute } from "../mail/threads.js";
-import { getOpenLetter, isSeparate } from "../letters/open-letter.js";
+import { getOpenLetter, isSeparate, releaseCursor } from "../letters/open-letter.js";
 import { checkLetter, submitLetter } from "../letters/sending.js";
 import { maySendOnRoute } from "./route-guard.js";
 import { getScheduled } from "./scheduled-list.js";
@@ -65,6 +65,7 @@ export async function openSendLaterPanel(anchor) {
 
 /** @param {number} deliverAt */
 async function scheduleLetter(deliverAt) {
+  if (isSeparate()) setTimeout(releaseCursor); // the closing panel returns the cursor to the field
   submitLetter({ deliverAt, holdIfAnswered: !isSeparate() }); // its card shows the progress
 }
 

@@ -98,7 +98,7 @@ export class Entry {
   showChange(change) {
     this.change = change;
     this.typedAt = -Infinity;
-    this.showContent(change.content);
+    this.showContent(change.edited ?? change.content);
   }
 
   /** @param {LetterRecord} record */
