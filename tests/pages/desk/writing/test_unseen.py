@@ -1,6 +1,7 @@
 """No letter answers what its author has not seen, and drafts are easy to find."""
 
 import re
+import time
 
 import pytest
 from playwright.sync_api import expect
@@ -195,6 +196,18 @@ def test_a_stuck_chat_answer_returns_only_if_it_was_replaced(windows, staff):
     expect(desk.box).to_have_value("We will refund it.")
     assert not page.evaluate(ASKS_BEFORE_CLOSING)
     assert "We will refund it." not in bob.texts()
+
+
+def test_an_answer_that_she_has_scheduled_on_another_device_appears(windows, staff):
+    mia = staff.hire("Mia")
+    desk = staff.desk(windows, mia)
+    windows.peers.customer(staff.urls[0], "Cem", "When does it ship?")
+    name = desk.person("Cem").get_attribute("data-name")
+    in_an_hour = (int(time.time()) + 3600) * 1000
+    answer = {"msg": "Today.", "receiver": name, "clientId": "phone", "deliverAt": in_an_hour}
+    staff.peer(windows, mia).request("/api/messages", answer)
+    desk.select("Cem")
+    expect(desk.page.locator("#scheduled")).to_contain_text("Today.")
 
 
 def test_a_row_that_flashes_by_while_loading_is_unseen(windows, staff, desk, mailbox, mail_servers):

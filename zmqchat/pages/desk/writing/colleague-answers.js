@@ -11,6 +11,8 @@ import { Resource } from "../../net/resource.js";
 import { account, render } from "../components.js";
 
 export const colleagueAnswers = new Resource(fetchAnswers, render);
+/** @type {Set<(conversation: string, clientIds: string[]) => void>} get the agent's own answers */
+export const ownAnswerWatchers = new Set();
 
 /**
  * @param {string} user
@@ -20,5 +22,9 @@ async function fetchAnswers(user) {
   const result = await nullIfNotFound(
     api.get("/api/conversations/{user}/scheduled", { params: { user } }),
   );
-  return (result?.data ?? []).filter(({ author }) => author !== account?.user);
+  const answers = result?.data ?? [];
+  const own = answers.filter(({ author }) => author === account?.user);
+  const clientIds = own.map(({ clientId }) => clientId);
+  if (account) for (const watcher of ownAnswerWatchers) watcher(user, clientIds);
+  return answers.filter(({ author }) => author !== account?.user);
 }

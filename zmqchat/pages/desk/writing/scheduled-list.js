@@ -24,6 +24,7 @@ import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
 import { describeCountdown, describeLetter, isUndoing, listHeldLetters, listUnconfirmedLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
 import { letterStore } from "../letters/state/desk-store.js";
+import { ownAnswerWatchers } from "./colleague-answers.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
 
@@ -95,6 +96,18 @@ class ScheduledList {
     });
     // No event reports messages that were scheduled on another device.
     document.addEventListener("visibilitychange", () => document.hidden || this.reload());
+    ownAnswerWatchers.add((conversation, clientIds) => this.#reloadIfOutdated(conversation, clientIds));
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {string[]} clientIds of the agent's scheduled answers there, as a node has just listed them
+   */
+  #reloadIfOutdated(conversation, clientIds) {
+    const known = this.#listed.filter((one) => one.receiver === conversation && isAnswer(one));
+    const hasNew = clientIds.some((id) => !known.some(({ clientId }) => clientId === id));
+    const hasCancelled = known.some((one) => one.dueAt && !isHeld(one) && !clientIds.includes(one.clientId));
+    if (hasNew || hasCancelled) this.#reloadSoon();
   }
 
   /** Reload when any tab has finished scheduling or cancelling a message. */
