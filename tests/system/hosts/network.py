@@ -34,7 +34,7 @@ done
 """
 
 
-def run_isolated(folder, module, *arguments):
+def run_isolated(folder, module, *arguments, within_s=SCENARIO_S):
     for program in ("ip", "unshare", "nsenter", "setpriv", "caddy", "mariadbd"):
         require_program(program)
     if os.geteuid() != 0 or Path("/etc/zmqchat").exists():
@@ -48,7 +48,7 @@ def run_isolated(folder, module, *arguments):
     env = {"ZMQCHAT_TIME_FACTOR": str(TIME_FACTOR), "PATH": f"{os.environ['PATH']}:/usr/sbin"}
     scenario = Process(folder / "scenario.log", argv, env=env, cwd=folder)
     try:
-        assert scenario.wait(SCENARIO_S) == 0, scenario.output_tail
+        assert scenario.wait(within_s) == 0, scenario.output_tail
     finally:
         scenario.kill()
     return scenario.output
@@ -107,6 +107,7 @@ class Host:
         self._holder.expect("up")
         self._inside = (
             *("nsenter", f"--target={self._holder.pid}", "--net", "--mount", "--uts", "env"),
+            "--unset=TMPDIR",  # the accounts of its services may have no access
             f"PATH={PROGRAMS}:{os.environ['PATH']}",
             f"TEST_FOLDER={Path.cwd()}",
             f"TEST_PYTHON={sys.executable}",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 
@@ -44,6 +45,19 @@ def test_three_equal_machines_survive_the_loss_of_any(tmp_path, capsys):
     waits = run_isolated(tmp_path, "tests.system.hosts.three_machines")
     with capsys.disabled():
         sys.stdout.write(f"\n{waits}")
+
+
+@pytest.mark.alone
+@pytest.mark.timeout(5 * SCENARIO_S)
+def test_three_machines_recover_from_a_total_loss(tmp_path, capsys):
+    """RECOVERY_MB=3000 runs it with real limits, and needs twelve times that on the disk."""
+    require_server_setup()
+    for program in ("haproxy", "mariadb-backup", "socat"):
+        require_program(program)
+    size = os.environ.get("RECOVERY_MB", "")
+    figures = run_isolated(tmp_path, "tests.system.hosts.total_loss", size, within_s=4 * SCENARIO_S)
+    with capsys.disabled():
+        sys.stdout.write(f"\n{figures}")
 
 
 @pytest.mark.alone

@@ -105,8 +105,11 @@ class ThreeMachines:
 
     def __init__(self, lan):
         self.lan = lan
-        self.hosts = {1: Host(lan, "chat1", 1, DOMAIN)}
+        self.hosts = {1: self.new_host(1, DOMAIN)}
         self.followed = set()
+
+    def new_host(self, number, alias=""):
+        return Host(self.lan, f"chat{number}", number, alias)
 
     def follow(self, heading, host, changes=(), env=None):
         """Run a section's commands, after replacing the texts in ``changes``."""
@@ -158,7 +161,7 @@ class ThreeMachines:
 
     def add(self, number):
         working = next(iter(self.hosts.values()))
-        self.hosts[number] = Host(self.lan, f"chat{number}", number)
+        self.hosts[number] = self.new_host(number)
         self.follow("Add or replace a machine", working, {"10.0.0.2": self.hosts[number].address})
 
     def boot(self, host):
@@ -184,11 +187,17 @@ class ThreeMachines:
         self.boot(newest)
         self.boot(older)
 
-    def recover_from_offsite(self):
-        key = json.loads(self.hosts[2].run("cat /etc/zmqchat/backup.json"))["recovery_key"]
+    def read_recovery_key(self):
+        return json.loads(self.hosts[2].run("cat /etc/zmqchat/backup.json"))["recovery_key"]
+
+    def lose_all(self):
         for number in list(self.hosts):
             self.hosts.pop(number).destroy()
-        self.hosts[2] = Host(self.lan, "chat2", 2)
+
+    def recover_from_offsite(self):
+        key = self.read_recovery_key()
+        self.lose_all()
+        self.hosts[2] = self.new_host(2)
         self.hosts[2].run(UNPACK)
         first_part = "--config-only $target\n"
         changes = {
