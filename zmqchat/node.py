@@ -25,7 +25,7 @@ from zmqchat.protocol.mesh_frames import DatabaseChanged
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.running_node import RunningNode
 from zmqchat.settings.encryption import SecretCipher
-from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.live import RELOAD_JOB, LiveSettings
 from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.settings.removal import clean_up_removed
 from zmqchat.settings.rotation import adopt_secret
@@ -153,7 +153,9 @@ async def _load_settings(
             PREVIOUS_SECRET_VARIABLE,
         )
     await store.write(clean_up_removed, sources, record.number)
-    settings = LiveSettings(sources, store, lambda: bus.publish_control(DatabaseChanged()))
+    settings = LiveSettings(
+        sources, store, lambda: bus.publish_control(DatabaseChanged(RELOAD_JOB))
+    )
     await settings.reload()
     mask_log(store.mask)
     return settings

@@ -24,7 +24,7 @@ from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import Audience, DatabaseChanged
 from zmqchat.settings.encryption import SecretCipher
-from zmqchat.settings.live import LiveSettings
+from zmqchat.settings.live import RELOAD_JOB, LiveSettings
 from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
@@ -109,7 +109,9 @@ class Node:
     def __init__(self, config: Config, store: Store, bus: MemoryBus, record: NodeRecord) -> None:
         self.quiet = QuietCluster(store, bus, record)
         sources = SettingsSources(config, read_file_secrets(config), SecretCipher(SECRET))
-        settings = LiveSettings(sources, store, lambda: bus.publish_control(DatabaseChanged()))
+        settings = LiveSettings(
+            sources, store, lambda: bus.publish_control(DatabaseChanged(RELOAD_JOB))
+        )
         # Not a base class, since a compiled class cannot be subclassed.
         self._chat = Chat(settings, store, bus, self.quiet, SECRET, random.Random(1))
         self.settings = settings

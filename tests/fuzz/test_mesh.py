@@ -74,7 +74,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
     st.builds(Suspicion, numbers, counts, counts),
     st.builds(Takeover, users, counts, st.sampled_from(["", "n1.1.1", "x" * 128])),
     st.builds(AccountChanged),
-    st.builds(DatabaseChanged),
+    st.builds(DatabaseChanged, st.text(max_size=40)),
 )
 # Payloads for browsers are forwarded unchanged, so they must be valid JSON.
 bodies = st.sampled_from(

@@ -89,7 +89,7 @@ controls: st.SearchStrategy[Control] = st.one_of(
     st.builds(Suspicion, nodes, u64, u64),
     st.builds(Takeover, names, u64, names),
     st.builds(AccountChanged),
-    st.builds(DatabaseChanged),
+    st.builds(DatabaseChanged, st.text(max_size=40)),
 )
 
 

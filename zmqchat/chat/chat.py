@@ -362,7 +362,7 @@ class Chat:
             self.revocation.recheck.run_soon()
             return
         if isinstance(control, DatabaseChanged):
-            self.polls.on_database_changed()
+            self.polls.on_database_changed(control.job)
             return
         if isinstance(control, Heartbeat) and control.state is not NodeState.LEAVING:
             self.recovery.on_heartbeat(header.node, header.incarnation, control.chat_oseq)

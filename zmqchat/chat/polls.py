@@ -1,7 +1,7 @@
 """Polls of the database that also run at once when a node reports a change.
 
-The ``DatabaseChanged`` frame carries no data. A lost one only causes a delay, and CLI commands
-need not join the mesh.
+The ``DatabaseChanged`` frame only names the job to run. A lost one causes nothing but a delay, and
+CLI commands need not join the mesh.
 """
 
 from __future__ import annotations
@@ -36,8 +36,10 @@ class DatabasePolls:
     def run_on_all_nodes(self, task: PeriodicTask) -> None:
         """Call this after committing a change that ``task`` polls for."""
         task.run_soon()
-        self._bus.publish_control(DatabaseChanged())
+        self._bus.publish_control(DatabaseChanged(task.name))
 
-    def on_database_changed(self) -> None:
-        for task in self._tasks:
+    def on_database_changed(self, job: str) -> None:
+        """Run the named job. Another release may send an unknown name or none: then run all."""
+        named = [task for task in self._tasks if task.name == job]
+        for task in named or self._tasks:
             task.run_soon()

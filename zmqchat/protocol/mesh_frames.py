@@ -174,6 +174,8 @@ class DatabaseChanged(msgspec.Struct, frozen=True, array_like=True):
     error.
     """
 
+    job: str = ""  # the name of the job that polls for the change; 0.6 omits and ignores it
+
 
 Control = (
     Heartbeat

@@ -23,6 +23,7 @@ from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
 
+RELOAD_JOB = "reload the settings"
 POLL_INTERVAL_S = 3.0  # polling picks up CLI changes and changes whose mesh frame was lost
 
 
@@ -45,7 +46,7 @@ class LiveSettings:
         self._reload_lock = asyncio.Lock()  # an older read must not replace a newer one
         self.merged = MergedSettings(sources, self._stored)
         self.teams = TeamDirectory()
-        self.reload_task = PeriodicTask("reload the settings", self.reload, lambda: POLL_INTERVAL_S)
+        self.reload_task = PeriodicTask(RELOAD_JOB, self.reload, lambda: POLL_INTERVAL_S)
 
     @property
     def config(self) -> Config:

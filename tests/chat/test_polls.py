@@ -1,0 +1,46 @@
+"""A change in the database wakes only the job that polls for it."""
+
+import msgspec
+import pytest
+
+from tests.chat.two_nodes import two_nodes
+from tests.support.client import until
+from zmqchat.protocol.mesh_frames import DatabaseChanged
+
+
+class PreviousFrame(msgspec.Struct, frozen=True, array_like=True):
+    """`DatabaseChanged` as 0.6 declares it."""
+
+
+def convert(frame, to):
+    return msgspec.msgpack.decode(msgspec.msgpack.encode(frame), type=to)
+
+
+async def take_woken(node):
+    """Wait until any poll is woken, then return and reset all that are."""
+    tasks = node.polls._tasks
+    await until("a woken poll", lambda: any(task._wake.is_set() for task in tasks), str)
+    woken = [task.name for task in tasks if task._wake.is_set()]
+    for task in tasks:
+        task._wake.clear()
+    return woken
+
+
+async def test_change_wakes_only_its_job_on_each_node(tmp_path):
+    async with two_nodes(tmp_path) as (here, there, _):
+        await here.settings.propagate_change()
+        assert await take_woken(there) == ["reload the settings"]
+        for part in here.bell, here.edits, here.delivery_reporter:
+            here.polls.run_on_all_nodes(part.recheck)
+            assert await take_woken(here) == await take_woken(there) == [part.recheck.name]
+
+
+@pytest.mark.parametrize("frame", [PreviousFrame(), DatabaseChanged("a renamed job")])
+async def test_frame_of_another_release_wakes_all_jobs(tmp_path, frame):
+    async with two_nodes(tmp_path) as (here, there, _):
+        here.bus.publish_control(convert(frame, DatabaseChanged))
+        assert await take_woken(there) == [task.name for task in there.polls._tasks]
+
+
+def test_previous_release_accepts_a_named_job():
+    assert convert(DatabaseChanged("check for edits"), PreviousFrame) == PreviousFrame()
