@@ -10,6 +10,7 @@ import sqlite3
 import subprocess
 import sys
 import tempfile
+from types import SimpleNamespace
 
 import pytest
 
@@ -307,3 +308,6 @@ def test_replicated_database_is_restored_beyond_its_limit(server_type, tmp_path)
         assert member.run("SELECT data FROM file_chunk", name) == [(CHUNK,)] * chunks
         member.run("INSERT IGNORE INTO label () VALUES ()", name)
         assert member.run("SELECT id > 700 FROM label", name) == [(1,)]
+        asyncio.run(add_customer(SimpleNamespace(url=url), "bob"))
+        attached = "SELECT m.author FROM file f JOIN message m ON m.id = f.message ORDER BY 1"
+        assert cluster.run(attached, name) == [("ann",), ("bob",)]

@@ -149,7 +149,7 @@ from zmqchat.errors import DatabaseDown
 from zmqchat.store.db import migrate
 from zmqchat.store.db.dialects import dialect_from_url, mysql_connections
 
-def freeze_and_run(dialect, database, scripts):
+def freeze_and_run(dialect, database, scripts, **options):
     print("locked", flush=True)
     os.kill(os.getpid(), signal.SIGSTOP)
     database.execute_sql("DELETE FROM schema_migration")

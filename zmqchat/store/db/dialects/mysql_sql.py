@@ -141,12 +141,16 @@ class MysqlStatements:
         return [FileRow._make(row) for row in _execute(cursor, sql, one_column(keys))]
 
     def attach_files(self, cursor: Cursor, attachments: Sequence[FileAttachment]) -> None:
+        """Use no join: Galera refuses an UPDATE with a derived table (error 4165)."""
+        if not attachments:
+            return
         sql = (
-            "UPDATE ([SELECT %s AS message, %s AS id]) sent"
-            " STRAIGHT_JOIN file f FORCE INDEX (PRIMARY) ON f.id = sent.id"
-            " SET f.message = sent.message"
+            "UPDATE file FORCE INDEX (PRIMARY) SET message = CASE id [WHEN %s THEN %s] END"
+            " WHERE id IN %s"
         )
-        _execute(cursor, sql, attachments, " UNION ALL ")
+        cases = [value for one in attachments for value in (one.file, one.message)]
+        files = tuple(one.file for one in attachments)
+        cursor.execute(expand_rows(sql, len(attachments), " "), (*cases, files))
 
     def insert_ended_waits(self, cursor: Cursor, waits: Sequence[NewWait]) -> None:
         _execute(cursor, f"INSERT {wait_insert_sql('%s')}", waits)
