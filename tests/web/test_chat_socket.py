@@ -21,6 +21,7 @@ from zmqchat.config import Node, SessionRules
 from zmqchat.errors import CloseCode, Unreachable
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
+from zmqchat.protocol.client_events import Key
 from zmqchat.store import database
 from zmqchat.store.db.transactions import open_database
 from zmqchat.web.server import websocket
@@ -133,6 +134,22 @@ async def test_welcome_and_ping(tmp_path: Path) -> None:
         await client.send({"key": 13})
         await client.wait_for(13)
         await client.close()
+
+
+async def test_welcome_has_a_customers_head_and_read_mark(tmp_path: Path) -> None:
+    async with one_node(tmp_path) as node:
+
+        async def connect_and_write(sender: str, receiver: str):
+            client = await V1Client(sender).start(node.record.url)
+            (welcome,) = await client.wait_for(0)
+            await client.send({"msg": "hi", "sender": sender, "receiver": receiver})
+            await client.wait_for(Key.MESSAGE)
+            await client.close()
+            return welcome["data"]["lastSeq"], welcome["data"]["customerReadSeq"]
+
+        assert await connect_and_write("u1", DESK) == (0, 0)
+        assert await connect_and_write(DESK, "u1") == (None, None)
+        assert await connect_and_write("u1", DESK) == (2, 1)
 
 
 async def test_a_retry_is_the_same_message(tmp_path: Path) -> None:

@@ -53,6 +53,9 @@ class Welcome(msgspec.Struct, rename="camel"):
     accepts_looking: bool = False  # whether this session may send LOOKING
     # Always true for staff: every node has release 0.6 or later. A desk of 0.6 needs it for drafts.
     upgraded: bool = False
+    # Only for customers, and not sent by nodes before 0.7. Later changes arrive as events.
+    last_seq: int | None = None
+    customer_read_seq: int | None = None
 
 
 class Receipt(msgspec.Struct, frozen=True, rename="camel"):

@@ -233,6 +233,9 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             accepts_looking=session.is_agent and not session.is_standby,
             upgraded=session.identity.is_agent,
         )
+        if not session.is_agent:
+            feeds = self._services.chat.feeds
+            welcome.last_seq, welcome.customer_read_seq = feeds.take_opening_seqs(session)
         return welcome_frame(welcome)
 
     # Receiving.

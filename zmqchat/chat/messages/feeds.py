@@ -59,6 +59,7 @@ class Feeds:
         self._timer_due = 0.0
         self._tasks = Tasks()
         self.heads = HeadReader(store)
+        self._opening_seqs: dict[Session, tuple[int, int]] = {}  # see `take_opening_seqs`
         # The tasks that look up the seq at which a new feed starts.
         self._start_tasks: dict[str, asyncio.Task[None]] = {}
         self._lowest_received_seq: dict[str, int] = {}  # the lowest seq received during each lookup
@@ -110,12 +111,21 @@ class Feeds:
     ) -> None:
         user = session.user
         start_task = None if self._buffers.has_started(user) else self._follow(user)
-        _, access = await read_with_retry(lambda: self.heads.read(user))
+        state, access = await read_with_retry(lambda: self.heads.read(user))
         check_access(session, access)
+        if state is not None:
+            self._opening_seqs[session] = state.last_seq, state.customer_read_seq
         if start_task is not None:
             await asyncio.shield(start_task)
 
+    def take_opening_seqs(self, session: Session) -> tuple[int, int]:
+        """Return the head and the customer's read mark for the WELCOME of a customer's session."""
+        head, read_seq = self._opening_seqs.pop(session, (0, 0))
+        # The feed may have started from a later read, and delivers nothing before its start.
+        return max(head, self._buffers.next_seq(session.user) - 1), read_seq
+
     def close(self, session: Session) -> None:
+        self._opening_seqs.pop(session, None)
         self._hub.remove(session)
         if not session.is_agent:
             self._drop_if_unfollowed(session.user)

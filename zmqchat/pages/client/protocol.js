@@ -53,6 +53,8 @@
  *   reports that the agent is viewing the desk page
  * @property {string} desk the account that customers write to
  * @property {boolean} deskHere whether an agent is available
+ * @property {number | null} [lastSeq] for customers: the newest message; later ones arrive as events
+ * @property {number | null} [customerReadSeq] for customers: their read mark
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
  * @property {number} time database time, in milliseconds since 1970
