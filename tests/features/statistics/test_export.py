@@ -67,6 +67,21 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
     assert to_rows(figures, "de")["Tag", "2026-12-14"]["Beantwortete Unterhaltungen"] == 1
 
 
+async def test_export_reads_each_week_once_and_builds_each_query_once(db):
+    async def list_statements(first):
+        asked.clear()
+        await store.read(export.read, make_period(first, "2024-12-31", "UTC", ms("2026-12-12")))
+        return [sql for sql in asked if " BETWEEN " in sql]
+
+    async with opened(db) as store:
+        asked = []
+        store._database.query_hooks.append(lambda event: asked.append(event.sql))
+        for first, weeks in ("2024-12-25", 1), ("2024-12-04", 4):
+            statements = await list_statements(first)
+            assert len(statements) == 2 * 5 * weeks  # two periods, and five kinds of facts
+            assert len(set(map(id, statements))) == 2 * 5
+
+
 async def test_the_edges_of_a_period(db):
     now = ms("2026-12-13")  # Sunday
     async with opened(db, clock=lambda: now) as store:

@@ -11,7 +11,7 @@ from tests.features.statistics.history import SPANS, ms, simulate
 from tests.features.statistics.periods import SHOP_HOURS, assert_lists_match, list_all, make_period
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.features.labels import queries as labels
-from zmqchat.features.statistics import listing, overview, report
+from zmqchat.features.statistics import export, listing, overview, report
 from zmqchat.features.statistics.listing import Selection
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
@@ -49,6 +49,13 @@ async def test_figures_agree_with_their_lists_and_with_the_report(db):
                 if row.median_ms is not None or row.good or row.bad
             }
         assert len(found["labels"]) == 3
+
+        # The export counts all of these in one pass, and a fact with two labels only once.
+        exported = await store.read(export.read, plain)
+        assert exported.overview == result
+        found["weeks"] = (await store.read(overview.read, plain, 7)).days
+        for table, rows in found.items():
+            assert [row.summary for row in exported.rows if f"{row.by}s" == table] == rows
 
         period = make_period(first, last, zone, now)
         result = await store.read(overview.read, period)

@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from zmqchat.features.statistics import overview
 from zmqchat.features.statistics.facts import Grouping, Period
-from zmqchat.features.statistics.overview import Overview, Summary
+from zmqchat.features.statistics.overview import DayTallies, GroupTallies, Overview, Summary
 from zmqchat.features.statistics.sources import days_between
 from zmqchat.store.db.dialects.base import Database
 
@@ -34,7 +34,9 @@ class PageFigures(NamedTuple):
 
 
 def read(database: Database, period: Period) -> PageFigures:
-    current = overview.read(database, period)
+    groups = {by: GroupTallies(by) for by in _GROUPINGS if by != "agent" or period.scope.per_agent}
+    weeks = DayTallies(period, _WEEK_DAYS)
+    current = overview.read(database, period, groups=groups, weeks=weeks)
     is_weekly = len(current.days) > _SINGLE_DAYS
     earlier = _previous_period(period)
     previous = overview.read(database, earlier, _WEEK_DAYS if is_weekly else 1)
@@ -42,11 +44,10 @@ def read(database: Database, period: Period) -> PageFigures:
         ExportedRow("total", _describe_days(period), current.total),
         ExportedRow("previous", _describe_days(earlier), previous.total),
     ]
-    for by in _GROUPINGS:
-        if by != "agent" or period.scope.per_agent:
-            rows += _to_rows(by, overview.read_groups(database, period, by))
+    for by, tallies in groups.items():
+        rows += _to_rows(by, tallies.summarize(database))
     if is_weekly:
-        rows += _to_rows("week", overview.read(database, period, _WEEK_DAYS).days)
+        rows += _to_rows("week", weeks.summarize())
     rows += _to_rows("day", current.days)
     rows += _to_rows("previous_week" if is_weekly else "previous_day", previous.days)
     return PageFigures(current, rows)

@@ -11,7 +11,7 @@ import datetime
 import enum
 import itertools
 import zoneinfo
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
 from peewee import JOIN, SQL, fn
@@ -21,8 +21,10 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.sources import DayRange, ReportScope, ReportSource
 from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import wait_marks
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.slow_work import stop_if_abandoned
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -70,14 +72,20 @@ class Fact(NamedTuple):
     customer: str
     site: str
     agent: str | None
-    group: str | int | None  # see `group_key`
+    team: str | None
     has_bot: bool  # its agent is a bot
     target_since: int | None = None  # when its target began to run; by default, ``since``
+    labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
 
-    @property
-    def group_key(self) -> str:
-        """A label's id, an account, a team's id, a site or a kind of channel; "" for none."""
-        return "" if self.group is None else str(self.group)
+    def group_keys(self, by: Grouping | None) -> Sequence[str]:
+        """Return labels' ids, an account, a team's id, a site or a kind of channel; "" for none."""
+        if by is None:
+            return ("",)
+        if by == "label":
+            return self.labels or ("",)
+        if by == "channel":
+            return (get_customer_channel(self.customer),)
+        return (getattr(self, by) or "",)
 
 
 @dataclasses.dataclass
@@ -136,7 +144,7 @@ def read(
     by: Grouping | None = None,
     began_before: int | None = None,
 ) -> Iterator[Fact]:
-    """Yield the facts of these kinds. Grouped by label, a fact is repeated for each label."""
+    """Yield the facts of these kinds. They have their labels only if ``by`` is "label"."""
     stored = _read_stored(database, period, kinds, by, began_before)
     if period.lag_days:
         cutoff_ms = period.cutoff_ms()
@@ -201,15 +209,33 @@ def _read_stored(
             query = _select(source, period.scope, by, row_id, since).where(condition)
             if began_before is not None:
                 query = query.where(_may_begin_before(since, began_before))
+            read_between = _prepare_range(query, source.timestamp)
             for start, end in itertools.pairwise(edges):
                 stop_if_abandoned()
-                rows = fetch_rows(database, query.where(source.timestamp.between(start, end - 1)))
-                yield from (Fact(fact_kind, *row) for row in rows)
+                yield from _to_facts(fact_kind, read_between(database, start, end - 1))
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
             query = _select(source, period.scope, by, ConversationTable.id, sources.asked_at())
-            facts = (Fact(FactKind.WAITING, *row) for row in fetch_rows(database, query))
+            facts = _to_facts(FactKind.WAITING, fetch_rows(database, query))
             yield from (fact for fact in facts if fact.since is not None)
+
+
+def _prepare_range(query: Any, timestamp: Any) -> PreparedQuery[[int, int]]:
+    def between(first_ms: int, last_ms: int) -> Any:
+        return query.where(timestamp.between(first_ms, last_ms))
+
+    return PreparedQuery(between)
+
+
+def _to_facts(kind: FactKind, rows: Iterable[tuple[Any, ...]]) -> Iterable[Fact]:
+    """Merge the rows of `_select`, which repeats a fact for each of its labels."""
+    found: dict[int, Fact] = {}
+    for row_id, *columns, label in rows:
+        fact = found.get(row_id) or Fact(kind, row_id, *columns)
+        if label is not None:
+            fact = fact._replace(labels=(*fact.labels, str(label)))
+        found[row_id] = fact
+    return found.values()
 
 
 def _select(
@@ -218,14 +244,6 @@ def _select(
     query = source.select(scope)
     if by == "label":
         query = query.join(TopicLabelTable, JOIN.LEFT_OUTER, TopicLabelTable.topic == source.topic)
-    groups: dict[Grouping | None, Any] = {
-        None: SQL("NULL"),
-        "label": TopicLabelTable.label,
-        "agent": source.agent,
-        "team": ConversationTable.team,
-        "site": source.site,
-        "channel": sources.customer_channel(),
-    }
     agent = source.agent if scope.per_agent else SQL("NULL")
     conversation = ConversationTable.id, ConversationTable.customer
     bots = UserTable.select(UserTable.id).where(UserTable.name == source.agent, UserTable.is_bot)
@@ -237,6 +255,7 @@ def _select(
         *conversation,
         source.site,
         agent,
-        groups[by],
+        ConversationTable.team,
         fn.EXISTS(bots),
+        TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

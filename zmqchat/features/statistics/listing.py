@@ -99,7 +99,7 @@ def read(
     found = (
         fact
         for fact in found
-        if fact.group_key == key and hour_of_week in (None, period.hour_of_week(fact.since))
+        if key in fact.group_keys(by) and hour_of_week in (None, period.hour_of_week(fact.since))
     )
     if figure in ("conversations", "busy"):
         found = _latest_per_conversation(found)
@@ -147,7 +147,7 @@ def read_overdue(
             customer=entry.conversation,
             site="",
             agent=entry.assignee if period.scope.per_agent else None,
-            group=None,
+            team=None,
             has_bot=False,
         )
         for entry in entries

@@ -5,6 +5,10 @@ from __future__ import annotations
 import array
 import bisect
 import collections
+import copy
+import dataclasses
+from collections.abc import Mapping
+from typing import NamedTuple
 
 import msgspec
 
@@ -22,7 +26,7 @@ _MAX_SCHEDULE_DAYS = 28  # enough to see past days off
 class Summary(msgspec.Struct, rename="camel"):
     """The figures of a period, a day or a group."""
 
-    key: str  # a date, or a `Fact.group_key`; "" for the total or none
+    key: str  # a date, or one of `Fact.group_keys`; "" for the total or none
     name: str  # the display name of a label or an agent; otherwise the key
     conversations: int  # conversations with at least one answer
     unanswered: int  # waits that ended without an answer, because the case was closed
@@ -54,19 +58,33 @@ class Overview(msgspec.Struct, rename="camel"):
     is_cut_off: bool  # whether `lag` left out the end of the period
 
 
+class _MeasuredFact(NamedTuple):
+    """A fact with the values that are expensive to compute."""
+
+    fact: Fact
+    waited_ms: int | None
+    is_late: bool
+
+
+def _measure(period: Period, fact: Fact) -> _MeasuredFact:
+    waited_ms = period.waited_ms(fact) if fact.kind in TIMED else None
+    return _MeasuredFact(fact, waited_ms, period.is_late(fact))
+
+
 class _Tally:
     def __init__(self) -> None:
         self._counts = dict.fromkeys(FactKind, 0)
-        self._answered: set[int] = set()
+        self._answered = array.array("q")  # far smaller than a set
         self._waits = array.array("q")
         self._late = 0
         self.is_bot = False
 
-    def add(self, fact: Fact, waited_ms: int | None, *, is_late: bool) -> None:
+    def add(self, measured: _MeasuredFact) -> None:
+        fact, waited_ms, is_late = measured
         self._late += is_late
         self._counts[fact.kind] += 1
         if fact.kind is FactKind.ANSWERED:
-            self._answered.add(fact.conversation)
+            self._answered.append(fact.conversation)
         if waited_ms is not None:
             self._waits.append(waited_ms)
 
@@ -75,7 +93,7 @@ class _Tally:
         return Summary(
             key,
             name,
-            conversations=len(self._answered),
+            conversations=len(set(self._answered)),
             unanswered=counts[FactKind.UNANSWERED],
             usual_wait_ms=waits[(len(waits) - 1) // 2] if waits else None,
             good=counts[FactKind.GOOD],
@@ -87,30 +105,84 @@ class _Tally:
         )
 
 
-def read(database: Database, period: Period, step: int = 1) -> Overview:
-    total, starts, has_sites = _Tally(), period.days.boundaries[:-1:step], False
-    days = [_Tally() for _ in starts]
+class DayTallies:
+    """Counts facts per ``step`` days."""
+
+    def __init__(self, period: Period, step: int) -> None:
+        self._dates = period.days.dates()
+        self._starts = period.days.boundaries[:-1:step]
+        self._tallies = [_Tally() for _ in self._starts]
+
+    def add(self, measured: _MeasuredFact) -> None:
+        self._tallies[bisect.bisect_right(self._starts, measured.fact.at) - 1].add(measured)
+
+    def summarize(self) -> list[Summary]:
+        return [
+            tally.summarize(self._dates[start], self._dates[start])
+            for start, tally in zip(self._starts, self._tallies, strict=True)
+        ]
+
+
+class GroupTallies:
+    """Counts facts per group."""
+
+    def __init__(self, by: Grouping) -> None:
+        self._by = by
+        self._tallies: dict[str, _Tally] = collections.defaultdict(_Tally)
+
+    def add(self, measured: _MeasuredFact) -> None:
+        fact, is_by_agent = measured.fact, self._by == "agent"
+        if is_by_agent and fact.kind is FactKind.HELPED:
+            return
+        for key in fact.group_keys(self._by):
+            tally = self._tallies[key]
+            tally.is_bot = is_by_agent and bool(fact.has_bot)
+            tally.add(measured)
+
+    def summarize(self, database: Database) -> list[Summary]:
+        """Return the figures of each group that has any, the one with most conversations first."""
+        names: dict[str, str] = {}
+        if self._by == "agent":
+            names = accounts.display_names(database, list(self._tallies))
+        elif self._by == "label":
+            names = {str(label.id): label.name for label in labels.read(database)}
+        rows = [tally.summarize(key, names.get(key, key)) for key, tally in self._tallies.items()]
+        return sorted(rows, key=lambda row: (row.key == "", -row.conversations, row.name))
+
+
+def read(
+    database: Database,
+    period: Period,
+    step: int = 1,
+    groups: Mapping[Grouping, GroupTallies] | None = None,
+    weeks: DayTallies | None = None,
+) -> Overview:
+    """Return the overview. ``groups`` and ``weeks`` count the same facts, without another read."""
+    groups = groups or {}
+    total, days, has_sites = _Tally(), DayTallies(period, step), False
+    tallies: list[_Tally | DayTallies | GroupTallies] = [total, days, *groups.values()]
+    if weeks is not None:
+        tallies.append(weeks)
+    # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
+    for_bots = dataclasses.replace(period, open_times=copy.copy(period.open_times))
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
-    for fact in facts.read(database, period):
+    for fact in facts.read(database, period, by="label" if "label" in groups else None):
         if period.is_in_busy_hours(fact):
             asked[period.hour_of_week(fact.since)].add(fact.conversation)
-        if not period.counts(fact):
-            continue
-        waited_ms = period.waited_ms(fact) if fact.kind in TIMED else None
-        is_late = period.is_late(fact)
-        total.add(fact, waited_ms, is_late=is_late)
-        days[bisect.bisect_right(starts, fact.at) - 1].add(fact, waited_ms, is_late=is_late)
-        total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
-        has_sites = has_sites or fact.site != ""
+        if period.counts(fact):
+            measured = _measure(period, fact)
+            for tally in tallies:
+                tally.add(measured)
+            total.is_bot = period.scope.agent is not None and bool(fact.has_bot)
+            has_sites = has_sites or fact.site != ""
+        elif "agent" in groups and period.counts(fact, "agent"):
+            groups["agent"].add(_measure(for_bots, fact))
     for fact in facts.read_outlasting(database, period):
         asked[period.hour_of_week(fact.since)].add(fact.conversation)
-    open_hours, dates = _find_open_hours(period), period.days.dates()
+    open_hours = _find_open_hours(period)
     return Overview(
         total=total.summarize("", ""),
-        days=[
-            tally.summarize(dates[start], dates[start])
-            for start, tally in zip(starts, days, strict=True)
-        ],
+        days=days.summarize(),
         busy_hours=[
             [BusyHour(len(asked[day, hour]), (day, hour) in open_hours) for hour in range(24)]
             for day in range(7)
@@ -135,18 +207,8 @@ def _find_open_hours(period: Period) -> set[tuple[int, int]]:
 
 
 def read_groups(database: Database, period: Period, by: Grouping) -> list[Summary]:
-    """Return the figures of each group that has any, the one with most conversations first."""
-    tallies: dict[str, _Tally] = collections.defaultdict(_Tally)
+    tallies = GroupTallies(by)
     for fact in facts.read(database, period, by=by):
-        if not period.counts(fact, by) or (by == "agent" and fact.kind is FactKind.HELPED):
-            continue
-        tallies[fact.group_key].is_bot = by == "agent" and bool(fact.has_bot)
-        waited_ms = period.waited_ms(fact) if fact.kind in TIMED else None
-        tallies[fact.group_key].add(fact, waited_ms, is_late=period.is_late(fact))
-    names: dict[str, str] = {}
-    if by == "agent":
-        names = accounts.display_names(database, list(tallies))
-    elif by == "label":
-        names = {str(label.id): label.name for label in labels.read(database)}
-    rows = [tally.summarize(key, names.get(key, key)) for key, tally in tallies.items()]
-    return sorted(rows, key=lambda row: (row.key == "", -row.conversations, row.name))
+        if period.counts(fact, by):
+            tallies.add(_measure(period, fact))
+    return tallies.summarize(database)
