@@ -27,6 +27,7 @@ from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.accounts import accounts, devices
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import MAX_PARAMETERS, batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import PICTURE_PATH
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_see, visible
@@ -194,14 +195,18 @@ def _select(*columns: Any) -> Any:
     )
 
 
+@PreparedQuery
+def _select_unread(agents: list[str]) -> Any:
+    table, case = NotificationTable, ConversationTable
+    query = _select(table.agent, table.about, table.at, case.team, case.assignee)
+    return query.where(_IS_UNREAD, table.agent.in_(agents))
+
+
 def get_unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict[str, UnreadState]:
     """Return each agent's visible, unread notifications, to detect changes."""
-    table, case = NotificationTable, ConversationTable
-    query = _select(table.agent, table.about, table.at, case.team, case.assignee).where(_IS_UNREAD)
     unread = collections.defaultdict(list)
     for agents in batched(viewers):
-        rows = fetch_rows(database, query.where(table.agent.in_(agents)))
-        for agent, entry, time_ms, team, assignee in rows:
+        for agent, entry, time_ms, team, assignee in _select_unread(database, list(agents)):
             if may_see(viewers[agent], team, assignee):
                 unread[agent].append((entry, time_ms))
     return {agent: frozenset(unread[agent]) for agent in viewers}

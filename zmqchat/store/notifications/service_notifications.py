@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import RECEIVING_KINDS, ServiceId, ServiceKind
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceNotificationTable, UserTable, fetch_rows
 from zmqchat.store.notifications.bell import BellItem
@@ -104,11 +105,16 @@ def list_items(database: Database, user: str) -> list[BellItem]:
     ]
 
 
+@PreparedQuery
+def _select_unread() -> Any:
+    table = ServiceNotificationTable
+    return _select(UserTable.name, table.id, table.at).where(table.read_at.is_null())
+
+
 def get_unread_states(database: Database) -> Mapping[str, set[tuple[int, int]]]:
     """Return the entry id and time of each admin's unread notifications."""
-    table, unread = ServiceNotificationTable, collections.defaultdict(set)
-    query = _select(UserTable.name, table.id, table.at).where(table.read_at.is_null())
-    for user, row, at_ms in fetch_rows(database, query):
+    unread = collections.defaultdict(set)
+    for user, row, at_ms in _select_unread(database):
         unread[user].add((_FIRST_ENTRY + row, at_ms))
     return unread
 
