@@ -42,6 +42,7 @@ COMPILED_MODULES = (
     "store/db/events.py",
     "store/writer/heads.py",
     "store/db/ids.py",
+    "store/writer/pacing.py",
     "store/db/queue.py",
     "store/cases/wait_rules.py",
     "store/writer/writer.py",

@@ -9,7 +9,7 @@ import pytest
 import uvloop
 import zmq
 
-from tests.mesh.buses import ANY_PORT, CLUSTER, Kind, Mesh, Node, chat, direct, forwarded
+from tests.mesh.buses import ANY_PORT, CLUSTER, Kind, Mesh, Node, beat, chat, direct, forwarded
 from tests.mesh.strangers import (
     HUGE,
     bind_anywhere,
@@ -49,6 +49,24 @@ async def test_all_topics_are_resubscribed_after_a_peer_restart() -> None:
         await b.gets_chat(a, 1)
         assert b.bus.counts.broken_links == 0
         a.bus.close()
+        mesh.close()
+
+
+async def test_deferred_frame_leaves_with_the_next_frame_or_after_its_delay() -> None:
+    with direct() as mesh:
+        a, b = await _connected_nodes(mesh, 1, 2)
+        a.bus.publish_chat(chat(1), 3600.0)
+        b.bus.publish_chat(chat(1))
+        await a.gets_chat(b, 1)
+        assert len(a.bus._unsent) == 1
+        a.bus.publish_chat(chat(2))
+        await b.gets_chat(a, 2)
+        a.bus.publish_chat(chat(3), 3600.0)
+        a.bus.publish_control(beat(1))
+        await b.gets_chat(a, 3)
+        a.bus.publish_chat(chat(4), 0.01)
+        await b.gets_chat(a, 4)
+        assert b.sink.chat_numbers(1) == [1, 2, 3, 4]
         mesh.close()
 
 

@@ -201,7 +201,7 @@ class MemoryBus:
     def set_peers(self, peers: Iterable[Peer]) -> None:
         self._followed = {peer.mesh for peer in peers if peer.mesh and peer.node != self.node}
 
-    def publish_chat(self, chat: ChatFrame) -> None:
+    def publish_chat(self, chat: ChatFrame, max_delay_s: float = 0.0) -> None:  # noqa: ARG002
         """Send a conversation event to every node that subscribes to this one."""
         self._publish(self._codec.encode_chat(chat), FrameClass.CHAT)
 

@@ -113,8 +113,11 @@ class Bus(Protocol):
     def set_peers(self, peers: Iterable[Peer]) -> None:
         """Set the peers to receive from. Call this whenever they change."""
 
-    def publish_chat(self, chat: ChatFrame) -> None:
-        """Send a conversation event to all connected nodes."""
+    def publish_chat(self, chat: ChatFrame, max_delay_s: float = 0.0) -> None:
+        """Send a conversation event to all connected nodes.
+
+        It may wait up to ``max_delay_s`` for the next frame, so that both wake each peer only once.
+        """
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
         """Send a control frame to all nodes, or to one.

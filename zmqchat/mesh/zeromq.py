@@ -66,7 +66,9 @@ class _ZeroMqBus:
         self._loop: asyncio.AbstractEventLoop | None = None  # None until `start` is called
         self._resolver = HostResolver(look_up)
         self._links: list[Links] = []
-        self._unsent: list[bytes] = []  # chat frames to send in this event-loop iteration
+        self._unsent: list[bytes] = []  # chat frames for the next parcels
+        self._is_send_scheduled = False  # for the end of this event-loop iteration
+        self._deferral_timer: asyncio.TimerHandle | None = None
         self._control = self._subscribe(control_topics(codec.node), self._on_control_link)
         self._chat = self._subscribe(chat_topics(codec.node))
         self._subscribers = (self._control, self._chat)
@@ -92,12 +94,16 @@ class _ZeroMqBus:
         for reader in self._readers:
             reader.start()
 
-    def publish_chat(self, chat: ChatFrame) -> None:
+    def publish_chat(self, chat: ChatFrame, max_delay_s: float = 0.0) -> None:
         self._unsent.append(self._codec.encode_chat(chat))
         self.counts.sent += 1
         if self._loop is None:
             self._send_parcels()
-        elif len(self._unsent) == 1:
+        elif max_delay_s:
+            if self._deferral_timer is None:
+                self._deferral_timer = self._loop.call_later(max_delay_s, self._send_parcels)
+        elif not self._is_send_scheduled:
+            self._is_send_scheduled = True
             self._loop.call_soon(self._send_parcels)
 
     def publish_control(self, control: Control, to_node: int | None = None) -> None:
@@ -112,6 +118,10 @@ class _ZeroMqBus:
             self._close_sockets()
 
     def _send_parcels(self) -> None:
+        self._is_send_scheduled = False
+        if self._deferral_timer is not None:
+            self._deferral_timer.cancel()
+            self._deferral_timer = None
         if self._unsent and not self._context.closed:
             frames, self._unsent = self._unsent, []
             for parcel in pack(frames):

@@ -353,14 +353,20 @@ class Store:
         return cast("list[Stored]", results)
 
     def mark_read(
-        self, conversation: str, side: Side, seq: int, on_done: Callable[[int | None], None]
+        self,
+        conversation: str,
+        side: Side,
+        seq: int,
+        on_done: Callable[[int | None], None],
+        max_delay_s: float = 0.0,
     ) -> bool:
         """Advance a read mark to ``seq``, capped at the newest message.
 
         Returns False if the queue is full. ``on_done`` receives the new mark, or None if the mark
-        did not advance or the conversation does not exist.
+        did not advance or the conversation does not exist. The mark waits up to ``max_delay_s`` to
+        share the commit of another write.
         """
-        return self._writer.put(ReadMarkJob(conversation, side, seq, on_done))
+        return self._writer.put_deferred(ReadMarkJob(conversation, side, seq, on_done), max_delay_s)
 
     async def log_in(
         self, user: str, session: str, *, continues: bool, node: int, incarnation: int

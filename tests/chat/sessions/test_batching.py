@@ -4,10 +4,12 @@ from unittest.mock import Mock
 
 import pytest
 
-from tests.support.client import identity_of
-from zmqchat.chat.sessions.batching import BURST_EVENTS, Batcher
+from tests.chat.two_nodes import two_nodes
+from tests.support.client import identity_of, until
+from zmqchat.chat.sessions.batching import BURST_EVENTS, TICK_S, Batcher
 from zmqchat.chat.sessions.hub import MAX_HELD_BYTES, MAX_OUTBOX_EVENTS, Hub, Session
 from zmqchat.errors import CloseCode
+from zmqchat.protocol.client_events import Key, MarkRead
 
 
 @pytest.fixture
@@ -38,6 +40,16 @@ def test_node_is_busy_only_while_events_follow_closely():
         assert batcher.is_busy is is_busy
 
 
+def test_nothing_waits_for_a_message_once_a_burst_is_over():
+    now = Mock(return_value=0.0)
+    batcher = Batcher(now)
+    for _ in range(500):
+        batcher.count_event()
+    assert batcher.max_delay_s() == TICK_S
+    now.return_value = 2.0
+    assert batcher.max_delay_s() == 0
+
+
 async def test_only_a_client_that_asked_waits_for_the_tick(hub):
     desk, bot = join(hub), join(hub, batches=False)
     hub.deliver("ann", b"1")
@@ -63,3 +75,15 @@ async def test_slow_desk_is_woken_while_it_has_room_and_then_disconnected(hub):
         hub.deliver("ann", b"1")
         assert desk.wake.called or desk.outbox.has_room()
     desk.end.assert_called_once_with(CloseCode.TOO_SLOW)
+
+
+@pytest.mark.parametrize("batches", [True, False])
+async def test_read_mark_waits_only_if_the_agent_asked_for_batches(tmp_path, hub, batches):
+    async with two_nodes(tmp_path) as (here, there, _):
+        customer, agent = await there.enter("u1"), await here.enter("sam", agent=True)
+        await there.say(customer, "?")
+        here.hub.batcher = hub.batcher
+        agent.session.batcher = hub.batcher if batches else None
+        here.on_event(agent.session, MarkRead("u1", 1))
+        assert (here.store._writer._deferral_timer is not None) is batches
+        await until("READ", lambda: any(one["key"] == Key.READ for one in customer.events), str)

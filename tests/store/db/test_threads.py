@@ -15,7 +15,8 @@ from tests.store.stores import TempSqlite, draft, opened, send
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
 from zmqchat.store.db.threads import NICE, POOL_SIZE
-from zmqchat.store.writer.writer import BUSY_COMMIT_DELAY_S, BUSY_JOBS, BUSY_SWITCH_INTERVAL_S
+from zmqchat.store.writer.pacing import BUSY_COMMIT_DELAY_S, BUSY_JOBS
+from zmqchat.store.writer.writer import BUSY_SWITCH_INTERVAL_S
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux has a priority per thread")

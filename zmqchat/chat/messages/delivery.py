@@ -129,9 +129,12 @@ class Delivery:
             self._publish_outcome(self._now(), stored)
 
     def mark_read(self, session: Session, mark: MarkRead) -> None:
-        self.mark_read_as(session.identity, mark)
+        # A program's mark never waits: its answer may reach another node an instant later.
+        is_program = session.is_agent and session.batcher is None
+        max_delay_s = 0.0 if is_program else self._hub.batcher.max_delay_s()
+        self.mark_read_as(session.identity, mark, max_delay_s)
 
-    def mark_read_as(self, identity: Identity, mark: MarkRead) -> None:
+    def mark_read_as(self, identity: Identity, mark: MarkRead, max_delay_s: float = 0.0) -> None:
         """Store a read mark, then send it to both sides of the conversation.
 
         Raises `Refused` if access is denied or too many writes are pending.
@@ -147,7 +150,7 @@ class Delivery:
                 self._bus.publish_chat(frame)
                 self.on_chat_frame(frame)
 
-        if not self._store.mark_read(conversation, side, mark.seq, on_stored):
+        if not self._store.mark_read(conversation, side, mark.seq, on_stored, max_delay_s):
             raise _busy_error(None)
 
     def on_chat_frame(self, frame: ChatFrame) -> None:

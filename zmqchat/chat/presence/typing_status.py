@@ -1,4 +1,4 @@
-"""Typing and viewing indicators, which are forwarded immediately.
+"""Typing and viewing indicators. A busy node sends them to its peers with its next frame.
 
 Changes to customer details are announced the same way. A client that misses such a notification
 gets the new details when it next loads the conversation.
@@ -194,4 +194,4 @@ class TypingRelay:
         if self._cluster.may_have_remote_recipients(conversation, audience):
             self._frame_number += 1
             frame = ChatFrame(ChatKind.TYPING, audience, conversation, self._frame_number, body)
-            self._bus.publish_chat(frame)
+            self._bus.publish_chat(frame, self._hub.batcher.max_delay_s())

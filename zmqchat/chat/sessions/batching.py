@@ -27,10 +27,16 @@ class Batcher:
 
     def count_event(self) -> None:
         now = self._now()
-        level = max(0.0, self._level - (now - self._counted_at) * QUIET_EVENTS_PER_S)
-        self._level = min(level + 1.0, BURST_EVENTS + QUIET_EVENTS_PER_S)
+        self._level = min(self._level_at(now) + 1.0, BURST_EVENTS + QUIET_EVENTS_PER_S)
         self._counted_at = now
         self.is_busy = self._level > BURST_EVENTS
+
+    def max_delay_s(self) -> float:
+        """Return how long a read mark or a typing event may wait for a message right now."""
+        return TICK_S if self._level_at(self._now()) > BURST_EVENTS else 0.0
+
+    def _level_at(self, now: float) -> float:
+        return max(0.0, self._level - (now - self._counted_at) * QUIET_EVENTS_PER_S)
 
     def call_at_tick(self, callback: Callable[[], None]) -> None:
         if not self._callbacks:

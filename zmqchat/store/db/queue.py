@@ -3,7 +3,7 @@
 The queue is bounded by job count and total size. Each counter is written by only one of the two
 threads, so no lock is needed. Waking the writer is expensive, and waking it for the first of many
 jobs would commit that job alone. The writer is therefore woken once per event-loop iteration, and
-only if it is waiting.
+only if it is waiting. A *deferred* job starts no batch: it joins the next one.
 """
 
 from __future__ import annotations
@@ -69,12 +69,19 @@ class JobQueue:
         self._max_bytes = max_bytes
         self._put_jobs = self._put_bytes = 0
         self._finished_jobs = self._finished_bytes = 0
+        self._due_jobs = 0  # of all jobs ever queued, so many must be taken without waiting
+        self._taken_jobs = 0
         self._is_closed = False
 
     def __len__(self) -> int:
         return self._put_jobs - self._finished_jobs
 
-    def put(self, job: Job) -> bool:
+    def may_defer(self) -> bool:
+        """Whether there is so much room that a deferred job cannot displace a message."""
+        used_bytes = self._put_bytes - self._finished_bytes
+        return 2 * len(self) < self._max_jobs - 1 and 2 * used_bytes < self._max_bytes
+
+    def put(self, job: Job, *, is_deferred: bool = False) -> bool:
         """Queue a job; return False if the queue is full or closed.
 
         Call `wake` afterwards, or a waiting consumer may not notice the job.
@@ -88,10 +95,13 @@ class JobQueue:
         self._put_jobs += 1
         self._put_bytes += job.size
         self._jobs.append(job)
+        if not is_deferred:
+            self._due_jobs = self._put_jobs
         return True
 
     def wake(self) -> None:
-        """Wake the consumer if it is waiting."""
+        """Make all queued jobs due, and wake the consumer if it is waiting."""
+        self._due_jobs = self._put_jobs
         if self._is_waiting:
             self._is_waiting = False
             self._wakeups.put(None)
@@ -102,17 +112,15 @@ class JobQueue:
         self._wakeups.put(None)
 
     def take(self, max_jobs: int, max_bytes: int) -> list[Job]:
-        """Block until jobs are available and return them; return [] once closed and empty.
+        """Block until jobs are due and return them; return [] once closed and empty.
 
         The batch ends with the job that brings its size to ``max_bytes`` or more.
         """
-        while not self._jobs:
+        while self._taken_jobs >= self._due_jobs and not self._is_closed:
             self._is_waiting = True
             # Set the flag, then check again: a concurrently queued job is either seen here or
             # triggers a wake-up.
-            if not self._jobs:
-                if self._is_closed:
-                    return []
+            if self._taken_jobs >= self._due_jobs:
                 self._wakeups.get()
             self._is_waiting = False
         jobs: list[Job] = []
@@ -121,6 +129,7 @@ class JobQueue:
             job = self._jobs.popleft()
             jobs.append(job)
             size += job.size
+        self._taken_jobs += len(jobs)
         return jobs
 
     def mark_finished(self, jobs: Sequence[Job]) -> None:

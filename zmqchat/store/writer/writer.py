@@ -35,6 +35,7 @@ from zmqchat.store.db.queue import Job, JobQueue, MessageJob, ReadMarkJob
 from zmqchat.store.db.records import BotObstacle
 from zmqchat.store.writer.batch import Batch, JobResult
 from zmqchat.store.writer.heads import OpenThreadFinder
+from zmqchat.store.writer.pacing import BUSY_JOBS, CommitPacer
 from zmqchat.store.writer.routing import Router
 
 log = logging.getLogger(__name__)
@@ -43,11 +44,7 @@ MAX_BATCH_JOBS = 500  # per commit: messages, read marks and logins
 MAX_BATCH_BYTES = 1024 * 1024
 # A large batch indicates heavy load. The event loop and this thread then take longer turns with the
 # GIL, since every switch costs CPU time.
-BUSY_JOBS = 32
 BUSY_SWITCH_INTERVAL_S = 0.001
-# Each commit has a high fixed cost. Under heavy load, the writer therefore waits for more jobs
-# before it starts a batch that would be smaller than the previous one.
-BUSY_COMMIT_DELAY_S = 0.003
 MAX_DUPLICATE_KEY_RETRIES = 5  # after this many duplicate-key errors a retry won't help
 
 # A commit waits for the disk: 1 ms on a fast one, 50 ms on a slow one.
@@ -113,6 +110,7 @@ class Writer:
         self._ids_lock = threading.Lock()
         self._queue = JobQueue(max_jobs, max_bytes)
         self._is_wake_scheduled = False
+        self._deferral_timer: asyncio.TimerHandle | None = None
         self.counts = StoreCounts(self._queue)
         self._deadline: float | None = None  # a time.monotonic() timestamp, set by `close`
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
@@ -132,6 +130,16 @@ class Writer:
             self._loop.call_soon(self._wake)
         return True
 
+    def put_deferred(self, job: ReadMarkJob, max_delay_s: float) -> bool:
+        """Like `put`, but let the job wait to share the commit of a later one."""
+        if not max_delay_s or not self._queue.may_defer():
+            return self.put(job)
+        if not self._queue.put(job, is_deferred=True):
+            return False
+        if self._deferral_timer is None:
+            self._deferral_timer = self._loop.call_later(max_delay_s, self._wake)
+        return True
+
     def write_in_transaction(self, now_ms: int, jobs: Sequence[Job]) -> list[JobResult]:
         """Run jobs in the calling thread, inside its open transaction."""
         self._assign_ids(jobs)
@@ -141,6 +149,9 @@ class Writer:
 
     def _wake(self) -> None:
         self._is_wake_scheduled = False
+        if self._deferral_timer is not None:
+            self._deferral_timer.cancel()
+            self._deferral_timer = None
         self._queue.wake()
 
     def close(self, deadline_s: float) -> None:
@@ -161,15 +172,17 @@ class Writer:
     def _run(self) -> None:
         normal_interval_s = sys.getswitchinterval()
         busy_interval_s = max(normal_interval_s, BUSY_SWITCH_INTERVAL_S)
+        pacer = CommitPacer()
         while jobs := self._queue.take(MAX_BATCH_JOBS, MAX_BATCH_BYTES):
+            started = time.monotonic()
             sys.setswitchinterval(busy_interval_s if len(jobs) >= BUSY_JOBS else normal_interval_s)
             self._assign_ids(jobs)
             with self.counts.commit_seconds.time():
                 self._write(jobs)
             self.counts.batches += 1
             self._queue.mark_finished(jobs)
-            if len(jobs) >= BUSY_JOBS and len(self._queue) < len(jobs):
-                time.sleep(BUSY_COMMIT_DELAY_S)
+            if pause_s := pacer.pause_s(jobs, len(self._queue), started, time.monotonic()):
+                time.sleep(pause_s)
         self._connections.close()
 
     def _assign_ids(self, jobs: Sequence[Job]) -> None:
