@@ -431,13 +431,14 @@ def display_names(database: Database, names: Collection[str]) -> dict[str, str]:
     """Return the display names of these accounts, where they differ from the account name."""
     result: dict[str, str] = {}
     for batch in batched(names):
-        rows: Any = (
-            UserTable.select(UserTable.name, UserTable.display_name)
-            .where(UserTable.name.in_(batch))
-            .tuples()
-        )
-        result.update((name, display) for name, display in rows.bind(database) if name != display)
+        rows = _select_display_names(database, list(batch))
+        result.update((name, display) for name, display in rows if name != display)
     return result
+
+
+@PreparedQuery
+def _select_display_names(names: list[str]) -> Any:
+    return UserTable.select(UserTable.name, UserTable.display_name).where(UserTable.name.in_(names))
 
 
 def changed_since(database: Database, since_ms: int) -> list[AccountRecord]:

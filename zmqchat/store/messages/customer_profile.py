@@ -15,6 +15,7 @@ from zmqchat.protocol.customer_profile import Details, Edits, clean_email, smtp_
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.masked_details import mask_details
 from zmqchat.store.models import CustomerDetailsTable, fetch_rows
@@ -25,17 +26,20 @@ _decode_edits = msgspec.json.Decoder(Edits).decode
 
 
 def find(database: Database, customer: str) -> Details:
-    query = CustomerDetailsTable.select(CustomerDetailsTable.details_json)
-    encoded = query.where(CustomerDetailsTable.customer == customer).bind(database).scalar()
-    return Details() if encoded is None else _decode(encoded)
+    details, _ = find_with_edits(database, customer)
+    return details
 
 
 def find_with_edits(database: Database, customer: str) -> tuple[Details, Edits]:
-    table = CustomerDetailsTable
-    query = table.select(table.details_json, table.edits).where(table.customer == customer)
-    for details, edits in fetch_rows(database, query):
+    for details, edits in _select_row(database, customer):
         return decode(details, edits)
     return Details(), Edits()
+
+
+@PreparedQuery
+def _select_row(customer: str) -> Any:
+    table = CustomerDetailsTable
+    return table.select(table.details_json, table.edits).where(table.customer == customer)
 
 
 def decode(details_json: str | None, edits: str | None) -> tuple[Details, Edits]:
@@ -52,8 +56,8 @@ def find_all(database: Database, customers: Collection[str]) -> dict[str, Detail
 
 def update(
     transactions: Transactions, customer: str, changes: dict[str, Any]
-) -> tuple[Details, bool]:
-    """Update a customer's details. Returns the full details and whether anything changed.
+) -> tuple[Details, Edits, bool]:
+    """Update a customer's details. Return the stored row, and whether anything changed.
 
     Raise `Refused` if the customer was erased.
     """
@@ -67,13 +71,13 @@ def update(
 
     current = find_with_edits(transactions.reader, customer)
     if changed(*current) == current:
-        return current[0], False  # the usual case, without a write transaction
+        return *current, False  # the usual case, without a write transaction
     with transactions.write() as now_ms:
         old_details, edits = lock(transactions, now_ms, customer)
         details, edits = changed(old_details, edits)
         edits = revoke_links(old_details, details, edits, now_ms)
         save(transactions.database, customer, details, edits)
-        return details, True
+        return details, edits, True
 
 
 def revoke_links(old: Details, new: Details, edits: Edits, now_ms: int) -> Edits:
@@ -97,22 +101,36 @@ def verify_email(transactions: Transactions, customer: str, key: str) -> bool:
 
 def lock(transactions: Transactions, now_ms: int, customer: str) -> tuple[Details, Edits]:
     """Lock and read a customer's row in a transaction, so that no concurrent change is lost."""
-    database, table = transactions.database, CustomerDetailsTable
+    database = transactions.database
     if transactions.erased_names.is_erased(database, customer):
         raise Refused(ErrorCode.ERASED, repr(customer))
-    row = {"customer": customer, "details_json": "{}", "changed_at": now_ms}
-    table.insert(row).on_conflict_ignore().execute(database)
-    table.update(changed_at=now_ms).where(table.customer == customer).execute(database)
+    _insert_empty_row(database, customer, now_ms)
+    _touch_row(database, customer, now_ms)
     return find_with_edits(database, customer)
+
+
+@PreparedQuery
+def _insert_empty_row(customer: str, now_ms: int) -> Any:
+    query = CustomerDetailsTable.insert(customer=customer, details_json="{}", changed_at=now_ms)
+    return query.on_conflict_ignore()
+
+
+@PreparedQuery
+def _touch_row(customer: str, now_ms: int) -> Any:
+    table = CustomerDetailsTable
+    return table.update(changed_at=now_ms).where(table.customer == customer)
 
 
 def save(database: Database, customer: str, details: Details, edits: Edits) -> None:
     """Write a row that `lock` has locked."""
-    query = CustomerDetailsTable.update(
-        details_json=_encode(details).decode(),
-        edits=None if edits == Edits() else _encode(edits).decode(),
-    )
-    query.where(CustomerDetailsTable.customer == customer).execute(database)
+    edits_json = None if edits == Edits() else _encode(edits).decode()
+    _update_row(database, customer, _encode(details).decode(), edits_json)
+
+
+@PreparedQuery
+def _update_row(customer: str, details_json: str, edits: str | None) -> Any:
+    table = CustomerDetailsTable
+    return table.update(details_json=details_json, edits=edits).where(table.customer == customer)
 
 
 # Unsubscribed addresses: each is stored as a hash, and is not linked to a customer.

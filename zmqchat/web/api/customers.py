@@ -305,8 +305,7 @@ class CustomerHandler(ApiHandler):
         """Store the changes, and pass them on to the audit log, the mailer and the desks."""
         store = self.services.store
         is_edited = edit is not None and await store.write(customer_edits.apply, name, edit)
-        _, has_changed = await store.write(customer_profile.update, name, changes)
-        details, edits = await store.read(customer_profile.find_with_edits, name)
+        details, edits, has_changed = await store.write(customer_profile.update, name, changes)
         old_email, new_email = before.preferred_email, details.preferred_email
         if new_email != old_email:
             if self._is_agent and (edit is None or edit.email is None):
