@@ -74,6 +74,7 @@ ORDERS = {
         "presence",
         "polls",
         "queue",
+        "lists",
         "case_deadlines",
         "cases",
         "bell",

@@ -5,7 +5,6 @@ import { Refused } from "../../zmqchat/pages/client/rest.js";
 import { makeQuery, Paging } from "../../zmqchat/pages/desk/lists/paging.js";
 import { Inbox, QUEUE } from "../../zmqchat/pages/desk/state/inbox.js";
 import { ListRanges } from "../../zmqchat/pages/desk/state/list-ranges.js";
-import { RECOUNT_MS } from "../../zmqchat/pages/desk/state/list-totals.js";
 import { Roster } from "../../zmqchat/pages/desk/state/roster.js";
 import { requestStarted } from "../../zmqchat/pages/desk/state/signals.js";
 
@@ -33,7 +32,6 @@ class SimulatedNode {
     this.requestCount += 1;
     const isFiltered = path.includes("filter=team%3Arare");
     const heads = this.heads.filter((head) => !isFiltered || head.case.team);
-    if (path.startsWith("/api/conversation-count")) return { data: heads.length };
     const sign = query.order ? 1 : -1;
     const after = query.before ? sign * query.before.split("-")[1] : -Infinity;
     const rest = (query.order ? heads : heads.reverse()).filter(({ time }) => sign * time > after);
@@ -155,26 +153,23 @@ test("a refused page is repeated only at the agent's request", async (context) =
   assert.equal((await show("waiting")).length, 350);
 });
 
-test("a total is counted again only after a change and a pause", async (context) => {
-  const timers = [];
-  context.mock.method(globalThis, "setTimeout", (run, ms) => ms === RECOUNT_MS && timers.push(run));
-  const { node, inbox, roster } = makeDesk(1000);
-  const count = async (known) => {
-    inbox.getTotal(QUEUE, known);
-    await settle();
-    return inbox.getTotal(QUEUE, known);
-  };
+test("a total follows the node's groups, with any filter and without a request", async () => {
+  const { node, inbox } = makeDesk(1000);
+  const report = (complete, groups) => inbox.counts.apply({ list: "waiting", complete, groups });
   await inbox.reload();
-  assert.equal(await count(200), 1000);
-  node.heads.pop();
-  assert.equal(await count(199), 1000);
-  timers.pop()();
-  assert.equal(await count(199), 999);
-  timers.pop()();
-  node.heads.pop();
-  assert.equal(await count(199), 999);
-  roster.hide("c500"); // it was never loaded
-  assert.equal(await count(199), 998);
+  assert.equal(inbox.getTotal(QUEUE, 200), undefined);
+  report(true, [
+    [null, null, "chat", [], false, 990],
+    ["rare", "tom", "email", [3, 4], false, 10],
+  ]);
+  assert.equal(inbox.getTotal(QUEUE, 200), 1000);
+  assert.equal(inbox.getTotal(makeQuery("waiting", { label: "4", team: "rare" }), 1), 10);
+  assert.equal(inbox.getTotal(makeQuery("waiting", { assignee: "", channel: "" }), 1), 990);
+  report(false, [["rare", "tom", "email", [3, 4], false, 0]]);
+  assert.equal(inbox.getTotal(QUEUE, 200), 990);
+  report(true, null);
+  assert.equal(inbox.getTotal(QUEUE, 200), undefined);
+  assert.equal(node.requestCount, 3);
 });
 
 test("the next snoozed rows take one page", async () => {

@@ -98,7 +98,11 @@ def test_resume_by_seq_or_by_time() -> None:
         ('{"key":"3"}', ErrorCode.BAD_EVENT, "got `str` - at `key`"),
         ('{"key":8,"data":{"conversation":"u1","seq":-1}}', ErrorCode.BAD_EVENT, "at `seq`"),
         ('{"key":8,"data":{"conversation":"","seq":1}}', ErrorCode.BAD_NAME, "0 characters"),
-        ('{"key":99}', ErrorCode.UNKNOWN_KEY, "unknown key: 99; expected 3, 7, 8, 9, 13, 17 or 22"),
+        (
+            '{"key":99}',
+            ErrorCode.UNKNOWN_KEY,
+            "unknown key: 99; expected 3, 7, 8, 9, 13, 17, 22 or 29",
+        ),
         ('{"key":7}', ErrorCode.BAD_EVENT, "missing required field `data`"),
         ('{"key":7,"data":{"viewing":true}}', ErrorCode.BAD_EVENT, "required field `typing`"),
         ('{"key":7,"data":{"typing":1}}', ErrorCode.BAD_EVENT, "got `int` - at `typing`"),

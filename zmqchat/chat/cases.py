@@ -75,13 +75,20 @@ class Cases:
     """Handles agent actions, notes and ratings, and notifies agents of changed cases."""
 
     def __init__(
-        self, store: Store, bus: Bus, hub: Hub, heads: HeadReader, on_entry: Callable[[Entry], None]
+        self,
+        store: Store,
+        bus: Bus,
+        hub: Hub,
+        heads: HeadReader,
+        on_entry: Callable[[Entry], None],
+        on_sent: Callable[[str], None],
     ) -> None:
         self._store = store
         self._bus = bus
         self._hub = hub
         self._heads = heads
         self._on_entry = on_entry
+        self._on_sent = on_sent
         self._tasks = Tasks()
         self._deadlines = CaseDeadlines(store, self._tasks, self._push_to_agents)
         # The customers whose ratings are being stored, each with the next rating to store, if any.
@@ -187,6 +194,7 @@ class Cases:
                     agent.push_about(conversation, event)
 
         self._hub.send(conversation, Audience.DESK, push)
+        self._on_sent(conversation)
 
     # Ratings.
 

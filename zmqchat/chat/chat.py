@@ -11,6 +11,7 @@ from zmqchat.chat.bell import Bell
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.connected import announce_changes
 from zmqchat.chat.imports import ImportWatcher
+from zmqchat.chat.lists.desk_lists import DeskLists
 from zmqchat.chat.messages.delivery import Delivery, write_denied_error
 from zmqchat.chat.messages.delivery_reports import DeliveryReporter
 from zmqchat.chat.messages.edits import MessageEdits
@@ -40,6 +41,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import (
     ClientEvent,
+    FollowLists,
     Looking,
     MarkRead,
     Ping,
@@ -101,8 +103,12 @@ class Chat:
         self.polls.subscribe(settings.reload_task)
 
         # Cases, and changes to stored messages.
+        self.queue = WaitingQueue(store, cluster, self._now)
+        self.lists = DeskLists(store, self.hub, self.queue)
         self.bell = Bell(settings, store, self.polls)
-        self.cases = Cases(store, bus, self.hub, self.feeds.heads, self.bell.on_entry)
+        self.cases = Cases(
+            store, bus, self.hub, self.feeds.heads, self.bell.on_entry, self.lists.on_case
+        )
         self.edits = MessageEdits(settings, store, self.hub, self.cases, self.polls)
         self.delivery_reporter = DeliveryReporter(settings, store, self.hub, self.cases, self.polls)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
@@ -113,19 +119,21 @@ class Chat:
         self.typing = TypingRelay(self.hub, bus, cluster, settings, store)
         self.drafts = DraftRelay(self.hub, bus)
         self.presence = DeskPresence(store, self.hub, cluster)
-        self.queue = WaitingQueue(store, cluster, self._now)
         self.availability = AgentAvailability(store, self.hub, settings.teams, rng)
         self.desk_status = DeskStatus(settings, store, self.availability)
         self.looking = LookingAgents(store, cluster.peers.own.number)
 
         # Access.
-        self.filter = EventFilter(store, self.hub, self.presence.restricted.on_owner_changed)
+        self.filter = EventFilter(
+            store, self.hub, self.presence.restricted.on_owner_changed, self.lists.rows.send
+        )
         self.single_session = SingleSession(store, bus, cluster, config, secret)
         self.revocation = Revocation(
             store,
             self.hub,
             self.feeds,
             self.filter,
+            lists=self.lists,
             node=cluster.peers.own.name,
             should_check_passwords=config.auth.mode != "open",
             rng=rng,
@@ -164,12 +172,14 @@ class Chat:
         settings = self._settings
         _configure_store(store, settings)
         settings.on_change(lambda: _configure_store(store, settings))
+        settings.on_change(self.lists.on_settings_changed)
         announce_changes(settings, self.hub)
         settings.teams.on_change(self._on_teams_changed)
 
     def _on_online_change(self, change: OnlineChange) -> None:
         self.queue.on_presence_change(change)
         self.presence.on_change(change)
+        self.lists.rows.on_online(change.opened)
 
     def _create_handlers(self) -> dict[type, Callable[[Session, Any], None]]:
         return {
@@ -180,6 +190,7 @@ class Chat:
             ResumeHeads: self.resumes.request,
             Rate: self.cases.rate,
             Looking: self.looking.on_looking,
+            FollowLists: self.lists.follow,
             Ping: lambda session, _: session.push(PING_FRAME),
         }
 
@@ -197,6 +208,7 @@ class Chat:
             self.edits,
             self.delivery_reporter,
             self.imports,
+            self.lists,
         )
         return tuple(component.recheck for component in components)
 
@@ -244,9 +256,11 @@ class Chat:
 
     def on_event(self, session: Session, event: ClientEvent) -> None:
         """Handle an event from a client, or raise `Refused`."""
-        if session.is_standby and not isinstance(event, Ping):
+        if session.is_standby and not isinstance(event, Ping | FollowLists):
             client_id = event.client_id if isinstance(event, Send) else None
-            raise Refused(ErrorCode.FORBIDDEN, "a standby session can only send PING", client_id)
+            raise Refused(
+                ErrorCode.FORBIDDEN, "a standby session can only send PING and LISTS", client_id
+            )
         if session.batcher is not None:
             self._track_open_conversation(session, event)
         viewer = session.viewer
@@ -301,12 +315,14 @@ class Chat:
         if session.is_agent:
             self.looking.close(session)
             self.bell.close(session)
+            self.lists.close(session)
             self._on_agents_changed()
 
     def _on_teams_changed(self) -> None:
         for session in self.hub.update_viewers():
             if session.v1:
                 session.push(hidden_frame(None))
+        self.lists.recount()
         self._on_agents_changed()
 
     def _on_agents_changed(self) -> None:
@@ -324,6 +340,7 @@ class Chat:
             self.single_session,
             self.revocation,
             self.resumes,
+            self.lists,
             self.filter,
             self.feeds,
         ):

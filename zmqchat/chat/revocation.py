@@ -17,6 +17,7 @@ import asyncio
 import logging
 import random
 
+from zmqchat.chat.lists.desk_lists import DeskLists
 from zmqchat.chat.messages.feeds import Feeds
 from zmqchat.chat.sessions.event_filter import EventFilter
 from zmqchat.chat.sessions.hub import Hub, Session
@@ -48,6 +49,7 @@ class Revocation:
         feeds: Feeds,
         event_filter: EventFilter,
         *,
+        lists: DeskLists,
         node: str,
         should_check_passwords: bool,
         rng: random.Random,
@@ -62,6 +64,7 @@ class Revocation:
         self._hub = hub
         self._feeds = feeds
         self._filter = event_filter
+        self._lists = lists
         self._node = node
         self._should_check_passwords = should_check_passwords
         self._checked_ms: int | None = None  # database time up to which changes were handled
@@ -180,6 +183,7 @@ class Revocation:
         for name_hash in hashes:
             name = names.get(name_hash)
             if name_hash in new_hashes:
+                self._lists.on_erased()
                 self._notify_agents(name)
             if name is not None:
                 self._forget(name)

@@ -12,7 +12,7 @@ from __future__ import annotations
 import datetime
 import enum
 import functools
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 
@@ -28,6 +28,7 @@ WITHDRAWN_TEXT = "[withdrawn]"  # shown by clients that ignore `Message.withdraw
 
 Number = Annotated[int, msgspec.Meta(ge=0, le=MAX_NUMBER)]
 Seq = Annotated[int, msgspec.Meta(ge=1, le=MAX_NUMBER)]
+CountedList = Literal["waiting", "mine"]
 
 
 class Key(enum.IntEnum):
@@ -61,6 +62,7 @@ class Key(enum.IntEnum):
     SET_ASIDE = 26
     STORAGE = 27
     DRAFTS = 28
+    LISTS = 29
 
 
 class Role(enum.StrEnum):
@@ -196,7 +198,15 @@ class Looking(msgspec.Struct, frozen=True, gc=False):
     looking: bool
 
 
-ClientEvent = Send | MarkRead | Typing | Resume | ResumeHeads | Ping | Rate | Looking
+class FollowLists(msgspec.Struct, frozen=True):
+    """Request LISTS events, in place of those requested earlier. Agents only."""
+
+    rows: bool = False
+    online: bool = False  # also the rows of customers who only come online
+    counts: frozenset[CountedList] = frozenset()
+
+
+ClientEvent = Send | MarkRead | Typing | Resume | ResumeHeads | Ping | Rate | Looking | FollowLists
 
 
 class IncomingEvent(msgspec.Struct, rename="camel", gc=False):

@@ -48,6 +48,11 @@ def encode_drafts(conversation: str, drafts: list[DraftAuthor]) -> bytes:
     return _encode({"key": Key.DRAFTS, "data": {"conversation": conversation, "drafts": drafts}})
 
 
+def encode_lists(**data: object) -> bytes:
+    """LISTS (key 29), for desks only: a row, counts, or the name of something to reload."""
+    return _encode({"key": Key.LISTS, "data": data})
+
+
 def encode_case(conversation: str, case: Case, entry: Entry | None) -> bytes:
     """CASE (key 14), for agents only. Includes the entry that changed the case, if any."""
     data = {"conversation": conversation, "case": case, "entry": entry}
@@ -213,6 +218,10 @@ def erased_frame(conversation: str | None) -> bytes:
 def hidden_frame(conversation: str | None) -> bytes:
     """HIDDEN (key 20): the agent lost access to a conversation. None means reload all lists."""
     return _frame(Key.HIDDEN, {"conversation": conversation})
+
+
+def lists_frame(**data: object) -> bytes:
+    return text_frame(encode_lists(**data))
 
 
 def set_aside_frame(new: int) -> bytes:

@@ -14,6 +14,7 @@ from zmqchat.protocol.client_events import (
     MAX_RATING_BYTES,
     ClientEvent,
     ClientIdField,
+    FollowLists,
     IncomingEvent,
     Key,
     Looking,
@@ -36,6 +37,7 @@ _decode_send: Final = msgspec.json.Decoder(Send).decode
 _decode_read: Final = msgspec.json.Decoder(MarkRead).decode
 _decode_rate: Final = msgspec.json.Decoder(Rate).decode
 _decode_looking: Final = msgspec.json.Decoder(Looking).decode
+_decode_follow: Final = msgspec.json.Decoder(FollowLists).decode
 _decode_typing: Final = msgspec.json.Decoder(Typing).decode
 _decode_resume: Final = msgspec.json.Decoder(ResumeFields).decode
 
@@ -71,14 +73,16 @@ def decode_event(text: bytes | str, max_message_bytes: int = MAX_MESSAGE_BYTES) 
             return Ping()
         if event.key == Key.LOOKING:
             return _decode_looking(_require_data(event))
+        if event.key == Key.LISTS:
+            return _decode_follow(_require_data(event))
     except msgspec.ValidationError as error:
         raise Refused(ErrorCode.BAD_EVENT, _error_text(error), extract_client_id(text)) from None
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise Refused(ErrorCode.BAD_JSON, str(error)) from None
     except RecursionError:
         raise Refused(ErrorCode.BAD_JSON, "nested too deeply") from None
-    keys = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING, Key.RATE)
-    accepted = f"{', '.join(f'{key:d}' for key in keys)} or {Key.LOOKING:d}"
+    keys = (Key.MESSAGE, Key.TYPING, Key.READ, Key.RESUME, Key.PING, Key.RATE, Key.LOOKING)
+    accepted = f"{', '.join(f'{key:d}' for key in keys)} or {Key.LISTS:d}"
     raise Refused(
         ErrorCode.UNKNOWN_KEY,
         f"{event.key}; expected {accepted}, or none for a message",

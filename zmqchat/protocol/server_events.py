@@ -56,6 +56,7 @@ class Welcome(msgspec.Struct, rename="camel"):
     # Only for customers, and not sent by nodes before 0.7. Later changes arrive as events.
     last_seq: int | None = None
     customer_read_seq: int | None = None
+    accepts_lists: bool | msgspec.UnsetType = msgspec.UNSET  # only with ``batch=1``
 
 
 class Receipt(msgspec.Struct, frozen=True, rename="camel"):

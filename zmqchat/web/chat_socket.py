@@ -236,6 +236,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         if not session.is_agent:
             feeds = self._services.chat.feeds
             welcome.last_seq, welcome.customer_read_seq = feeds.take_opening_seqs(session)
+        if session.batcher is not None:
+            welcome.accepts_lists = True
         return welcome_frame(welcome)
 
     # Receiving.

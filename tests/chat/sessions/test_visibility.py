@@ -132,6 +132,7 @@ def test_every_event_is_classified():
     tested_separately |= {Key.STORAGE}  # in tests/system/database/test_cut_off.py
     tested_separately |= {Key.SET_ASIDE}  # in tests/features/email/intake/test_set_aside.py
     tested_separately |= {Key.DRAFTS}  # in tests/features/email/letters/test_record.py
+    tested_separately |= {Key.LISTS}  # in tests/chat/lists/
     general = {Key.WELCOME, Key.RE_OPEN, Key.DRAIN, Key.PING, Key.TEAM, Key.ANNOUNCEMENT}
     for_customers = {Key.DESK, Key.RATE, Key.QUEUE}
     sent_by_nodes = set(Key) - {Key.LOOKING}

@@ -1,4 +1,4 @@
-"""Tells the desks on all nodes who has a draft. This is a hint: a lost frame is not recovered."""
+"""Sends the desks on all nodes hints about e-mail. A lost frame is not recovered."""
 
 from __future__ import annotations
 
@@ -6,20 +6,25 @@ from collections.abc import Sequence
 
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.client_frames import encode_drafts, text_frame
+from zmqchat.protocol.client_frames import encode_drafts, encode_lists, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.protocol.server_events import DraftAuthor
 
 
 class DraftRelay:
-    """Sends DRAFTS events."""
+    """Reports who has a draft, and replies that arrive outside their conversation."""
 
     def __init__(self, hub: Hub, bus: Bus) -> None:
         self._hub = hub
         self._bus = bus
 
     def publish(self, conversation: str, drafts: list[DraftAuthor]) -> None:
-        body = encode_drafts(conversation, drafts)
+        self._publish(conversation, encode_drafts(conversation, drafts))
+
+    def publish_reply(self, conversation: str) -> None:
+        self._publish(conversation, encode_lists(replied=conversation))
+
+    def _publish(self, conversation: str, body: bytes) -> None:
         frame = ChatFrame(ChatKind.DRAFTS, Audience.DESK, conversation, 0, body)
         self._bus.publish_chat(frame)
         self.on_chat(frame)

@@ -86,7 +86,7 @@ class RestrictedPresence:
         """Return an up-to-date list, even for an agent without a session on this node."""
         async with self._read_lock:
             names = dict.fromkeys([*self._cluster.online.users, *self.last_sent_list(viewer).users])
-            owner_by_name = await self._update(names, [viewer])
+            owner_by_name = await self._update(names, viewer)
         return OnlineList(
             self._filter_visible(viewer, owner_by_name), self.last_sent_list(viewer).version
         )
@@ -117,7 +117,7 @@ class RestrictedPresence:
     async def _run(self) -> None:
         async def update() -> None:
             async with self._read_lock:
-                await self._update(names, list(self._lists))
+                await self._update(names)
 
         try:
             while self._pending:
@@ -126,10 +126,10 @@ class RestrictedPresence:
         finally:
             self.is_busy = False
 
-    async def _update(self, names: Collection[str], viewers: Iterable[Viewer]) -> dict[str, Owner]:
+    async def _update(self, names: Collection[str], only: Viewer | None = None) -> dict[str, Owner]:
         owner_by_name = await self._store.read(owners.read, names)
         display_names = await self._store.read(accounts.display_names, list(owner_by_name))
-        for viewer in viewers:
+        for viewer in [only] if only else self._find_affected(names, owner_by_name):
             if viewer not in self._lists:
                 continue
             if change := self._lists[viewer].update(
@@ -138,9 +138,20 @@ class RestrictedPresence:
                 change.display_names = {
                     name: display_names[name] for name in change.opened if name in display_names
                 }
-                sessions = [agent for agent in self._hub.restricted if agent.viewer == viewer]
-                self._send(sessions, change)
+                sessions = self._hub.sessions_by_user(viewer.user)
+                self._send([one for one in sessions if one.viewer == viewer], change)
         return owner_by_name
+
+    def _find_affected(
+        self, names: Collection[str], owner_by_name: Mapping[str, Owner]
+    ) -> set[Viewer]:
+        """Return the viewers who list any of these customers, or may see one."""
+        affected = {
+            viewer for viewer, one in self._lists.items() if not one.users.keys().isdisjoint(names)
+        }
+        for owner in set(owner_by_name.values()):
+            affected.update(session.viewer for session in self._hub.list_allowed(*owner))
+        return affected
 
     def _filter_visible(
         self, viewer: Viewer, owner_by_name: Mapping[str, Owner]

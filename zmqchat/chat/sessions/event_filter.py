@@ -67,12 +67,23 @@ async def may_access(store: Store, viewer: Viewer, conversation: str) -> bool:
 
 
 class EventFilter:
-    """Checks queued events; calls ``on_owner_changed`` if a conversation may have a new owner."""
+    """Checks queued events.
 
-    def __init__(self, store: Store, hub: Hub, on_owner_changed: Callable[[str], None]) -> None:
+    It calls ``on_owner_changed`` if a conversation may have a new owner, and ``on_revealed`` if a
+    session may now see a conversation that was hidden from it.
+    """
+
+    def __init__(
+        self,
+        store: Store,
+        hub: Hub,
+        on_owner_changed: Callable[[str], None],
+        on_revealed: Callable[[str], None],
+    ) -> None:
         self._store = store
         self._hub = hub
         self._on_owner_changed = on_owner_changed
+        self._on_revealed = on_revealed
         self._queue: list[_QueueEntry] = []
         self._known_owners: collections.OrderedDict[str, Owner] = collections.OrderedDict()
         self._is_tracking = False  # whether `_known_owners` has been loaded and kept up to date
@@ -130,7 +141,11 @@ class EventFilter:
     def _filter_outgoing(self, conversation: str, push: PushCallback) -> None:
         if len(self._queue) < MAX_QUEUED:
             self._queue.append((conversation, push))
-            can_wait = all(session.can_wait(conversation) for session in self._hub.restricted)
+            # The last known owner is good enough to decide when to check.
+            owner = self._known_owners.get(conversation)
+            sessions = self._allowed_sessions(owner) if owner else self._hub.restricted
+            is_busy = self._hub.batcher.is_busy
+            can_wait = is_busy and all(session.can_wait(conversation) for session in sessions)
             if not can_wait or len(self._queue) > MAX_HELD:
                 self._start_worker()
             elif not self._awaits_tick:
@@ -148,7 +163,7 @@ class EventFilter:
         self.release()
 
     def _allowed_sessions(self, owner: Owner | None) -> list[Session]:
-        return [session for session in self._hub.restricted if is_visible(session.viewer, owner)]
+        return [] if owner is None else self._hub.list_allowed(*owner)
 
     def _start_worker(self) -> None:
         self._is_due = True
@@ -185,7 +200,8 @@ class EventFilter:
         self._dispatch(batch, current_owners)
         if has_ticked:
             for session in self._hub.restricted:
-                session.release()
+                if session.is_held:
+                    session.release()
         if len(batch) >= LARGE_BATCH:
             await asyncio.sleep(BATCH_DELAY_S)
 
@@ -216,4 +232,7 @@ class EventFilter:
         for session in self._allowed_sessions(previous):
             if session.v1 and not is_visible(session.viewer, owner):
                 session.push(hidden_frame(conversation))
+        allowed = self._allowed_sessions(owner)
+        if previous and not all(is_visible(session.viewer, previous) for session in allowed):
+            self._on_revealed(conversation)
         self._on_owner_changed(conversation)

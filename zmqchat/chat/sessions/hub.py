@@ -19,7 +19,7 @@ from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.client_frames import message_frame
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.store.db.paging import PAGE_BYTES
-from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_see
 
 MAX_OUTBOX_BYTES = 4 * PAGE_BYTES
 MAX_OUTBOX_EVENTS = 1000
@@ -196,11 +196,14 @@ class Hub:
         self.get_viewer = get_viewer
         self.batcher = Batcher()
         self.push_filtered: Callable[[str, PushCallback], None] = lambda _conversation, _push: None
+        self.on_message: Callable[[str], None] = lambda _conversation: None
         # The agents' sessions, split by access. Both are replaced, never changed in place.
         self.restricted: Sequence[Session] = ()
         self.unrestricted: Sequence[Session] = ()
         self._customers: dict[str, list[Session]] = {}
         self._agents: list[Session] = []
+        self._agents_by_user: dict[str, list[Session]] = {}
+        self._restricted_by_team: dict[str | None, list[Session]] = {}  # cache
         self._session_numbers: dict[str, tuple[int, ...]] = {}  # cache; agents use the key ""
         self._count = 0
         self.delivered_count = 0  # events handed to sessions
@@ -221,8 +224,19 @@ class Hub:
         return {session.user for session in self._agents}.union(self._customers)
 
     def sessions_by_user(self, user: str) -> list[Session]:
-        as_agent = [session for session in self._agents if session.user == user]
-        return [*as_agent, *self._customers.get(user, ())]
+        return [*self._agents_by_user.get(user, ()), *self._customers.get(user, ())]
+
+    def list_allowed(self, team: str | None, assignee: str | None) -> list[Session]:
+        """Return the restricted sessions that may see a conversation, without a pass over all."""
+        members = self._restricted_by_team.get(team)
+        if members is None:
+            members = [one for one in self.restricted if may_see(one.viewer, team, None)]
+            self._restricted_by_team[team] = members
+        return members + [
+            one
+            for one in self._agents_by_user.get(assignee or "", ())
+            if may_see(one.viewer, team, assignee) and not may_see(one.viewer, team, None)
+        ]
 
     @property
     def sessions(self) -> list[Session]:
@@ -262,6 +276,10 @@ class Hub:
         self.restricted = [agent for agent in self._agents if agent.viewer.restricted]
         self.unrestricted = [agent for agent in self._agents if not agent.viewer.restricted]
         self._session_numbers.pop("", None)
+        self._restricted_by_team = {}
+        self._agents_by_user = {}
+        for agent in self._agents:
+            self._agents_by_user.setdefault(agent.user, []).append(agent)
 
     def follows(self, conversation: str) -> bool:
         """Whether the conversation's customer, or any agent, has a session on this node."""
@@ -284,6 +302,7 @@ class Hub:
         self.batcher.count_event()
         recipients = [*self.unrestricted, *self._customers.get(conversation, ())]
         self.deliver_to(conversation, event, recipients)
+        self.on_message(conversation)
 
     def deliver_to(self, conversation: str, event: bytes, recipients: Sequence[Session]) -> None:
         """Push a message, but not to sessions that are still getting missed messages."""

@@ -321,6 +321,7 @@ export const KEY = Object.freeze({
   SET_ASIDE: 26,
   STORAGE: 27,
   DRAFTS: 28,
+  LISTS: 29,
 });
 
 /** A TYPING event is repeated while the activity lasts, and expires otherwise. */

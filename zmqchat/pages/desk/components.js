@@ -16,6 +16,7 @@ import { Inbox } from "./state/inbox.js";
 import { letterStore, startLetterStore } from "./letters/state/desk-store.js";
 import { isDraft } from "./letters/state/store.js";
 import { listLocalConversations } from "../compose/clear-local-data.js";
+import { ListFeed } from "./state/list-feed.js";
 import { Lists } from "./lists/lists.js";
 import { QueueDetails } from "./state/queue-details.js";
 import { AttentionReporter } from "./status/attention.js";
@@ -61,8 +62,6 @@ byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
 
 const log = byId("log", HTMLElement);
 export const roster = new Roster();
-/** @type {Set<string>} accounts whose display names were requested */
-const requestedNames = new Set();
 export const presence = new Presence((node) => api.listOnline(node), names, render);
 export const queueDetails = new QueueDetails(api, roster, presence, render);
 /** @type {Inbox} */
@@ -71,12 +70,14 @@ export const inbox = new Inbox(api, roster, names, render, {
   onQueue: (page, isTop) => queueDetails.onPage(page, isTop),
   listInUse: () => [...listRowsInUse(), ...listLocalConversations(account?.user ?? desk)],
 });
+/** @type {ListFeed} */
+export const listFeed = new ListFeed(inbox, roster, names, (event) => connection.send(event));
 inbox.preview(account?.user ?? desk);
 export const typingTracker = new TypingTracker(account?.user ?? desk, render);
 /** @type {CustomerDetails} */
 export const details = new CustomerDetails(api, render, () => chat.messages);
 export const delivery = new DeliveryStatus(api, isReadOnly, renderWithThread);
-export const person = new Person(account && api);
+export const person = new Person(account && api, { roster, details, listFeed });
 person.onChange(render);
 export const away =
   account && !isReadOnly ? new AwayStatus(api, account.user, true, { isPaused, setPause }) : null;
@@ -190,7 +191,7 @@ export const changes = new ChangeSync({
   onHeads: (heads) => {
     for (const head of heads) roster.onHeadChange(head);
     const changed = heads.map(({ conversation }) => conversation);
-    catchUp(changed);
+    listFeed.catchUp(changed);
     // Only the list says whether a customer waits again because an answer failed.
     const answered = changed.filter((name) => roster.summary(name).newest?.sender === desk);
     reportErrors(inbox.catchUp(answered.filter((name) => roster.summary(name).case?.waitingSince)));
@@ -267,17 +268,6 @@ export const removal = new RemovalHandler(
   { user: account?.user ?? desk, close: closeConversation, onChanged: render },
 );
 
-/**
- * Load missing display names and latest messages, which only the conversation list provides.
- * @param {string[]} conversations the conversations named in an event
- */
-export function catchUp(conversations) {
-  const unnamed = usesAccounts ? conversations.filter((name) => !names.has(name)) : [];
-  const missing = unnamed.filter((name) => !requestedNames.has(name)); // request only once
-  for (const name of missing) requestedNames.add(name);
-  reportErrors(inbox.catchUp([...missing, ...conversations.filter((name) => roster.hasGap(name))]));
-}
-
 /** @param {import("../client/protocol.js").CaseChange} change */
 export function onCaseChange(change) {
   const { conversation, entry } = change;
@@ -286,7 +276,7 @@ export function onCaseChange(change) {
   if (entry?.kind === "block" || entry?.kind === "unblock") {
     reportErrors(details.onProfileChanged(conversation));
   }
-  catchUp([conversation]);
+  listFeed.expect(conversation);
   reportErrors(directory?.reloadIfUnknown(change.case.team));
   if (entry?.kind === "note" && entry.author === account?.user) mentions?.markViewed(conversation);
   // After a handover ("give") to this agent, the previous agent's last answer needs no warning.

@@ -13,7 +13,6 @@ import {
   answerGuard,
   attention,
   away,
-  catchUp,
   changes,
   chat,
   delivery,
@@ -22,12 +21,14 @@ import {
   entries,
   inbox,
   isReadOnly,
+  listFeed,
   markReadByDesk,
   mentions,
   onCaseChange,
   ownMessages,
   person,
   presence,
+  queueDetails,
   removal,
   render,
   renderPace,
@@ -49,6 +50,7 @@ const handlers = {
   [KEY.WELCOME]: ({ data }) => {
     alerts.connected(data.time);
     reportErrors(presence.follow(data.nodes[0], data.node));
+    listFeed.connected(data);
     changes.connected(data.time);
     typingReporter.connected();
     away?.connected();
@@ -69,7 +71,12 @@ const handlers = {
     else onOtherMessage(data, answersOpenChat);
     if (data.sender === desk) reportErrors(delivery.onAnswer(data.conversation, ownMessages.isFromThisPage(data)));
     else reportErrors(delivery.onQuestion(data));
-    catchUp([data.conversation]);
+    listFeed.expect(data.conversation);
+    render();
+  },
+  [KEY.LISTS]: ({ data }) => {
+    listFeed.onEvent(data);
+    queueDetails.onEvent(data);
     render();
   },
   [KEY.EDIT]: ({ data }) => {

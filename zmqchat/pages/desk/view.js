@@ -19,6 +19,7 @@ import {
   entries,
   inbox,
   isReadOnly,
+  listFeed,
   listRowsInUse,
   lists,
   presence,
@@ -57,8 +58,9 @@ function renderNow() {
   const pendingCount = pending.length + unloadedCount;
   document.title = pendingCount > 0 ? `(${pendingCount}) ${title}` : title;
   if (!inbox.isLoaded) return;
-  reportErrors(queueDetails.follow([...lists.waits.keys()], inbox));
-  reportErrors(inbox.include([...listRowsInUse(), ...lists.neededOnline]));
+  reportErrors(queueDetails.follow([...lists.waits.keys()], inbox, listFeed));
+  reportErrors(inbox.include(listRowsInUse()));
+  listFeed.follow(people, lists.showsOnline);
   if (!isReadOnly) closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
 }
 

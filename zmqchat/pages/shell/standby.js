@@ -63,6 +63,9 @@ export class Standby {
     if (key === KEY.WELCOME) {
       setServerTime(data.time);
       away?.connected();
+      badge?.connected(data, (event) => this.connection.send(event));
+    } else if (key === KEY.LISTS && data.counts) {
+      badge?.onCounts(data.counts);
     } else if (key === KEY.TEAM) {
       away?.onTeamEvent(data.here);
       badge?.onTeamEvent([...data.here, ...data.gone]);
@@ -73,7 +76,7 @@ export class Standby {
       closeNotifications(data.conversation);
     }
     if (key === KEY.HIDDEN && data.conversation === null) this.#checkAccount();
-    if (isRemoval || key === KEY.WELCOME || key === KEY.CASE) badge?.reload();
+    if (isRemoval || key === KEY.CASE) badge?.onChange();
     if (isRemoval || key === KEY.WELCOME || key === KEY.NOTIFICATION) bell?.reload();
     if (isRemoval) for (const watcher of removalWatchers) watcher();
   }

@@ -7,6 +7,8 @@
 
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { CoalescedLoad } from "../client/coalesced-load.js";
+import { KEY } from "../client/protocol.js";
+import { ListCounts } from "./list-counts.js";
 import { Refused } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { chimeOnce } from "../chat/notices.js";
@@ -19,7 +21,8 @@ export class WaitingBadge {
   #user;
   #onStatus;
   #loader = new CoalescedLoad(() => this.#load());
-  /** @type {Workload | null} */
+  #counts = new ListCounts();
+  /** @type {Workload | null} the count until the node sends one */
   #workload = null;
   /** @type {Set<string>} agents who keep their customers: the available and the recently gone */
   #keepers = new Set();
@@ -38,6 +41,35 @@ export class WaitingBadge {
   onTeamEvent(keepers) {
     this.#keepers = new Set(keepers);
     this.#render();
+  }
+
+  /**
+   * @param {{acceptsLists?: boolean}} welcome
+   * @param {(event: object) => boolean} send
+   */
+  connected({ acceptsLists }, send) {
+    if (acceptsLists) send({ key: KEY.LISTS, data: { counts: ["waiting"] } });
+    else this.#counts.forget("waiting");
+    this.reload();
+  }
+
+  /** @param {import("./list-counts.js").CountChange} change */
+  onCounts(change) {
+    const previous = this.#workload ? this.#count : Infinity;
+    this.#counts.apply(change);
+    this.#render();
+    if (this.#count > previous) chimeOnce();
+  }
+
+  /** A case has changed, or is gone. */
+  onChange() {
+    if (this.#reportedCount === undefined) this.reload();
+  }
+
+  get #reportedCount() {
+    const colleagues = [...this.#keepers].filter((user) => user !== this.#user);
+    const filters = colleagues.map((user) => `-assignee:${user}`);
+    return this.#counts.get({ list: "waiting", filters });
   }
 
   async reload() {
@@ -62,6 +94,8 @@ export class WaitingBadge {
 
   /** The customers in the desk's "Waiting" list, which omits those reserved for colleagues. */
   get #count() {
+    const reported = this.#reportedCount;
+    if (reported !== undefined) return reported;
     if (this.#workload === null) return 0;
     const { agents, others, unassigned } = this.#workload;
     return [...agents, ...others]

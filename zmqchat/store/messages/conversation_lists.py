@@ -20,6 +20,7 @@ from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.store.cases.topics import has_label, narrow_to_rare_label
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.db.rows import IS_SNOOZED, MESSAGE_ROW, MessageRow
 from zmqchat.store.db.visibility import IS_LISTED, UNRESTRICTED, Viewer, visible
@@ -141,6 +142,17 @@ def get_heads(
     return {head.conversation: head for head in heads}
 
 
+def list_named(database: Database, conversations: Collection[str]) -> list[ConversationHead]:
+    """Return the rows of those conversations that are listed, whoever may see them."""
+    rows = [row for batch in batched(conversations) for row in _select_named(database, list(batch))]
+    return _make_heads(database, rows, ConversationTable.updated_at, UNRESTRICTED)
+
+
+@PreparedQuery
+def _select_named(names: list[str]) -> Any:
+    return _heads_query(UNRESTRICTED, None).where(ConversationTable.customer.in_(names), IS_LISTED)
+
+
 def _heads_query(viewer: Viewer, label: int | None) -> Any:
     newest = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
@@ -154,8 +166,13 @@ def _heads_query(viewer: Viewer, label: int | None) -> Any:
 def _read_heads(
     database: Database, query: Any, sort_column: Any, viewer: Viewer
 ) -> list[ConversationHead]:
+    return _make_heads(database, list(fetch_rows(database, query)), sort_column, viewer)
+
+
+def _make_heads(
+    database: Database, rows: Sequence[Any], sort_column: Any, viewer: Viewer
+) -> list[ConversationHead]:
     sort_index = 1 + [column.name for column in STATE_ROW].index(sort_column.name)
-    rows = list(fetch_rows(database, query))
     withdrawn = _find_withdrawn_unread(database, [row[0] for row in rows])
     heads = [_head_from_row(row, row[sort_index], viewer, withdrawn[row[0]]) for row in rows]
     failures, unconfirmed = _find_undelivered(database, heads)
@@ -213,18 +230,23 @@ def _find_undelivered(
 
 def _find_withdrawn_unread(database: Database, row_ids: list[int]) -> dict[int, set[int]]:
     """Return, by conversation id, the seqs of the withdrawn messages that the desk has not read."""
+    seqs = collections.defaultdict(set)
+    for ids in batched(row_ids):
+        for row_id, seq in _select_withdrawn_unread(database, list(ids)):
+            seqs[row_id].add(seq)
+    return seqs
+
+
+@PreparedQuery
+def _select_withdrawn_unread(row_ids: list[int]) -> Any:
     edit = MessageEditTable  # far smaller than the message table
-    query = (
+    return (
         edit.select(edit.conversation, MessageTable.seq)
         .join(MessageTable)
         .join(ConversationTable)
         .where(MessageTable.is_withdrawn, MessageTable.seq > ConversationTable.desk_read_seq)
+        .where(edit.conversation.in_(row_ids))
     )
-    seqs = collections.defaultdict(set)
-    for ids in batched(row_ids):
-        for row_id, seq in fetch_rows(database, query.where(edit.conversation.in_(ids))):
-            seqs[row_id].add(seq)
-    return seqs
 
 
 def _head_from_row(

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Collection, Sequence
+from typing import Any, NamedTuple
 
-from peewee import Case, fn
+from peewee import SQL, Case, fn
 
 from zmqchat.errors import InvalidField
 from zmqchat.protocol.names import MAX_NAME_CHARS, VISITOR_PREFIX
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
 from zmqchat.store.db.visibility import IS_LISTED, Viewer, visible
 from zmqchat.store.messages.conversation_lists import SNOOZED_IDS
 from zmqchat.store.models import ConversationTable
@@ -32,6 +33,16 @@ _STATUSES = {
     "urgent": ConversationTable.is_urgent == 1,
     "done": ConversationTable.is_done == 1,
 }
+
+
+class CountGroup(NamedTuple):
+    """Open conversations that no filter and no access rule can tell apart."""
+
+    team: str | None
+    assignee: str | None
+    channel: str
+    labels: tuple[int, ...]
+    is_urgent: bool
 
 
 def parse_filters(filters: Sequence[str]) -> list[Any]:
@@ -63,6 +74,33 @@ def count_assigned(database: Database, assignee: str, conditions: Sequence[Any])
     """Count an agent's conversations that are not done. They are always visible to the agent."""
     table = ConversationTable
     return _count(database, table.assignee == assignee, table.is_done == 0, IS_LISTED, *conditions)
+
+
+def group_waiting(database: Database) -> dict[CountGroup, int]:
+    return _count_groups(database, ConversationTable.waiting_since >= 0)
+
+
+def group_assigned(database: Database, assignees: Collection[str]) -> dict[CountGroup, int]:
+    """Count these agents' conversations that are neither done nor snoozed."""
+    counts: dict[CountGroup, int] = {}
+    for batch in batched(assignees):
+        is_assigned = ConversationTable.assignee.in_(batch)
+        counts |= _count_groups(database, is_assigned, _STATUSES["open"], IS_LISTED)
+    return counts
+
+
+def _count_groups(database: Database, *conditions: Any) -> dict[CountGroup, int]:
+    table = ConversationTable
+    current_labels = Case(None, [(table.is_topic_ended, "")], fn.COALESCE(table.labels, ""))
+    columns = (_FIELDS["team"], _FIELDS["assignee"], _FIELDS["channel"], current_labels)
+    query = table.select(*columns, table.is_urgent, fn.COUNT(table.id)).where(*conditions)
+    rows = database.execute(query.group_by(SQL("1, 2, 3, 4, 5"))).fetchall()
+    counts: dict[CountGroup, int] = {}
+    for team, assignee, channel, labels, is_urgent, count in rows:
+        ids = tuple(sorted(int(label) for label in labels.split(",") if label))
+        group = CountGroup(team or None, assignee or None, channel, ids, bool(is_urgent))
+        counts[group] = counts.get(group, 0) + count
+    return counts
 
 
 def _count(database: Database, *conditions: Any) -> int:

@@ -166,6 +166,13 @@ def release(transactions: Transactions, author: str, client_id: str) -> DueMessa
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
 
 
+def read_timetable(database: Database) -> set[tuple[str, str, int, bool]]:
+    """Return the receiver, client id, due time and hold of each answer, to detect changes."""
+    table = ScheduledMessageTable
+    query = table.select(table.receiver, table.client_id, table.due_at, table.is_held)
+    return set(database.execute(query.where(table.agent.is_null(False))).fetchall())
+
+
 def find_receiver(database: Database, author: str, client_id: str) -> str | None:
     query = ScheduledMessageTable.select(ScheduledMessageTable.receiver)
     receiver: str | None = query.where(_by_client_id(author, client_id)).scalar(database)

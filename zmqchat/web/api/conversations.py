@@ -16,7 +16,6 @@ from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
-from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.messages import changes, conversation_lists, conversations, list_filters
@@ -24,6 +23,7 @@ from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
 from zmqchat.store.queue import listing
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.store.queue.reader import QueueFilter
+from zmqchat.store.queue.rows import describe_rows
 from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
@@ -73,18 +73,6 @@ class OnlineHandler(ApiHandler):
         }
         display_names = await self.services.store.read(accounts.display_names, names)
         await self.respond_large(names, displayNames=display_names, **extra)
-
-
-def _describe(
-    database: Database, rows: list[ConversationHead]
-) -> tuple[list[ConversationHead], dict[str, str]]:
-    """Return the rows with their subjects and contacts, and the display names."""
-    by_name = {row.conversation: row for row in rows}
-    for name, one in contacts.read_headings(database, by_name).items():
-        by_name[name] = msgspec.structs.replace(
-            by_name[name], subject=one.subject, contact=one.contact
-        )
-    return list(by_name.values()), accounts.display_names(database, by_name)
 
 
 class _ListQuery(NamedTuple):
@@ -177,7 +165,7 @@ class ConversationsHandler(ApiHandler):
         if query.excerpt_chars is not None:
             results = [shorten_messages(row, query.excerpt_chars) for row in results]
         rows, has_more = first_page(results, query.limit)
-        rows, names = await store.read(_describe, rows)
+        rows, names = await store.read(describe_rows, rows)
         await self.respond_large(
             rows,
             displayNames=names,

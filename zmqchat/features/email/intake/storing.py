@@ -62,6 +62,7 @@ class Committed(NamedTuple):
     messages: Sequence[Stored] = ()
     recorded: Recorded = Recorded()
     updates: Sequence[tuple[str, CaseUpdate]] = ()
+    replied_to: str = ""  # the conversation of the answer that the mail replies to
 
 
 class Prepared(NamedTuple):
@@ -143,7 +144,10 @@ def commit(
         if first.seq > 1 and not route.is_automated:
             updates += handovers.answer_forward(transactions, now_ms, customer)
         stored += away_reply.add(store, config, now_ms, arrival, customer, route)
-        return Committed(IntakeResult.STORED, customer, stored, updates=updates)
+        replied_to = placement.sent.customer if placement.sent else ""
+        return Committed(
+            IntakeResult.STORED, customer, stored, updates=updates, replied_to=replied_to
+        )
 
 
 def _make_drafts(
@@ -219,7 +223,7 @@ def _set_aside(
         noted = staff_mail.add_note(transactions, now_ms, prepared.arrival, aside.noted_in)
         return Committed(IntakeResult.SET_ASIDE, aside.noted_in, recorded=noted)
     if sent is None or mail.report is None:
-        return Committed(IntakeResult.SET_ASIDE)
+        return Committed(IntakeResult.SET_ASIDE, replied_to=sent.customer if sent else "")
     bounced = sent_mails.apply_report(transactions, now_ms, sent, mail)
     return Committed(IntakeResult.SET_ASIDE, sent.customer, recorded=bounced)
 

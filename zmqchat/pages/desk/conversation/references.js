@@ -63,9 +63,12 @@ export class References {
     this.#resource.open(this.#conversation);
   }
 
-  /** @param {{key: number}} event */
-  onEvent({ key }) {
-    if (key === KEY.HIDDEN || key === KEY.ERASED) this.#resource.refresh();
+  /** @param {{key: number, data?: any}} event */
+  onEvent({ key, data }) {
+    if (key !== KEY.HIDDEN && key !== KEY.ERASED) return;
+    const name = data.conversation;
+    const isUnrelated = name && this.#resource.data?.every((one) => one.conversation !== name);
+    if (!isUnrelated) this.#resource.refresh();
   }
 
   close() {

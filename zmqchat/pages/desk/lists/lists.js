@@ -40,8 +40,6 @@ import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 
 /** @type {readonly ListName[]} */
 const LISTS = Object.freeze(["waiting", "mine", "all", "online"]);
-const MAX_ONLINE_ROWS = 2000;
-const MAX_ARRIVALS = 50;
 
 export class Lists {
   rows;
@@ -287,11 +285,8 @@ export class Lists {
     return this.#paging.follow([{ query, rows: this.snoozed }], null).rows;
   }
 
-  /** The online customers whose rows are needed. One who returns may rise from the end of the queue. */
-  get neededOnline() {
-    const { inbox, presence } = this.#sources;
-    if (this.#currentList === "online") return [...presence.people.keys()].slice(-MAX_ONLINE_ROWS);
-    return inbox.hasMore(QUEUE) ? [...presence.people.keys()].slice(-MAX_ARRIVALS) : [];
+  get showsOnline() {
+    return this.#currentList === "online";
   }
 
   /** @param {Map<string, string>} scheduled due times of this agent's answers, by customer */

@@ -37,9 +37,11 @@ export class AbsenceNotes {
     if (hasAnswer) this.#notes.open(this.#conversation);
   }
 
-  /** @param {{key: number}} event */
-  onEvent({ key }) {
-    if (key === KEY.SET_ASIDE || key === KEY.ERASED) this.#notes.refresh();
+  /** @param {{key: number, data?: any}} event */
+  onEvent({ key, data }) {
+    const mayRemove = key === KEY.SET_ASIDE || key === KEY.ERASED;
+    const mayAdd = key === KEY.LISTS && data.replied === this.#conversation;
+    if (mayAdd || (mayRemove && this.#notes.data?.length !== 0)) this.#notes.refresh();
   }
 
   close() {

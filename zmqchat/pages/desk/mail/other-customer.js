@@ -13,7 +13,7 @@ import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { whileSaving } from "../../ui/readiness.js";
 import { showError } from "../../ui/toasts.js";
-import { catchUp, chat, delivery, isReadOnly } from "../components.js";
+import { chat, delivery, isReadOnly, listFeed } from "../components.js";
 import { usesMail } from "../conversation/channels.js";
 import { carryAnswer, fetchFiles } from "../letters/carry.js";
 import { forwardMail } from "../letters/open-letter.js";
@@ -76,7 +76,7 @@ export async function answerSomebodyElse(mail = getDraftMail()) {
   });
   const conversation = await openDialog(dialog);
   if (!conversation || chat.name !== source) return;
-  catchUp([conversation]);
+  listFeed.catchUp([conversation]);
   carryAnswer(conversation, files);
 }
 

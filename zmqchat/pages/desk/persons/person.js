@@ -49,6 +49,7 @@ export class Person {
     () => this.#notify(),
   );
   #api;
+  #sources;
   #notified = ""; // most reloads change nothing, and need no render
   /** @type {(() => void)[]} */
   #listeners = [];
@@ -56,9 +57,16 @@ export class Person {
   /** @type {{heads: import("../../client/protocol.js").Head[], hasMore: boolean}} further threads */
   #paged = { heads: [], hasMore: true };
 
-  /** @param {import("../../net/api.js").Api | null} api null without accounts */
-  constructor(api) {
+  /**
+   * @param {import("../../net/api.js").Api | null} api null without accounts
+   * @param {object} sources
+   * @param {import("../state/roster.js").Roster} sources.roster
+   * @param {import("../conversation/customer-details.js").CustomerDetails} sources.details
+   * @param {import("../state/list-feed.js").ListFeed} sources.listFeed
+   */
+  constructor(api, sources) {
     this.#api = api;
+    this.#sources = sources;
     conversationOpened.subscribe((name) => this.open(name));
     conversationClosed.subscribe(() => this.open(null));
   }
@@ -132,12 +140,38 @@ export class Person {
 
   /** @param {{key: number, data?: any}} event any event from the node */
   onEvent({ key, data }) {
+    if (this.name === null) return;
     const name = data?.conversation;
     if (key === KEY.CUSTOMER && this.#includes(name)) this.reload();
     else if (key === KEY.HIDDEN || key === KEY.ERASED) this.#forget(name);
     // A mail can add a link, and a handover can make a linked conversation visible.
     else if (key === KEY.MESSAGE && this.#mayChangeLinks(name, data.seq)) this.#reloadSoon();
-    else if (key === KEY.CASE && data.entry?.kind === "give") this.#reloadSoon();
+    else if (key === KEY.CASE && data.entry?.kind === "give" && this.#mayBeRevealed(name)) this.#reloadSoon();
+    else if (key === KEY.LISTS && this.#addsConversation(data)) this.#reloadSoon();
+  }
+
+  /** @param {string} name a conversation that was handed over */
+  #mayBeRevealed(name) {
+    return this.#lists(name) || this.#sources.roster.summary(name).newest === null;
+  }
+
+  /** @param {{row?: import("../../client/protocol.js").Head, replied?: string}} event */
+  #addsConversation({ row, replied }) {
+    if (replied) return this.#lists(replied);
+    return row !== undefined && !this.#lists(row.conversation) && this.#hasAddress(row.contact);
+  }
+
+  /** @param {string} [contact] */
+  #hasAddress(contact) {
+    if (!contact) return false;
+    if (contact === this.#sources.roster.summary(this.name ?? "").contact) return true;
+    const known = [...this.#sources.details.addresses, ...this.linked, ...this.offers];
+    return known.some(({ address }) => address.toLowerCase() === contact);
+  }
+
+  /** @param {string} name */
+  #lists(name) {
+    return this.#includes(name) || this.threads.some(({ conversation }) => conversation === name);
   }
 
   /**
@@ -145,8 +179,9 @@ export class Person {
    * @param {number} seq
    */
   #mayChangeLinks(name, seq) {
-    const kind = getCustomerChannel(name);
-    return kind === "email" || (seq === 1 && (kind !== "" || name === this.name));
+    if (getCustomerChannel(name) !== "email") return seq === 1 && name === this.name;
+    const { roster, listFeed } = this.#sources;
+    return !listFeed.isLive || this.#lists(name) || this.#hasAddress(roster.summary(name).contact);
   }
 
   /** @param {string} name */
@@ -156,6 +191,7 @@ export class Person {
 
   /** @param {string | null} name null if the node does not say which */
   #forget(name) {
+    if (name !== null && this.isLoaded && !this.#lists(name)) return;
     const remains = (/** @type {{conversation: string}} */ one) => name !== null && one.conversation !== name;
     const [linked, offers] = [this.linked.filter(remains), this.offers.filter(remains)];
     if (!this.#paged.heads.every(remains)) this.#paged = { heads: [], hasMore: true };

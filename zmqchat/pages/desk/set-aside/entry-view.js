@@ -17,7 +17,7 @@ import { formatFullTime } from "../../shell/relative-time.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";
-import { account, catchUp, isReadOnly, navigation } from "../components.js";
+import { account, isReadOnly, listFeed, navigation } from "../components.js";
 import { describeProblem } from "../mail/original.js";
 import { describeReason, describeSender } from "./entries.js";
 
@@ -124,7 +124,7 @@ export class EntryView {
     const taken = response.data;
     if (always && !taken.rule) showError(t("set_aside.no_rule"));
     else showToast(t(always ? "set_aside.taken_always" : "set_aside.taken"), "good");
-    catchUp([taken.conversation]);
+    listFeed.catchUp([taken.conversation]);
     this.#onGone(id);
   }
 }

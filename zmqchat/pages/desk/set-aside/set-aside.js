@@ -13,6 +13,11 @@ import { closeConversation, lists, panes, render, renderers, search } from "../c
 import { EntryList } from "./entry-list.js";
 import { EntryView } from "./entry-view.js";
 
+async function countNew() {
+  const response = await nullIfNotFound(api.get("/api/set-aside/counts"));
+  return response?.data.new ?? 0;
+}
+
 export class SetAside {
   #opener = byId("set-aside-open", HTMLButtonElement);
   #side = byId("set-aside", HTMLElement);
@@ -23,7 +28,7 @@ export class SetAside {
     onSeen: (mark) => this.#markSeen(mark),
   });
   #view = new EntryView({ onBack: () => this.#select(0), onGone: (id) => this.#remove(id) });
-  #counts = new Resource(() => nullIfNotFound(api.get("/api/set-aside/counts")), render);
+  #counts = new Resource(countNew, render);
 
   constructor() {
     this.#opener.hidden = false;
@@ -118,7 +123,8 @@ export class SetAside {
   #onEvent({ key, data }) {
     const isAccessChange = key === KEY.HIDDEN && data.conversation === null;
     const mayBeOutdated = key === KEY.ERASED || isAccessChange;
-    if (mayBeOutdated || key === KEY.SET_ASIDE) this.#counts.refresh();
+    if (key === KEY.SET_ASIDE) this.#counts.set("", data.new);
+    if (mayBeOutdated && this.#counts.data !== 0) this.#counts.refresh();
     if (key === KEY.ERASED) search.refresh();
     if (!mayBeOutdated || !this.isOpen) return;
     this.#list.reload();
@@ -135,7 +141,7 @@ export class SetAside {
   }
 
   #renderCounts() {
-    const newCount = this.#counts.data?.data.new ?? 0;
+    const newCount = this.#counts.data ?? 0;
     const text = newCount > 0 ? t("set_aside.new_count", { count: newCount }) : "";
     setText(byId("set-aside-count", HTMLElement), text);
     if (!this.isOpen) return;

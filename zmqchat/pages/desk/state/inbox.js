@@ -19,9 +19,9 @@
 
 import { CoalescedLoad } from "../../client/coalesced-load.js";
 import { rethrowUnexpected } from "../../client/rest.js";
+import { ListCounts } from "../../shell/list-counts.js";
 import { ListRanges } from "./list-ranges.js";
-import { fetchPage, fetchTotal } from "./list-requests.js";
-import { ListTotals } from "./list-totals.js";
+import { fetchPage } from "./list-requests.js";
 import { requestStarted } from "./signals.js";
 
 const PAGE_ROWS = 50;
@@ -34,13 +34,14 @@ const CATCH_UP_ROWS = 50; // the most conversations that a request may name
 /** @type {ListQuery} */
 export const QUEUE = { list: "waiting", filters: [] };
 /** @type {ListQuery} */
-const MINE = { list: "mine", filters: [] };
+export const MINE = { list: "mine", filters: [] };
 /** @type {ListQuery} */
 const ALL = { list: "all", filters: [] };
 
 export class Inbox {
   hasQueue = false; // before that, only events add rows
-  isLoaded = false; // whether a full load has finished
+  finishedLoads = 0;
+  counts = new ListCounts();
   #api;
   #roster;
   #names;
@@ -61,7 +62,6 @@ export class Inbox {
   #included = new Set();
   #loader = new CoalescedLoad(() => this.#load(), () => this.#onChanged());
   #catchUpLoader = new CoalescedLoad(() => this.#loadNamed(this.#wanted));
-  #totals = new ListTotals((query) => fetchTotal(this.#api, query), () => this.#onChanged());
 
   /**
    * @param {Api} api
@@ -102,6 +102,11 @@ export class Inbox {
     this.#newestRanges = new ListRanges();
     this.#discardOld ||= discardOld;
     return this.#loader.request();
+  }
+
+  /** Whether a full load has finished. */
+  get isLoaded() {
+    return this.finishedLoads > 0;
   }
 
   /** @returns {import("../../net/load-state.js").LoadState} */
@@ -146,9 +151,7 @@ export class Inbox {
    */
   getTotal(query, known) {
     if (!this.hasMore(query)) return known;
-    // A change concerns either a known row, or makes the roster add or hide one.
-    const { names, removalCount } = this.#roster;
-    const total = this.#totals.get(query, [known, names.length, removalCount, this.#loadCount].join());
+    const total = this.counts.get(query);
     return total === undefined ? undefined : Math.max(total, known);
   }
 
@@ -238,7 +241,7 @@ export class Inbox {
     const removed = this.#roster.finishFullLoad();
     if (this.#discardOld) for (const name of removed) this.#names.forget(name);
     this.#discardOld = false;
-    this.isLoaded = true;
+    this.finishedLoads += 1;
     this.#pageLoaders.clear();
     this.#included.clear();
     this.#hooks.onLoaded?.(removed);

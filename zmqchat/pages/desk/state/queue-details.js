@@ -1,4 +1,4 @@
-/** Loads the queue data that no event reports: reply windows, and changes of the deadline rules. */
+/** Follows reply windows and the deadline rules, and loads those that no event has reported. */
 
 import { usesMessenger } from "../conversation/channels.js";
 import { conversationErased } from "./signals.js";
@@ -17,6 +17,8 @@ export class QueueDetails {
   #onChanged;
   /** @type {string | undefined} */
   #rulesVersion;
+  /** @type {string | undefined} that of the connected node */
+  #reportedVersion;
   #refreshedAt = Infinity;
   #isPaused = false;
 
@@ -50,17 +52,29 @@ export class QueueDetails {
     }
   }
 
+  /** @param {{row?: import("../../client/protocol.js").Head, rulesVersion?: string}} event */
+  onEvent({ row, rulesVersion }) {
+    if (row) this.#setWindow(row);
+    if (!rulesVersion || rulesVersion === this.#reportedVersion) return;
+    this.#reportedVersion = rulesVersion;
+    this.#refreshedAt = -Infinity;
+  }
+
   /**
    * @param {string[]} waiting
    * @param {import("./inbox.js").Inbox} inbox
+   * @param {import("./list-feed.js").ListFeed} feed
    */
-  async follow(waiting, inbox) {
+  async follow(waiting, inbox, feed) {
     if (this.#isPaused || waiting.length === 0) return;
     const getSeq = (/** @type {string} */ name) => this.#roster.summary(name).lastSeq;
     const stale = waiting
       .filter((name) => usesMessenger(name) && (this.windows.get(name)?.seq ?? -1) < getSeq(name))
+      .filter((name) => !feed.isAwaited(name))
       .slice(0, MAX_NAMES);
-    if (stale.length === 0 && performance.now() - this.#refreshedAt < REFRESH_MS) return;
+    const hasRules = feed.isLive && this.#reportedVersion === this.#rulesVersion;
+    const isDue = !hasRules && performance.now() - this.#refreshedAt >= REFRESH_MS;
+    if (stale.length === 0 && !isDue) return;
     const seqs = stale.map(getSeq);
     this.#isPaused = true;
     this.#refreshedAt = performance.now();
@@ -78,7 +92,7 @@ export class QueueDetails {
       }
       this.#onChanged();
       if (rulesVersion !== this.#rulesVersion) await inbox.reload();
-      // A closing window moves a row up without an event, also from beyond the loaded pages.
+      // Upgrade from 0.6: its nodes send no row whose closing window moves it up.
       await inbox.include(heads.map(({ conversation }) => conversation));
     } finally {
       setTimeout(() => {

@@ -48,7 +48,6 @@ const EMPTY = Object.freeze({
 });
 
 export class Roster {
-  removalCount = 0; // also counts conversations that were not loaded
   /** @type {Map<string, Summary>} */
   #summaries = new Map();
   /** @type {Map<string, Summary> | null} everything received since the full load began */
@@ -99,7 +98,6 @@ export class Roster {
 
   /** @param {string} name an erased or hidden conversation */
   forget(name) {
-    this.removalCount += 1;
     this.#summaries.delete(name);
     this.#staged?.delete(name);
     this.#failures.delete(name);
@@ -136,6 +134,15 @@ export class Roster {
     const listedAt = Date.parse(updatedAt);
     this.#update(conversation, { lastSeq, ...read, lastTime, listedAt, ...newest, case: head.case, subject, contact });
     this.#setFailure(conversation, lastSeq, head.failure ?? (head.unconfirmed ? UNCONFIRMED : null));
+  }
+
+  /** @param {Head} head from an event; a delivery report may have overtaken it */
+  onRow(head) {
+    const name = head.conversation;
+    const failure = this.#failures.get(name);
+    this.unhide(name);
+    this.merge(head);
+    if (failure) this.#setFailure(name, failure.seq, failure.reason);
   }
 
   /** @param {{conversation: string, seq: number, state: string, reason: string | null}} report */

@@ -9,7 +9,7 @@ import { KEY } from "../../client/protocol.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { chat, delivery, renderers, reportErrors } from "../components.js";
+import { chat, delivery, listFeed, renderers, reportErrors } from "../components.js";
 import { colleagueAnswers } from "./colleague-answers.js";
 import { dueText } from "./scheduled-list.js";
 import { plainText } from "../../chat/formatting/parse.js";
@@ -17,7 +17,7 @@ import { joinParts } from "../conversation/channels.js";
 import { getOpenLetter } from "../letters/open-letter.js";
 import { describeScheduledRoute } from "../mail/threads.js";
 
-const POLL_MS = 15_000; // no event reports that a colleague has scheduled an answer
+const POLL_MS = 15_000;
 
 export class ColleagueScheduleList {
   #element = make("ul", "scheduled");
@@ -33,10 +33,15 @@ export class ColleagueScheduleList {
         const isAnswer = key === KEY.MESSAGE && data.receiver === colleagueAnswers.key;
         // A case event without an entry may mean that an e-mail is held for Undo, or was undone.
         const mayBeHeld = key === KEY.CASE && !data.entry && data.conversation === chat.name && getOpenLetter();
-        if (mayBeHeld || (isAnswer && this.#answers.length > 0)) colleagueAnswers.refresh();
+        const hasChanged = key === KEY.LISTS && data.scheduled === chat.name;
+        if (hasChanged || mayBeHeld || (isAnswer && this.#answers.length > 0)) colleagueAnswers.refresh();
       },
     });
-    setInterval(() => document.hidden || colleagueAnswers.refresh(), POLL_MS);
+    setInterval(() => {
+      // The node misses an answer that was scheduled and cancelled between two of its checks.
+      const mayBeStale = !listFeed.isLive || this.#answers.length > 0;
+      if (mayBeStale && !document.hidden) colleagueAnswers.refresh();
+    }, POLL_MS);
     this.#render();
   }
 

@@ -17,7 +17,7 @@ import { byId, make, setText } from "../../ui/dom.js";
 import { KeyedList } from "../../ui/keyed-list.js";
 import { showError } from "../../ui/toasts.js";
 import { dateFormatter, t, watchLanguage } from "../../ui/i18n.js";
-import { chat, delivery, isReadOnly, lists, noteForm, ownMessages, renderers, reportErrors, rowSources } from "../components.js";
+import { account, chat, delivery, isReadOnly, lists, noteForm, ownMessages, renderers, reportErrors, rowSources } from "../components.js";
 import { plainText } from "../../chat/formatting/parse.js";
 import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
@@ -89,7 +89,7 @@ class ScheduledList {
     observers.push({
       onEvent: ({ key, data }) => {
         if ((key === KEY.WELCOME && this.#messages.key === null) || key === KEY.ERASED) this.reload();
-        else if (key === KEY.CASE && ["held", "maybe_sent"].includes(data.entry?.reason ?? "")) this.reload();
+        else if (key === KEY.CASE && reportsOwnAnswer(data.entry)) this.reload();
         else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.#reloadSoon();
         else if (key === KEY.MESSAGE) this.#onMessage(data);
       },

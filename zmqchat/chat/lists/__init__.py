@@ -1,0 +1,1 @@
+"""Keeps the lists of desks current. A node reads each change once, for all its desks."""
