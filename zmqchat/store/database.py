@@ -417,12 +417,14 @@ class Store:
     ) -> None:
         """Run the writes of large data one at a time.
 
-        After each write, pause for as long as it took, so that other writers get a turn.
+        SQLite has one write lock, so each write is followed by a pause as long as it took. On a
+        server, messages are stored meanwhile.
         """
         async with self._chunk_lock:
             started = time.monotonic()
             await self.write(function, *args, **kwargs)
-            await asyncio.sleep(time.monotonic() - started)
+            if not self.is_server:
+                await asyncio.sleep(time.monotonic() - started)
 
     async def abort_upload(self, upload: Upload) -> None:
         """Delete an incomplete upload; other uploads wait until the deletion has finished."""
