@@ -9,10 +9,14 @@ from msgspec.structs import replace
 from tests.features.email.answers import shop as answering
 from tests.features.email.intake.shop import ANN, EVE, SALES, SUPPORT, TOM, open_shop
 from tests.features.email.reading.mails import file, multipart, part
+from tests.support.client import DESK
 from tests.support.mail_servers.accounts import text_of
+from tests.web.one_node import one_node
 from zmqchat.config import Webhook
+from zmqchat.features.backup import backup
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.letters import api
+from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import File
 from zmqchat.store.accounts import accounts
@@ -20,6 +24,7 @@ from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import routes
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.declarations import FeatureData
+from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import conversation_lists, files, scheduled
 from zmqchat.store.models import (
     EventTable,
@@ -445,3 +450,44 @@ async def test_a_corrected_clock_shortens_only_the_time_for_undo(tmp_path):
         )
         assert now_ms < held_ms < now_ms + 2 * api.UNDO_MS
         assert chosen_ms == far_ms
+
+
+@pytest.mark.long
+async def test_a_bounce_fails_only_its_own_attempt_of_a_letter(tmp_path, mail_servers):
+    async with answering.open_shop(tmp_path, mail_servers) as shop:
+        await shop.question(from_="nobody@home.example")
+        await write(shop, conversation=shop.customer)
+        await end_hold(shop)
+        await shop.await_states("sent")
+        (first,) = await answering.inbox(shop.account)
+        await shop.receive(first)
+        await shop.await_states("failed no_such_address")
+
+        await shop.call("delivery", {"again": True})
+        await shop.await_states("sent")
+        first.replace_header("Message-ID", "<repeated@home.example>")
+        await shop.receive(first)
+        assert not await shop.is_waiting()
+        _, second = await answering.inbox(shop.account, 2)
+        await shop.receive(second)
+        await shop.await_states("failed no_such_address")
+
+
+async def test_a_letter_that_was_undone_after_the_backup_is_not_sent(tmp_path):
+    saved = tmp_path / "chat.backup"
+    async with open_shop(tmp_path) as shop:
+        config = shop.services.settings.file_config
+        name = await receive(shop)
+        await write(shop, conversation=name)
+        await asyncio.to_thread(backup.save, config.database, saved)
+        assert (await act(shop, "cancel")).code == 200
+    await asyncio.to_thread(backup.restore, config.database, DATA, saved, desk=DESK)
+    settings = {key: getattr(config, key) for key in ("database", "auth", "mailboxes", "teams")}
+    async with one_node(tmp_path, **settings) as node:
+        services, store = node.services, node.services.store
+        await store.write(restore_hold.confirm, "root")
+        await services.chat.scheduled.recheck._work()
+        assert not await store.read(fetch_rows, ScheduledMessageTable.select())
+        assert not await store.read(scheduled.find_delivered, "anna", "a")
+        (item,) = await store.read(bell.list_items, services.settings.teams.viewer_for("anna"))
+        assert (item.conversation, item.reason) == (name, "maybe_sent")

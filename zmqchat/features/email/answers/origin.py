@@ -13,6 +13,7 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.answers import reply_keys, sent_copies, sent_mails, threads
 from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
 from zmqchat.features.email.answers.sent_mails import SentMail
+from zmqchat.features.email.reading.mail import ATTEMPT_HEADER
 from zmqchat.outbound.channels.channel import Handover
 from zmqchat.outbound.gate import Priority
 from zmqchat.outbound.mail.gateway import MailResult
@@ -74,6 +75,8 @@ class MailboxOrigin(MailOrigin):
         key = reply_keys.make_key(self._store.name_hash, self._identify(event, to, answers))
         del mail["Message-ID"]
         mail.set_raw("Message-ID", f"<{reply_keys.to_message_id(key)}@{domain}>")
+        if self._handover and self._route.letter:
+            mail[ATTEMPT_HEADER] = str(max(one.attempt for one in self._handover.answers))
         # Mails that answer none share an invented parent, and so form one thread.
         parent = reply_keys.make_key(self._store.name_hash, f"{customer}\n{self._route.subject}")
         thread = threads.list_references(self._route) or [f"thread.{parent}@{domain}"]

@@ -204,6 +204,8 @@ def apply_report(transactions: Transactions, now_ms: int, sent: SentMail, mail: 
     if mail.kind is not MailKind.BOUNCE:
         return Recorded()
     noted, report = Recorded(), mail.report or MailReport()
+    if report.attempt and report.attempt < max(sent.attempts.values(), default=0):
+        return noted  # the letter has been sent again since
     reasons = {one.address: _to_reason(one.status) for one in report.recipients}
     forwarders = [one for one in sent.all_copies if one in report.delivered_to]
     if forwarders and sent.to not in (*reasons, *report.delivered_to):

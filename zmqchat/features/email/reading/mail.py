@@ -13,6 +13,9 @@ import msgspec
 
 from zmqchat.features.email.reading.quoted_links import QuotedLink
 
+# All attempts to send a letter have the same Message-ID, so this header numbers them.
+ATTEMPT_HEADER = "X-Zmqchat-Attempt"
+
 
 class MailKind(enum.StrEnum):
     """What a mail is. The first three kinds may need an answer, even if a program sent them."""
@@ -83,6 +86,7 @@ class MailReport(msgspec.Struct, frozen=True):
     reply_to: tuple[str, ...] = ()  # including Return-Path
     sender: str = ""
     delivered_to: tuple[str, ...] = ()  # the addresses that have forwarded it
+    attempt: int | None = None  # from `ATTEMPT_HEADER`
 
 
 class ReplyContext(msgspec.Struct, frozen=True):

@@ -13,7 +13,13 @@ from zmqchat.features.email.reading.headers import (
     read_ids,
     read_keyword,
 )
-from zmqchat.features.email.reading.mail import FailedRecipient, Mail, MailKind, MailReport
+from zmqchat.features.email.reading.mail import (
+    ATTEMPT_HEADER,
+    FailedRecipient,
+    Mail,
+    MailKind,
+    MailReport,
+)
 from zmqchat.features.email.reading.mime import Part, read_head
 from zmqchat.protocol import team_mail
 from zmqchat.protocol.names import one_line
@@ -80,6 +86,7 @@ def read_report(mail: Part, kind: MailKind, body: str) -> MailReport:
     returned = _find_returned_mail(mail, body)
     reply_to = read_addresses(f"{returned.get('reply-to')},{returned.get('return-path')}")
     delivered_to = read_addresses(",".join(returned.get_all("delivered-to")))
+    attempt = returned.get(ATTEMPT_HEADER.lower()).strip()
     return MailReport(
         recipients=tuple(recipients[: limits.MAX_ADDRESSES]),
         status=status,
@@ -88,6 +95,7 @@ def read_report(mail: Part, kind: MailKind, body: str) -> MailReport:
         reply_to=tuple(one.address for one in reply_to),
         sender=next((one.address for one in read_addresses(returned.get("from"))), ""),
         delivered_to=tuple(one.address for one in delivered_to),
+        attempt=int(attempt) if re.fullmatch(r"[0-9]{1,9}", attempt) else None,
     )
 
 
