@@ -48,3 +48,14 @@ async def test_wrong_codes_double_the_delay_until_a_code_is_correct(db):
         await store.write(factors.record_use, APP._replace(counter=2), "challenge")
         for _ in range(factors.MAX_ATTEMPTS):
             await store.write(factors.count_attempt, APP.key, now_ms)
+
+
+async def test_a_lock_keeps_its_length_after_the_clock_was_set_back(db):
+    async with opened(db) as store:
+        await hire(store)
+        await store.write(factors.add, APP, "setup", "")
+        for _ in range(factors.MAX_ATTEMPTS):
+            await store.write(factors.count_attempt, APP.key, 7_200_000)
+        with pytest.raises(Limited, match="in 30 s"):
+            await store.write(factors.count_attempt, APP.key, 1000)
+        await store.write(factors.count_attempt, APP.key, 31_000)

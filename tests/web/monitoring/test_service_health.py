@@ -29,7 +29,8 @@ from zmqchat.store.accounts import devices
 from zmqchat.store.accounts.devices import DeviceUpdate, PushSubscription
 from zmqchat.store.db import backup_health, backup_identity
 from zmqchat.store.jobs import restore_hold
-from zmqchat.web.monitoring import disk_space, health_report
+from zmqchat.store.models import ServiceHealthTable
+from zmqchat.web.monitoring import disk_space, health_monitor, health_report
 from zmqchat.web.monitoring.cluster_status import find_problems
 from zmqchat.web.server import tls
 
@@ -293,3 +294,20 @@ async def test_expired_certificate_file_is_one_problem(tmp_path, monkeypatch):
         assert problem.service.name == "certificate of n1"
         problems = find_problems({"n1": await monitor.status()})
         assert [one.kind for one in problems if "expired" in one.text] == ["certificate"]
+
+
+async def test_probes_continue_after_the_clock_was_set_back(tmp_path, refusing):
+    def date_ahead(transactions):
+        with transactions.write() as now_ms:
+            times = dict.fromkeys(("failed_at", "failing_since"), now_ms + 7_200_000)
+            assert ServiceHealthTable.update(**times).execute(transactions.database)
+
+    mail = Mail(server=refusing, security="none", sender="a@b.example")
+    async with admin_node(tmp_path, mail=mail) as admin:
+        services = admin.node.services
+        await services.monitor.health.check()
+        await admin.store.write(date_ahead)
+        await services.monitor.health.check()
+        (assessed,) = (await services.monitor.health.read()).services
+        later_ms = services.clock.now_ms() + health_monitor.PROBE_INTERVAL_MS
+        assert health_monitor.is_probe_due(assessed, later_ms)

@@ -167,14 +167,27 @@ def count_attempt(transactions: Transactions, key: str, now_ms: int) -> None:
     """Count an attempt before verifying its code, to limit parallel guesses. Raises `Limited`."""
     database, matches_key = transactions.database, FactorTable.key == key
     with transactions.serialized():
-        for row in list(FactorTable.select().where(matches_key).bind(database)):
-            if (wait_s := (row.locked_until - now_ms) / 1000) > 0:
-                text = f"too many wrong codes; try again in {wait_s:.0f} s"
-                raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
-            excess = min(row.attempts + 1 - MAX_ATTEMPTS, MAX_DOUBLINGS)
-            until_ms = 0 if excess < 0 else now_ms + INITIAL_DELAY_MS * 2**excess
-            update = FactorTable.update(attempts=row.attempts + 1, locked_until=until_ms)
-            update.where(matches_key).execute(database)
+        row = FactorTable.select().where(matches_key).first(database)
+        if row is None:
+            return
+        # The stored end is too late if the clock was set back.
+        until_ms = min(row.locked_until, _find_lock_end(row.attempts, now_ms))
+        wait_s = (until_ms - now_ms) / 1000
+        attempts = row.attempts
+        if wait_s <= 0:
+            attempts += 1
+            until_ms = _find_lock_end(attempts, now_ms)
+        update = FactorTable.update(attempts=attempts, locked_until=until_ms)
+        update.where(matches_key).execute(database)
+    if wait_s > 0:
+        text = f"too many wrong codes; try again in {wait_s:.0f} s"
+        raise Limited(ErrorCode.RATE_LIMITED, text, wait_s)
+
+
+def _find_lock_end(attempts: int, now_ms: int) -> int:
+    """Return the end of a lock that begins now, or 0 if so few attempts cause none."""
+    doublings = min(attempts - MAX_ATTEMPTS, MAX_DOUBLINGS)
+    return 0 if doublings < 0 else now_ms + (INITIAL_DELAY_MS << doublings)
 
 
 def record_use(transactions: Transactions, factor: Factor, challenge: str) -> None:

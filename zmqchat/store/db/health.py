@@ -109,6 +109,11 @@ class HealthRecord(NamedTuple):
         """The time of the last result, or 0 without one."""
         return max(self.succeeded_at or 0, self.failed_at or 0)
 
+    @property
+    def latest_ms(self) -> int:
+        """Equals `attempted_at`, unless the clock was set back."""
+        return max(self.attempted_at, self.failing_since or 0, self.slow_since or 0)
+
 
 class _Result(NamedTuple):
     service: ServiceId
@@ -310,6 +315,15 @@ def read(database: Database) -> dict[tuple[ServiceId, str], HealthRecord]:
             record = record._replace(cause_code=read_legacy_code(kind, record.cause))
         records[ServiceId(kind, item), stage] = record
     return records
+
+
+def move_back(transactions: Transactions) -> None:
+    """Replace times in the future, which remain after the clock was set back."""
+    table = ServiceHealthTable
+    times = (table.succeeded_at, table.slow_since, table.failed_at, table.failing_since)
+    with transactions.write() as now_ms:
+        for column in (*times, table.coded_at):
+            table.update({column: now_ms}).where(column > now_ms).execute(transactions.database)
 
 
 def delete(transactions: Transactions, services: Iterable[ServiceId]) -> None:

@@ -21,7 +21,7 @@ from zmqchat.store.db.health_causes import (
 )
 from zmqchat.store.jobs.leases import Lease
 from zmqchat.store.notifications import service_notifications
-from zmqchat.store.outbound import backlog
+from zmqchat.store.outbound import backlog, clock_correction
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.auth.sso import probe as sso_probe
 from zmqchat.web.monitoring.disk_space import DiskSpace
@@ -163,6 +163,8 @@ class HealthMonitor:
         report, now_ms = await self.read(), self._now_ms()
         self._record_stopped_readers(report, now_ms)
         await self._record_conditions(report, now_ms)
+        if report.latest_ms > now_ms + clock_correction.TOLERANCE_MS:
+            await self._store.write(health.move_back)
         changes = await self._store.read(service_notifications.plan, _list_problems(report), now_ms)
         due = [
             assessed.service
@@ -206,7 +208,7 @@ class HealthMonitor:
             if not (service.is_polled or service.id in polled) or report.restore_hold:
                 continue
             key = (service.id, service.settings)
-            since_ms = self._polled_since[key] = known.get(key, now_ms)
+            since_ms = self._polled_since[key] = min(known.get(key, now_ms), now_ms)
             is_silent = now_ms >= max(since_ms, result.succeeded_at or 0) + MAX_SILENCE_MS
             if is_silent and result.state != ServiceState.FAILING:
                 log.warning("%s: no result for %d s", service.name, MAX_SILENCE_MS // 1000)

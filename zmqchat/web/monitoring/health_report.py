@@ -143,6 +143,7 @@ class HealthReport(NamedTuple):
     restore_hold: bool = False
     secret_changed_at: int | None = None  # when a node started without the cluster's secret
     disk: disk_space.DiskSpace | None = None
+    latest_ms: int = 0  # of all times in the records
 
     @property
     def serious_problems(self) -> list[Assessed]:
@@ -193,6 +194,7 @@ def read_report(
         restore_hold=is_held,
         secret_changed_at=secret_fingerprints.changed_at(database, now_ms),
         disk=disk,
+        latest_ms=max((record.latest_ms for record in records.values()), default=0),
     )
 
 

@@ -16,7 +16,7 @@ from zmqchat.features.email.answers import sent_copies
 from zmqchat.features.email.mailboxes import imap, reader, sent_folder
 from zmqchat.features.email.mailboxes.position import decode_position, hash_source
 from zmqchat.store.channels import receipts
-from zmqchat.store.models import ConversationTable, fetch_rows
+from zmqchat.store.models import ConversationTable, DeliveryStateTable, fetch_rows
 from zmqchat.store.models.sent_copies import SentCopyTable
 
 
@@ -199,3 +199,16 @@ def test_the_mark_counts_before_the_name(name):
     marked = ("[Gmail]/Skickat", {rb"\sent"})
     assert sent_folder.choose_folders([*folders, marked]) == [marked[0], name]
     assert sent_folder.choose_folder_for_copies([*folders, marked]) == marked[0]
+
+
+async def test_an_answer_is_filed_after_the_clock_was_set_back(tmp_path, box, ann, monkeypatch):
+    def date_ahead(transactions):
+        with transactions.write() as now_ms:
+            DeliveryStateTable.update(at=now_ms + 7_200_000).execute(transactions.database)
+
+    monkeypatch.setattr(sent_folder, "FILING_DELAY_MS", 3_600_000)
+    sent = add_folder(box)
+    async with answered_shop(tmp_path, box, ann) as shop:
+        await shop.store.write(date_ahead)
+        await until_filed(shop)
+        assert len(sent.files()) == 1

@@ -66,3 +66,13 @@ async def test_secrets_are_not_stored_and_the_error_is_removed(db, removal):
             db.run("UPDATE import_run SET renewed_at = 0")
             await run_retention(store, Retention(conversations_days=30))
         assert not places(db, TEXT)
+
+
+def test_a_lease_from_the_future_lasts_for_one_more_period(db, transactions):
+    state.begin(transactions, REQUEST, "root")
+    db.run("UPDATE import_run SET renewed_at = renewed_at + 7200000")
+    with pytest.raises(state.ImportRunning):
+        state.begin(transactions, REQUEST, "root")
+    with transactions.write() as now_ms:
+        later = state.read(transactions.database, now_ms + state.RUN_LEASE_MS + 1)
+    assert later.state is RunState.INTERRUPTED

@@ -55,7 +55,9 @@ class ProblemAlerter:
         names = {key: name_problem(one) for key, one in problems.items()}
         known = stored if self._unsaved is None else self._unsaved
         incidents = self._unsaved = rules.observe(known, names, recipients, now_ms)
-        self._retry_ms = {key: at_ms for key, at_ms in self._retry_ms.items() if at_ms > now_ms}
+        self._retry_ms = {
+            key: at_ms for key, at_ms in self._retry_ms.items() if 0 < at_ms - now_ms <= RETRY_MS
+        }
 
         async def alert(key: str, to: ProblemRecipient) -> None:
             due = rules.find_due(incidents, key, now_ms)

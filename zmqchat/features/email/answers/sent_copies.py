@@ -9,6 +9,8 @@ import logging
 import secrets
 from typing import Any, NamedTuple
 
+from peewee import Value, fn
+
 from zmqchat.config import MailboxConfig
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.database import Store
@@ -65,13 +67,14 @@ async def prepare(
     return complete
 
 
-def list_due(database: Database, mailbox: str, sent_before_ms: int) -> list[SentCopy]:
+def list_due(database: Database, mailbox: str, now_ms: int, delay_ms: int) -> list[SentCopy]:
     """List the copies of answers that are known to have left, oldest first."""
     table, state = SentCopyTable, DeliveryStateTable
     has_left = state.state.in_([str(one) for one in (DeliveryState.SENT, *ARRIVED)])
     sent_at: Any = state.select(state.at).where(state.message == table.message, has_left).limit(1)
     query = table.select(table.key, table.reply_key).order_by(table.id).limit(MAX_DUE)
-    query = query.where(table.mailbox == mailbox, table.number == 0, sent_at <= sent_before_ms)
+    is_due = fn.ABS(Value(now_ms) - sent_at) >= delay_ms  # the clock may have been set back
+    query = query.where(table.mailbox == mailbox, table.number == 0, is_due)
     return [SentCopy(*row) for row in fetch_rows(database, query)]
 
 

@@ -182,8 +182,8 @@ class SentFolderReader(_AnswerReader):
         return _ExtraFolderReader(self._services, self._inbox, self._start_ms, self._lease, folder)
 
     async def _check(self, imap: ImapConnection, known: ReadPosition | None) -> None:
-        store, before_ms = self._services.store, self._services.clock.now_ms() - FILING_DELAY_MS
-        due = await store.read(sent_copies.list_due, self.mailbox.id, before_ms)
+        store, now_ms = self._services.store, self._services.clock.now_ms()
+        due = await store.read(sent_copies.list_due, self.mailbox.id, now_ms, FILING_DELAY_MS)
         if time.monotonic() >= self._relist_at:
             await self._find_folders(imap)
         for extra in self._extras.values():

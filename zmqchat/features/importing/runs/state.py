@@ -73,6 +73,7 @@ def read(database: Database, now_ms: int) -> ImportRun | None:
 
 def begin(transactions: Transactions, request: ImportRequest, actor: str) -> ImportRun:
     """Replace the previous run, or raise `Refused`."""
+    _limit_lease(transactions)
     database = transactions.database
     with transactions.serialized() as now_ms:
         _delete_ended(database, now_ms)
@@ -120,6 +121,7 @@ def abandon(transactions: Transactions, run: ImportRun) -> None:
 
 
 def request_stop(transactions: Transactions) -> ImportRun | None:
+    _limit_lease(transactions)
     database = transactions.database
     with transactions.serialized() as now_ms:
         if run := read(database, now_ms):
@@ -130,6 +132,13 @@ def request_stop(transactions: Transactions) -> ImportRun | None:
 def clear(transactions: Transactions) -> None:
     with transactions.serialized() as now_ms:
         _delete_ended(transactions.database, now_ms)
+
+
+def _limit_lease(transactions: Transactions) -> None:
+    """After the clock was set back, give the holder one whole period to renew its lease."""
+    with transactions.serialized() as now_ms:
+        update = ImportRunTable.update(renewed_at=now_ms)
+        update.where(ImportRunTable.renewed_at > now_ms).execute(transactions.database)
 
 
 def _delete_ended(database: Database, now_ms: int) -> None:
