@@ -1,5 +1,5 @@
 /**
- * Decides when a proxy has refused the first item of a queue for good.
+ * Decides when a proxy has refused an upload or a message for good.
  *
  * A browser reports a refusal as a network failure if it comes from another origin, or cuts off
  * the request. So an item also counts as refused if it keeps failing while its node responds.
@@ -11,11 +11,12 @@ import { isAccepting, PROXY_REFUSED, ProxyRefused, Refused, Unreachable } from "
 
 const MIN_FAILURES = 4;
 const MIN_DURATION_MS = 20_000;
+const MAX_STREAKS = 500; // a cancelled item never ends its streak
 
 export class RefusalDetector {
   #api;
-  /** @type {{item: string, since: number, count: number} | null} consecutive unexplained failures */
-  #streak = null;
+  /** @type {Map<string, {since: number, count: number}>} consecutive unexplained failures, by item */
+  #streaks = new Map();
 
   /** @param {Pick<import("./chat-api.js").ChatApi, "withCredentials">} api */
   constructor(api) {
@@ -30,9 +31,8 @@ export class RefusalDetector {
    * @param {AbortSignal} [signal]
    */
   async send(item, attempt, signal) {
-    const streak =
-      this.#streak?.item === item ? this.#streak : { item, since: Date.now(), count: 0 };
-    this.#streak = null;
+    const streak = this.#streaks.get(item) ?? { since: Date.now(), count: 0 };
+    this.#streaks.delete(item);
     /** @type {Set<string>} */
     const suspectNodes = new Set();
     /** @type {typeof attempt} */
@@ -55,7 +55,9 @@ export class RefusalDetector {
           PROXY_REFUSED,
         );
       }
-      this.#streak = streak;
+      this.#streaks.set(item, streak);
+      const [oldest] = this.#streaks.keys();
+      if (this.#streaks.size > MAX_STREAKS) this.#streaks.delete(oldest);
       throw error;
     }
   }
