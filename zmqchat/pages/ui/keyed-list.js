@@ -35,7 +35,8 @@ export class KeyedList {
     let next = this.#parent.firstElementChild;
     for (const item of items) {
       const child = this.#renderChild(item);
-      if (child === next) next = child.nextElementSibling;
+      // Moving a pressed child would lose its click, so the others move around it.
+      if (child === next || child.matches(":active")) next = child.nextElementSibling;
       else this.#parent.insertBefore(child, next);
     }
     const lostFocus = focused instanceof HTMLElement && focused !== document.activeElement;

@@ -56,3 +56,24 @@ def test_the_queue_shows_before_the_connection_opens(windows, start_cluster):
     windows.peers.customer(staff.urls[0], "Eva", "a tent, please")
     page = staff.page(windows, staff.hire("Anna"), "/desk", prepare=hold_connection)
     expect(first_row(page)).to_contain_text("a tent, please")
+
+
+def test_a_click_survives_the_end_of_a_scroll(windows, start_cluster):
+    staff = start_cluster()
+    start = int(time.time() * 1000) - HOUR_MS
+    with staff.transactions() as transactions:
+        store_waits(transactions, [StoredWait(f"c{n}", start + n, start + n) for n in range(60)])
+    desk = staff.desk(windows, staff.hire("Anna"))
+    desk.open_tab("Waiting")
+    panel = desk.page.locator("#waiting-panel")
+    expect(panel.locator("li").first).to_have_attribute("aria-setsize", "60")
+    scroll = "(panel, rows) => panel.scrollTo(0, rows * panel.querySelector('li').offsetHeight)"
+    row = panel.locator("button[data-name=c24]")
+    panel.evaluate(scroll, 20)
+    row.hover()
+    desk.page.mouse.down()
+    panel.evaluate(scroll, 22)  # reuses the first rows as the last ones
+    expect(panel.locator("button[data-name=c14]")).to_have_count(0)
+    row.hover()
+    desk.page.mouse.up()
+    expect(desk.selected).to_have_text("c24")
