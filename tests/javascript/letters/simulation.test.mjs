@@ -9,7 +9,7 @@ import { isDraft } from "../../../zmqchat/pages/desk/letters/state/store.js";
 import { World } from "./world.mjs";
 
 const SEEDS = Number(process.env.LETTER_SEEDS ?? 40);
-const STEPS = 72;
+const STEPS = 84;
 const ACTIONS = [
   "begin",
   "type",
@@ -23,6 +23,8 @@ const ACTIONS = [
   "refresh",
   "answer",
   "travel",
+  "correct",
+  "hear",
 ];
 
 /** Each key adds a unique word and makes it the recipient. Each Send has a unique alias. */
@@ -68,6 +70,22 @@ class Agent {
 
   answer(tab) {
     this.send(tab, this.begin(tab));
+  }
+
+  /** Undo, type and Send, without waiting for a response. */
+  correct(tab) {
+    tab.store.readStorage(); // as when a tab gets the focus
+    this.undo(tab);
+    const letter = this.world.pick(tab.store.list().filter(({ status }) => status === "undoing"));
+    if (!letter) return;
+    this.send(tab, this.type(tab, letter));
+    assert.equal(tab.store.get(letter.id).status, "sending");
+  }
+
+  /** The messages of sent letters arrive, perhaps before the responses. */
+  hear({ store }) {
+    for (const { id, state } of this.world.node.rows.values())
+      if (state === "sent") store.onLeft(id);
   }
 
   travel({ browser }) {

@@ -212,7 +212,6 @@ for (const [outcome, offlineMs] of [
     store.undo(id);
     await world.pass(100);
     store.change(id, { msg: "It is not" });
-    assert.equal((await store.send(id, {})).outcome, "changed");
     await world.pass(offlineMs);
     assert.deepEqual(other.texts, ["It is not"]);
     world.cutOff = null;
@@ -224,3 +223,48 @@ for (const [outcome, offlineMs] of [
     assert.deepEqual(phone.texts, ["It is not"]);
   });
 }
+
+for (const [name, offlineMs, undoesAgain, mails, drafts, warnings] of [
+  ["leaves instead of the letter", 1000, false, ["No"], [], []],
+  ["can be undone too", 1000, true, [], ["No"], []],
+  ["returns if the letter has left", 60_000, false, ["Yes"], ["No"], ["unqueued", "too-late"]],
+]) {
+  test(`a correction that is sent during an Undo ${name}`, async () => {
+    const { world, tab, store, id } = start();
+    const other = world.open();
+    store.send(id, {}, { msg: "Yes" });
+    await world.pass(100);
+    world.cutOff = "laptop";
+    store.undo(id);
+    store.send(id, {}, { msg: "No" });
+    assert.equal(store.get(id).status, "sending");
+    assert.equal(store.change(id, { msg: "No PS" }), null);
+    await world.pass(offlineMs);
+    if (undoesAgain) other.store.undo(id);
+    world.cutOff = null;
+    const reloaded = tab.reload();
+    await world.pass(30_000);
+    const kinds = new Set([...reloaded.notices, ...other.notices].map(({ kind }) => kind));
+    assert.deepEqual(
+      [...kinds].filter((one) => !["undone", "moved"].includes(one)),
+      warnings,
+    );
+    assert.deepEqual(
+      world.node.mails.map(({ msg }) => msg),
+      mails,
+    );
+    assert.deepEqual(
+      world.node.letters.map(({ content }) => content.msg),
+      drafts,
+    );
+  });
+}
+
+test("a letter ends when its message appears, also without a response", async () => {
+  const { world, tab, store, id } = start();
+  world.responseDelayMs = 60_000;
+  store.send(id, {}, { msg: "Yes" });
+  await world.pass(13_000);
+  store.onLeft(id);
+  assert.deepEqual(tab.texts, []);
+});

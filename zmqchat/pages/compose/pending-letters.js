@@ -1,6 +1,6 @@
 /**
  * The changes of letters that no node has confirmed, in browser storage. Each version has its own
- * key, so one tab cannot overwrite another's. Only an Undo is rewritten, with the text typed since.
+ * key, so one tab cannot overwrite another's. Only an Undo is rewritten, with what she has done since.
  *
  * @typedef {{id: string, version: string, replaces: string[],
  *   content: {conversation: string | null}}} StoredChange

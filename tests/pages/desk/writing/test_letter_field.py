@@ -246,6 +246,8 @@ def test_undo_returns_an_answer_beside_the_next_one(desk, mailbox, mail_servers)
     expect(desk.box).to_have_value("Second")
     desk.hold_letter()
     expect(desk.log.locator(".held")).not_to_contain_text("tom@")
+    expect(desk.box).to_be_empty()
+    expect(page.locator("#field-notice")).to_contain_text("another draft")
 
     page.locator("#mail-new").click()
     desk.box.fill("Dear Ann,")
@@ -535,7 +537,11 @@ def test_undo_acts_at_once_and_its_response_moves_nothing(desk, mailbox, mail_se
     release = hold(page, "**/undo")
     page.keyboard.press("Alt+r")
     page.keyboard.type(" red")
+    expect(desk.log.get_by_role("button", name="Undo")).to_have_count(0)
     page.keyboard.press("Control+Enter")
+    page.keyboard.type("PS")
+    expect(desk.box).to_have_value("PS")
+    expect(desk.log.locator(".held")).to_contain_text("It is not red")
     with page.expect_response(SEND) as sent:
         release()
     assert sent.value.json()["data"]["content"]["msg"] == "It is not red"
@@ -574,3 +580,40 @@ def test_undoing_spam_takes_the_letter_back_too(desk, mailbox, mail_servers):
     assert reversal.value.ok
     expect(desk.box).to_have_value("It is.")
     expect(desk.log.locator(".held")).to_have_count(0)
+
+
+def test_undo_means_the_latest_send_after_a_reload(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("al"), "Pins")
+    desk.box.fill("For Al")
+    desk.hold_letter()
+    open_mail(desk, mailbox, mail_servers.account("bo"), "Clips")
+    page.route(SEND, lambda route: None)
+    desk.box.fill("For Bo")
+    page.keyboard.press("Control+Enter")
+    expect(desk.box).to_be_empty()
+    page.reload()
+    desk.open_tab("All")
+    desk.select("Pins")
+    expect(desk.log).to_contain_text("Leaves in")
+    page.keyboard.press("Alt+r")
+    expect(desk.box).to_have_value("For Bo")
+
+
+def test_a_correction_needs_no_loaded_conversation(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("cy"), "Beads")
+    desk.box.fill("It is")
+    desk.hold_letter()
+    open_mail(desk, mailbox, mail_servers.account("di"), "Laces")
+    release = hold(page, "**/api/**")
+    page.keyboard.press("Alt+r")
+    page.keyboard.type(" not")
+    expect(desk.box).to_have_value("It is not")
+    page.keyboard.press("Control+Enter")
+    expect(desk.box).to_be_empty()
+    desk.select("Laces")
+    with page.expect_response(SEND) as sent:
+        release()
+    content = sent.value.json()["data"]["content"]
+    assert (content["msg"], content["signature"]) == ("It is not", True)

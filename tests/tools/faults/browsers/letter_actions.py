@@ -52,7 +52,7 @@ def send_and_done(step: Step) -> None:
 def undo(step: Step) -> None:
     page = step.tab.page
     send(step)
-    page.locator("#log .held-foot button").last.click()
+    page.locator("#log .held-foot button:visible").last.click()
 
 
 def forward(step: Step) -> None:

@@ -129,7 +129,7 @@
     report("pressed", ["reopen"]); // after "Send and done"
   });
 
-  /** "Undo" is confirmed when the letter is back in the editor, or the node calls it a draft. */
+  /** "Undo" is confirmed when the letter is back without a caveat, or the node calls it a draft. */
   function reportUndone(draft) {
     const marks = marksIn(draft).join(" ");
     if (undoing.delete(marks)) report("undone", [marks]);
@@ -222,7 +222,7 @@
       reportOnce(event, lasting);
     }
     previous = current;
-    reportUndone(text(`${EDITABLE} #text`));
+    if (!text("#letter-status")) reportUndone(text(`${EDITABLE} #text`));
     if (isVisible) reportSeen();
   }
 

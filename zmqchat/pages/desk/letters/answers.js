@@ -35,7 +35,8 @@ export function findAnswer(conversation, mayBeBlank) {
   const last =
     remembered?.content.conversation === conversation && isEditable(remembered) ? remembered : null;
   if (last && (last.status !== "blank" || getSession(last.id).uploads.length > 0)) return last;
-  return listAnswers(conversation).filter(isEditable).at(-1) ?? (mayBeBlank ? last : null);
+  const drafts = listAnswers(conversation).filter(isEditable);
+  return drafts.filter(({ id }) => !getSession(id).isPutAside).at(-1) ?? (mayBeBlank ? last : null);
 }
 
 /** @param {Partial<Letter["content"]>} [fields] */

@@ -36,6 +36,7 @@ import { moveToChat, takeFromChat } from "./carry.js";
 import { followDefaults } from "./defaults.js";
 import { addFiles } from "./files.js";
 import { activateFrame, showFrame } from "./frame.js";
+import { isLeaving } from "./held.js";
 import { activateNotices } from "./notices.js";
 import {
   changeLetter,
@@ -186,6 +187,7 @@ function draw(chosen, previous) {
   shown = letterStore.get(id) ?? chosen;
   if (isOther) {
     justLeft = "";
+    getSession(id).isPutAside = false;
     resetParts(id);
     fold(kind === "answer");
     expand(kind !== "answer");
@@ -248,10 +250,12 @@ function close() {
 
 /** @param {Letter} letter one that was sent, discarded or put aside */
 function onLeft({ id, content, status }) {
+  const current = letterStore.get(id);
+  const hasUndoFailed = status === "undoing" && !(current && isLeaving(current));
   if (chat.name === null) {
     closeConversation();
     byId("mail-new", HTMLElement).focus();
-  } else if (content.kind !== "answer" || status === "undoing") placeCursor(id);
+  } else if (content.kind !== "answer" || hasUndoFailed) placeCursor(id);
   if (content.kind !== "answer") justLeft = id;
   if (status !== "blank" && chat.composer.hasContent) {
     actionPause.start(true); // a double press must not send the next draft

@@ -24,7 +24,7 @@ import {
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
-import { nameRecipient, offerEarlyUndo } from "./held.js";
+import { nameRecipient } from "./held.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 import { isDraft } from "./state/store.js";
@@ -37,7 +37,7 @@ let wasFolded = false; // before the last single click
 
 export function activateFrame() {
   renderers.unshift(updateEditor);
-  renderers.push(nameField, showLiveChats, offerEarlyUndo);
+  renderers.push(nameField, showLiveChats);
   field.addEventListener("paste", pasteTable);
   conversationOpened.subscribe(() => updateEditor()); // at once, or Enter would still send
   conversationClosed.subscribe(() => updateEditor());
@@ -114,7 +114,11 @@ export function showFrame(letter) {
   const error = letter?.status === "local" && !part("problem").textContent ? letter.error : null;
   const unsaved =
     error && error.code !== "unseen" ? `${t("drafts.local")} · ${describeError(error)}` : "";
-  setText(part("status"), letter?.status === "undoing" ? t("letter.undoing") : unsaved);
+  const isUndoing = letter?.status === "undoing";
+  setText(part("status"), isUndoing ? t("letter.undoing") : unsaved);
+  // While its card is visible, only screen readers need this line.
+  const hasCard = isUndoing && document.querySelector(".held, #scheduled li")?.clientHeight;
+  part("status").classList.toggle("unseen", Boolean(hasCard));
 }
 
 async function discard() {

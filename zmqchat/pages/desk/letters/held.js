@@ -8,22 +8,22 @@ import { makeText } from "../../chat/bubble.js";
 import { names } from "../../chat/session.js";
 import { button } from "../../shell/forms/parts.js";
 import { serverNow } from "../../client/clock.js";
+import { tabStorage } from "../../ui/browser/storage.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showToast } from "../../ui/toasts.js";
-import { showResult } from "../actions/action-result.js";
+import { forgetResult, showResult } from "../actions/action-result.js";
 import { chat, renderWithThread } from "../components.js";
 import { describeRecipients } from "../mail/headers.js";
-import { getOpenLetter, openLetter } from "./open-letter.js";
+import { getOpenLetter, isEditable, openLetter } from "./open-letter.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 
 const TICK_MS = 1000;
+const LATEST_KEY = "zmqchat-latest-send";
 
-/** @type {Map<string, ReturnType<typeof showResult>>} by client id */
-const results = new Map();
-/** @type {typeof results} the same for letters whose Send has no response yet */
-const earlyResults = new Map();
+/** @type {(ReturnType<typeof showResult> & {id: string, text: string}) | null} the only "Undo" toast */
+let offer = null;
 let timer = 0;
 
 /** Kept current by the list of scheduled messages. */
@@ -41,25 +41,16 @@ export function nameRecipient({ kind, conversation, to }) {
   return names.has(conversation) || !to ? names.get(conversation) : to;
 }
 
-/** From "Send" on, "Undo" means this letter, even if the agent moves on before the response. */
-export function offerEarlyUndo() {
-  const sending = letterStore.list().filter(isLeaving);
-  for (const [id, { dismiss }] of earlyResults) {
-    if (sending.some((letter) => letter.id === id)) continue;
-    dismiss();
-    earlyResults.delete(id);
-  }
-  for (const { id, content } of sending) {
-    const text = t("letter.sending", { name: nameRecipient(content) });
-    const result =
-      earlyResults.get(id) ??
-      showResult(content.conversation ?? "", text, () => undoLetter(id), "good", Infinity);
-    result.toast.classList.toggle(
-      "has-card",
-      content.kind !== "new" && content.conversation === chat.name,
-    );
-    earlyResults.set(id, result);
-  }
+/** @param {string} id from now on, "Undo" means this letter, whichever response arrives last */
+export function rememberSend(id) {
+  tabStorage.set(LATEST_KEY, id);
+  forgetResult(null);
+  offer = null;
+}
+
+/** Return the id of the letter that was last sent in this tab, or "". */
+export function getLatestSend() {
+  return tabStorage.get(LATEST_KEY);
 }
 
 /** @param {import("./state/entry.js").Letter} letter */
@@ -69,11 +60,11 @@ export function isLeaving({ id, status }) {
 
 /** @param {string} conversation return its newest answer that is about to leave */
 export function findLeavingAnswer(conversation) {
-  return letterStore
+  const leaving = letterStore
     .list()
     .filter(({ content }) => content.kind === "answer" && content.conversation === conversation)
-    .filter((one) => !one.isLater && (isLeaving(one) || one.status === "held"))
-    .at(-1);
+    .filter((one) => !one.isLater && (isLeaving(one) || one.status === "held"));
+  return leaving.find(({ id }) => id === getLatestSend()) ?? leaving.at(-1);
 }
 
 /**
@@ -81,25 +72,30 @@ export function findLeavingAnswer(conversation) {
  */
 export function offerUndo(letters) {
   const held = letters.filter(({ clientId }) => !isUndoing(clientId));
-  for (const [id, { dismiss }] of results) {
-    if (held.some(({ clientId }) => clientId === id)) continue;
-    dismiss();
-    results.delete(id);
-  }
-  for (const { clientId, receiver, letter, dueAt } of held) {
-    const name = letter ? nameRecipient({ ...letter, conversation: receiver }) : "";
-    const [text, undo] = [t("letter.sending", { name }), () => undoLetter(clientId)];
-    const result =
-      results.get(clientId) ??
-      showResult(receiver, text, undo, "good", Date.parse(dueAt) - serverNow());
-    result.toast.classList.toggle("has-card", receiver === chat.name);
-    results.set(clientId, result);
-  }
+  const leaving = [...held, ...listUnconfirmedLetters()];
+  const id = getLatestSend() || leaving.at(-1)?.clientId;
+  showOffer(leaving.find(({ clientId }) => clientId === id && !isUndoing(id)));
   if (timer || !held.some(({ receiver }) => chat.name === null || receiver === chat.name)) return;
   timer = setTimeout(() => {
     timer = 0;
     renderWithThread();
   }, TICK_MS);
+}
+
+/** @param {ScheduledMessage} [message] */
+function showOffer(message) {
+  if (!message?.letter) {
+    offer?.dismiss();
+    offer = null;
+    return;
+  }
+  const { clientId: id, receiver, letter, dueAt } = message;
+  const text = t("letter.sending", { name: nameRecipient({ ...letter, conversation: receiver }) });
+  // The name may load late, but must not bring back a toast that a later action has replaced.
+  if (offer?.id !== id || (offer.text !== text && offer.toast.isConnected))
+    offer = { id, text, ...showResult(receiver, text, () => undoLetter(id), "good", Infinity) };
+  offer.toast.classList.toggle("has-card", receiver === chat.name);
+  if (Date.parse(dueAt) < serverNow()) offer.toast.remove();
 }
 
 /**
@@ -116,7 +112,7 @@ export function makeHeldRow(message) {
     setText(label, isUndoing(message.clientId) ? t("letter.undoing") : progress);
   };
   return {
-    key: `held ${message.clientId} ${message.dueAt}`,
+    key: `held ${message.clientId} ${message.dueAt} ${isUndoing(message.clientId)}`,
     kind: "act",
     title: "",
     text: "",
@@ -150,8 +146,9 @@ function addCard(item, message) {
   );
   card.append(make("p", "held-foot", icon(isForward ? "forward" : "later"), countdown, undo));
   undo.classList.add("undo");
+  undo.hidden = isUndoing(clientId);
   item.className = "held";
-  item.classList.toggle("is-sending", !message.dueAt);
+  item.classList.toggle("is-sending", !message.dueAt || isUndoing(clientId));
   item.append(card);
   return countdown;
 }
@@ -169,7 +166,7 @@ export function describeLetter({ letter }) {
 
 /** @param {string} id */
 export function isUndoing(id) {
-  return letterStore.get(id)?.status === "undoing";
+  return letterStore.get(id)?.status === "undoing" && !getSession(id).isPreparing;
 }
 
 /** @param {string | null} conversation list its answers that can still be undone */
@@ -193,6 +190,7 @@ export function listUnconfirmedLetters() {
   return letterStore
     .list()
     .filter((one) => isLeaving(one) || (one.status === "undoing" && !one.dueAt))
+    .filter(({ id }) => !chat.messages.some(({ clientId }) => clientId === id)) // it has left
     .map(({ id, content }) => {
       const uploads = getSession(id).uploads.map(({ key, file }) => ({
         id: key,
@@ -218,6 +216,7 @@ function toScheduled(clientId, content, dueAt) {
 /** @param {string} id take a letter back, and open it at once; the response opens nothing */
 export async function undoLetter(id) {
   if (isUndoing(id)) return null;
+  if (!getLatestSend()) rememberSend(id); // a second press must not reach an earlier letter
   if (getSession(id).isPreparing) {
     getSession(id).isPreparing = false; // its Send has not been submitted
     openLetter(id);
@@ -227,6 +226,7 @@ export async function undoLetter(id) {
   const undone = letterStore.undo(id, row);
   if (isUndoing(id)) openLetter(id);
   const draft = await undone;
-  if (draft && getOpenLetter()?.id !== draft.id) showToast(t("letter.undone"), "good");
+  if (draft && isEditable(draft) && getOpenLetter()?.id !== draft.id)
+    showToast(t("letter.undone"), "good");
   return draft;
 }

@@ -38,6 +38,7 @@ function onNotice({ kind, id, newId, error, content }) {
   else if (kind === "too-late") showLasting(id, t("letter.too_late"), content);
   else if (kind === "undo-failed")
     showLasting(id, `${t("letter.undo_failed")} ${error ? describeError(error) : ""}`, content);
+  else if (kind === "unqueued") showFailure(id, t("letter.correction_unsent"));
   else if (kind === "stopped" && newId)
     showFailure(isShown(id) ? id : newId, t("message.refused", { reason: t("letter.copied") }));
   else if (kind === "stopped") showFailure(id, t("composer.send_anyway"));

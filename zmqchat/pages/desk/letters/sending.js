@@ -20,13 +20,12 @@ import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
 import { expand, getContent, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
 import { finishUploads } from "./files.js";
 import { revealQuote } from "./foot.js";
-import { isLeaving, isUndoing } from "./held.js";
+import { isLeaving, rememberSend } from "./held.js";
 import { describeRefusal, showFailure } from "./notices.js";
 import { commitAddresses, showProblem } from "./parts.js";
-import { getSession } from "./sessions.js";
+import { getSession, isCorrection } from "./sessions.js";
 import { isSame } from "./state/content.js";
 import { letterStore } from "./state/desk-store.js";
-import { isDraft } from "./state/store.js";
 
 const LOAD_WAIT_MS = 10_000;
 const POLL_MS = 50;
@@ -49,9 +48,9 @@ export async function sendOpenLetter(options = {}, onSending = undefined) {
   return null;
 }
 
-/** Return whether the editor can show the signature and the quote. */
+/** Return whether the agent could see the signature and the quote. */
 function hasDefaults() {
-  return getDefaults(getContent()) !== undefined;
+  return getDefaults(getContent()) !== undefined || isCorrection(getOpenLetter());
 }
 
 /** Return whether the open letter is complete, and show what it lacks. */
@@ -66,16 +65,13 @@ export async function checkLetter() {
     byId("letter-subject", HTMLElement).offsetParent !== null && !areDefaultsLoading();
   const isLoading = () => getOpenLetter()?.id === id && kind === "answer" && isMailLoading();
   if (isLoading()) forgetResult(null); // meanwhile, "Undo" must not reverse the action before
-  const wasUndoing = isUndoing(id);
   waiting.add(id);
-  for (let ms = 0; ms < LOAD_WAIT_MS && (isLoading() || isUndoing(id)); ms += POLL_MS)
+  for (let ms = 0; ms < LOAD_WAIT_MS && isLoading(); ms += POLL_MS)
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   waiting.delete(id);
   const current = getOpenLetter();
-  const hasUndoFailed = wasUndoing && !isUndoing(id) && !isDraft(letterStore.get(id));
-  if (hasUndoFailed) return false; // that has its own warning
-  if (current?.id !== id || current.content.msg !== msg || isLoading() || isUndoing(id))
-    showFailure(id, t(wasUndoing ? "composer.send_anyway" : "route.loading"));
+  if (current?.id !== id || current.content.msg !== msg || isLoading())
+    showFailure(id, t("route.loading"));
   else if (actionPause.blocksSending) showProblem(t("route.check"));
   else if (kind !== "answer" && !to) showProblem(t("new_mail.bad_address"), "to");
   else if (kind === "new" && !subject.trim()) showProblem(t("letter.no_subject"), "subject");
@@ -98,7 +94,7 @@ function revealSubjectAndQuote(sawSubject) {
 
 /** The mail may name another customer. Recipients that are still unknown are left to the route guard. */
 function isMailLoading() {
-  if (getDraftChannel() === null) return false;
+  if (getDraftChannel() === null || isCorrection(getOpenLetter())) return false;
   return (
     byId("log", HTMLElement).ariaBusy === "true" || getEnvelopes().isLoading || areDefaultsLoading()
   );
@@ -117,7 +113,7 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
   showProblem(content.to ? "" : t("route.loading"));
   if (!content.to) return null;
   const isAnswer = content.kind === "answer";
-  const seen = isAnswer ? confirmSeen() : undefined;
+  const seen = isAnswer ? findSeen(letter) : undefined;
   if (seen === null) return null; // the agent must first see a new row
   const fields = getShownFields(content);
   if (!sawDefaults) fields.signature = false;
@@ -126,12 +122,28 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
   if (isAnswer) chat.scrollToEnd(); // to its card
   const earlier = isAnswer ? listAnswers(content.conversation).filter(isLeaving) : [];
   const mustWait = getSession(id).uploads.length > 0 || earlier.length > 0;
+  getSession(id).lastSend = { content: { ...content, ...fields }, seen };
+  rememberSend(id);
+  if (isAnswer) keepFieldEmpty(letter);
   if (mustWait && !(await prepare(id, content, earlier))) return null;
   ownMessages.onSending({ clientId: id });
   onSending?.();
   const { outcome } = await letterStore.send(id, { ...options, seen }, fields);
   if (outcome !== "held" && outcome !== "sent") return null;
   return { id, outcome, seen };
+}
+
+/** @param {Letter} answer while the thread loads again, she has seen as much as at its last Send */
+function findSeen({ id }) {
+  const isLoading = byId("log", HTMLElement).ariaBusy === "true" || chat.messages.length === 0;
+  return (isLoading && getSession(id).lastSend?.seen) || confirmSeen();
+}
+
+/** @param {Letter} answer no other draft may follow it into the field */
+function keepFieldEmpty({ id, content, status }) {
+  for (const other of listAnswers(content.conversation).filter(isEditable))
+    getSession(other.id).isPutAside = true;
+  getSession(id).isPutAside = status === "undoing"; // it returns if its Undo fails
 }
 
 /**

@@ -9,6 +9,7 @@ import { desk } from "../../chat/session.js";
 import { Drafts, PANEL_PREFIXES } from "../../compose/drafts.js";
 import { guardUnload } from "../../compose/unload-guard.js";
 import { account } from "../components.js";
+import { isSame } from "./state/content.js";
 import { letterStore } from "./state/desk-store.js";
 
 export class Session {
@@ -16,6 +17,10 @@ export class Session {
   isTouched = false;
   /** Whether "Send" waits for uploads, or for an earlier answer. */
   isPreparing = false;
+  /** Whether it stays out of the field until the agent opens it. */
+  isPutAside = false;
+  /** @type {{content: Letter["content"], seen?: ApiSchemas["SeenRows"]} | undefined} */
+  lastSend;
   isMovingToChat = false;
   /** What is still in the inputs of Cc and Bcc. */
   typedCopies = { cc: "", bcc: "" };
@@ -86,4 +91,16 @@ export function saveOrigin({ id, content: { conversation } }, origin) {
   if (conversation === null) return;
   if (origin) origins.save(conversation, id, undefined, origin);
   else if (getOriginId(conversation) === id) origins.forget(conversation);
+}
+
+/**
+ * Return whether a letter has passed Send before, with the same recipients and quote. It then needs
+ * nothing that is still loading.
+ * @param {Letter | null} letter
+ */
+export function isCorrection(letter) {
+  const sent = letter && getSession(letter.id).lastSend?.content;
+  if (!letter || !sent) return false;
+  const names = /** @type {const} */ (["to", "cc", "bcc", "replyRoute", "quote"]);
+  return names.every((name) => isSame(sent[name], letter.content[name]));
 }

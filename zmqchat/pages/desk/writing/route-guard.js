@@ -17,6 +17,7 @@ import { getDraftChannel } from "../mail/threads.js";
 import { countParts, getObstacle, takesFileType } from "../conversation/allowance.js";
 import { describeObstacle } from "../conversation/allowance-line.js";
 import { getOpenLetter, isSeparate } from "../letters/open-letter.js";
+import { isCorrection } from "../letters/sessions.js";
 
 const notice = byId("route-changed", HTMLElement);
 /** @type {Map<string | null, string>} the route that each conversation's draft was written for */
@@ -87,7 +88,7 @@ export function acceptQuote(seq) {
 export function maySendOnRoute() {
   if (isSeparate()) return true; // the agent has typed its recipients
   if (usesMessenger(chat.name)) return fitsChannel(); // its recipient never changes
-  const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel();
+  const isUnknown = !delivery.isCurrent(chat.name) && blocked !== chat.name && mayUseChannel() && !isCorrection(getOpenLetter());
   if (seen) seen.parts = listParts();
   wasLoading = isUnknown && delivery.getChannel(chat.name) === null;
   if (!isUnknown && !hasChanged()) return fitsChannel();

@@ -51,6 +51,11 @@ function listOpenIds(messages) {
   return messages.filter(({ receiver }) => receiver === chat.name).map(({ clientId }) => clientId).join();
 }
 
+/** @param {import("../../client/protocol.js").CaseEntry | null} [entry] whether a node has stopped one of her answers */
+function reportsOwnAnswer(entry) {
+  return ["held", "maybe_sent"].includes(entry?.reason ?? "") && entry?.author === (account?.user ?? desk);
+}
+
 class ScheduledList {
   #messages = new Resource(() => this.#fetch(), () => this.#onLoaded());
   #loadState = make("div");
@@ -247,7 +252,7 @@ class ScheduledList {
   }
 
   #onChanged() {
-    const answers = this.#pending.filter(isAnswer).filter(({ clientId, dueAt }) => dueAt && !this.#overtaken.has(clientId));
+    const answers = this.#pending.filter(isAnswer).filter(({ clientId, dueAt }) => dueAt && !this.#overtaken.has(clientId) && !isUndoing(clientId));
     const hasChangedHere = listOpenIds(scheduled.all) !== listOpenIds(this.#pending);
     scheduled.all = this.#pending;
     scheduled.heldAnswers = answers.filter(isHeld);
@@ -312,7 +317,8 @@ function updateRow(row, message) {
   const isUnconfirmed = isHeld(message) && !dueAt;
   const due = dueAt || isUnconfirmed ? describeDue(dueAt) : t("schedule.held");
   row.classList.toggle("is-sending", isUnconfirmed);
-  deliver.hidden = isUnconfirmed;
+  deliver.hidden = isUnconfirmed || isUndoing(clientId);
+  cancel.hidden = isUndoing(clientId);
   cancel.classList.add("undo");
   setText(time, joinParts(isUndoing(clientId) ? t("letter.undoing") : due, route));
   setText(deliver, t("schedule.send_now"));

@@ -33,6 +33,8 @@ export class Entry {
   saveBy = Infinity;
   /** Whether the node may have a version that is not shown. */
   isStale = false;
+  /** Whether its message has appeared, which may be long before the response to Send. */
+  hasLeft = false;
   #ownVersion = "";
 
   /**
@@ -61,18 +63,19 @@ export class Entry {
     return this.isBlank && this.version === this.#ownVersion;
   }
 
-  /** @returns {Letter | null} null while it is being discarded */
+  /** @returns {Letter | null} null while it is being discarded, or once it has left */
   get letter() {
     const { id, content, startedAt, error, change, record } = this;
     if (change?.act === "discard") return null;
+    if (this.hasLeft && (change?.act === "send" || this.#status === "held")) return null;
     const times = { startedAt, expiresAt: record?.expiresAt ?? null, dueAt: record?.dueAt ?? null };
-    const isLater = Boolean(change?.options?.deliverAt ?? record?.later);
+    const isLater = Boolean((change?.queued ?? change)?.options?.deliverAt ?? record?.later);
     return { id, content, status: this.#status, ...times, isLater, error };
   }
 
   /** @returns {LetterStatus} */
   get #status() {
-    if (this.change?.act === "send") return "sending";
+    if (this.change?.act === "send" || this.change?.queued) return "sending";
     if (this.change?.act === "undo") return "undoing";
     if (this.change) return "local";
     if (!this.record) return "blank";

@@ -11,8 +11,9 @@ export class KnownSends {
 
   /** @param {import("./entry.js").Entry[]} entries */
   follow(entries) {
-    for (const { id, version, content, change, record } of entries) {
-      const isSent = change ? change.act === "send" : record?.state === "held";
+    for (const { id, version: current, content, change, record } of entries) {
+      const version = change?.queued?.version ?? current;
+      const isSent = change ? change.act === "send" || change.queued : record?.state === "held";
       if (!isSent || this.#sends.get(id)?.version === version) continue;
       const isLocal = change !== null;
       this.#sends.set(id, { conversation: content.conversation, version, isLocal });
