@@ -588,7 +588,7 @@ def test_undo_means_the_latest_send_after_a_reload(desk, mailbox, mail_servers):
     desk.box.fill("For Al")
     desk.hold_letter()
     open_mail(desk, mailbox, mail_servers.account("bo"), "Clips")
-    page.route(SEND, lambda route: None)
+    hold(page, SEND)
     desk.box.fill("For Bo")
     page.keyboard.press("Control+Enter")
     expect(desk.box).to_be_empty()
