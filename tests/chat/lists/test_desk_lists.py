@@ -228,7 +228,7 @@ async def test_the_node_reports_arrivals_scheduled_answers_and_new_rules(tmp_pat
         await here.node.jobs.run("update the lists of desks")
         await until("hint", lambda: hints(anna, "scheduled") == [ann], lambda: anna.events)
 
-        await configure(here, "desk/-", targets={"chat_s": 420})
+        await configure(here, "desk/-", **{"targets.chat_s": 420})
         await until("rules", lambda: len(set(hints(sam, "rulesVersion"))) == 2, lambda: sam.events)
         assert ann not in str(sam.events)
         for client in (anna, sam, customer):
