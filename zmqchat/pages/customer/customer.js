@@ -36,6 +36,7 @@ import {
 } from "../chat/session.js";
 import { activatePreferencesMenu, closePreferencesMenu } from "../ui/preferences-menu.js";
 import { tabStorage } from "../ui/browser/storage.js";
+import { whenFrameVisible } from "../ui/browser/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { saveOwnEmail } from "./own-email.js";
 import { untilAnswered, whileStarting } from "./starting.js";
@@ -188,7 +189,7 @@ function startChat({ user, displayName }, chosenName = "") {
     followUp.onContactReported(contact);
   });
   watchLanguage(() => visit.onLanguageChanged());
-  const routing = new Routing(() => api.getReadState(user));
+  const routing = new Routing(api);
   const queue = new QueuePosition();
   hostPage.onChanged = () => {
     routing.updatePage();
@@ -211,7 +212,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.WELCOME]: ({ data }) => {
         typingReporter.connected();
         rating.connected();
-        routing.connected();
+        routing.connected(data);
         alerts.connected(data.time);
         availability.connected();
         articles.load();
@@ -247,7 +248,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.TYPING]: ({ data }) => typingLine.onTyping(data),
       [KEY.ERASED]: ({ data }) => {
         if (data.conversation === user) connection.stop("erased");
-        else chat.reopen(); // reloading reveals whether this customer was erased
+        else chat.open(user); // the history reveals whether this customer was erased
       },
     },
     extraRows: () => {
@@ -351,7 +352,7 @@ function startChat({ user, displayName }, chosenName = "") {
     connection.stop("left");
     resetAndReload(user, false);
   });
-  chat.open(user);
+  whenFrameVisible(() => chat.open(user)); // most page views never open the widget
   articles.load();
   articles.takeAskedText();
   chat.composer.focus();

@@ -14,7 +14,7 @@ import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { rethrowUnexpected } from "../client/rest.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
 import { AnswerPreview } from "./answer-preview.js";
-import { UnreadCounter } from "./unread.js";
+import { getOpeningSeqs, UnreadCounter } from "./unread.js";
 
 export class HostEvents {
   #host;
@@ -29,10 +29,10 @@ export class HostEvents {
   #unreadLoaded = Promise.resolve();
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
-    [KEY.WELCOME]: ({ user, time }) => {
-      this.#user = user;
-      this.#connectedAt = time;
-      this.#unreadLoaded = this.#loadUnread();
+    [KEY.WELCOME]: (welcome) => {
+      this.#user = welcome.user;
+      this.#connectedAt = welcome.time;
+      this.#unreadLoaded = this.#loadUnread(welcome);
     },
     [KEY.MESSAGE]: (message) => {
       this.#addMessages([message]);
@@ -110,10 +110,13 @@ export class HostEvents {
     this.#host.post("message", { message: { seq, from, agent, text: msg, time: createTime } });
   }
 
-  /** Load the customer's read mark and unread messages. */
-  async #loadUnread() {
+  /**
+   * Load the customer's read mark and unread messages.
+   * @param {import("../client/protocol.js").Welcome} welcome
+   */
+  async #loadUnread(welcome) {
     try {
-      const { lastSeq, customerReadSeq } = await this.#api.getReadState(this.#user);
+      const { lastSeq, customerReadSeq } = await getOpeningSeqs(this.#api, welcome);
       this.#markRead(customerReadSeq);
       if (lastSeq > this.#unread.readSeq) {
         const range = { after: this.#unread.readSeq };
@@ -122,7 +125,7 @@ export class HostEvents {
       }
       this.reportUnread();
     } catch (error) {
-      // The chat makes the same requests and reports errors. The next connection retries.
+      // Once opened, the chat reports errors itself. The next connection retries.
       rethrowUnexpected(error);
     }
   }

@@ -3,6 +3,8 @@
  * team, the site, the page and the language to the first message. The node uses these values to
  * route the conversation to a team.
  *
+ * @typedef {import("../client/protocol.js").Welcome} Welcome
+ *
  * @typedef {object} Topic A team that customers can choose.
  * @property {string} id
  * @property {string} name the fallback if there is no label in the visitor's languages
@@ -20,6 +22,7 @@ import { LANGUAGE_KEY, preferredTags } from "../ui/language-choice.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { currentLanguage, watchLanguage } from "../ui/i18n.js";
 import { siteText } from "./site-settings.js";
+import { getOpeningSeqs } from "./unread.js";
 import { describeVisit, hostPage } from "./visit.js";
 
 const CHOICE_KEY = "zmqchat-topic"; // stored because an unsent first message survives a reload
@@ -30,11 +33,15 @@ export class Routing {
   #fieldset = byId("topics", HTMLElement);
   #page = { title: "", address: "" };
   #selectedTeam = tabStorage.get(CHOICE_KEY);
+  /** @type {Resource<{lastSeq: number}, Welcome>} */
   #readState;
 
-  /** @param {() => Promise<{lastSeq: number}>} loadReadState loads the conversation's state */
-  constructor(loadReadState) {
-    this.#readState = new Resource(loadReadState, () => this.#showTopics());
+  /** @param {import("../net/api.js").Api} api */
+  constructor(api) {
+    this.#readState = new Resource(
+      (welcome) => getOpeningSeqs(api, welcome),
+      () => this.#showTopics(),
+    );
     this.#fieldset.append(
       ...(this.#settings?.topics ?? []).map((topic) => this.#makeOption(topic)),
     );
@@ -48,10 +55,13 @@ export class Routing {
     this.#page = { title, address: address + selectParts(search, hash, parts) };
   }
 
-  /** Show the topics if there are at least two and the conversation has no messages yet. */
-  connected() {
+  /**
+   * Show the topics if there are at least two and the conversation has no messages yet.
+   * @param {Welcome} welcome
+   */
+  connected(welcome) {
     const hasChoice = (this.#settings?.topics.length ?? 0) >= 2;
-    if (hasChoice && this.#readState.key === null) this.#readState.open("");
+    if (hasChoice) this.#readState.open(welcome);
   }
 
   #showTopics() {

@@ -5,6 +5,17 @@
  * The read mark is the seq of the last message that the customer has read.
  */
 
+/**
+ * Return the newest seq and the read mark at the start of a connection. They need a request only
+ * while polling, and with a node before 0.7.
+ * @param {import("../net/api.js").Api} api
+ * @param {import("../client/protocol.js").Welcome} welcome
+ */
+export async function getOpeningSeqs(api, { user, lastSeq, customerReadSeq }) {
+  const isIncluded = typeof lastSeq === "number" && typeof customerReadSeq === "number";
+  return isIncluded ? { lastSeq, customerReadSeq } : api.getReadState(user);
+}
+
 export class UnreadCounter {
   #desk;
   #readSeq = 0;

@@ -90,7 +90,8 @@ export class VisitReporter {
     const visit = this.#isEnabled ? describeVisit(await hostPage.location()) : undefined;
     const { user } = hostPage;
     const details = user === this.#lastUser ? {} : getUserDetails(user);
-    const text = JSON.stringify({ visit, ...details });
+    // Compare all details: leaving out those that were sent before is no change.
+    const text = JSON.stringify({ visit, ...getUserDetails(user) });
     if (text === this.#lastSent) return;
     [this.#lastSent, this.#lastUser] = [text, user];
     try {
@@ -105,6 +106,7 @@ export class VisitReporter {
       if (ignored) hostPage.reportError(new Refused(ignored.join("; "), "bad_argument"));
     } catch (error) {
       rethrowUnexpected(error);
+      if ("said" in details) this.#lastSent = ""; // a node may accept the visit alone
       if (error instanceof Refused) hostPage.reportError(error);
       else [this.#lastSent, this.#lastUser] = ["", null]; // retry with the next report
     }

@@ -24,6 +24,12 @@ export function setFrameVisible(isVisible) {
   document.dispatchEvent(new Event("visibilitychange")); // makes listeners check again
 }
 
+/** @param {() => void} action runs now, unless the host page has yet to show this frame */
+export function whenFrameVisible(action) {
+  if (isFrameVisible) action();
+  else document.addEventListener("visibilitychange", () => whenFrameVisible(action), { once: true });
+}
+
 /** Whether the page has the focus and recent user input. */
 export function isUserActive() {
   return isAvailable && document.hasFocus() && performance.now() - lastInputAt < ACTIVE_MS;
