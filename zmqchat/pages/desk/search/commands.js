@@ -215,7 +215,7 @@ const YOU = [
     when: () => away,
     isCommon: true,
   },
-  { text: "shortcuts.undo", icon: "undo", keys: "Alt+R", button: "case-undo", when: () => !findUndo().closest("[hidden]"), run: () => findUndo().click() },
+  { text: "shortcuts.undo", icon: "undo", keys: "Alt+R", button: "case-undo" },
   theme("dark", "settings.theme_dark"),
   theme("light", "settings.theme_light"),
   theme("system", "settings.theme_system"),
@@ -378,10 +378,4 @@ function listLabelChanges() {
       run: () => showFailure(changeLabel(conversation, change, label)),
     });
   });
-}
-
-/** While a letter on screen is on its way, a late result of an earlier action must not get the key. */
-function findUndo() {
-  const button = [...document.querySelectorAll(".is-sending .undo")].at(-1);
-  return button instanceof HTMLElement ? button : byId("case-undo", HTMLElement);
 }
