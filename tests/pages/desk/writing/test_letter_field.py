@@ -584,7 +584,7 @@ def test_undoing_spam_takes_the_letter_back_too(desk, mailbox, mail_servers):
 
 def test_undo_means_the_latest_send_after_a_reload(desk, mailbox, mail_servers):
     page = desk.page
-    open_mail(desk, mailbox, mail_servers.account("al"), "Pins")
+    first = open_mail(desk, mailbox, mail_servers.account("al"), "Pins")
     desk.box.fill("For Al")
     desk.hold_letter()
     open_mail(desk, mailbox, mail_servers.account("bo"), "Clips")
@@ -594,7 +594,7 @@ def test_undo_means_the_latest_send_after_a_reload(desk, mailbox, mail_servers):
     expect(desk.box).to_be_empty()
     page.reload()
     desk.open_tab("All")
-    desk.select("Pins")
+    page.locator(f"#all-panel button[data-name='{first}']").click()
     expect(desk.log).to_contain_text("Leaves in")
     page.keyboard.press("Alt+r")
     expect(desk.box).to_have_value("For Bo")
