@@ -22,7 +22,7 @@ from zmqchat.service_account import find_controlling_account
 
 STAGING_FOLDER = "staging"
 BACKUP_FILE = "zmqchat.backup"
-_CONFIG_FOLDER = "config"
+CONFIG_FOLDER = "config"
 
 
 @contextlib.contextmanager
@@ -55,7 +55,7 @@ def copy_config(layout: ServerLayout, config: Config, staging: Path) -> None:
                 raise
             _warn_of_missing(path, describe_os_error(error))
             continue
-        copy = staging / _CONFIG_FOLDER / path.relative_to(source)
+        copy = staging / CONFIG_FOLDER / path.relative_to(source)
         copy.parent.mkdir(parents=True, exist_ok=True)
         copy.write_bytes(content)
         is_for_root = status.st_uid == 0 and not status.st_mode & (stat.S_IRGRP | stat.S_IROTH)
@@ -79,7 +79,7 @@ def _list_secrets(layout: ServerLayout, config: Config) -> Iterator[Path]:
 def restore_config(layout: ServerLayout, staging: Path) -> None:
     """Write the configuration back. A file that differs is retained under another name."""
     require_root_owned(layout)
-    source, group = staging / _CONFIG_FOLDER, layout.config.parent.stat().st_gid
+    source, group = staging / CONFIG_FOLDER, layout.config.parent.stat().st_gid
     for copy in sorted(source.rglob("*")):
         path = layout.config.parent / copy.relative_to(source)
         if path.is_symlink() or find_controlling_account(path):

@@ -27,7 +27,7 @@ from zmqchat.errors import StartError, ZmqchatError
 _SQLITE_ADVICE = " If the database file is damaged, move it and its -wal file away first."
 _SERVER_ADVICE = (
     ' If the database server is new, see "Replace the first machine" in'
-    " docs/operators/several-machines.md."
+    ' docs/operators/several-machines.md, or "Restore a backup" in three-machines.md.'
 )
 
 
@@ -80,7 +80,7 @@ class ServerRecovery:
 
     def recover_config(self, snapshot: ResticSnapshot) -> None:
         """Restore only the configuration, which has the password for a new database server."""
-        self._source.download(snapshot, self._staging)
+        self._source.download_config(snapshot, self._staging)
         contents.restore_config(self._layout, self._staging)
 
     def _fetch(self, snapshot: ResticSnapshot) -> int:

@@ -20,7 +20,7 @@ from zmqchat.cli.counts import format_count
 from zmqchat.cli.server.layout import BackupLayout
 from zmqchat.cli.server.programs import ProgramError
 from zmqchat.cli.server.restic import network
-from zmqchat.cli.server.restic.contents import BACKUP_FILE
+from zmqchat.cli.server.restic.contents import BACKUP_FILE, CONFIG_FOLDER
 from zmqchat.cli.server.restic.pieces import join_file
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
 from zmqchat.errors import StartError
@@ -163,9 +163,15 @@ class ResticRepository:
         self._run(*command, *options)
 
     def download(self, snapshot: ResticSnapshot, folder: Path) -> None:
-        folder.mkdir(mode=0o700)
-        self._run("restore", "--no-lock", snapshot.id, f"--target={folder}")
+        self._restore(snapshot, folder)
         join_file(folder / BACKUP_FILE)
+
+    def download_config(self, snapshot: ResticSnapshot, folder: Path) -> None:
+        self._restore(snapshot, folder, f"--include=/{CONFIG_FOLDER}")
+
+    def _restore(self, snapshot: ResticSnapshot, folder: Path, *options: str) -> None:
+        folder.mkdir(mode=0o700)
+        self._run("restore", "--no-lock", snapshot.id, f"--target={folder}", *options)
 
     def _run(self, *arguments: str, cwd: Path | None = None) -> str:
         result = self._execute_when_unlocked(arguments, cwd)
