@@ -3,13 +3,9 @@
 from __future__ import annotations
 
 import json
-import resource
-import signal
 import sys
-import tempfile
 from collections.abc import Sequence
 from pathlib import Path
-from types import FrameType
 from typing import Any
 
 import click
@@ -27,6 +23,7 @@ from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
 from tests.tools.bench.threads import threads
 from tests.tools.bench.waiting import waiting
+from tests.tools.bench.workspace import workspace
 
 # Those that are added here run only if they are named.
 _KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
@@ -37,7 +34,6 @@ _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents
 _QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
 _QUICK = _QUICK._replace(import_sizes=(1000, 10_000), waiting=2000, threads=200)
 _QUICK = _QUICK._replace(attachments_mb=60, nights=3)
-_ON_DISK = Path("/var/tmp")  # kept between reboots, so never in memory, as /tmp may be
 
 
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
@@ -90,7 +86,7 @@ def _numbers(
 @click.option("--auth", type=click.Choice(["open", "accounts"]), default="open")
 @click.option("--stored", type=click.IntRange(0), default=0, help="Messages to store beforehand.")
 @click.option(
-    "--peers", "with_peers", is_flag=True, help="Also measure three variants of a Node.js chat."
+    "--peers", "with_peers", is_flag=True, help="Also measure four variants of a Node.js chat."
 )
 @click.option(
     "--build",
@@ -123,14 +119,11 @@ def main(
     """
     given = {name: value for name, value in options.items() if value is not None}
     settings = (_QUICK if quick else Settings())._replace(**given)
-    _raise_file_limit()
-    signal.signal(signal.SIGTERM, _leave)
     measured: list[report.Run] = []
-    parent = folder or (_ON_DISK if _ON_DISK.is_dir() else None)
-    with tempfile.TemporaryDirectory(prefix="zmqchat-bench-", dir=parent) as name:
-        machine = report.machine(Path(name))
+    with workspace(folder) as own:
+        machine = report.machine(own)
         try:
-            others = [Build.prepare(text, Path(name)) for text in other_builds]
+            others = [Build.prepare(text, own) for text in other_builds]
             machine |= {f"build {build.name}": build.version() for build in others}
         except ValueError as error:
             raise click.BadParameter(str(error), param_hint="--build") from None
@@ -144,7 +137,7 @@ def main(
             for scenario, build in steps:
                 click.echo(f"run {number + 1}: {build.label(scenario)}", err=True)
                 try:
-                    found = _KNOWN[scenario](settings._replace(build=build), Path(name))
+                    found = _KNOWN[scenario](settings._replace(build=build), own)
                 except (BenchError, AssertionError) as error:
                     raise click.ClickException(str(error)) from None
                 run |= {build.label(key): figures for key, figures in found.items()}
@@ -175,17 +168,6 @@ def _for_programs(
         "figures": figures,
         "faults": report.faults(result),
     }
-
-
-def _raise_file_limit() -> None:
-    """Raise the open file limit to the maximum, for this process and its children."""
-    _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
-
-
-def _leave(number: int, _frame: FrameType | None) -> None:
-    """Exit by unwinding all ``with`` blocks, so that every server is stopped."""
-    sys.exit(128 + number)
 
 
 if __name__ == "__main__":

@@ -56,6 +56,7 @@ CHECKOUT = Build("", source=str(ROOT))
 PEER_OPTIONS = {
     "socketio_search": ("search",),
     "socketio_tuned": ("search", "tuned"),
+    "socketio_spaced": ("search", "tuned", "spaced"),
     "socketio": (),
 }
 PEERS = tuple(map(Build, PEER_OPTIONS))

@@ -118,8 +118,9 @@ def table(result: Summary) -> Iterable[str]:
             if figure not in FAULTS:
                 cells = "".join(f"{_number(value):>12}" for value in spread)
                 yield f"  {_words(figure):<48}{cells}"
-        counts = (f"{_words(name)} {figures[name].most:g}" for name in FAULTS if name in figures)
-        yield f"  {', '.join(counts)}"
+        counts = [f"{_words(name)} {figures[name].most:g}" for name in FAULTS if name in figures]
+        if counts:
+            yield f"  {', '.join(counts)}"
         yield ""
 
 

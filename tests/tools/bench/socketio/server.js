@@ -1,17 +1,20 @@
 // A chat node as one would write it with socket.io, its Redis adapter and SQLite:
-//   node server.js NAME REDIS_SOCKET DATABASE PARENT [search] [tuned]
+//   node server.js NAME REDIS_SOCKET DATABASE PARENT [search] [tuned] [spaced]
 // Customers write to the desk. Each message gets the next seq of its conversation, is stored, sent to
 // the customer's own sessions and to the agents on all nodes, and acknowledged.
 // With `search`, each message is indexed in its transaction, and GET /search?q= finds any part of a text.
 // With `tuned`, messages that arrive together share a commit, and the index merges as rarely as zmqchat's.
+// With `spaced`, commits under steady load start 5 ms apart, as in zmqchat/store/writer/pacing.py.
 import { createServer } from "node:http";
 import { createAdapter } from "@socket.io/redis-adapter";
 import Database from "better-sqlite3";
 import { createClient } from "redis";
 import { Server } from "socket.io";
 
-const [name, path, file, parent, search, tuned] = process.argv.slice(2);
+const [name, path, file, parent, search, tuned, spaced] = process.argv.slice(2);
 const PARENT_CHECK_MS = 1000;
+const COMMIT_INTERVAL_MS = 5;
+const BUSY_MESSAGES = 32; // a burst fills its batches without a pause
 
 const database = new Database(file, { timeout: 5000 });
 database.pragma("journal_mode = WAL");
@@ -58,9 +61,25 @@ const http = createServer(search ? createSearchHandler() : undefined);
 const io = new Server(http, { transports: ["websocket"], adapter: createAdapter(publisher, subscriber) });
 
 const pending = [];
+let lastCommitAt = -Infinity;
+let nextCommitAt = 0;
+
+function spaceCommits(batch) {
+  const now = performance.now();
+  const isSteady = now - lastCommitAt < 2 * COMMIT_INTERVAL_MS && batch.length < BUSY_MESSAGES;
+  lastCommitAt = now;
+  nextCommitAt = isSteady ? now + COMMIT_INTERVAL_MS : 0;
+}
+
+function flushSoon() {
+  const pauseMs = nextCommitAt - performance.now();
+  if (pauseMs > 0) setTimeout(flush, Math.ceil(pauseMs));
+  else setImmediate(flush);
+}
 
 function flush() {
   const batch = pending.splice(0);
+  if (spaced) spaceCommits(batch);
   store.immediate(batch);
   for (const { message, acknowledge } of batch) {
     io.to("desk").to(`customer ${message.conversation}`).emit("message", message);
@@ -76,7 +95,7 @@ io.on("connection", (socket) => {
     const message = { msg, seq: 0, conversation, sender: user, clientId, createTime: Date.now() };
     pending.push({ message, acknowledge });
     if (!tuned) flush();
-    else if (pending.length === 1) setImmediate(flush);
+    else if (pending.length === 1) flushSoon();
   });
 });
 

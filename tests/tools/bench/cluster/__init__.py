@@ -1,0 +1,1 @@
+"""``scripts/bench-cluster``: what working agents and their customers cost a cluster."""

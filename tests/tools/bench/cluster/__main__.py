@@ -1,0 +1,84 @@
+"""The command line of ``scripts/bench-cluster``."""
+
+from __future__ import annotations
+
+import shutil
+import sys
+from pathlib import Path
+from typing import Any
+
+import click
+
+from tests.tools.bench import report
+from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.cluster import comparison
+from tests.tools.bench.cluster.scenarios import NAMES, ClusterBench, Plan
+from tests.tools.bench.servers import BenchError
+from tests.tools.bench.workspace import workspace
+
+_QUICK = Plan(runs=1, seconds=1, nodes=2, team_size=2, teams=3)
+_QUICK = _QUICK._replace(untouched=5, chats=5, closed=2, warm_up=200)
+_FOLDER = click.Path(path_type=Path, file_okay=False)
+
+
+def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
+    names = NAMES if value is None else [name.strip() for name in value.split(",")]
+    if unknown := [name for name in names if name not in NAMES]:
+        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(NAMES)}")
+    return list(dict.fromkeys(names))
+
+
+@click.command()
+@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(NAMES)}.")
+@click.option("--build", default="ad0efe93", help="A commit or virtual environment. [release 0.6]")
+@click.option("--alone", is_flag=True, help="Measure no other build.")
+@click.option("--all-large", is_flag=True, help="Give the other build the 500 desks too.")
+@click.option("--runs", type=click.IntRange(1), help="Number of alternations. [3]")
+@click.option("--seconds", type=click.FloatRange(0.1), help="Minimum length of a turn. [3]")
+@click.option("--nodes", type=click.IntRange(1), help="For teams, notes and messages. [4]")
+@click.option("--team-size", type=click.IntRange(1), help="Agents per team. [25]")
+@click.option("--teams", type=click.IntRange(2), help="Of the large installation. [20]")
+@click.option("--rate", type=click.FloatRange(0.01), help="Conversations/s in teams. [1.67]")
+@click.option("--untouched", type=click.IntRange(1), help="Desks in the shared queue. [40]")
+@click.option("--waiting", type=click.IntRange(0), help="Backlog in each queue. [0]")
+@click.option("--warm-up", type=click.IntRange(0), help="Messages before steady and burst. [20000]")
+@click.option("--profile", type=_FOLDER, help="Record a node's stacks there, with py-spy.")
+@click.option("--quick", is_flag=True, help="One tiny run, as a smoke test.")
+@click.option("--folder", type=_FOLDER, help="Database folder.")
+def main(build: str, alone: bool, quick: bool, folder: Path | None, **options: Any) -> None:
+    """Measure what working agents and their customers cost a cluster on this machine."""
+    given = {name: value for name, value in options.items() if value is not None}
+    plan = (_QUICK if quick else Plan())._replace(**given)
+    if plan.profile and not shutil.which("py-spy"):
+        raise click.BadParameter("py-spy is not on the PATH", param_hint="--profile")
+    with workspace(folder) as own:
+        machine = report.machine(own)
+        try:
+            other = Build(build) if alone else Build.prepare(build, own)
+        except ValueError as error:
+            raise click.BadParameter(str(error), param_hint="--build") from None
+        bench = ClusterBench(plan, [CHECKOUT] if alone else [other, CHECKOUT], own)
+        failures = _run_all(bench, plan)
+    result = report.summary(bench.runs)
+    print(", ".join(f"{key} {value}" for key, value in machine.items()), end="\n\n")
+    print(*report.table(result), sep="\n")
+    print(*comparison.table(bench.runs, plan, other), "", sep="\n")
+    print(*comparison.sizing(result, plan), sep="\n")
+    if wrong := failures + report.faults(result):
+        sys.exit("\n".join(wrong))
+
+
+def _run_all(bench: ClusterBench, plan: Plan) -> list[str]:
+    """Return the failures. A failed scenario does not discard the figures of the others."""
+    failures = []
+    for name in plan.only:
+        try:
+            bench.run(name)
+        except (BenchError, AssertionError, OSError) as error:
+            failures.append(f"{name} failed: {error!r}")
+            click.echo(failures[-1], err=True)
+    return failures
+
+
+if __name__ == "__main__":
+    main()

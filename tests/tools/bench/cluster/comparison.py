@@ -1,0 +1,131 @@
+"""The table that compares the builds, and the sizing that follows from it."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import statistics
+from collections.abc import Callable, Iterator, Sequence
+from typing import NamedTuple
+
+from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.report import Run, Summary
+
+Formula = Callable[[Run, Build], float]  # raises `KeyError` if a scenario has not run
+
+PACES = (6, 12, 30)  # conversations per agent and hour
+
+
+class Row(NamedTuple):
+    """A figure, and the median latency that goes with it."""
+
+    title: str
+    value: Formula
+    latency: Formula
+
+
+def _figure(scenario: str, name: str = "cpu_ms_each") -> Formula:
+    return lambda run, build: run[build.label(scenario)][name]
+
+
+def _ratio(ours: Formula, theirs: Formula, their_build: Build | None = None) -> Formula:
+    def divide(run: Run, build: Build) -> float:
+        divisor = theirs(run, their_build or build)
+        return ours(run, build) / divisor if divisor > 0 else math.nan
+
+    return divide
+
+
+def _rows(plan: Plan) -> list[Row]:
+    def row(title: str, scenario: str, latency: str, value: Formula | None = None) -> Row:
+        return Row(title, value or _figure(scenario), _figure(scenario, f"{latency}p50_ms"))
+
+    def desk_requests(run: Run, build: Build) -> float:
+        return _figure("shared_many", "untouched_requests_each")(run, build) / plan.untouched
+
+    def desk_cpu(run: Run, build: Build) -> float:
+        added = _figure("shared_many")(run, build) - _figure("shared_few")(run, build)
+        return added / plan.untouched
+
+    small, large = 2 * plan.team_size, plan.teams * plan.team_size
+    growth = _ratio(_figure("teams_large"), _figure("teams_small"))
+    statements = _figure("notes", "statements_each")
+    steady = _figure("steady", "messages_per_cpu_s")
+    to_search = _ratio(steady, steady, Build("socketio_search"))
+    to_spaced = _ratio(steady, steady, Build("socketio_spaced"))
+    burst = _figure("windowed", "messages_per_cpu_s")
+    return [
+        row("an untouched desk's requests per conversation", "shared_many", "row_", desk_requests),
+        row("CPU ms per open desk and conversation, one queue", "shared_many", "row_", desk_cpu),
+        row(f"CPU ms per conversation, {small} agents in teams", "teams_small", "row_"),
+        row(f"CPU ms per conversation, {large} agents in teams", "teams_large", "row_"),
+        row(f"the same, {large} agents against {small}", "teams_large", "row_", growth),
+        row(f"statements per note, {plan.nodes} nodes", "notes", "note_", statements),
+        row(f"CPU ms per message, {plan.nodes} nodes with teams", "messages", "answer_"),
+        row("steady messages per CPU second, against Node.js with search", "steady", "", to_search),
+        row("the same, against tuned Node.js with spaced commits", "steady", "", to_spaced),
+        row("messages per CPU second in a burst", "windowed", "", burst),
+        row(
+            "messages per second in a burst", "windowed", "", _figure("windowed", "messages_per_s")
+        ),
+        row("CPU ms per page view of a signed-in customer", "views", "online_"),
+        row(f"CPU ms per desk when {large} reconnect at once", "reconnect", "reloaded_"),
+    ]
+
+
+def table(runs: Sequence[Run], plan: Plan, other: Build) -> Iterator[str]:
+    """Markdown, with the median and the range of the runs."""
+    yield f"| | {other.name} | This checkout | Ratio | Median latency, ms |"
+    yield "|---|---|---|---|---|"
+    for row in _rows(plan):
+        if not (ours := _evaluate(row.value, runs, CHECKOUT)):
+            continue
+        theirs = _evaluate(row.value, runs, other)
+        ratios = _evaluate(_ratio(row.value, row.value, other), runs, CHECKOUT)
+        latencies = (_median(_evaluate(row.latency, runs, one)) for one in (other, CHECKOUT))
+        cells = (row.title, *map(_spread, (theirs, ours, ratios)), " → ".join(latencies))
+        yield f"| {' | '.join(cells)} |"
+
+
+def sizing(result: Summary, plan: Plan) -> Iterator[str]:
+    """Extrapolate the cost per conversation to other rates, and add the idle cost."""
+    if "teams_large" not in result:
+        return
+    yield f"Busy cores of {plan.nodes} nodes + database, by conversations per agent and hour."
+    yield f"Extrapolated from {plan.rate * 3600:.0f} per hour in all; no page views, no reserve."
+    yield ""
+    yield f"| Agents | {' | '.join(map(str, PACES))} |"
+    yield "|---" * (1 + len(PACES)) + "|"
+    for scenario, teams in (("teams_small", 2), ("teams_large", plan.teams)):
+        agents = teams * plan.team_size
+        figures = {name: spread.median for name, spread in result[scenario].items()}
+        cells = []
+        for pace in PACES:
+            per_ms = agents * pace / 3_600_000
+            nodes = figures["idle_cores"] + per_ms * figures["cpu_ms_each"]
+            database = figures["idle_database_cores"] + per_ms * figures["database_cpu_ms_each"]
+            cells.append(f"{nodes:.2f} + {database:.2f}")
+        yield f"| {agents} | {' | '.join(cells)} |"
+
+
+def _evaluate(formula: Formula, runs: Sequence[Run], build: Build) -> list[float]:
+    with contextlib.suppress(KeyError):
+        return [formula(run, build) for run in runs]
+    return []
+
+
+def _spread(values: Sequence[float]) -> str:
+    if any(map(math.isnan, values)):
+        return "too noisy"
+    if len(values) < 2:
+        return _median(values)
+    return f"{_median(values)} ({_format(min(values))} to {_format(max(values))})"
+
+
+def _median(values: Sequence[float]) -> str:
+    return _format(statistics.median(values)) if values else "-"
+
+
+def _format(value: float) -> str:
+    return f"{value:,.0f}" if value >= 20 else f"{value:.2f}"

@@ -1,0 +1,188 @@
+"""One build's nodes on MariaDB, with earlier conversations, a mailbox and open desks."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+import os
+import subprocess
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable
+from pathlib import Path
+from typing import Any, NamedTuple, Self, TypeVar
+
+from tests.support.accounts import PASSWORD, Person, ask, data_of, sign_in, visitor
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.databases import Server
+from tests.support.mail_servers import MailServers
+from tests.support.processes import read_thread_files
+from tests.tools.bench.builds import Build
+from tests.tools.bench.cluster import staff
+from tests.tools.bench.cluster.simulated_desks import Desk, run_desks
+from tests.tools.bench.load import Figures, settle
+from tests.tools.bench.servers import BenchError
+
+T = TypeVar("T")
+
+_AT_ONCE = 10  # while setting up
+_UNINDEXED = (
+    "SELECT (SELECT count(*) FROM message) - (SELECT coalesce(sum(seq), 0) FROM search_mark)"
+)
+_CLOSE_YESTERDAY = (
+    "UPDATE conversation SET is_done = 1, waiting_since = NULL, updated_at = updated_at - 86400000"
+)
+
+
+class Shape(NamedTuple):
+    """The size of an installation."""
+
+    nodes: int
+    agents: int
+    teams: int = 1  # with several, an agent sees only the conversations of one
+    untouched: int = 0  # further desks, at which no agent works
+    absent: int = 0  # further accounts, without a desk
+    closed: int = 0  # earlier conversations per team
+    waiting: int = 0  # per team; they get no answer
+
+    @property
+    def desks(self) -> int:
+        return self.agents + self.untouched
+
+    def team(self, number: int) -> str:
+        """The team of the agent or customer with this number."""
+        return f"team{number % self.teams}" if self.teams > 1 else ""
+
+    def route(self, number: int) -> dict[str, str]:
+        return {"page": f"https://shop.example/{self.team(number)}/help"}
+
+
+class Installation:
+    """The cluster exists while `running`."""
+
+    def __init__(
+        self, build: Build, shape: Shape, server: Server, mail: MailServers | None = None
+    ) -> None:
+        self.build = build
+        self.shape = shape
+        self.mailbox = mail.account("support") if mail else None
+        self.mail = mail
+        self.desks: list[Desk] = []
+        self.earlier: list[Person] = []  # the customers of closed conversations, oldest first
+        self._server = server
+        self._url = server.fresh()
+
+    @contextlib.asynccontextmanager
+    async def running(self, folder: Path, **keys: Any) -> AsyncIterator[Self]:
+        """``keys`` go to nodes.yaml."""
+        self._create_database()
+        self.cluster = ClusterProcesses(
+            folder,
+            nodes=self.shape.nodes,
+            own_argv=lambda _name, argv: self.build.command(argv[1:]),
+            **self._settings() | keys,
+        )
+        with self.cluster, self._server.connection(self._url.rpartition("/")[2]) as self._link:
+            await self._add_history()
+            async with run_desks() as self._desk_process:
+                self.desks = await _map_numbers(self._open_desk, self.shape.desks)
+                yield self
+            self.cluster.kill(*self.cluster.nodes)
+
+    def url(self, number: int) -> str:
+        return self.cluster.urls[number % self.shape.nodes]
+
+    def query(self, sql: str, *values: object) -> int:
+        """Return the last column of the only row."""
+        with self._link.cursor() as cursor:
+            cursor.execute(sql, values)
+            return int(cursor.fetchone()[-1])
+
+    async def await_index(self) -> None:
+        await settle(lambda: self.query(_UNINDEXED), poll_s=0.25, stall_s=30)
+        if count := self.query(_UNINDEXED):
+            raise BenchError(f"the search index lacks {count} messages")
+
+    async def read_counters(self) -> Figures:
+        """Everything that has been used since the start."""
+        assert self._server.process is not None
+        desks = await asyncio.gather(*(desk("count") for desk in self.desks))
+        nodes = [process.pid for process in self.cluster.processes.values()]
+        return {
+            "seconds": time.monotonic(),
+            "cpu_ms": sum(map(_cpu_ms_with_children, nodes)),
+            "database_cpu_ms": _cpu_ms(self._server.process.pid),
+            "generator_cpu_ms": _cpu_ms(self._desk_process.pid),
+            "statements": self.query("SHOW GLOBAL STATUS LIKE 'Questions'"),
+            "untouched_requests": sum(one["requests"] for one in desks[self.shape.agents :]),
+            **{f"desk_{name}": sum(one[name] for one in desks) for name in desks[0]},
+        }
+
+    def read_peaks(self) -> Figures:
+        memory_kib = max(process.rss_kib() for process in self.cluster.processes.values())
+        return {
+            "mb_per_node": memory_kib * 1024 / 1e6,
+            "database_connections": self.query("SHOW GLOBAL STATUS LIKE 'Max_used_connections'"),
+        }
+
+    def _create_database(self) -> None:
+        teams = map(self.shape.team, range(self.shape.desks + self.shape.absent))
+        command = self.build.command((staff.__file__, self._url, PASSWORD, *teams))
+        subprocess.run(command, check=True)
+
+    def _settings(self) -> dict[str, Any]:
+        settings: dict[str, Any] = {"database": self._url, "auth": {"mode": "accounts"}}
+        if self.mailbox:
+            mailbox = self.mailbox.settings(since="2020-01-01", conversation_per="thread")
+            settings["mailboxes"] = [mailbox]
+        if self.shape.teams > 1:
+            teams = [self.shape.team(number) for number in range(self.shape.teams)]
+            settings["teams"] = [{"id": one, "name": one, "pages": [f"/{one}/"]} for one in teams]
+            # Mail matches no page, so the first team gets it.
+            settings["routing"] = {"visibility": "teams", "default_team": teams[0]}
+        return settings
+
+    async def _add_history(self) -> None:
+        self.earlier = await _map_numbers(self._add_question, self.shape.closed * self.shape.teams)
+        await self.await_index()
+        with self._link.cursor() as cursor:
+            cursor.execute(_CLOSE_YESTERDAY)
+        await _map_numbers(self._add_question, self.shape.waiting * self.shape.teams)
+
+    async def _add_question(self, number: int) -> Person:
+        customer = await visitor(self.url(number), f"Customer {number}")
+        body = {"msg": "Where is my order?", "route": self.shape.route(number)}
+        data_of(await ask(f"{self.url(number)}/api/messages", customer, body))
+        return customer
+
+    async def _open_desk(self, number: int) -> Desk:
+        agent = await sign_in(self.url(number), f"agent{number}")
+        desk = functools.partial(self._desk_process.call, agent.user)
+        await desk("start", self.url(number), agent.headers["Cookie"])
+        if number // self.shape.teams % 5 == 4:  # a fifth of each team
+            await desk("click", "all-tab")
+        return desk
+
+
+async def _map_numbers(work: Callable[[int], Awaitable[T]], count: int) -> list[T]:
+    slots = asyncio.Semaphore(_AT_ONCE)
+
+    async def run(number: int) -> T:
+        async with slots:
+            return await work(number)
+
+    return await asyncio.gather(*map(run, range(count)))
+
+
+def _cpu_ms(pid: int) -> float:
+    """Unlike `Process.cpu_s`, this includes the threads that have ended."""
+    clock = ~pid << 3 | 2  # the result of clock_getcpuclockid(3) on Linux
+    return 1000 * time.clock_gettime(clock)
+
+
+def _cpu_ms_with_children(pid: int) -> float:
+    """A node parses mail in a child process, which may have ended."""
+    children = " ".join(read_thread_files(pid, "children")).split()
+    fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+    ended_ms = 1000 * (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
+    return _cpu_ms(pid) + sum(_cpu_ms(int(child)) for child in children) + ended_ms

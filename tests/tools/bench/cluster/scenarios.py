@@ -1,0 +1,218 @@
+"""Each scenario starts its installations once, and then alternates between them."""
+
+from __future__ import annotations
+
+import contextlib
+import math
+import shutil
+import signal
+import subprocess
+import tempfile
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import click
+import uvloop
+
+from tests.support import databases, mail_servers
+from tests.support.browser.sites import SECRET, shop_server
+from tests.support.mail_servers import MailServers
+from tests.tools.bench import scenarios
+from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.cluster.installation import Installation, Shape
+from tests.tools.bench.cluster.loads import KINDS, Conversations, Messages, Notes, Reconnects
+from tests.tools.bench.cluster.page_views import PageViews, run_chromium
+from tests.tools.bench.cluster.turns import Load, take_turns
+from tests.tools.bench.load import Figures
+from tests.tools.bench.report import Run
+from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
+
+NAMES = ("steady", "burst", "shared", "notes", "messages", "views", "teams", "reconnect")
+PEERS = (Build("socketio_search"), Build("socketio_spaced"))
+_NOTES_PER_S = 4
+
+
+class Plan(NamedTuple):
+    """Set by the command line."""
+
+    only: Sequence[str] = NAMES
+    runs: int = 3
+    seconds: float = 3.0
+    nodes: int = 4
+    team_size: int = 25
+    teams: int = 20  # of the large installation; the small one has two
+    rate: float = 500 * 12 / 3600  # conversations per second, in both
+    untouched: int = 40
+    chats: int = 20  # for notes and messages
+    closed: int = 60  # per team: more than a desk loads, so a returning customer is new to it
+    waiting: int = 0
+    warm_up: int = Settings().warm_up  # messages before ``steady`` and ``burst``
+    all_large: bool = False
+    profile: Path | None = None
+
+    def count(self, rate: float, multiple: int = 1) -> int:
+        """The number of units in one turn."""
+        return math.ceil(self.seconds * rate / multiple) * multiple
+
+
+class _CopiedServer(databases.MariaServer):
+    """Each installation has its own server, for separate counters. Copying saves seconds."""
+
+    def install(self) -> None:
+        template = self.folder.parents[1] / "empty-database"
+        if not template.exists():
+            databases.MariaServer(template).install()
+        shutil.copytree(template, self.folder)
+
+
+class ClusterBench:
+    """Collects the figures of each run."""
+
+    def __init__(self, plan: Plan, builds: Sequence[Build], folder: Path) -> None:
+        self.runs: list[Run] = [{} for _ in range(plan.runs)]
+        self._plan = plan
+        self._builds = builds
+        self._folder = folder
+        self._stack = contextlib.AsyncExitStack()
+        self._started_at = time.monotonic()
+
+    def run(self, name: str) -> None:
+        if name == "steady":
+            self._relay("steady", [*self._builds, *PEERS])
+        elif name == "burst":
+            self._relay("windowed", list(self._builds))
+        elif name != "reconnect" or "teams" not in self._plan.only:  # they share 500 desks
+            uvloop.run(self._run_with_desks(name))
+
+    def _relay(self, name: str, builds: list[Build]) -> None:
+        settings = Settings(seconds=self._plan.seconds, warm_up=self._plan.warm_up)
+        measured: dict[str, list[Figures]] = {build.label(name): [] for build in builds}
+        for _ in self.runs:
+            for build in builds:
+                self._log(f"measuring {build.label(name)}")
+                found = scenarios.SCENARIOS[name](settings._replace(build=build), self._folder)
+                measured[build.label(name)].append(found[name])
+            builds.reverse()
+        self._record(measured)
+
+    async def _run_with_desks(self, name: str) -> None:
+        if not databases.is_installed():
+            raise BenchError("MariaDB is missing; scripts/test --long installs it")
+        by_name = {
+            "shared": self._shared,
+            "notes": self._notes,
+            "messages": self._messages,
+            "views": self._views,
+            "teams": self._teams,
+            "reconnect": self._teams,
+        }
+        async with self._stack:
+            await by_name[name]()
+
+    async def _shared(self) -> None:
+        """One queue, with and without untouched desks. The difference is their cost."""
+        plan, mail = self._plan, self._start_mail()
+        few = Shape(nodes=1, agents=5, closed=plan.closed, waiting=plan.waiting)
+        many = few._replace(untouched=plan.untouched)
+        count = plan.count(1, len(KINDS))
+        loads = []
+        for name, shape in (("shared_few", few), ("shared_many", many)):
+            started = await self._start(shape, mail=mail)
+            loads += [(name, Conversations(one, count, rate=1)) for one in started]
+        await self._measure(loads)
+
+    async def _teams(self) -> None:
+        plan, mail = self._plan, self._start_mail()
+        shape = Shape(plan.nodes, 2 * plan.team_size, 2, closed=plan.closed, waiting=plan.waiting)
+        small = await self._start(shape, mail=mail) if "teams" in plan.only else []
+        shape = shape._replace(agents=plan.teams * plan.team_size, teams=plan.teams)
+        large = await self._start(shape, () if plan.all_large else [CHECKOUT], mail)
+        if small:
+            count = plan.count(plan.rate, len(KINDS))
+            loads = [("teams_small", Conversations(one, count, plan.rate)) for one in small]
+            loads += [("teams_large", Conversations(one, count, plan.rate)) for one in large]
+            await self._measure(loads)
+        if "reconnect" in plan.only:
+            await self._measure([("reconnect", Reconnects(one)) for one in large])
+
+    async def _notes(self) -> None:
+        plan = self._plan
+        started = await self._start(Shape(plan.nodes, plan.chats))
+        count = plan.count(_NOTES_PER_S)
+        await self._measure([("notes", Notes(one, count, _NOTES_PER_S)) for one in started])
+
+    async def _messages(self) -> None:
+        plan = self._plan
+        started = await self._start(Shape(plan.nodes, plan.chats, teams=5))
+        rate = 2 * plan.chats
+        count = plan.count(rate, multiple=rate)
+        await self._measure([("messages", Messages(one, count, rate)) for one in started])
+
+    async def _views(self) -> None:
+        site = self._stack.enter_context(shop_server(self._folder))
+        secret = self._folder / "shop.secret"
+        secret.write_text(SECRET)
+        auth = site.settings()
+        auth["sites"][0]["secret_file"] = str(secret)
+        started = await self._start(Shape(nodes=2, agents=1), auth=auth)
+        browser = await self._stack.enter_async_context(run_chromium())
+        count = math.ceil(self._plan.seconds / 3)
+        await self._measure([("views", PageViews(one, site, browser, count)) for one in started])
+
+    def _start_mail(self) -> MailServers:
+        if not mail_servers.is_installed():
+            raise BenchError(f"{mail_servers.MISSING}; scripts/test --long installs them")
+        return self._stack.enter_context(MailServers())
+
+    async def _start(
+        self,
+        shape: Shape,
+        builds: Sequence[Build] = (),
+        mail: MailServers | None = None,
+        **keys: Any,
+    ) -> list[Installation]:
+        """Start an installation per build, which runs until the scenario ends."""
+        started = []
+        for build in builds or self._builds:
+            self._log(f"starting {build.name or 'this checkout'}: {shape}")
+            folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(dir=self._folder)))
+            server = self._stack.enter_context(_CopiedServer(folder / "database"))
+            running = Installation(build, shape, server, mail).running(folder, **keys)
+            started.append(await self._stack.enter_async_context(running))
+        return started
+
+    async def _measure(self, loads: Sequence[tuple[str, Load]]) -> None:
+        plan = self._plan
+        by_label = {load.installation.build.label(name): load for name, load in loads}
+        self._log(f"measuring {', '.join(by_label)}")
+        with contextlib.ExitStack() as stack:
+            for label, load in by_label.items():
+                if plan.profile and load.installation.build == CHECKOUT:
+                    stack.enter_context(_profile(load.installation, plan.profile / f"{label}.txt"))
+            found = await take_turns(list(by_label.values()), plan.runs, idle_s=plan.seconds)
+        self._record(dict(zip(by_label, found, strict=True)))
+
+    def _record(self, measured: dict[str, list[Figures]]) -> None:
+        for label, own_runs in measured.items():
+            for run, figures in zip(self.runs, own_runs, strict=True):
+                run[label] = figures
+
+    def _log(self, text: str) -> None:
+        click.echo(f"{time.monotonic() - self._started_at:4.0f} s  {text}", err=True)
+
+
+@contextlib.contextmanager
+def _profile(installation: Installation, output: Path) -> Iterator[None]:
+    """Write the stacks of the first node's running Python code, in the folded format."""
+    output.parent.mkdir(parents=True, exist_ok=True)
+    pid = installation.cluster.processes["n1"].pid
+    options = ("--gil", "--nonblocking", "--threads", "--nolineno", "--rate=250", "--format=raw")
+    command = ("py-spy", "record", *options, f"--pid={pid}", f"--output={output}")
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as profiler:
+        try:
+            yield
+        finally:
+            profiler.send_signal(signal.SIGINT)

@@ -1,0 +1,64 @@
+"""The arithmetic of scripts/bench-cluster, and a tiny run."""
+
+import subprocess
+import sys
+
+import pytest
+
+from tests.support import databases, mail_servers
+from tests.support.processes import PATIENCE_S, ROOT
+from tests.tools.bench import report
+from tests.tools.bench.builds import Build
+from tests.tools.bench.cluster import comparison, simulated_desks
+from tests.tools.bench.cluster.page_views import find_chromium
+from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.turns import net_costs
+
+
+def test_the_idle_cost_is_subtracted_but_an_untouched_desks_polls_count():
+    names = ("cpu_ms", "database_cpu_ms", "generator_cpu_ms", "statements")
+    names += ("desk_requests", "desk_bytes", "untouched_requests")
+    idle = dict.fromkeys(names, 200) | {"seconds": 20}
+    used = dict.fromkeys(names, 500) | {"seconds": 10}
+    costs = net_costs(used, idle, units=4)
+    assert (costs["cpu_ms_each"], costs["idle_cores"]) == (100, 0.01)
+    assert costs["untouched_requests_each"] == 125
+
+
+def test_a_desk_costs_the_difference_between_two_installations():
+    cpu_ms = {"old_shared_few": 200, "old_shared_many": 400, "shared_few": 100, "shared_many": 120}
+    run = {name: {"cpu_ms_each": each, "row_p50_ms": each / 10} for name, each in cpu_ms.items()}
+    _, _, row = comparison.table([run], Plan(untouched=40), Build("old"))
+    assert row.endswith("one queue | 5.00 | 0.50 | 0.10 | 40 → 12.00 |")
+
+
+def test_sizing_adds_the_conversations_to_the_idle_cost():
+    figures = {"idle_cores": 0.1, "cpu_ms_each": 360}
+    figures |= {"idle_database_cores": 0.05, "database_cpu_ms_each": 36}
+    result = report.summary([{"teams_small": figures, "teams_large": figures}])
+    *_, row = comparison.sizing(result, Plan())
+    assert row == "| 500 | 0.40 + 0.08 | 0.70 + 0.11 | 1.60 + 0.20 |"
+
+
+@pytest.mark.large
+@pytest.mark.parametrize(
+    ("only", "row"),
+    [
+        ("shared", "per open desk"),
+        ("teams,reconnect", "6 agents against 4"),
+        ("notes", "statements per note"),
+        ("messages", "CPU ms per message"),
+        ("views", "per page view"),
+    ],
+)
+def test_a_scenario_prints_its_row(only, row, tmp_path):
+    for needed in (databases, mail_servers, simulated_desks):
+        if not needed.is_installed():
+            pytest.skip(needed.MISSING)
+    if not find_chromium():
+        pytest.skip("chromium is missing")
+    options = ("--quick", "--alone", f"--only={only}", f"--folder={tmp_path}")
+    command = (sys.executable, "-m", "tests.tools.bench.cluster", *options)
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=3 * PATIENCE_S)
+    assert done.returncode == 0, done.stderr
+    assert row in done.stdout
