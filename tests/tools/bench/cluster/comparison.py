@@ -116,7 +116,7 @@ def _evaluate(formula: Formula, runs: Sequence[Run], build: Build) -> list[float
 
 
 def _spread(values: Sequence[float]) -> str:
-    if any(map(math.isnan, values)):
+    if any(math.isnan(value) or value < 0 for value in values):
         return "too noisy"
     if len(values) < 2:
         return _median(values)

@@ -33,6 +33,7 @@ from tests.tools.bench.settings import Settings
 NAMES = ("steady", "burst", "shared", "notes", "messages", "views", "teams", "reconnect")
 PEERS = (Build("socketio_search"), Build("socketio_spaced"))
 _NOTES_PER_S = 4
+_MIN_IDLE_S = 5  # the interval of the recovery poll
 
 
 class Plan(NamedTuple):
@@ -187,12 +188,13 @@ class ClusterBench:
     async def _measure(self, loads: Sequence[tuple[str, Load]]) -> None:
         plan = self._plan
         by_label = {load.installation.build.label(name): load for name, load in loads}
+        idle_s = max(plan.seconds, _MIN_IDLE_S)
         self._log(f"measuring {', '.join(by_label)}")
         with contextlib.ExitStack() as stack:
             for label, load in by_label.items():
                 if plan.profile and load.installation.build == CHECKOUT:
                     stack.enter_context(_profile(load.installation, plan.profile / f"{label}.txt"))
-            found = await take_turns(list(by_label.values()), plan.runs, idle_s=plan.seconds)
+            found = await take_turns(list(by_label.values()), plan.runs, idle_s)
         self._record(dict(zip(by_label, found, strict=True)))
 
     def _record(self, measured: dict[str, list[Figures]]) -> None:
