@@ -82,8 +82,20 @@ async def test_read_mark_waits_only_if_the_agent_asked_for_batches(tmp_path, hub
     async with two_nodes(tmp_path) as (here, there, _):
         customer, agent = await there.enter("u1"), await here.enter("sam", agent=True)
         await there.say(customer, "?")
+        await agent.shows(["?"])
         here.hub.batcher = hub.batcher
         agent.session.batcher = hub.batcher if batches else None
         here.on_event(agent.session, MarkRead("u1", 1))
         assert (here.store._writer._deferral_timer is not None) is batches
         await until("READ", lambda: any(one["key"] == Key.READ for one in customer.events), str)
+
+
+@pytest.mark.parametrize(("seq", "waits"), [(1, True), (2, False)])
+async def test_read_mark_does_not_wait_for_a_message_that_it_would_cover(tmp_path, hub, seq, waits):
+    async with two_nodes(tmp_path) as (here, _, _):
+        customer = await here.enter("u1")
+        await here.say(customer, "?")
+        await customer.shows(["?"])
+        here.hub.batcher = hub.batcher
+        here.on_event(customer.session, MarkRead("u1", seq))
+        assert (here.store._writer._deferral_timer is not None) is waits

@@ -131,7 +131,9 @@ class Delivery:
     def mark_read(self, session: Session, mark: MarkRead) -> None:
         # A program's mark never waits: its answer may reach another node an instant later.
         is_program = session.is_agent and session.batcher is None
-        max_delay_s = 0.0 if is_program else self._hub.batcher.max_delay_s()
+        # Nor does a mark beyond the newest message, or it would cover those that arrive meanwhile.
+        may_wait = not is_program and self._feeds.has_reached(mark.conversation, mark.seq)
+        max_delay_s = self._hub.batcher.max_delay_s() if may_wait else 0.0
         self.mark_read_as(session.identity, mark, max_delay_s)
 
     def mark_read_as(self, identity: Identity, mark: MarkRead, max_delay_s: float = 0.0) -> None:

@@ -137,6 +137,10 @@ class Feeds:
         """Whether a followed conversation has any messages."""
         return self._buffers.next_seq(conversation) > 1
 
+    def has_reached(self, conversation: str, seq: int) -> bool:
+        """Whether a conversation is followed, and its feed is past this message."""
+        return self._buffers.next_seq(conversation) > seq
+
     def _drop_if_unfollowed(self, conversation: str) -> None:
         if not self._hub.follows(conversation):
             self._buffers.forget(conversation)
