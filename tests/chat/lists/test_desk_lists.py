@@ -10,6 +10,7 @@ from urllib.parse import urlencode
 
 import pytest
 
+from tests.chat.two_nodes import two_nodes
 from tests.support.accounts import address_for, connected
 from tests.support.client import DESK, V1, V1Client, identity_of, until
 from tests.support.processes import PATIENCE_S
@@ -17,9 +18,10 @@ from tests.support.waits import StoredWait, store_waits
 from tests.web.teams import call, configure, two_teams
 from tests.web.world import error_to
 from zmqchat.chat.lists import counts, rows
+from zmqchat.chat.sessions.hub import PAGE_EVENTS
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
-from zmqchat.protocol.client_events import Key, Send
+from zmqchat.protocol.client_events import FollowLists, Key, Send
 
 FILTERS = ([], ["team:support"], ["-assignee:anna", "channel:chat"], ["status:urgent"])
 QUERIES = [{"list": name, "filters": one} for name in ("waiting", "mine") for one in FILTERS]
@@ -233,3 +235,18 @@ async def test_the_node_reports_arrivals_scheduled_answers_and_new_rules(tmp_pat
         assert ann not in str(sam.events)
         for client in (anna, sam, customer):
             await client.close()
+
+
+async def test_a_slow_desk_gets_the_row_of_a_waiting_customer_who_returns(tmp_path):
+    async with two_nodes(tmp_path) as (here, _, _):
+        await here.say(await here.enter("u1"), "still waiting")
+        desk = (await here.enter("sam", agent=True)).session
+        await until("no events", lambda: not desk.outbox, str)
+        desk.wake = lambda: None
+        for _ in range(PAGE_EVENTS):
+            desk.push(b"")
+        here.on_event(desk, FollowLists(rows=True, online=True))
+        here.lists.rows.on_online(["u1"])
+        await until("idle", lambda: not here.lists.rows.is_busy, str)
+        assert not desk.outbox.has_room()
+        assert b'"row":{"conversation":"u1"' in desk.outbox.take()

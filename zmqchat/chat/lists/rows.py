@@ -20,6 +20,7 @@ from zmqchat.protocol.client_events import FollowLists
 from zmqchat.protocol.client_frames import lists_frame
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.store.database import Store
+from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.queue.deadlines import may_have_window
 from zmqchat.store.queue.rows import read_rows
 from zmqchat.tasks import Tasks
@@ -101,17 +102,21 @@ class RowSender:
         erasure_count = self._erasure_count
         rows, display_names = await read_with_retry(lambda: read_rows(self._store, names))
 
-        def push(name: str, event: bytes, sessions: Sequence[Session]) -> None:
+        def push(row: ConversationHead, event: bytes, sessions: Sequence[Session]) -> None:
+            name = row.conversation
             if erasure_count != self._erasure_count:  # a row must not follow its ERASED event
                 self._enqueue(name, is_for_all=is_for_all[name])
                 return
             for session in sessions:
                 request = self._desks.get(session)
-                # A slow desk requests a skipped row itself.
-                if request and (is_for_all[name] or request.online) and session.outbox.has_room():
+                if request is None or not (is_for_all[name] or request.online):
+                    continue
+                # A slow desk requests a skipped row only after a message or a case, but a waiting
+                # customer can rise in the queue without either.
+                if row.case.waiting_since or session.outbox.has_room():
                     session.push_about(name, event)
 
         for row in rows:
             name = row.conversation
             event = lists_frame(row=row, displayName=display_names.get(name))
-            self._hub.send(name, Audience.DESK, functools.partial(push, name, event))
+            self._hub.send(name, Audience.DESK, functools.partial(push, row, event))
