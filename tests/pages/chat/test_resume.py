@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, Request, expect
 
 from tests.support.browser.pages import Windows
-from tests.support.browser.traffic import Event, Traffic, Wire, everything, wait_for
+from tests.support.browser.traffic import Event, Traffic, Wire, all_except, everything, wait_for
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -76,9 +76,8 @@ def test_a_customer_resumes_or_else_reloads(windows: Windows, urls: list[str]) -
 
 def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[str]) -> None:
     """Conversations started meanwhile are listed; only the top of the list is reloaded."""
-    traffic = Traffic(
-        lets_in=lambda wire, event: wire.number > 1 or event["key"] not in {Key.MESSAGE, Key.CASE}
-    )
+    passes = all_except(Key.MESSAGE, Key.CASE)
+    traffic = Traffic(lets_in=lambda wire, event: wire.number > 1 or passes(wire, event))
     windows.peers.customer(urls[0], "Clarissa", "hello")
     desk = windows.desk(urls[0], prepare=traffic.prepare)
     expect(desk.status).to_contain_text("Connected")

@@ -13,7 +13,7 @@ from playwright.sync_api import Page, expect
 from tests.support.browser.pages import DeskPage, Prepare, Windows
 from tests.support.browser.staff import Staff, click_sign_out, fill_in
 from tests.support.browser.timers import watch_toasts
-from tests.support.browser.traffic import RequestLog, Traffic, wait_for
+from tests.support.browser.traffic import RequestLog, Traffic, all_except, wait_for
 from tests.support.client import DESK
 from zmqchat.protocol.client_events import Key
 
@@ -115,7 +115,7 @@ def test_customer_who_arrived_while_offline_has_a_display_name(
 ) -> None:
     """The name is loaded with the list."""
     desk = shift.open()
-    shift.traffic.lets_in = lambda _wire, event: event["key"] not in {Key.MESSAGE, Key.CASE}
+    shift.traffic.lets_in = all_except(Key.MESSAGE, Key.CASE)
     windows.peers.customer(staff.urls[1], "Tess", "anybody?").close()
     wait_for(desk, 1, lambda: shift.traffic.received(Key.MESSAGE))
     before = len(shift.asked.proofs("/api/conversations"))
@@ -133,7 +133,7 @@ def test_done_is_refused_if_a_message_has_not_arrived_yet(
     desk = shift.open()
     desk.select("Tim")
     desk.sees("my tent leaks")
-    shift.traffic.lets_in = lambda _wire, event: event["key"] not in {Key.MESSAGE, Key.CASE}
+    shift.traffic.lets_in = all_except(Key.MESSAGE, Key.CASE)
     tim.say("and the pegs?")
     done = desk.page.get_by_role("button", name="Done", exact=True)
     desk.close_unanswered()

@@ -7,7 +7,13 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.letters import holding_letters, staff_with_mailbox
-from tests.support.browser.traffic import RequestLog, Traffic, disable_timeouts, wait_for
+from tests.support.browser.traffic import (
+    RequestLog,
+    Traffic,
+    all_except,
+    disable_timeouts,
+    wait_for,
+)
 from zmqchat.protocol.client_events import Key, Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
@@ -184,7 +190,7 @@ def test_a_refused_send_logs_no_read_of_the_next_mail(shop, windows):
     first, _, _ = shop.subjects
     windows.expected_error = re.compile("409.*/send")
     shop.open(first)
-    shop.traffic.lets_in = lambda _wire, event: event["key"] != Key.CASE
+    shop.traffic.lets_in = all_except(Key.CASE)
     shop.add_note(first)
     shop.send_and_done()
     expect(shop.desk.log).to_contain_text("Do not ship.")

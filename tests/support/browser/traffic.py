@@ -12,6 +12,7 @@ from playwright.sync_api import Page, Request, Route, WebSocketRoute
 from tests.support.browser.pages import ChatPage
 from tests.support.client import DESK
 from tests.support.processes import PATIENCE_S
+from zmqchat.protocol.client_events import Key
 
 SOCKETS = "**/websocket/**"
 
@@ -55,6 +56,11 @@ class Wire:
 def everything(_wire: Wire, _event: Event) -> bool:
     """Let every event pass."""
     return True
+
+
+def all_except(*keys: int) -> Callable[[Wire, Event], bool]:
+    """Block these events, and the rows from which a desk would learn the same."""
+    return lambda _wire, event: event["key"] not in {*keys, Key.LISTS}
 
 
 class Traffic:

@@ -16,7 +16,7 @@ from tests.support.browser.peers import Peer
 from tests.support.browser.phones import SMALL_PHONE
 from tests.support.browser.staff import Staff
 from tests.support.browser.timers import hold_timers
-from tests.support.browser.traffic import Traffic, disable_timeouts, wait_for
+from tests.support.browser.traffic import Traffic, all_except, disable_timeouts, wait_for
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import Key, Rate
 
@@ -292,7 +292,7 @@ def test_done_and_snooze_can_be_undone_and_respect_unseen_messages(windows, staf
 
     desk.select("Ada")
     desk.sees("hi")
-    traffic.lets_in = lambda _wire, event: event["key"] not in {Key.MESSAGE, Key.CASE, Key.RESUME}
+    traffic.lets_in = all_except(Key.MESSAGE, Key.CASE, Key.RESUME)
 
     def let_customer_write_first(_wire, event):
         """Any earlier, a request that is still in flight could reveal the message to the desk."""

@@ -3,7 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.traffic import Traffic, disable_timeouts, wait_for
+from tests.support.browser.traffic import Traffic, all_except, disable_timeouts, wait_for
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -67,7 +67,7 @@ def test_keys_during_a_slow_done_reopen_nothing(desk):
 def test_an_own_message_from_another_tab_does_not_prevent_done(desk, traffic):
     other = desk.page.context.new_page()
     other.goto(desk.page.url)
-    traffic.lets_in = lambda _wire, event: event["key"] not in {Key.MESSAGE, Key.CASE, Key.RESUME}
+    traffic.lets_in = all_except(Key.MESSAGE, Key.CASE, Key.RESUME)
     expect(other.locator("#log")).to_contain_text("hi")
     other.locator("#text").fill("one moment")
     other.locator("#text").press("Enter")
@@ -84,7 +84,7 @@ def test_a_reload_reports_a_lost_action_and_drops_a_delivered_note(desk, traffic
     page.reload()
     expect(page.locator("#failure")).to_contain_text("for Ada has not taken effect")
 
-    traffic.lets_in = lambda _wire, event: event["key"] != Key.CASE
+    traffic.lets_in = all_except(Key.CASE)
     note = page.locator("#assign-panel textarea")
     page.locator("#case-assign").click()
     note.fill("wants a refund")

@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.support.browser.pages import CustomerPage, DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.timers import hold_timers, release_timers
-from tests.support.browser.traffic import Traffic, wait_for
+from tests.support.browser.traffic import Traffic, all_except, wait_for
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -162,7 +162,7 @@ def test_notification_permission_is_requested_only_on_click(
 
 def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> None:
     """After a node restart, resent messages and history are not treated as new."""
-    traffic = Traffic(lets_in=lambda _wire, event: event["key"] != Key.MESSAGE)
+    traffic = Traffic(lets_in=all_except(Key.MESSAGE))
 
     def both(page: Page) -> None:
         prepare(page)
