@@ -101,7 +101,7 @@ class Host:
                 "--uts",
                 "sh",
                 "-ec",
-                f"{LAYERS}echo up; exec sleep 1h",
+                f"{LAYERS}echo up; exec sleep infinity",
             ),
         )
         self._holder.expect("up")

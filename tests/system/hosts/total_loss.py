@@ -16,6 +16,7 @@ import signal
 import sys
 import time
 import urllib.request
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -45,7 +46,8 @@ def timing(step, size):
     start = time.monotonic()
     yield
     seconds = time.monotonic() - start
-    report(f"{step}: {seconds:.1f} s, {size / 1e6 / seconds:.1f} MB/s")
+    load = os.getloadavg()[0]
+    report(f"{step}: {seconds:.1f} s, {size / 1e6 / seconds:.1f} MB/s, at a load of {load:.1f}")
 
 
 def run_in_little_memory(host, command, env=None):
@@ -132,6 +134,31 @@ class MachinesWithDisks(ThreeMachines):
         shutil.rmtree("disks")
 
 
+def upload(customer, hosts, count):
+    single = count // 10
+    with timing(f"upload {single} files, one at a time", single * FILE_BYTES):
+        for _ in range(single):
+            customer.send(hosts[0])
+    rest = [hosts[number % len(hosts)] for number in range(single, count)]
+    with (
+        timing(f"upload {len(rest)} files, to all nodes at once", len(rest) * FILE_BYTES),
+        ThreadPoolExecutor(len(hosts)) as pool,
+    ):
+        list(pool.map(customer.send, rest))
+
+
+def make_backups(hosts, size):
+    """Two of them overlap, as the timers allow."""
+
+    def back_up(host):
+        with timing(f"nightly backup of {host.name}", size):
+            run_in_little_memory(host, "zmqchat server backup")
+
+    back_up(hosts[0])
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(back_up, hosts[1:]))
+
+
 def kill_midway(host, process, size):
     def is_midway():
         assert process.returncode is None, process.output
@@ -142,7 +169,8 @@ def kill_midway(host, process, size):
         process.send(signal.SIGCONT)
         return False
 
-    wait_until(is_midway, "half", state=lambda: process.output, within_s=SCENARIO_S, every_s=0.1)
+    poll_s = 0.1 + size / 1e9
+    wait_until(is_midway, "half", state=lambda: process.output, within_s=SCENARIO_S, every_s=poll_s)
     process.kill()
 
 
@@ -178,14 +206,10 @@ def main(megabytes=""):
     shell("mkdir offsite; mount --bind offsite /mnt")
     machines = MachinesWithDisks(lan, has_real_limits=bool(megabytes))
     machines.set_up_for_files()
-    first = machines.hosts[1]
-    customer = FileSender(first)
-    with timing(f"upload {count} files, one at a time", size):
-        for _ in range(count):
-            customer.send(first)
-    for host in machines.hosts.values():
-        with timing(f"nightly backup of {host.name}", size):
-            run_in_little_memory(host, "zmqchat server backup")
+    hosts = list(machines.hosts.values())
+    customer = FileSender(hosts[0])
+    upload(customer, hosts, count)
+    make_backups(hosts, size)
     key = machines.read_recovery_key()
     machines.lose_all()
     recover(machines, key, size)
