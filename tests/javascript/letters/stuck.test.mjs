@@ -49,6 +49,26 @@ test("one browser's answers leave in order, without a warning", async () => {
   assert.deepEqual([...first.notices, ...second.notices], []);
 });
 
+for (const isRefused of [false, true]) {
+  test(`after a reload, a postscript ${isRefused ? "returns" : "leaves"} with its answer`, async () => {
+    const world = new World();
+    const tab = world.open();
+    const refusals = isRefused ? ["unseen"] : [];
+    world.node.refuse = (act) => act === "send" && refusals.pop();
+    world.cutOff = "laptop";
+    answer(tab, "Dear Ann");
+    answer(tab, "PS");
+    await world.pass(1000);
+    world.cutOff = null;
+    const { notices } = tab.reload();
+    await world.pass(30_000);
+    const drafts = world.node.letters.map(({ content }) => content.msg);
+    const counts = notices.map(({ count }) => count);
+    assert.deepEqual(isRefused ? drafts : listMails(world), ["Dear Ann", "PS"]);
+    assert.deepEqual(counts, isRefused ? [2] : []);
+  });
+}
+
 test("a save that a proxy refuses waits until she returns to the tab", async ({ mock }) => {
   const world = new World();
   const post = mock.method(world.node, "post", () => {

@@ -617,3 +617,45 @@ def test_a_correction_needs_no_loaded_conversation(desk, mailbox, mail_servers):
         release()
     content = sent.value.json()["data"]["content"]
     assert (content["msg"], content["signature"]) == ("It is not", True)
+
+
+def test_a_late_correction_returns_with_one_warning(desk, mailbox, mail_servers):
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("flo"), "Cords")
+    page.set_viewport_size(SMALL_PHONE)
+    desk.box.fill("It is")
+    with page.expect_response(SEND) as sent:
+        desk.hold_letter()
+    release = hold(page, "**/undo")
+    desk.log.get_by_role("button", name="Undo").dblclick()
+    page.keyboard.type(" not")
+    expect(desk.box).to_have_value("It is not")
+    page.keyboard.press("Control+Enter")
+    expect(desk.log.locator(".held")).to_contain_text("the first version may still leave")
+    url = sent.value.url.removesuffix("/send").replace("/drafts/", "/messages/scheduled/")
+    origin = url.partition("/api/")[0]
+    headers = {"X-XSRF-Token": page.request.get(f"{origin}/api/me").json()["data"]["xsrf"]}
+    assert page.request.post(url, data={"act": "deliver"}, headers=headers).ok
+    release()
+    expect(page.locator("#letter-problem")).to_contain_text(re.compile("has left.*correction"))
+    expect(desk.box).to_have_value("It is not")
+    expect(page.locator(".letter-failure")).to_have_count(0)
+
+
+def test_two_refused_answers_get_one_warning(windows, desk, mailbox, mail_servers):
+    windows.expected_error = re.compile("status of 4.. .*/send")
+    page = desk.page
+    open_mail(desk, mailbox, mail_servers.account("ike"), "Twine")
+    release = hold(page, SEND)
+    desk.box.fill("First")
+    page.get_by_role("button", name="Bcc").click()
+    page.keyboard.insert_text(mailbox.address)
+    desk.box.press("Control+Enter")
+    expect(desk.box).to_be_empty()
+    desk.box.fill("Second")
+    desk.box.press("Control+Enter")
+    expect(desk.log.locator(".is-sending")).to_have_count(2)
+    release()
+    expect(page.locator("#letter-problem")).to_contain_text("2 answers were not sent")
+    expect(desk.box).to_have_value("First")
+    expect(page.locator(".letter-failure")).to_have_count(0)

@@ -118,7 +118,7 @@ function followNewId({ id, newId }) {
 
 /** @param {import("./state/store.js").Notice} notice a refused letter takes only an unused field */
 function reopenRefused({ kind, id }) {
-  if (kind !== "refused") return;
+  if (kind !== "refused" && kind !== "unqueued") return;
   if (id === justLeft && !document.activeElement?.matches("input, textarea")) openLetter(id);
   else updateEditor();
 }

@@ -29,11 +29,16 @@ import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 import { isDraft } from "./state/store.js";
 
+const DOUBLE_TAP_MS = 500;
+const DOUBLE_TAP_PX = 24;
+
 const form = byId("composer", HTMLElement);
 const pane = byId("chat", HTMLElement);
 const field = byId("text", HTMLTextAreaElement);
 
 let wasFolded = false; // before the last single click
+/** @type {MouseEvent | null} the last click, if it was on "Undo" */
+let undoClick = null;
 
 export function activateFrame() {
   renderers.unshift(updateEditor);
@@ -43,6 +48,8 @@ export function activateFrame() {
   conversationClosed.subscribe(() => updateEditor());
   conversationOpened.subscribe(nameField);
   form.addEventListener("click", ignoreSecondClick, { capture: true });
+  addEventListener("mousedown", ignoreSecondUndo, true);
+  addEventListener("click", ignoreSecondUndo, true);
   byId("letter-discard", HTMLElement).onclick = discard;
   // On a phone, writing takes the screen, and "Back" returns to the conversation.
   for (const element of [field, byId("letter-head", HTMLElement)]) {
@@ -57,6 +64,27 @@ function ignoreSecondClick(event) {
   const isFolded = form.classList.contains("is-folded");
   if (event.detail <= 1) wasFolded = isFolded;
   else if (isFolded !== wasFolded) event.stopPropagation();
+}
+
+/** @param {MouseEvent} event "Undo" puts the editor under the pointer, and the cursor must stay */
+function ignoreSecondUndo(event) {
+  if (event.detail === 0) return; // from the keyboard
+  if (undoClick && (event.detail > 1 || isDoubleTap(undoClick, event))) {
+    event.preventDefault();
+    event.stopPropagation();
+  } else if (event.type === "click" && event.target instanceof Element)
+    undoClick = event.target.closest(".undo, #case-result button") ? event : null;
+}
+
+/**
+ * A touch screen may report two single clicks.
+ * @param {MouseEvent} first
+ * @param {MouseEvent} second
+ */
+function isDoubleTap(first, second) {
+  const isNear = Math.hypot(second.x - first.x, second.y - first.y) < DOUBLE_TAP_PX;
+  const isSoon = second.timeStamp - first.timeStamp < DOUBLE_TAP_MS;
+  return isNear && isSoon && matchMedia("(pointer: coarse)").matches;
 }
 
 function nameField() {

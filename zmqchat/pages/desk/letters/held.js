@@ -109,7 +109,7 @@ export function makeHeldRow(message) {
       /** @type {HTMLElement | null} */ (item.querySelector(".countdown")) ??
       addCard(item, message);
     const progress = describeCountdown(message.dueAt);
-    setText(label, isUndoing(message.clientId) ? t("letter.undoing") : progress);
+    setText(label, describeUndo(message.clientId) || progress);
   };
   return {
     key: `held ${message.clientId} ${message.dueAt} ${isUndoing(message.clientId)}`,
@@ -151,6 +151,13 @@ function addCard(item, message) {
   item.classList.toggle("is-sending", !message.dueAt || isUndoing(clientId));
   item.append(card);
   return countdown;
+}
+
+/** @param {string} id return "" unless its Undo is unconfirmed */
+export function describeUndo(id) {
+  if (isUndoing(id)) return t("letter.undoing");
+  const isCorrected = letterStore.isQueued(id) || letterStore.get(id)?.status === "undoing";
+  return isCorrected ? t("letter.correction_waits") : "";
 }
 
 /** @param {string} dueAt "" until the node has the letter */

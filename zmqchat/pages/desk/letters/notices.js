@@ -7,6 +7,7 @@ import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { announceError, showToast } from "../../ui/toasts.js";
 import { chat, renderers } from "../components.js";
+import { describeUnsent } from "../seen/seen.js";
 import { conversationErased } from "../state/signals.js";
 import { nameRecipient } from "./held.js";
 import { openLetter } from "./open-letter.js";
@@ -18,6 +19,7 @@ import { isDraft } from "./state/store.js";
 const toasts = new Map();
 /** @type {Map<string, string>} the line that each unsent letter gets when it is opened */
 const problems = new Map();
+let correction = ""; // the id of the draft that the current response has returned
 
 export function activateNotices() {
   letterStore.onNotice(onNotice);
@@ -32,24 +34,44 @@ export function activateNotices() {
 }
 
 /** @param {import("./state/store.js").Notice} notice */
-function onNotice({ kind, id, newId, error, content }) {
+function onNotice({ kind, id, newId, error, content, count = 1 }) {
   if (kind === "copied") showToast(t("letter.copied"), "bad");
   else if (kind === "undone") dismiss(id);
-  else if (kind === "too-late") showLasting(id, t("letter.too_late"), content);
+  else if (kind === "too-late") reportUndo(id, t("letter.too_late"), content);
   else if (kind === "undo-failed")
-    showLasting(id, `${t("letter.undo_failed")} ${error ? describeError(error) : ""}`, content);
-  else if (kind === "unqueued") showFailure(id, t("letter.correction_unsent"));
+    reportUndo(id, `${t("letter.undo_failed")} ${error ? describeError(error) : ""}`, content);
+  else if (kind === "unqueued") reportCorrection(id);
   else if (kind === "stopped" && newId)
     showFailure(isShown(id) ? id : newId, t("message.refused", { reason: t("letter.copied") }));
   else if (kind === "stopped") showFailure(id, t("composer.send_anyway"));
+  else if (kind === "refused" && error?.code !== "unseen" && count > 1)
+    showFailure(id, `${describeRefusal(error)} ${describeUnsent(count)}`);
   else if (kind === "refused" && error?.code !== "unseen") showFailure(id, describeRefusal(error));
   // In the open conversation, the thread shows the unseen row itself.
-  else if (kind === "refused" && !isShown(id)) reportUnsent(id, describeUnseen(error));
+  else if (kind === "refused" && !isShown(id)) reportUnsent(id, describeUnseen(count, error));
 }
 
-/** @param {Refused} [error] */
-function describeUnseen(error) {
-  const advice = t("composer.send_anyway");
+/** @param {string} id the notice about its Undo follows at once, and completes this warning */
+function reportCorrection(id) {
+  showFailure(id, t("letter.correction_unsent"));
+  correction = id;
+  queueMicrotask(() => {
+    correction = "";
+  });
+}
+
+/** @type {typeof showLasting} */
+function reportUndo(id, text, content) {
+  if (correction) showFailure(correction, `${text} ${t("letter.correction_unsent")}`);
+  else showLasting(id, text, content);
+}
+
+/**
+ * @param {number} count
+ * @param {Refused} [error]
+ */
+function describeUnseen(count, error) {
+  const advice = describeUnsent(count);
   return error?.reason === "own_answer" ? `${t("refused.own_answer")} ${advice}` : advice;
 }
 

@@ -121,7 +121,7 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
   if (isAnswer) delivery.keepThread(content.replyTo ?? 0);
   if (isAnswer) chat.scrollToEnd(); // to its card
   const earlier = isAnswer ? listAnswers(content.conversation).filter(isLeaving) : [];
-  const mustWait = getSession(id).uploads.length > 0 || earlier.length > 0;
+  const mustWait = getSession(id).uploads.length > 0 || earlier.some(isPreparing);
   getSession(id).lastSend = { content: { ...content, ...fields }, seen };
   rememberSend(id);
   if (isAnswer) keepFieldEmpty(letter);
@@ -140,21 +140,25 @@ function findSeen({ id }) {
 }
 
 /** @param {Letter} answer no other draft may follow it into the field */
-function keepFieldEmpty({ id, content, status }) {
+function keepFieldEmpty({ id, content }) {
   for (const other of listAnswers(content.conversation).filter(isEditable))
-    getSession(other.id).isPutAside = true;
-  getSession(id).isPutAside = status === "undoing"; // it returns if its Undo fails
+    getSession(other.id).isPutAside = other.id !== id;
+}
+
+/** @param {{id: string}} letter */
+function isPreparing({ id }) {
+  return getSession(id).isPreparing;
 }
 
 /**
- * Return whether a node has accepted these answers. A postscript must not overtake them.
- * @param {Letter[]} answers
+ * The store orders only answers that have their files. Wait for that, and return false if one
+ * has become a draft again.
+ * @param {{id: string}[]} sessions
  */
-async function waitForAnswers(answers) {
-  const sessions = answers.map(({ id }) => getSession(id)); // these follow a change of id
+async function waitForFiles(sessions) {
   const listRemaining = () => sessions.flatMap(({ id }) => letterStore.get(id) ?? []);
   const hasReturned = () => listRemaining().some((one) => one.status !== "held" && !isLeaving(one));
-  while (listRemaining().some(isLeaving) && !hasReturned())
+  while (listRemaining().some(isPreparing) && !hasReturned())
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   return !hasReturned();
 }
@@ -172,7 +176,9 @@ async function prepare(id, content, earlier) {
   lastAttempts.set(session, attempt);
   session.isPreparing = true;
   updateEditor();
-  const [error, isNext] = await Promise.all([finishUploads(session), waitForAnswers(earlier)]);
+  const earlierSessions = earlier.map((one) => getSession(one.id)); // these follow a change of id
+  const error = await finishUploads(session);
+  const isNext = await waitForFiles(earlierSessions);
   if (!session.isPreparing || lastAttempts.get(session) !== attempt) return false; // undone
   session.isPreparing = false;
   const current = letterStore.get(id)?.content;

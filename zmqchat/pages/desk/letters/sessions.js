@@ -15,7 +15,7 @@ import { letterStore } from "./state/desk-store.js";
 export class Session {
   /** Whether the agent has worked on it here, so that no other draft may take its place. */
   isTouched = false;
-  /** Whether "Send" waits for uploads, or for an earlier answer. */
+  /** Whether "Send" waits for its uploads, or for those of an earlier answer. */
   isPreparing = false;
   /** Whether it stays out of the field until the agent opens it. */
   isPutAside = false;

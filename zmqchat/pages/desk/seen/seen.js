@@ -43,7 +43,7 @@ const memory = new SeenMemory(() => performance.now(), {
 });
 /** @type {Map<string, Seen>} what the last Send named, by conversation */
 const lastNamed = new Map();
-/** @type {Map<string, string>} the reasons of refusals whose row is not shown yet, by conversation */
+/** @type {Map<string, {reason: string, count: number}>} the refusals whose row is not shown yet, by conversation */
 const refusals = new Map();
 /** @type {import("../../chat/bubble.js").Entry[]} */
 let cards = [];
@@ -66,8 +66,9 @@ export function activateSeen() {
   });
   conversationOpened.subscribe(reset);
   conversationClosed.subscribe(reset);
-  letterStore.onNotice(({ kind, id, error }) => {
-    if (kind === "refused" && error?.code === "unseen") onRefused(id, error.reason ?? "mail");
+  letterStore.onNotice(({ kind, id, error, count = 1 }) => {
+    if (kind === "refused" && error?.code === "unseen")
+      onRefused(id, error.reason ?? "mail", count);
   });
 }
 
@@ -197,11 +198,12 @@ function hasBeenOnScreen({ id, kind, seq, entry, held }) {
 /**
  * @param {string} id the letter's
  * @param {string} reason
+ * @param {number} count of the answers that have returned
  */
-function onRefused(id, reason) {
+function onRefused(id, reason, count) {
   const conversation = letterStore.get(id)?.content.conversation;
   if (!conversation) return;
-  refusals.set(conversation, reason);
+  refusals.set(conversation, { reason, count });
   if (conversation === chat.name) {
     memory.pause();
     actionPause.start();
@@ -216,9 +218,9 @@ function onRefused(id, reason) {
  * @param {string} conversation
  */
 function showRefusal(conversation) {
-  const reason = refusals.get(conversation);
+  const { reason, count } = refusals.get(conversation) ?? {};
   if (reason === undefined) return;
-  if (!line.hasChildNodes()) showLine(reason, "");
+  if (!line.hasChildNodes()) showLine(reason, "", count);
   if (!isPositioned) return;
   if (reason === "own_answer") {
     refusals.delete(conversation);
@@ -230,7 +232,7 @@ function showRefusal(conversation) {
   const row = named ? candidates.find((one) => isBeyond(one, named)) : candidates.at(-1);
   if (row === undefined) return;
   refusals.delete(conversation);
-  showLine(row.kind, row.name);
+  showLine(row.kind, row.name, count);
   reveal(row, rows);
 }
 
@@ -250,10 +252,15 @@ function reveal(row, rows) {
  * @param {string} kind
  * @param {string} author "" if it is unknown
  */
-function showLine(kind, author) {
+function showLine(kind, author, count = 1) {
   const title = make("b", "", describe(kind, author));
   line.hidden = false;
-  line.replaceChildren(make("span", "", title, " ", t("composer.send_anyway")));
+  line.replaceChildren(make("span", "", title, " ", describeUnsent(count)));
+}
+
+/** @param {number} count */
+export function describeUnsent(count) {
+  return count > 1 ? t("letter.several_unsent", { count }) : t("composer.send_anyway");
 }
 
 /**

@@ -22,7 +22,7 @@ import { plainText } from "../../chat/formatting/parse.js";
 import { getWindowEnd } from "../conversation/allowance.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
-import { describeCountdown, describeLetter, isUndoing, listHeldLetters, listUnconfirmedLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
+import { describeCountdown, describeLetter, describeUndo, isUndoing, listHeldLetters, listUnconfirmedLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { ownAnswerWatchers } from "./colleague-answers.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
@@ -320,7 +320,7 @@ function updateRow(row, message) {
   deliver.hidden = isUnconfirmed || isUndoing(clientId);
   cancel.hidden = isUndoing(clientId);
   cancel.classList.add("undo");
-  setText(time, joinParts(isUndoing(clientId) ? t("letter.undoing") : due, route));
+  setText(time, joinParts(describeUndo(clientId) || due, route));
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
 }
