@@ -125,7 +125,9 @@ class ChangedShop:
 @pytest.fixture(scope="module")
 def shared_shop(server_type, tmp_path_factory):
     folder = tmp_path_factory.mktemp("limited")
-    with server_type(folder, "--log-bin=binlog", "--binlog-format=ROW") as server:
+    # MySQL tolerates a small excess over its limit. With this it logs statements, as MariaDB does.
+    statements = "--loose-binlog-rows-query-log-events"
+    with server_type(folder, "--log-bin=binlog", "--binlog-format=ROW", statements) as server:
         yield ChangedShop(server, folder / "chat.backup")
 
 

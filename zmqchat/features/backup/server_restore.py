@@ -41,6 +41,7 @@ _TOO_LARGE_TEXTS = (
     "Message too long",
     "(1197)",  # max_binlog_cache_size
     "(1206)",  # too many row locks
+    "(1534)",  # MySQL reports max_binlog_cache_size like this in the middle of a statement
     "(3100)",  # Group Replication has rejected the commit
     "(3231)",  # its write set is too large
 )
