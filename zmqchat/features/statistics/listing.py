@@ -200,7 +200,8 @@ def _excerpt(fact: Fact) -> Any:
         return entry.select(fn.SUBSTR(entry.msg, 1, MAX_EXCERPT_CHARS)).where(entry.id == fact.id)
     earlier = message.select(fn.SUBSTR(message.msg, 1, MAX_EXCERPT_CHARS)).where(
         message.conversation == fact.conversation,
-        message.author == ConversationTable.customer,
+        # COALESCE avoids the index on author, whose rows would need sorting.
+        fn.COALESCE(message.author, "") == ConversationTable.customer,
         message.create_time <= max(fact.since, fact.stored_since),
     )
     return earlier.order_by(message.seq.desc()).limit(1)

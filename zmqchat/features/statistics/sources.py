@@ -134,7 +134,10 @@ def unanswered_waits() -> ReportSource:
     entries = entry.select(entry.author).where(
         entry.conversation == wait.conversation, entry.create_time + 0 >= wait.ended_at
     )
-    closed_by = entries.where(kind == str(CaseAction.DONE)).order_by(entry.id).limit(1)
+    # With ORDER BY and LIMIT, MySQL may walk through the entries of all conversations.
+    closing_id = entries.select(fn.MIN(entry.id + 0)).where(kind == str(CaseAction.DONE))
+    closing = CaseEntryTable.alias()
+    closed_by = closing.select(closing.author).where(closing.id == closing_id)
     needed_no_answer = entries.where(
         entry.create_time + 0 == wait.ended_at, is_thanks | (kind == str(CaseAction.BLOCK))
     )
@@ -200,14 +203,19 @@ def ratings() -> ReportSource:
     )
 
 
-def _latest_topic(timestamp: Any) -> Any:
-    topic = TopicTable
-    topics = topic.select(topic.id).where(topic.conversation == ConversationTable.id)
-    return topics.where(topic.started_at <= timestamp).order_by(topic.first_seq.desc()).limit(1)
+def _latest_topic(timestamp: Any, *conditions: Any) -> Any:
+    topic, latest = TopicTable, TopicTable.alias()
+    # With ORDER BY and LIMIT, MySQL would sort once for each outer row.
+    first_seq = topic.select(fn.MAX(topic.first_seq)).where(
+        topic.conversation == ConversationTable.id, topic.started_at <= timestamp, *conditions
+    )
+    return latest.select(latest.id).where(
+        latest.conversation == ConversationTable.id, latest.first_seq == first_seq
+    )
 
 
 def _topic_open_at(timestamp: Any) -> Any:
-    return _latest_topic(timestamp).where(fn.COALESCE(TopicTable.ended_at, timestamp) >= timestamp)
+    return _latest_topic(timestamp, fn.COALESCE(TopicTable.ended_at, timestamp) >= timestamp)
 
 
 def _customer_site() -> Any:
