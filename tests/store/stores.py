@@ -48,6 +48,9 @@ class TempDatabase(Protocol):
     def fill_people(self, count: int) -> None:
         """Create the accounts ``c1``, ``c2`` and so on, and as many erasures and audit entries."""
 
+    def analyze(self) -> None:
+        """Update the planner's statistics now; a server does so only some time after a write."""
+
     def cpu_s(self) -> float:
         """Return the CPU seconds used by this process and the database."""
 
@@ -135,6 +138,9 @@ class TempSqlite:
         with self._connection() as connection:
             for into in _PEOPLE:
                 connection.execute(into.format(f"{numbers} SELECT", "n", name="'c' || i"))
+
+    def analyze(self) -> None:
+        """Nodes never analyze a SQLite file, so its plans must be good without statistics."""
 
     def cpu_s(self) -> float:
         """SQLite runs in this process."""
@@ -226,6 +232,10 @@ class TempMysql:
         for into in _PEOPLE:
             numbers = f"(SELECT i + 1 i FROM {_numbers(count)}) n"
             self.run(into.format("SELECT", numbers, name="CONCAT('c', i)"))
+
+    def analyze(self) -> None:
+        tables = ", ".join(f"`{name}`" for (name,) in self.run("SHOW TABLES"))
+        self.run(f"ANALYZE TABLE {tables}")
 
     def cpu_s(self) -> float:
         return time.process_time() + self.server.cpu_s()

@@ -48,6 +48,11 @@ async def test_reads_use_indexes(db: TempDatabase) -> None:
     async with opened(db) as store:
         db.fill_people(4000)
         db.fill(4000, 16_000)  # MariaDB rightly scans small tables
+        db.run(
+            "INSERT INTO message_edit (conversation_id, message_id, version, msg, at)"
+            " SELECT conversation_id, id, 0, 'before', 1 FROM message WHERE seq = 1"
+        )
+        db.analyze()
         asked: list[tuple[str, Any]] = []
         store._database.query_hooks.append(
             lambda event: asked.append((event.sql, event.params or ()))

@@ -118,6 +118,7 @@ async def test_the_cost_does_not_grow_with_other_periods(db):
             " SELECT id, 'arrival', 2, 2, 1 FROM conversation"
         )
     await simulate(db, random.Random(1))
+    db.analyze()
     async with opened(db) as store:
         asked = []
         store._database.query_hooks.append(

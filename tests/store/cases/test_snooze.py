@@ -164,6 +164,7 @@ async def test_polling_uses_an_index(db):
             f"INSERT INTO {EndedWaitTable._meta.table_name}"
             " (conversation_id, site, since, ended_at) SELECT id, '', 1, 2 FROM conversation"
         )
+        db.analyze()
         query = ConversationTable.select(ConversationTable.customer).where(snooze._is_due(1, 0))
         sql, values = await store.read(lambda database: query.bind(database).sql())
         assert db.scans(sql, values, may_walk=False) == []

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import TempMysql, draft, one_batch, opened, send, store_draft
+from tests.store.stores import draft, one_batch, opened, send, store_draft
 from tests.support.waiting import count_open_cases, list_unassigned, waiting_cases
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused
@@ -168,8 +168,7 @@ async def test_polling_does_not_scan_tables(db):
             later = draft(f"u{number}", "later", agent="anna", client_id=f"c{number}")
             await store.write(scheduled.add, later, 2**42, is_held=False, node=1, max_scheduled=99)
         await store_draft(store, draft("u", "help"))
-        if isinstance(db, TempMysql):
-            db.run("ANALYZE TABLE case_entry, ended_wait, scheduled_message, wait_mark")
+        db.analyze()
         queries = []
         store._database.query_hooks.append(queries.append)
         await store.read(assignment.is_anyone_waiting)
