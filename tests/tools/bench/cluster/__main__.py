@@ -13,7 +13,6 @@ from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster import comparison
 from tests.tools.bench.cluster.scenarios import NAMES, ClusterBench, Plan
-from tests.tools.bench.servers import BenchError
 from tests.tools.bench.workspace import workspace
 
 _QUICK = Plan(runs=1, seconds=1, nodes=2, team_size=2, teams=3)
@@ -74,7 +73,7 @@ def _run_all(bench: ClusterBench, plan: Plan) -> list[str]:
     for name in plan.only:
         try:
             bench.run(name)
-        except (BenchError, AssertionError, OSError) as error:
+        except Exception as error:  # noqa: BLE001 - reported, and the exit code is 1
             failures.append(f"{name} failed: {error!r}")
             click.echo(failures[-1], err=True)
     return failures

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import math
 import os
 import subprocess
 import time
@@ -25,7 +26,8 @@ from tests.tools.bench.servers import BenchError
 
 T = TypeVar("T")
 
-_AT_ONCE = 10  # while setting up
+_AT_ONCE = 20  # while setting up
+_DESKS_PER_PROCESS = 125
 _UNINDEXED = (
     "SELECT (SELECT count(*) FROM message) - (SELECT coalesce(sum(seq), 0) FROM search_mark)"
 )
@@ -52,6 +54,11 @@ class Shape(NamedTuple):
     def team(self, number: int) -> str:
         """The team of the agent or customer with this number."""
         return f"team{number % self.teams}" if self.teams > 1 else ""
+
+    def position(self, number: int) -> int:
+        """Spreads the desks of each team over all nodes, as a load balancer does."""
+        member, team = divmod(number, self.teams)
+        return member + team + 1
 
     def route(self, number: int) -> dict[str, str]:
         return {"page": f"https://shop.example/{self.team(number)}/help"}
@@ -84,7 +91,11 @@ class Installation:
         )
         with self.cluster, self._server.connection(self._url.rpartition("/")[2]) as self._link:
             await self._add_history()
-            async with run_desks() as self._desk_process:
+            async with contextlib.AsyncExitStack() as stack:
+                count = math.ceil(self.shape.desks / _DESKS_PER_PROCESS)
+                self._generators = [
+                    await stack.enter_async_context(run_desks()) for _ in range(count)
+                ]
                 self.desks = await _map_numbers(self._open_desk, self.shape.desks)
                 yield self
             self.cluster.kill(*self.cluster.nodes)
@@ -112,7 +123,7 @@ class Installation:
             "seconds": time.monotonic(),
             "cpu_ms": sum(map(_cpu_ms_with_children, nodes)),
             "database_cpu_ms": _cpu_ms(self._server.process.pid),
-            "generator_cpu_ms": _cpu_ms(self._desk_process.pid),
+            "generator_cpu_ms": sum(_cpu_ms(one.pid) for one in self._generators),
             "statements": self.query("SHOW GLOBAL STATUS LIKE 'Questions'"),
             "untouched_requests": sum(one["requests"] for one in desks[self.shape.agents :]),
             **{f"desk_{name}": sum(one[name] for one in desks) for name in desks[0]},
@@ -156,9 +167,12 @@ class Installation:
         return customer
 
     async def _open_desk(self, number: int) -> Desk:
-        agent = await sign_in(self.url(number), f"agent{number}")
-        desk = functools.partial(self._desk_process.call, agent.user)
-        await desk("start", self.url(number), agent.headers["Cookie"])
+        position = self.shape.position(number)
+        url = self.url(position)
+        generator = self._generators[position % len(self._generators)]
+        agent = await sign_in(url, f"agent{number}")
+        desk = functools.partial(generator.call, agent.user)
+        await desk("start", url, agent.headers["Cookie"])
         if number // self.shape.teams % 5 == 4:  # a fifth of each team
             await desk("click", "all-tab")
         return desk

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import math
 import shutil
 import signal
@@ -201,6 +202,8 @@ class ClusterBench:
         for label, own_runs in measured.items():
             for run, figures in zip(self.runs, own_runs, strict=True):
                 run[label] = figures
+                # A run that is interrupted prints no table.
+                self._log(f"{label}: {json.dumps({k: round(v, 2) for k, v in figures.items()})}")
 
     def _log(self, text: str) -> None:
         click.echo(f"{time.monotonic() - self._started_at:4.0f} s  {text}", err=True)

@@ -1,4 +1,4 @@
-"""Controls the simulated desks in the folder ``desks``, which run in one Node.js process."""
+"""Controls the simulated desks in the folder ``desks``, which share Node.js processes."""
 
 from __future__ import annotations
 

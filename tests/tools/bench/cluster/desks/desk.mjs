@@ -9,9 +9,13 @@ const POLL_MS = 20;
 const QUIET_MS = 100;
 const UNATTENDED_RENDER_MS = 2000;
 const ATTENDED_S = 2; // after the agent's last step
+const SETUP_GAP_S = 3; // the setup is over once no desk has opened for this long
 
 // All desks share the downloads and the compiled code.
 const cache = new Map();
+
+// Each desk that opens makes all others render, which would slow the setup quadratically.
+let lastStartAt = -Infinity;
 
 function loadOnce(url, convert) {
   const { pathname } = new URL(url);
@@ -51,6 +55,7 @@ export class Desk {
   #onOnline = () => {};
 
   async start(origin, cookie) {
+    lastStartAt = now();
     const url = `${origin}/desk`;
     const page = await fetch(url, { headers: { Cookie: cookie } });
     this.network = new Network(origin, cookie);
@@ -65,6 +70,9 @@ export class Desk {
     const run = await loadOnce(script, (bundle) => compile(bundle, Object.keys(window)));
     await this.#attach(await run(window));
     await until(() => this.#components.inbox.isLoaded);
+    lastStartAt = now();
+    this.#lastStepAt = now();
+    this.#components.renderPace.request();
     await this.settle();
   }
 
@@ -88,6 +96,7 @@ export class Desk {
       if (this.#onRender.size > 0 || now() - this.#lastStepAt < ATTENDED_S) return render();
       if (timer) return;
       timer = setTimeout(() => {
+        if (now() - lastStartAt < SETUP_GAP_S) return timer.refresh();
         timer = undefined;
         render();
       }, UNATTENDED_RENDER_MS);
