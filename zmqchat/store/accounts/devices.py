@@ -93,7 +93,12 @@ def list_for_user(database: Database, user: str, now_ms: int) -> list[Device]:
 
 
 def list_subscribed(database: Database, now_ms: int) -> list[Device]:
-    return _read(database, _is_valid(now_ms), DeviceTable.endpoint.is_null(False))
+    return list(map(_to_device, _select_subscribed(database, now_ms)))
+
+
+@PreparedQuery
+def _select_subscribed(now_ms: int) -> Any:
+    return _select(_is_valid(now_ms), DeviceTable.endpoint.is_null(False))
 
 
 def record_use(

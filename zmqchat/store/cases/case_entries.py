@@ -27,6 +27,7 @@ from zmqchat.store.cases.case_state import NewEntry
 from zmqchat.store.cases.entry_ids import insert_entry
 from zmqchat.store.cases.imported import IS_IMPORTED
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.rows import CASE_ROW, make_case
 from zmqchat.store.db.visibility import Viewer, may_change
 from zmqchat.store.models import (
@@ -73,23 +74,33 @@ MAX_ENTRIES = 500  # a query returns at most this many entries, the newest ones
 
 def lock_case(database: Database, conversation: str) -> None:
     """Lock a conversation's row, if it exists, until the transaction ends."""
+    _touch_row(database, conversation)
+
+
+@PreparedQuery
+def _touch_row(conversation: str) -> Any:
     table = ConversationTable
-    table.update(entries=table.entries).where(table.customer == conversation).execute(database)
+    return table.update(entries=table.entries).where(table.customer == conversation)
 
 
 def check_access(database: Database, viewer: Viewer, conversation: str) -> None:
     """Lock a conversation against transfers; raise `Refused` if the viewer may not change it."""
     if viewer.restricted or viewer.auditor:
-        table, where = ConversationTable, ConversationTable.customer == conversation
         lock_case(database, conversation)
-        rows = fetch_rows(database, table.select(table.team, table.assignee).where(where))
-        if not any(may_change(viewer, *row) for row in rows):
+        row = topics.find_conversation(database, conversation)
+        if row is None or not may_change(viewer, row.team, row.assignee):
             raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
 
 
 def list_entries(database: Database, conversation: str, after_id: int = 0) -> list[Entry]:
     """Return the newest `MAX_ENTRIES` entries with an id above ``after_id``, oldest first."""
-    return read_entries(database, conversation, CaseEntryTable.id > after_id)
+    rows = _select_after(database, conversation, after_id, MAX_ENTRIES)
+    return [_entry_from_row(*row) for row in reversed(rows)]
+
+
+@PreparedQuery
+def _select_after(conversation: str, after_id: int, limit: int) -> Any:
+    return _select_entries(conversation, CaseEntryTable.id > after_id, limit)
 
 
 def list_addressed_to(
@@ -173,22 +184,30 @@ def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry)
 
 
 def read_case(database: Database, conversation: str) -> Case:
-    query = ConversationTable.select(*CASE_ROW).where(ConversationTable.customer == conversation)
-    (row,) = fetch_rows(database, query)
+    (row,) = _select_case(database, conversation)
     return make_case(*row)
+
+
+@PreparedQuery
+def _select_case(conversation: str) -> Any:
+    return ConversationTable.select(*CASE_ROW).where(ConversationTable.customer == conversation)
 
 
 def read_entries(
     database: Database, conversation: str, where: Any, limit: int = MAX_ENTRIES
 ) -> list[Entry]:
-    query = (
+    rows = fetch_rows(database, _select_entries(conversation, where, limit))
+    return [_entry_from_row(*row) for row in reversed(rows)]
+
+
+def _select_entries(conversation: str, where: Any, limit: int) -> Any:
+    return (
         CaseEntryTable.select(*_ENTRY_ROW)
         .join(ConversationTable)
         .where((ConversationTable.customer == conversation) & where)
         .order_by(CaseEntryTable.id.desc())
         .limit(limit)
     )
-    return [_entry_from_row(*row) for row in reversed(fetch_rows(database, query))]
 
 
 def _entry_from_row(*row: Any) -> Entry:

@@ -136,10 +136,7 @@ def _find_thanks_time(
 
 def _is_only_thanks(database: Database, row: ConversationTable, since: int) -> bool:
     """Whether a wait began with the customer's thanks, and nothing else has followed."""
-    message = MessageTable
-    columns = (message.create_time, message.edit_time, message.author, message.agent, message.msg)
-    query = message.select(*columns, message.file).where(message.conversation == row.id)
-    recent = fetch_rows(database, query.order_by(message.seq.desc()).limit(RECENT_MESSAGES))
+    recent = _select_recent(database, row.id, RECENT_MESSAGES)
     agent, answer = next(((agent, text) for _, _, _, agent, text, _ in recent if agent), ("", ""))
     if is_question(answer):
         return False
@@ -152,15 +149,29 @@ def _is_only_thanks(database: Database, row: ConversationTable, since: int) -> b
     return is_only and find_requeue_time(database, row, since) is None
 
 
-def _find_edit_time(database: Database, row: ConversationTable) -> int:
+@PreparedQuery
+def _select_recent(conversation_id: int, limit: int) -> Any:
     message = MessageTable
-    query = message.select(fn.MAX(message.edit_time + 0)).where(
-        message.conversation == row.id,
-        message.seq > row.last_seq - RECENT_MESSAGES,
-        message.author == row.customer,
+    columns = (message.create_time, message.edit_time, message.author, message.agent, message.msg)
+    query = message.select(*columns, message.file).where(message.conversation == conversation_id)
+    return query.order_by(message.seq.desc()).limit(limit)
+
+
+def _find_edit_time(database: Database, row: ConversationTable) -> int:
+    after_seq = row.last_seq - RECENT_MESSAGES
+    ((edited_at,),) = _select_edit_time(database, row.id, row.customer, after_seq)
+    return int(edited_at or 0)
+
+
+@PreparedQuery
+def _select_edit_time(conversation_id: int, customer: str, after_seq: int) -> Any:
+    message = MessageTable
+    return message.select(fn.MAX(message.edit_time + 0)).where(
+        message.conversation == conversation_id,
+        message.seq > after_seq,
+        message.author == customer,
         ~message.is_withdrawn,
     )
-    return int(query.scalar(database) or 0)
 
 
 def find_requeue_time(database: Database, row: ConversationTable, after_ms: int) -> int | None:

@@ -19,7 +19,6 @@ from zmqchat.store.cases import case_history, case_rules, repeats, topics, wait_
 from zmqchat.store.cases.askers import has_asked
 from zmqchat.store.cases.case_entries import (
     add_entry,
-    check_access,
     lock_case,
     read_case,
     read_entries,
@@ -40,7 +39,7 @@ from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_change
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -59,9 +58,9 @@ Updates = list[tuple[str, CaseUpdate]]  # each with its conversation
 
 def lock(database: Database, conversation: str, viewer: Viewer = UNRESTRICTED) -> ConversationTable:
     """Lock and read a conversation; raise `Refused` if it is missing or the viewer lacks access."""
-    check_access(database, viewer, conversation)
     lock_case(database, conversation)
-    if (row := topics.find_conversation(database, conversation)) is None:
+    row = topics.find_conversation(database, conversation)
+    if row is None or not may_change(viewer, row.team, row.assignee):
         raise Refused(ErrorCode.NOT_FOUND, f"there is no conversation with {conversation!r}")
     return row
 

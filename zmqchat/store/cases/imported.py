@@ -12,6 +12,7 @@ from peewee import Case, fn
 
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.models.imports import ImportOriginTable
 
@@ -42,11 +43,17 @@ def last_import_ms(database: Database) -> int:
 
 def is_only_imported(database: Database, customer: str) -> bool:
     """Whether a customer was imported, and has not written since."""
+    return bool(_select_only_imported(database, customer))
+
+
+@PreparedQuery
+def _select_only_imported(customer: str) -> Any:
     table, message = ConversationTable, MessageTable
     written = message.select(message.id).where(
         message.conversation == table.id,
         message.seq > table.imported_seq,
         message.author == customer,
     )
-    query = table.select().where(table.customer == customer, IS_IMPORTED, ~fn.EXISTS(written))
-    return bool(query.exists(database))
+    return table.select(table.id).where(
+        table.customer == customer, IS_IMPORTED, ~fn.EXISTS(written)
+    )

@@ -25,6 +25,7 @@ from zmqchat.store.cases.topic_rules import (
     split_topics,
 )
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import (
     KIND_TEXT,
     CaseEntryTable,
@@ -40,6 +41,7 @@ MAX_TOPICS = 200  # per conversation; only the newest are listed
 RARE_LABEL_USES = 1000
 MAX_SKIPPED_THANKS = 10  # maximum thank-you messages between two topics, to bound the query
 _MUTABLE_TOPICS = 2  # the newest topic can still be merged into the one before it
+_CONVERSATION_ROW: Any = ConversationTable.select().selected_columns
 
 
 class Topic(msgspec.Struct, rename="camel"):
@@ -54,9 +56,17 @@ class Topic(msgspec.Struct, rename="camel"):
 
 
 def find_conversation(database: Database, customer: str) -> ConversationTable | None:
-    query = ConversationTable.select().where(ConversationTable.customer == customer)
-    row: ConversationTable | None = query.first(database)
-    return row
+    for row in _select_conversation(database, customer):
+        columns = zip(_CONVERSATION_ROW, row, strict=True)
+        return ConversationTable(**{one.name: one.python_value(value) for one, value in columns})
+    return None
+
+
+@PreparedQuery
+def _select_conversation(customer: str) -> Any:
+    return ConversationTable.select(*_CONVERSATION_ROW).where(
+        ConversationTable.customer == customer
+    )
 
 
 def on_entry(database: Database, conversation: ConversationTable, kind: str) -> None:

@@ -14,7 +14,8 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched, first_page
 from zmqchat.store.db.records import ConversationState, Page
 from zmqchat.store.db.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
-from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, visible
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_see, visible
+from zmqchat.store.messages import owners
 from zmqchat.store.models import (
     ConversationTable,
     MessageTable,
@@ -155,8 +156,8 @@ def get_states(database: Database, conversations: Collection[str]) -> list[Conve
 
 def is_visible(database: Database, conversation: str, viewer: Viewer) -> bool:
     """Whether a conversation exists and the viewer may see it."""
-    query = ConversationTable.select().where(ConversationTable.customer == conversation)
-    return bool(query.where(visible(viewer)).bind(database).exists())
+    found = owners.read(database, [conversation])
+    return any(may_see(viewer, *owner) for owner in found.values())
 
 
 def list_customers(

@@ -15,7 +15,8 @@ from zmqchat.store.cases.case_state import MarkKind, WaitMark
 from zmqchat.store.cases.wait_clock import WaitClock
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
-from zmqchat.store.models import ConversationTable, EndedWaitTable, MessageTable, fetch_rows
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.models import ConversationTable, EndedWaitTable, MessageTable
 
 IS_WOKEN = ConversationTable.reminder.is_null(False) & (
     fn.COALESCE(ConversationTable.woken_at, ConversationTable.waiting_since)
@@ -29,8 +30,7 @@ def read_target_starts(
     marks = wait_marks.read(database, waiting_since)
     stored = dict(waiting_since)  # the start with which each wait will be stored
     for batch in batched(waiting_since):
-        query = _select_woken().where(ConversationTable.customer.in_(batch))
-        for name, snoozed_at, paused_since, asked_at in fetch_rows(database, query):
+        for name, snoozed_at, paused_since, asked_at in _select_named(database, list(batch)):
             stored[name] = paused_since or asked_at or waiting_since[name]
             if paused_since:  # if a message has just ended the snooze, its mark is not stored yet
                 mark = WaitMark(MarkKind.SNOOZE, paused_since, snoozed_at, waiting_since[name])
@@ -39,6 +39,11 @@ def read_target_starts(
     return {
         name: clock.target_start(rules, name, since, math.inf) for name, since in stored.items()
     }
+
+
+@PreparedQuery
+def _select_named(names: list[str]) -> Any:
+    return _select_woken().where(ConversationTable.customer.in_(names))
 
 
 def _select_woken() -> Any:
