@@ -1,5 +1,6 @@
 """Managing teams, leads and auditors over REST."""
 
+import asyncio
 import contextlib
 
 import pytest
@@ -146,6 +147,35 @@ async def test_damaged_visibility_stays_restricted_until_it_is_set(tmp_path, dam
             await admin.change("routing/-", changes)
             assert admin.settings.teams.restricted is (changes != {"visibility": "all"})
             assert not admin.settings.merged.problems
+
+
+async def test_waiting_reloads_share_a_read_that_starts_after_them(tmp_path, monkeypatch):
+    async with admin_node(tmp_path) as admin:
+        settings = admin.settings
+        read = admin.store.read
+        snapshots = []
+        has_read = asyncio.Event()
+        may_return = asyncio.Event()
+
+        async def paused_read(function, *args, **kwargs):
+            result = await read(function, *args, **kwargs)
+            if "is_staff_stale" in kwargs:
+                snapshots.append(result)
+                has_read.set()
+                await may_return.wait()
+            return result
+
+        monkeypatch.setattr(admin.store, "read", paused_read)
+        first = asyncio.create_task(settings.reload())
+        await has_read.wait()
+        row = stored_settings.CardRow('{"max_open": 3}', 1, 0, DESK)
+        await admin.store.write(lambda t: stored_settings.save(t.database, CardId("routing"), row))
+        waiting = asyncio.gather(*(settings.reload() for _ in range(20)))
+        may_return.set()
+        await waiting
+        await first
+        assert settings.config.routing.max_open == 3
+        assert len(snapshots) == 2
 
 
 async def test_auditor_role_survives_other_account_changes(tmp_path):

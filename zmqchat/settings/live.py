@@ -44,6 +44,9 @@ class LiveSettings:
         self._staff = StaffCache()
         self._callbacks: list[Callable[[], object]] = []
         self._reload_lock = asyncio.Lock()  # an older read must not replace a newer one
+        self._started_reads = 0
+        self._applied_read = 0  # the number of the last read that succeeded
+        self._teams_in_use: frozenset[str] = frozenset()
         self.merged = MergedSettings(sources, self._stored)
         self.teams = TeamDirectory()
         self.reload_task = PeriodicTask(RELOAD_JOB, self.reload, lambda: POLL_INTERVAL_S)
@@ -93,14 +96,23 @@ class LiveSettings:
         await self._store.write(rotation.store_refresh_token, self.sources, account, token)
 
     async def reload(self, *, is_staff_stale: bool = False) -> None:
+        """Apply all changes that were committed before this call. Waiting calls share a read."""
         if self.file_config.auth.mode == "open":
             return
+        needed_read = self._started_reads + 1  # a running read may have missed a change
         async with self._reload_lock:
+            if self._applied_read >= needed_read and not is_staff_stale:
+                return
+            self._started_reads += 1
             teams_in_use, stored, staff = await self._store.read(
                 self._read_snapshot, is_staff_stale=is_staff_stale
             )
             is_changed = stored != self._stored and self._apply(stored)
-            self.teams.update(self.config, staff, teams_in_use)
+            # The cache returns the same object only while accounts and settings are unchanged.
+            if staff is not self.teams.staff or teams_in_use != self._teams_in_use:
+                self.teams.update(self.config, staff, teams_in_use)
+            self._teams_in_use = teams_in_use
+            self._applied_read = self._started_reads
             if is_changed:
                 self._run_callbacks()
 

@@ -155,6 +155,23 @@ async def test_looking_excludes_dead_nodes_and_agents_who_cannot_answer(db):
         assert await store.read(looking.list_agents, START_MS + looking.TTL_MS) == {"cleo"}
 
 
+async def test_looking_renews_only_the_own_rows_and_keeps_them(db):
+    now_ms = START_MS
+    async with opened(db, clock=lambda: now_ms) as store:
+        await store.write(looking.replace, 1, ["ann", "bob"])
+        await store.write(looking.replace, 2, ["cleo", "dan"])
+        select_ann = "SELECT id FROM looking WHERE agent = 'ann'"
+        before = db.run(select_ann)
+        now_ms += 1
+        await store.write(looking.replace, 1, ["ann", "dan"])
+        assert db.run(select_ann) == before
+        assert await store.read(looking.list_agents, now_ms) == {"ann", "cleo", "dan"}
+        now_ms = START_MS + looking.TTL_MS
+        assert await store.read(looking.list_agents, now_ms) == {"ann", "dan"}
+        await store.write(looking.replace, 1, ["cleo"])
+        assert list(db.run("SELECT node, agent FROM looking")) == [(1, "cleo")]
+
+
 def march(text):
     return text and int(datetime.datetime.fromisoformat(f"2027-03-{text}").timestamp() * 1000)
 

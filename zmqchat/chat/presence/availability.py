@@ -16,9 +16,10 @@ from collections.abc import Callable, Sequence, Set
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.protocol.client_frames import team_frame
 from zmqchat.settings.teams import TeamDirectory
-from zmqchat.store.accounts import absence
+from zmqchat.store.accounts import absence, accounts
 from zmqchat.store.database import Store
-from zmqchat.tasks import PeriodicTask, jittered
+from zmqchat.store.db.records import AccountRecord
+from zmqchat.tasks import Batcher, PeriodicTask, jittered
 
 GRACE_S = 120.0
 AWAY_RECHECK_S = 3.0
@@ -35,6 +36,9 @@ class AgentAvailability:
         )
         self._store = store
         self._hub = hub
+        self._agent_reads: Batcher[None, list[AccountRecord]] = Batcher(
+            lambda _: store.read(accounts.list_agents)
+        )
         self._teams = teams
         self._loop = asyncio.get_running_loop()
         self._connected: frozenset[str] = frozenset()
@@ -56,6 +60,10 @@ class AgentAvailability:
             return "here" if user in self._available else "away"
         return "gone"
 
+    async def list_agents(self) -> Sequence[AccountRecord]:
+        """Read all agents and bots. Desks that connect together share a read."""
+        return await self._agent_reads.submit(None)
+
     def send_team_presence(self, session: Session) -> None:
         session.push(self._team_frame())
 
@@ -74,6 +82,7 @@ class AgentAvailability:
     async def stop(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
+        await self._agent_reads.stop()
 
     async def _load_away_status(self) -> None:
         connected_before = self._connected

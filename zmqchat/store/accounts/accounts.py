@@ -246,9 +246,35 @@ def list_users(transactions: Transactions, *, customers: bool = False) -> list[A
 
 def list_agents(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
     """List agents and admins by display name; ``disabled`` adds disabled accounts and auditors."""
-    staff = _is_staff()
-    members = read(database, staff if disabled else staff & UserTable.disabled_at.is_null())
-    return sorted(members, key=lambda user: user.display_name.casefold())
+    rows = _select_staff(database) if disabled else _select_enabled_staff(database)
+    return sorted(map(account_from_row, rows), key=lambda user: user.display_name.casefold())
+
+
+@PreparedQuery
+def _select_staff() -> Any:
+    return UserTable.select(*ACCOUNT_ROW).where(_is_staff())
+
+
+@PreparedQuery
+def _select_enabled_staff() -> Any:
+    return UserTable.select(*ACCOUNT_ROW).where(_is_staff(), UserTable.disabled_at.is_null())
+
+
+def has_several_people(database: Database) -> bool:
+    """Whether `list_agents` has more than one account that is not a bot."""
+    return len(_select_two_people(database)) > 1
+
+
+@PreparedQuery
+def _select_two_people() -> Any:
+    user = UserTable
+    is_person = user.role.in_([Role.AGENT, Role.ADMIN]) & ~user.is_bot
+    return user.select(user.id).where(is_person, user.disabled_at.is_null()).limit(2)
+
+
+def has_agent_with_email(database: Database) -> bool:
+    query = UserTable.select().where(_is_staff(), UserTable.disabled_at.is_null())
+    return bool(query.where(UserTable.email != "").exists(database))
 
 
 def set_blocked(

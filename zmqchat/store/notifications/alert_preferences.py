@@ -12,8 +12,9 @@ import msgspec
 from zmqchat.config.opening_hours import is_zone, open_periods
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import AlertPreferenceTable, UserTable, fetch_rows
+from zmqchat.store.models import AlertPreferenceTable, UserTable
 
 _TIME = re.compile(r"([01][0-9]|2[0-3]):[0-5][0-9]")
 
@@ -60,20 +61,38 @@ class AlertPreferences(msgspec.Struct, frozen=True, rename="camel"):
 
 def read_all(database: Database) -> dict[str, AlertPreferences]:
     """Return the stored preferences by account. Accounts that are not listed use the defaults."""
+    return _from_rows(_select_all(database))
+
+
+def _select() -> Any:
     table = AlertPreferenceTable
-    query = table.select(
+    return table.select(
         UserTable.name, table.paused_until, table.quiet_hours, table.email, table.language
     ).join(UserTable)
+
+
+_select_all = PreparedQuery(_select)
+
+
+@PreparedQuery
+def _select_own(user: str) -> Any:
+    return _select().where(UserTable.name == user)
+
+
+def _from_rows(rows: list[tuple[Any, ...]]) -> dict[str, AlertPreferences]:
     return {
         user: AlertPreferences(
-            paused_until, quiet and msgspec.json.decode(quiet, type=QuietHours), email, language
+            paused_until,
+            quiet and msgspec.json.decode(quiet, type=QuietHours),
+            bool(email),
+            language,
         )
-        for user, paused_until, quiet, email, language in fetch_rows(database, query)
+        for user, paused_until, quiet, email, language in rows
     }
 
 
 def get(database: Database, user: str) -> AlertPreferences:
-    return read_all(database).get(user, AlertPreferences())
+    return _from_rows(_select_own(database, user)).get(user, AlertPreferences())
 
 
 def update(transactions: Transactions, /, user: str, **changes: Any) -> AlertPreferences:

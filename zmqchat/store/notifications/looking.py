@@ -12,6 +12,8 @@ from peewee import fn
 
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import LookingTable, UserTable, fetch_rows
 
@@ -22,13 +24,33 @@ def replace(transactions: Transactions, node: int, agents: Collection[str]) -> N
     """Replace the rows of a node, and delete the expired rows of all nodes."""
     database, table = transactions.database, LookingTable
     with transactions.write() as now_ms:
-        # Deleting by id avoids locking the rows that other nodes are renewing.
-        stale = table.select(table.id).where((table.node == node) | (table.expires_at <= now_ms))
-        for (row_id,) in fetch_rows(database, stale.order_by(table.id)):
-            table.delete().where(table.id == row_id).execute(database)
-        for agent in agents:
+        expires_at = now_ms + TTL_MS
+        missing = set(agents)
+        kept_ids = []
+        # Writing by id avoids locking the rows that other nodes are renewing.
+        for row_id, agent, old_expiry in _select_own_or_expired(database, node, now_ms):
+            if agent in missing and old_expiry > now_ms:
+                missing.remove(agent)
+                kept_ids.append(row_id)
+            else:
+                table.delete().where(table.id == row_id).execute(database)
+        for ids in batched(kept_ids):
+            _renew(database, list(ids), expires_at)
+        for agent in sorted(missing):
             if not transactions.erased_names.is_erased(database, agent):
-                table.insert(node=node, agent=agent, expires_at=now_ms + TTL_MS).execute(database)
+                table.insert(node=node, agent=agent, expires_at=expires_at).execute(database)
+
+
+@PreparedQuery
+def _select_own_or_expired(node: int, now_ms: int) -> Any:
+    table = LookingTable
+    query = table.select(table.id, table.agent, table.expires_at)
+    return query.where((table.node == node) | (table.expires_at <= now_ms)).order_by(table.id)
+
+
+@PreparedQuery
+def _renew(row_ids: list[int], expires_at: int) -> Any:
+    return LookingTable.update(expires_at=expires_at).where(LookingTable.id.in_(row_ids))
 
 
 def list_agents(database: Database, now_ms: int) -> set[str]:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import msgspec
 
 from zmqchat.config import Config
-from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import VISITOR_PREFIX
 from zmqchat.store.accounts import accounts
@@ -47,7 +46,6 @@ def read(
     database: Database, config: Config, viewer: Viewer = UNRESTRICTED, can_send_mail: bool = False
 ) -> SetupStatus:
     hours = [config.support.hours, *(site.hours for site in config.auth.sites)]
-    people = [account for account in accounts.list_agents(database) if account.role is not Role.BOT]
     conversations = ConversationTable.select().where(visible(viewer))
     is_chat = ~ConversationTable.customer.startswith(f"{VISITOR_PREFIX}{EMAIL_CHANNEL}-")
     steps = SetupSteps(
@@ -56,7 +54,7 @@ def read(
         ),
         installed_widget=WidgetLoadTable.select().bind(database).exists(),
         set_hours=any(any(schedule.week) for schedule in hours),
-        invited_colleague=len(people) > 1,
+        invited_colleague=accounts.has_several_people(database),
         enabled_alerts=_has_alert_target(database, config),
         set_up_mail=can_send_mail,
     )
@@ -76,9 +74,9 @@ def read(
 
 def _has_alert_target(database: Database, config: Config) -> bool:
     addresses = [config.alerts.team.email, *(team.email for team in config.teams)]
-    addresses += [account.email for account in accounts.list_agents(database)]
+    has_server = config.mail.server is not None
     return (
-        (config.mail.server is not None and any(addresses))
+        (has_server and (any(addresses) or accounts.has_agent_with_email(database)))
         or any(group_chat.enabled for group_chat in config.group_chats)
         or DeviceTable.select().where(DeviceTable.endpoint.is_null(False)).exists(database)
     )

@@ -13,7 +13,6 @@ from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
-from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import case_entries, cases, repeats
 from zmqchat.store.cases import case_events as events
@@ -318,7 +317,7 @@ class TeamHandler(ApiHandler):
 
     @operation("/api/team", Right.AGENT, "List all agents and bots", response=list[Colleague])
     async def get(self) -> None:
-        agents = await self.services.store.read(accounts.list_agents)
+        agents = await self.services.chat.availability.list_agents()
         get_presence = self.services.chat.availability.get_presence
         self.respond(
             [

@@ -80,9 +80,13 @@ class SetAsideCounter:
             one: (one.viewer if one.viewer.restricted else UNRESTRICTED, marks[one.user])
             for one in sessions
         }
-        if self._version != (total, marks, mailboxes):
-            self._version, self._tallies = (total, marks, mailboxes), {}
-        if missing := set(readers.values()) - self._tallies.keys():
+        # Only the oldest mark affects the total, so a desk that connects needs just its own tally.
+        version = (total, min(marks.values()), mailboxes)
+        needed = set(readers.values())
+        kept = needed & self._tallies.keys() if version == self._version else set()
+        self._version = version
+        self._tallies = {reader: self._tallies[reader] for reader in kept}
+        if missing := needed - kept:
             self._tallies |= await store.read(_tally_new, missing, mailboxes)
         for session in list(hub.agents):
             if session in readers and self._sent[session] != self._tallies[readers[session]]:
