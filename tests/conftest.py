@@ -78,9 +78,11 @@ BROWSER_WORKERS = 2
 # Started late, one of these would run alone at the end: with --all, for up to half an hour.
 LONGEST_FILES = (
     "tests/cli/server/test_restic.py",
+    "tests/features/backup/test_server_restore.py",
     "tests/features/email/model/",
     "tests/features/test_installed.py",
     "tests/model/test_cases.py",
+    "tests/pages/test_faults.py",
     "tests/system/containers/test_manual.py",
     "tests/system/hosts/",
     "tests/system/server/",
