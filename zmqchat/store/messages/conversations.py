@@ -137,7 +137,7 @@ def changed_since(database: Database, since_ms: int, limit: int) -> list[Convers
         ConversationTable.updated_at >= _clamp(since_ms)
     )
     query = query.order_by(ConversationTable.updated_at, ConversationTable.id).limit(limit)
-    return _read_states(database, query)
+    return _read_states(database, _force_updated_at_index(database, query))
 
 
 def get_states(database: Database, conversations: Collection[str]) -> list[ConversationState]:
@@ -170,12 +170,18 @@ def list_customers(
     )
     query = ConversationTable.select(ConversationTable.customer)
     query = query.where(visible(viewer), fn.EXISTS(customer_messages))
-    if limit and isinstance(database, peewee.MySQLDatabase):
-        # A database server might sort all rows instead of reading the newest from the index.
-        index_hint = peewee.SQL("FORCE INDEX (conversation_updated_at)")
-        query = query.from_(peewee.NodeList((ConversationTable, index_hint)))
+    if limit:
+        query = _force_updated_at_index(database, query)
     query = query.order_by(ConversationTable.updated_at.desc(), ConversationTable.id.desc())
     return [name for (name,) in fetch_rows(database, query.limit(limit or None))]
+
+
+def _force_updated_at_index(database: Database, query: Any) -> Any:
+    """A database server might sort all rows, or read the index from its start."""
+    if not isinstance(database, peewee.MySQLDatabase):
+        return query
+    index_hint = peewee.SQL("FORCE INDEX (conversation_updated_at)")
+    return query.from_(peewee.NodeList((ConversationTable, index_hint)))
 
 
 STATE_ROW = (  # in the order of `ConversationState`
