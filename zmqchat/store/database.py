@@ -183,13 +183,8 @@ class Store:
         """
 
         def run() -> _Result:
-            with self._write_connections.borrow():
-                try:
-                    return function(self.transactions, *args, **kwargs)
-                except BaseException:
-                    if not self.is_server:  # an unfinished cursor would block its next write
-                        self.transactions.database.close()
-                    raise
+            with self._write_connections.borrow_for_writing():
+                return function(self.transactions, *args, **kwargs)
 
         return await self._threads.write(run, WRITE_TIMEOUT_S)
 

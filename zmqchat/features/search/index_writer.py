@@ -37,7 +37,7 @@ class IndexWriter:
 
     def _write(self, change: Callable[[], bool]) -> bool:
         database = self._transactions.database
-        with self._connections.borrow() as is_new:
+        with self._connections.borrow_for_writing() as is_new:
             if is_new and isinstance(database, peewee.SqliteDatabase):
                 database.pragma("synchronous", "NORMAL")  # no fsync: lost entries are rebuilt
             with self._transactions.write():

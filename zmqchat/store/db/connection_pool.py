@@ -67,6 +67,20 @@ class ConnectionPool:
         finally:
             lender.give_back()
 
+    @contextlib.contextmanager
+    def borrow_for_writing(self) -> Iterator[bool]:
+        """Like `borrow`, but any exception closes a connection to SQLite.
+
+        The traceback may hold an unfinished cursor, whose snapshot would fail the next write.
+        """
+        with self.borrow() as is_new:
+            try:
+                yield is_new
+            except BaseException:
+                if isinstance(self.database, peewee.SqliteDatabase):
+                    self._disconnect()
+                raise
+
     def reconnect(self) -> None:
         """Replace this thread's connection."""
         self._disconnect()
