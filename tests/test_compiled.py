@@ -65,7 +65,7 @@ def test_compiled_wheel_passes_the_tests(tmp_path):
         pytest.skip("gcc is missing")
     programs = install_release(tmp_path, ZMQCHAT_COMPILE="1", **QUICK_BUILD)
     unused = shutil.ignore_patterns("node_modules", "screenshots")
-    for folder in ("docs", "tests"):
+    for folder in ("docs", "tests", "zmqchat/pages"):  # Node.js imports the pages by their path
         shutil.copytree(ROOT / folder, tmp_path / folder, ignore=unused)
     shutil.copy(ROOT / "setup.cfg", tmp_path)
     python = (programs / "python", "-m")
