@@ -278,7 +278,13 @@ def test_done_and_snooze_can_be_undone_and_respect_unseen_messages(windows, staf
     desk.box.fill("all set")
     # The toast expires, so press its button as soon as it appears.
     page.evaluate("""() => {
-        const undo = () => document.querySelector("#case-undo")?.click();
+        window.undone = [];
+        const undo = () => {
+            const button = document.querySelector("#case-undo");
+            if (button.hidden) return;
+            undone.push(document.querySelector("#case-result").textContent);
+            button.click();
+        };
         new MutationObserver(undo).observe(document.querySelector("#toasts"), { childList: true });
     }""")
     desk.send_with("Send and done")
@@ -287,8 +293,8 @@ def test_done_and_snooze_can_be_undone_and_respect_unseen_messages(windows, staf
     desk.wait_for_actions()
     page.keyboard.press("Alt+z")
     page.get_by_role("dialog").get_by_role("option").first.click()
-    expect(page.locator("#case-result")).to_have_text("Snoozed: Bea")
     expect(desk.log).to_contain_text("ended the snooze")
+    assert page.evaluate("undone") == ["Done: Bea", "Snoozed: Bea"]
 
     desk.select("Ada")
     desk.sees("hi")
