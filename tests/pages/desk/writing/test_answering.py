@@ -178,7 +178,7 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     expect(note).to_have_value("of Ida")
     desk.select("Ivo Trail")
     expect(note).to_have_value("three")
-    expect(returned).to_have_text(["two", "one"])
+    expect(returned).to_have_text(["one", "two"])  # an unchanged note keeps its id and place
 
 
 def test_texts_survive_a_lost_response_and_a_reload(windows, staff):
