@@ -194,6 +194,8 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
         page.get_by_role("button", name="Move to Waiting").click()
     page.keyboard.press("Alt+U")
     desk.open_tab("Waiting")
+    # It is behind the customers of earlier tests, and only rows near the screen are rendered.
+    page.locator("#waiting-panel").evaluate("panel => panel.scrollTo(0, panel.scrollHeight)")
     desk.select("Your order")
     expect(desk.log).to_contain_text("Back on <b>Monday</b>")
 
