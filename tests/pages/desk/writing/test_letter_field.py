@@ -661,3 +661,15 @@ def test_two_refused_answers_get_one_warning(windows, desk, mailbox, mail_server
     expect(page.locator("#letter-problem")).to_contain_text("2 answers were not sent")
     expect(desk.box).to_have_value("First")
     expect(page.locator(".letter-failure")).to_have_count(0)
+
+
+def test_a_double_click_on_undo_in_the_toast_keeps_the_cursor(desk):
+    page = desk.page
+    page.locator("#mail-new").click()
+    page.locator("#letter-to").fill("tom@mail.example")
+    page.locator("#letter-subject").fill("Yarn")
+    desk.box.fill("It is")
+    desk.hold_letter()
+    page.locator(".action-result button").dblclick()
+    page.keyboard.type(" not")
+    expect(desk.box).to_have_value("It is not")

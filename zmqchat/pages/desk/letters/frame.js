@@ -73,7 +73,7 @@ function ignoreSecondUndo(event) {
     event.preventDefault();
     event.stopPropagation();
   } else if (event.type === "click" && event.target instanceof Element)
-    undoClick = event.target.closest(".undo, #case-result button") ? event : null;
+    undoClick = event.target.closest(".undo, .action-result button") ? event : null;
 }
 
 /**
