@@ -71,14 +71,14 @@ async def test_150_transcripts_at_once_all_arrive(tmp_path):
 async def test_a_running_report_delays_no_search_and_ends_early(tmp_path, monkeypatch):
     queries = []
     released = threading.Event()
-    fetch_rows = facts.fetch_rows
+    to_facts = facts._to_facts
 
-    def fetch_paused(database, query):
-        queries.append(query)
+    def pause_after_query(kind, rows):
+        queries.append(kind)
         released.wait(2 * PATIENCE_S)
-        return fetch_rows(database, query)
+        return to_facts(kind, rows)
 
-    monkeypatch.setattr(facts, "fetch_rows", fetch_paused)
+    monkeypatch.setattr(facts, "_to_facts", pause_after_query)
     async with world(tmp_path) as here:
         reports = here.node.services.store.reports
         async with requested(here, YEAR):
