@@ -1,6 +1,7 @@
 """Three equal machines make their backups, are all lost, and are recovered by the manual.
 
-The optional argument is the size of the files in MB. With it, the database has its real limits.
+The optional argument is the size of the files in MB. With it, the database has its real limits,
+so the files must exceed 2 GiB: a smaller restore is one transaction, and is never half done.
 """
 
 from __future__ import annotations
