@@ -5,10 +5,11 @@ import re
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser import letters
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.letters import holding_letters, open_mail
 from tests.support.browser.phones import SMALL_PHONE, fits
 from tests.support.browser.staff import Staff
+from tests.support.browser.traffic import disable_timeouts
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 
@@ -29,7 +30,7 @@ def staff(tmp_path_factory, mailbox):
         since="2020-01-01", conversation_per="thread", aliases=[ALIAS], signature="4 Mill Lane"
     )
     keys = {"auth": {"mode": "accounts"}, "mailboxes": [settings]}
-    keys["own_argv"] = holding_letters
+    keys["own_argv"] = letters.holding_letters
     with ClusterProcesses(tmp_path_factory.mktemp("letters"), nodes=1, **keys) as cluster:
         yield Staff(cluster)
 
@@ -40,6 +41,13 @@ def desk(windows, staff):
     desk.page.on("dialog", lambda dialog: dialog.accept())  # before a reload with files
     desk.open_tab("All")
     return desk
+
+
+def open_mail(desk, mailbox, sender, subject):
+    """Also wait for the signature and the quote, which an earlier "Send" would leave out."""
+    name = letters.open_mail(desk, mailbox, sender, subject)
+    expect(desk.page.locator("#letter-signature")).to_have_text("4 Mill Lane")
+    return name
 
 
 def attach(page, name):
@@ -211,6 +219,7 @@ def test_an_undone_answer_keeps_its_recipients(windows, staff, desk, mailbox, ma
     desk.log.get_by_role("button", name="Undo").click()
     expect(desk.box).to_have_value("It is.")
     page.get_by_role("button", name="Add tom@mail.example").click()
+    expect(page.locator("#letter-signature")).not_to_be_empty()
     desk.hold_letter()
     expect(desk.log.locator(".held")).to_contain_text("Cc tom@mail.example")
 
@@ -300,6 +309,7 @@ def test_a_forward_to_our_own_address_is_explained(windows, desk, mailbox, mail_
     expect(page.locator("#letter-to")).to_be_focused()
     page.keyboard.insert_text(mailbox.address)
     desk.box.fill("Please have a look.")
+    expect(page.locator("#letter-subject")).to_have_value("Fwd: Flask")
     desk.box.press("Control+Enter")
     expect(page.locator("#letter-problem")).to_contain_text("one of your own mailboxes")
 
@@ -552,8 +562,9 @@ def test_undo_acts_at_once_and_its_response_moves_nothing(desk, mailbox, mail_se
 
 def test_nothing_leaves_that_she_has_overlooked(desk, mailbox, mail_servers):
     page = desk.page
+    disable_timeouts(page)
     release = hold(page, "**/api/letter-defaults?*")
-    open_mail(desk, mailbox, mail_servers.account("hal"), "Ribbons")
+    letters.open_mail(desk, mailbox, mail_servers.account("hal"), "Ribbons")
     desk.box.fill("It is.")
     page.keyboard.press("Control+Enter")
     with page.expect_response(SEND) as sent:

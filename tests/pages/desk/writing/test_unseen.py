@@ -184,6 +184,7 @@ def test_a_stuck_chat_answer_returns_only_if_it_was_replaced(windows, staff):
     desk = staff.desk(windows, mia, prepare=traffic.prepare)
     page = desk.page
     desk.select("Bob")
+    desk.sees("Can I return it?")
     name = desk.person("Bob").get_attribute("data-name")
     send_in_vain("Hello.", "One moment.")
     reload()
