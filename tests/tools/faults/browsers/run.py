@@ -316,12 +316,18 @@ class BrowserRun:
                 return [Violation("vanished", one) for one in missing]
             self._tabs[0].page.wait_for_timeout(screens.POLL_MS)
 
+    def _has_other_device(self, tab: Tab) -> bool:
+        users = (one.user for one in self._tabs)
+        return any(user is not tab.user and user.name == tab.user.name for user in users)
+
     def _check(self) -> Iterator[Violation]:
         customers = (*CUSTOMERS, *self._correspondents)
         for tab in self._tabs:
             yield from screens.wait_for_recovery(tab)
         yield from self._wait_for_letters()
         for tab in self._tabs:
+            if self._has_other_device(tab):
+                tab.take_up_device()
             yield from screens.compare_with_fresh(tab, customers)
         # Texts move from the screen to the database, so read them in this order.
         for tab in self._tabs:

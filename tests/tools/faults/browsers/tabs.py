@@ -83,6 +83,11 @@ class Tab:
             self.ask("setVisible(true)")
             self.user.front_tab = self
 
+    def take_up_device(self) -> None:
+        """Focus the window, at which a desk loads the drafts of its agent's other devices."""
+        self.bring_to_front()
+        self.page.evaluate("dispatchEvent(new Event('focus'))")
+
     def reload(self) -> None:
         self.bring_to_front()
         self.page.reload(timeout=PATIENCE_S * 1000)
