@@ -143,7 +143,7 @@ def get_heads(
 
 
 def list_named(database: Database, conversations: Collection[str]) -> list[ConversationHead]:
-    """Return the rows of those conversations that are listed, whoever may see them."""
+    """Return the rows of the listed conversations among these. The caller checks visibility."""
     rows = [row for batch in batched(conversations) for row in _select_named(database, list(batch))]
     return _make_heads(database, rows, ConversationTable.updated_at, UNRESTRICTED)
 
