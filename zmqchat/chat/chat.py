@@ -112,6 +112,7 @@ class Chat:
         self.edits = MessageEdits(settings, store, self.hub, self.cases, self.polls)
         self.delivery_reporter = DeliveryReporter(settings, store, self.hub, self.cases, self.polls)
         self.recovery = Recovery(store, self.feeds, self.cases, cluster, rng)
+        self.recovery.on_loss = self.lists.on_frames_lost
         self.imports = ImportWatcher(store, self.hub, self.polls)
         self.resumes = ResumeService(settings, store, self.trace)
 
@@ -403,7 +404,7 @@ class Chat:
 
     def _recheck_database(self) -> None:
         """Check the database for messages and logins whose mesh frames may have been lost."""
-        self.recovery.recheck.run_soon()
+        self.recovery.suspect_loss()
         self.single_session.recheck.run_soon()
 
 

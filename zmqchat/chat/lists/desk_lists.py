@@ -34,6 +34,7 @@ class DeskLists:
         self._queue = queue
         self._desks: dict[Session, FollowLists] = {}
         self._closing: set[str] = set()
+        self._missed: set[Session] = set()  # desks that may have missed a hint
         self._scheduled: set[tuple[str, str, int, bool]] = set()
         self.rows = RowSender(store, hub, self._desks)
         self.counters = (CountSender(store, "waiting"), CountSender(store, "mine"))
@@ -67,6 +68,10 @@ class DeskLists:
         self.rows.on_erased()
         self.recount()
 
+    def on_frames_lost(self) -> None:
+        """Desks learn of it at the next recheck, so that a bad link causes few reloads."""
+        self._missed.update(self._desks)
+
     def on_settings_changed(self) -> None:
         event = lists_frame(rulesVersion=self._queue.rules_version)
         for session in list(self._desks):
@@ -84,9 +89,16 @@ class DeskLists:
     async def _recheck(self) -> None:
         """Find the changes that cause no event."""
         self.recount()  # retention, imports and commands
+        self._report_missed()
         if self._desks:
             await self._report_scheduled()
             await self._send_closing()
+
+    def _report_missed(self) -> None:
+        event = lists_frame(missed=True)
+        for session in self._missed.intersection(self._desks):
+            session.push(event)
+        self._missed.clear()
 
     async def _report_scheduled(self) -> None:
         previous = self._scheduled

@@ -1,4 +1,7 @@
-"""Sends the desks on all nodes hints about e-mail. A lost frame is not recovered."""
+"""Sends the desks on all nodes hints about e-mail.
+
+A lost frame is not repeated. Desks then find a reply through `DeskLists.on_frames_lost`.
+"""
 
 from __future__ import annotations
 

@@ -147,7 +147,7 @@ export class Person {
     // A mail can add a link, and a handover can make a linked conversation visible.
     else if (key === KEY.MESSAGE && this.#mayChangeLinks(name, data.seq)) this.#reloadSoon();
     else if (key === KEY.CASE && data.entry?.kind === "give" && this.#mayBeRevealed(name)) this.#reloadSoon();
-    else if (key === KEY.LISTS && this.#addsConversation(data)) this.#reloadSoon();
+    else if (key === KEY.LISTS && (data.missed || this.#addsConversation(data))) this.#reloadSoon();
   }
 
   /** @param {string} name a conversation that was handed over */
