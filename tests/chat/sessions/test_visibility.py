@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from unittest import mock
 
 import msgspec
 import pytest
@@ -31,7 +32,7 @@ from zmqchat.protocol.client_frames import PING_FRAME
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.store.accounts import accounts, bots, teams
 from zmqchat.store.cases.case_events import Close, Give
-from zmqchat.store.messages import conversations
+from zmqchat.store.messages import conversations, owners
 from zmqchat.store.models import ReadLogTable, fetch_rows
 
 CONFIG = msgspec.structs.replace(
@@ -401,3 +402,17 @@ async def test_busy_node_checks_access_at_the_tick_or_for_the_open_conversation(
         shop.second.on_event(seller.session, Typing(typing=False, conversation="zoe"))
         await shop.settle()
         assert is_checked_at_once("zoe")
+
+
+async def test_desks_share_a_read_of_the_online_list_but_not_its_result(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        for name, team in ("zoe", "sales"), ("max", "support"):
+            await shop.customer(name, team)
+            await shop.go_online(name)
+        agents = [identity_of(name, agent=True) for name in ("seller", "supporter", "teamless")]
+
+        with mock.patch.object(owners, "read", wraps=owners.read) as read:
+            lists = await asyncio.gather(*map(shop.second.presence.online_for, agents))
+
+        assert [list(users) for users, _ in lists] == [["zoe"], ["max"], []]
+        assert read.call_count == 1

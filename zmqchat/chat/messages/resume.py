@@ -140,32 +140,35 @@ class ResumeService:
     # All conversations.
 
     async def _resume_heads(self, session: Session, since_ms: int) -> None:
-        heads: list[Head] = []
-        time_ms, complete = since_ms, False
+        heads: list[Head] | None = None
+        time_ms = since_ms
         try:
             async with self._read_slots:
                 # Read the time first, so that the next request misses nothing.
                 now_ms = await self._store.time_ms()
                 earliest_ms = max(0, since_ms - LOOK_BACK_MS)
-                states = await self._store.read(
-                    conversations.changed_since, earliest_ms, MAX_HEADS + 1
-                )
-                erased = await self._store.read(erased_names.erased_since, earliest_ms)
-                cases = {state.conversation: state.case for state in states}
-                cases = await with_deadlines(self._store, cases)
+                changed = None if session.viewer.restricted else await self._read_heads(earliest_ms)
             has_all_edits = await self._send_recent_edits(session, earliest_ms, now_ms)
         except StoreUnavailable as error:
             log.warning("cannot read changed conversations for %s: %s", session.user, error)
         else:
-            # An erased conversation has no head, so the client must reload everything.
-            time_ms, complete = now_ms, len(states) <= MAX_HEADS and not erased and has_all_edits
-            heads = [_make_head(one, cases[one.conversation]) for one in states] if complete else []
+            time_ms = now_ms
+            heads = changed if has_all_edits else None
         await wait_for_room(session.outbox)
         if session.viewer.restricted:
             # The response cannot list newly hidden conversations, so the client must reload.
-            heads, complete = [], False
-        response = resumed_heads_frame(heads, time_ms, complete=complete)
+            heads = None
+        complete = heads is not None
+        response = resumed_heads_frame(heads or [], time_ms, complete=complete)
         self._respond(session, response, complete=complete)
+
+    async def _read_heads(self, since_ms: int) -> list[Head] | None:
+        """Return None if the client must reload everything. An erased conversation has no head."""
+        states = await self._store.read(conversations.changed_since, since_ms, MAX_HEADS + 1)
+        if len(states) > MAX_HEADS or await self._store.read(erased_names.erased_since, since_ms):
+            return None
+        cases = await with_deadlines(self._store, {one.conversation: one.case for one in states})
+        return [_make_head(one, cases[one.conversation]) for one in states]
 
     async def _send_recent_edits(self, session: Session, since_ms: int, now_ms: int) -> bool:
         """Send the edits in all visible conversations; return False if some were left out."""

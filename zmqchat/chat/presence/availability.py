@@ -23,6 +23,8 @@ from zmqchat.tasks import Batcher, PeriodicTask, jittered
 
 GRACE_S = 120.0
 AWAY_RECHECK_S = 3.0
+# Every desk gets lists of all agents, so a large team pauses between reading or sending them.
+PAUSE_PER_100_AGENTS_S = 0.1
 
 
 class AgentAvailability:
@@ -31,14 +33,15 @@ class AgentAvailability:
     def __init__(self, store: Store, hub: Hub, teams: TeamDirectory, rng: random.Random) -> None:
         self.recheck = PeriodicTask(
             "load agent availability",
-            self._load_away_status,
+            lambda: self._away_reads.submit(None),
             lambda: jittered(AWAY_RECHECK_S, rng),
         )
         self._store = store
         self._hub = hub
         self._agent_reads: Batcher[None, list[AccountRecord]] = Batcher(
-            lambda _: store.read(accounts.list_agents)
+            lambda _: self._read_agents()
         )
+        self._away_reads: Batcher[None, None] = Batcher(lambda _: self._load_away_status())
         self._teams = teams
         self._loop = asyncio.get_running_loop()
         self._connected: frozenset[str] = frozenset()
@@ -51,6 +54,7 @@ class AgentAvailability:
         self._last_team_frame = b""
         self.on_change: Callable[[], object] = lambda: None
         self._timer: asyncio.TimerHandle | None = None
+        self._send_timer: asyncio.TimerHandle | None = None
         self.recheck.run_soon()
         teams.on_change(self._update)
 
@@ -76,13 +80,26 @@ class AgentAvailability:
             self.recheck.run_soon()
 
     async def set_away(self, user: str, *, away: bool) -> None:
-        await self._store.write(absence.set_away, user, away=away)
-        await self._load_away_status()
+        """Every desk that connects repeats its status, which costs only a shared read."""
+        await self._away_reads.submit(None)
+        if away != (user in self._away):
+            await self._store.write(absence.set_away, user, away=away)
+            await self._away_reads.submit(None)
 
     async def stop(self) -> None:
-        if self._timer is not None:
-            self._timer.cancel()
         await self._agent_reads.stop()
+        await self._away_reads.stop()
+        for timer in (self._timer, self._send_timer):
+            if timer is not None:
+                timer.cancel()
+
+    @property
+    def _pause_s(self) -> float:
+        return len(self._available) // 100 * PAUSE_PER_100_AGENTS_S
+
+    async def _read_agents(self) -> list[AccountRecord]:
+        await asyncio.sleep(self._pause_s)
+        return await self._store.read(accounts.list_agents)
 
     async def _load_away_status(self) -> None:
         connected_before = self._connected
@@ -108,9 +125,21 @@ class AgentAvailability:
         self._arm_timer()
         if (event := self._team_frame()) != self._last_team_frame:
             self._last_team_frame = event
-            for session in [agent for agent in self._hub.agents if agent.v1]:
-                session.push(event)
+            self._send_soon()
         self.on_change()
+
+    def _send_soon(self) -> None:
+        if self._send_timer is not None:
+            return
+        if self._pause_s:
+            self._send_timer = self._loop.call_later(self._pause_s, self._send)
+        else:
+            self._send()
+
+    def _send(self) -> None:
+        self._send_timer = None
+        for session in [agent for agent in self._hub.agents if agent.v1]:
+            session.push(self._last_team_frame)
 
     def _team_frame(self) -> bytes:
         return team_frame(sorted(self._available), sorted(self._grace_deadlines))

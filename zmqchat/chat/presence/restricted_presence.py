@@ -24,7 +24,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import owners
 from zmqchat.store.messages.owners import Owner, is_visible
-from zmqchat.tasks import Tasks
+from zmqchat.tasks import Batcher, Tasks
 
 
 @dataclasses.dataclass(slots=True)
@@ -76,6 +76,7 @@ class RestrictedPresence:
         self._lists: dict[Viewer, OnlineList] = {}  # an agent whose access changes gets a new list
         self._pending: dict[str, None] = {}  # customers to check, in order of arrival
         self._read_lock = asyncio.Lock()  # an older read must not replace a newer one
+        self._full_reads = Batcher(self._update_all)  # desks that connect together share one
         self._tasks = Tasks()
         self.is_busy = False
 
@@ -84,12 +85,8 @@ class RestrictedPresence:
 
     async def read(self, viewer: Viewer) -> OnlineList:
         """Return an up-to-date list, even for an agent without a session on this node."""
-        async with self._read_lock:
-            names = dict.fromkeys([*self._cluster.online.users, *self.last_sent_list(viewer).users])
-            owner_by_name = await self._update(names, viewer)
-        return OnlineList(
-            self._filter_visible(viewer, owner_by_name), self.last_sent_list(viewer).version
-        )
+        lists = await self._full_reads.submit(viewer)
+        return lists[viewer]
 
     def on_agents_changed(self) -> None:
         previous_lists = self._lists
@@ -112,7 +109,20 @@ class RestrictedPresence:
             self._tasks.spawn(self._run())
 
     async def stop(self) -> None:
+        await self._full_reads.stop()
         await self._tasks.cancel()
+
+    async def _update_all(self, viewers: set[Viewer]) -> dict[Viewer, OnlineList]:
+        async with self._read_lock:
+            listed = [name for viewer in viewers for name in self.last_sent_list(viewer).users]
+            names = dict.fromkeys([*self._cluster.online.users, *listed])
+            owner_by_name = await self._update(names, viewers)
+        return {
+            viewer: OnlineList(
+                self._filter_visible(viewer, owner_by_name), self.last_sent_list(viewer).version
+            )
+            for viewer in viewers
+        }
 
     async def _run(self) -> None:
         async def update() -> None:
@@ -126,10 +136,12 @@ class RestrictedPresence:
         finally:
             self.is_busy = False
 
-    async def _update(self, names: Collection[str], only: Viewer | None = None) -> dict[str, Owner]:
+    async def _update(
+        self, names: Collection[str], only: Collection[Viewer] = ()
+    ) -> dict[str, Owner]:
         owner_by_name = await self._store.read(owners.read, names)
         display_names = await self._store.read(accounts.display_names, list(owner_by_name))
-        for viewer in [only] if only else self._find_affected(names, owner_by_name):
+        for viewer in only or self._find_affected(names, owner_by_name):
             if viewer not in self._lists:
                 continue
             if change := self._lists[viewer].update(
