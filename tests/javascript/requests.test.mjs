@@ -169,3 +169,51 @@ test("the first connection reloads only what has failed or may have missed an ev
   for (const resource of resources) resource.close();
   assert.deepEqual(loads, ["live", "failed"]);
 });
+
+/** Open four resources, whose reloads wait until the test ends them. */
+async function openSeveral(context) {
+  const reloads = [];
+  const resources = ["a", "b", "c", "d"].map((key) => {
+    const reload = () => new Promise((resolve, reject) => reloads.push({ key, resolve, reject }));
+    const load = async () => (resource.data ? reload() : "old");
+    const resource = new Resource(load, () => {});
+    context.after(() => resource.close());
+    resource.open(key);
+    return resource;
+  });
+  await drainPromises();
+  const started = () => drainPromises().then(() => reloads.map(({ key }) => key).join(""));
+  return { resources, reloads, started };
+}
+
+test("a reconnect reloads two resources at a time, and goes on after a failure", async (context) => {
+  context.mock.method(globalThis, "setTimeout", () => 0);
+  const { reloads, started } = await openSeveral(context);
+  refreshAll();
+  assert.equal(await started(), "dc");
+  reloads[0].resolve("new");
+  assert.equal(await started(), "dcb");
+  reloads[1].reject(new Unreachable("timeout"));
+  assert.equal(await started(), "dcba");
+});
+
+test("a resource that was reloaded or closed before its turn is skipped", async (context) => {
+  const { resources, reloads, started } = await openSeveral(context);
+  refreshAll();
+  resources[0].refresh();
+  resources[1].close();
+  for (const { resolve } of reloads) resolve("new");
+  assert.equal(await started(), "dca");
+});
+
+test("a second reconnect repeats the loads that began before it", async (context) => {
+  const { resources, reloads } = await openSeveral(context);
+  refreshAll();
+  refreshAll();
+  for (const [index, { resolve }] of reloads.entries()) {
+    resolve(index < 2 ? "stale" : "new");
+    await drainPromises();
+  }
+  assert.equal(reloads.length, 6);
+  assert.ok(resources.every(({ data }) => data === "new"));
+});

@@ -55,7 +55,7 @@ const handlers = {
     typingReporter.connected();
     away?.connected();
     attention.connected(data);
-    setup?.refresh();
+    setup?.start();
     mentions?.connected(data.time);
     directory?.start();
   },

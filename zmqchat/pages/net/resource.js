@@ -8,12 +8,28 @@
 import { CoalescedLoad } from "../client/coalesced-load.js";
 import { QueryTimeout, rethrowUnexpected } from "../client/rest.js";
 
-/** @type {Set<{refresh: () => unknown, hasEvents: boolean, error: Error | null}>} */
+// Hundreds of pages may reconnect at once. With more, their requests would time out in the node's
+// queue, and be repeated.
+const PARALLEL_RELOADS = 2;
+
+/** @type {Set<Resource<any, any>>} */
 const openResources = new Set();
+/** @type {Set<Resource<any, any>>} those that have begun no load since `refreshAll` */
+let staleResources = new Set();
 
 /** Reload everything on the page, after a reconnect or a change with an unknown outcome. */
 export function refreshAll() {
-  for (const resource of openResources) resource.refresh();
+  staleResources.clear(); // an earlier call may be waiting for a dead node
+  staleResources = new Set([...openResources].reverse()); // the last opened are on screen
+  for (let count = 0; count < PARALLEL_RELOADS; count += 1) refreshInTurn(staleResources);
+}
+
+/** @param {Set<Resource<any, any>>} resources is emptied */
+async function refreshInTurn(resources) {
+  for (const resource of resources) {
+    resources.delete(resource);
+    await resource.tryRefresh();
+  }
 }
 
 /** After the first connection, reload what has failed or may have missed an event. */
@@ -42,6 +58,7 @@ export class Resource {
   #retriesSlowQuery;
   /** @type {(() => void)[]} the unresolved calls of `refresh`, oldest first */
   #waiters = [];
+  #onFailed = () => {};
 
   /**
    * @param {(key: Key) => Promise<Data>} load must change nothing, since its result may be dropped
@@ -102,6 +119,15 @@ export class Resource {
     await loaded;
   }
 
+  /** @returns {Promise<void>} like `refresh`, but does not wait for retries */
+  tryRefresh() {
+    return new Promise((resolve) => {
+      this.#onFailed = resolve;
+      this.refresh().then(resolve);
+      if (this.error) resolve();
+    });
+  }
+
   /**
    * Take newer data from a change's response or an event. A running load is repeated, since its
    * response may be older.
@@ -119,6 +145,7 @@ export class Resource {
    * @param {CoalescedLoad} loader
    */
   async #loadOnce(key, loader) {
+    staleResources.delete(this);
     const setCount = this.#setCount;
     const waiterCount = this.#waiters.length; // later callers need a later load
     let data;
@@ -148,6 +175,7 @@ export class Resource {
   #show(data, error) {
     this.data = data;
     this.error = error;
+    if (error) this.#onFailed();
     this.#onChanged();
   }
 }

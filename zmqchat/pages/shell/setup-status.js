@@ -40,6 +40,11 @@ export class SetupStatus {
     byId("restore-confirm", HTMLElement).addEventListener("click", () => this.#confirmRestore());
   }
 
+  /** Load for the first time. `refreshAll` covers later connections. */
+  start() {
+    if (this.#status.key === null) this.refresh();
+  }
+
   /** Load the status. On failure, keep showing the previous status. */
   refresh() {
     return this.#status.open("");
