@@ -16,7 +16,6 @@ from tests.tools.bench.servers import BenchError
 KINDS = ("mail", "new", "returning", "new")  # conversations arrive in this order
 _OFFLINE_S = 6  # until the desks have learnt that a customer has left
 _LATE_S = 0.5  # for delayed read marks, and the jobs that a change wakes
-_RELOAD_S = 3  # a desk postpones some requests after it has connected
 _DONE = "SELECT count(*) FROM conversation WHERE is_done AND customer IN %s"
 
 
@@ -141,8 +140,7 @@ class Reconnects(Load):
 
     async def run(self) -> int:
         desks = self.installation.desks
-        seconds = await asyncio.gather(*(desk("reconnect") for desk in desks))
-        self.people.latencies["reloaded"] = seconds
-        await asyncio.sleep(_RELOAD_S)
-        await asyncio.gather(*(desk("settle") for desk in desks))
+        latencies = self.people.latencies
+        latencies["online"] = await asyncio.gather(*(desk("reconnect") for desk in desks))
+        latencies["reloaded"] = await asyncio.gather(*(desk("awaitReload") for desk in desks))
         return len(desks)

@@ -7,6 +7,7 @@ import { Network } from "./network.mjs";
 
 const POLL_MS = 20;
 const QUIET_MS = 100;
+const RELOADED_MS = 3000; // longer than the pause before a retry
 const UNATTENDED_RENDER_MS = 2000;
 const ATTENDED_S = 2; // after the agent's last step
 const SETUP_GAP_S = 3; // the setup is over once no desk has opened for this long
@@ -51,6 +52,7 @@ export class Desk {
   #names;
   #lastStepAt = -Infinity;
   #sentBeforeFill = 0;
+  #cutAtMs = 0;
   #onRender = new Set();
   #onOnline = () => {};
 
@@ -162,15 +164,23 @@ export class Desk {
     } while (count !== network.sent.length);
   }
 
-  /** Return the seconds until the desk is online and has reloaded. */
+  /** Return the seconds until the desk is online. */
   async reconnect() {
-    const startedAt = now();
+    this.#cutAtMs = performance.now();
     await new Promise((resolve) => {
       this.#onOnline = resolve;
       this.network.cut();
     });
-    await this.settle();
-    return now() - startedAt;
+    return (performance.now() - this.#cutAtMs) / 1000;
+  }
+
+  /** Return the seconds from `reconnect` to the last response. */
+  async awaitReload() {
+    const { network } = this;
+    while (network.pending > 0 || performance.now() - network.lastEndMs < RELOADED_MS) {
+      await sleep(QUIET_MS);
+    }
+    return (network.lastEndMs - this.#cutAtMs) / 1000;
   }
 
   listSent() {

@@ -12,6 +12,7 @@ export class Network {
   failures = 0; // requests that timed out or met an overloaded node
   connects = 0;
   pending = 0;
+  lastEndMs = 0; // of a request
   socket = null;
   #agent = new Agent({ keepAlive: true, maxSockets: 6 });
   #headers;
@@ -60,6 +61,7 @@ export class Network {
       throw error;
     } finally {
       this.pending -= 1;
+      this.lastEndMs = performance.now();
     }
   }
 
