@@ -40,6 +40,10 @@ class WordSource(NamedTuple):
             query.where(changed >= since_ms, is_after_position).order_by(changed, key).limit(limit)
         )
 
+    def select_words(self, owners: list[int]) -> Any:
+        table: Any = self.word
+        return table.select(table.owner, table.word).where(table.owner.in_(owners))
+
 
 def has_prefix(table: Any, prefix: str) -> Any:
     """Build a condition on a word table that can use its index."""
@@ -57,6 +61,7 @@ class WordIndexer:
         self._writer = writer
         self._source = source
         self._select_changed = PreparedQuery(source.select_changed)
+        self._select_words = PreparedQuery(source.select_words)
         self._position: tuple[int, int] | None = None  # time and id of the last row that was read
 
     def step(self, now_ms: int) -> bool:
@@ -116,9 +121,7 @@ class WordIndexer:
         self._writer.write(store)
 
     def _stored_words(self, database: Database, owners: Collection[int]) -> dict[int, set[str]]:
-        table: Any = self._source.word
         indexed: dict[int, set[str]] = {owner: set() for owner in owners}
-        query = table.select(table.owner, table.word).where(table.owner.in_(list(owners)))
-        for owner, text in fetch_rows(database, query) if owners else ():
+        for owner, text in self._select_words(database, list(owners)) if owners else ():
             indexed[owner].add(text)
         return indexed

@@ -15,6 +15,7 @@ from typing import Any
 import peewee
 
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import CaseEntryTable, TeamMemberTable
 
 IDS_PER_MS = 1000
@@ -23,16 +24,25 @@ MAX_RETRIES = 5  # after a collision with another conversation's entry
 
 def insert_entry(database: Database, values: dict[str, Any]) -> int:
     """Insert an entry and return its id. The caller must hold the conversation's row lock."""
-    if not TeamMemberTable.select().exists(database):
+    if not _select_any_member(database):
         return int(CaseEntryTable.insert(values).execute(database))
-    newest = CaseEntryTable.select(peewee.fn.MAX(CaseEntryTable.id)).where(
-        CaseEntryTable.conversation == values["conversation"]
-    )
-    min_id = max(values["create_time"] * IDS_PER_MS, (newest.scalar(database) or 0) + 1)
+    ((newest_id,),) = _select_newest_id(database, values["conversation"])
+    min_id = max(values["create_time"] * IDS_PER_MS, (newest_id or 0) + 1)
     for _ in range(MAX_RETRIES):
         with contextlib.suppress(peewee.IntegrityError), database.atomic():
             return _insert_with_random_id(database, values, min_id)
     return _insert_with_random_id(database, values, min_id)
+
+
+@PreparedQuery
+def _select_any_member() -> Any:
+    return TeamMemberTable.select(TeamMemberTable.agent).limit(1)
+
+
+@PreparedQuery
+def _select_newest_id(conversation_id: int) -> Any:
+    table = CaseEntryTable
+    return table.select(peewee.fn.MAX(table.id)).where(table.conversation == conversation_id)
 
 
 def _insert_with_random_id(database: Database, values: dict[str, Any], min_id: int) -> int:

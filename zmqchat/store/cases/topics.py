@@ -167,19 +167,24 @@ def _derive_topics(
         first = TopicSpan(oldest.seq, oldest.create_time)
     else:
         return []  # all messages have been purged
+    entries = map(StatusEntry._make, _select_entries(database, conversation.id, first.first_seq))
+    # Filter by kind in Python: in SQL, the database might choose the much larger index on kind.
+    relevant = [entry for entry in entries if entry.kind in CLOSING_ACTIONS + REOPENING_ACTIONS]
+    find_next = functools.partial(_find_next_topic, database, conversation, rows)
+    return split_topics(first, relevant, find_next, is_done=bool(conversation.is_done))
+
+
+@PreparedQuery
+def _select_entries(conversation_id: int, first_seq: int) -> Any:
     table = CaseEntryTable
     # The note about an answer that was not sent reopens the case too.
     reasons = [str(RequeueReason.NOT_SENT), str(RequeueReason.MAYBE_SENT)]
     is_not_sent = table.added_reason.in_(reasons)
     kind = peewee.Case(None, [(is_not_sent, str(CaseAction.WAIT))], table.kind)
     query = table.select(table.id, kind, table.reason, table.create_time, _entry_seq()).where(
-        table.conversation == conversation.id, _entry_seq() >= first.first_seq
+        table.conversation == conversation_id, _entry_seq() >= first_seq
     )
-    # Filter by kind in Python: in SQL, the database might choose the much larger index on kind.
-    entries = map(StatusEntry._make, fetch_rows(database, query.order_by(table.id)))
-    relevant = [entry for entry in entries if entry.kind in CLOSING_ACTIONS + REOPENING_ACTIONS]
-    find_next = functools.partial(_find_next_topic, database, conversation, rows)
-    return split_topics(first, relevant, find_next, is_done=bool(conversation.is_done))
+    return query.order_by(table.id)
 
 
 def _select_messages(conversation: ConversationTable) -> Any:

@@ -45,21 +45,30 @@ def _select_own(conversation_id: int) -> Any:
 def read(database: Database, customers: Iterable[str]) -> dict[str, list[WaitMark]]:
     marks: dict[str, list[WaitMark]] = {}
     for batch in batched(customers):
-        marks |= _read(database, ConversationTable.customer.in_(batch))
+        marks |= _group(_select_named(database, list(batch)))
     return marks
+
+
+@PreparedQuery
+def _select_named(customers: list[str]) -> Any:
+    return _select_marks(ConversationTable.customer.in_(customers))
 
 
 def read_since(database: Database, first_ms: int) -> WaitClock:
     """Return a clock for the current waits, and for those that have ended since a time."""
     table = ConversationTable
     is_changed = (table.updated_at + 0 >= first_ms) | (table.case_version >= first_ms)
-    return WaitClock(_read(database, is_changed | ~table.is_done))
+    return WaitClock(_group(fetch_rows(database, _select_marks(is_changed | ~table.is_done))))
 
 
-def _read(database: Database, where: Any) -> dict[str, list[WaitMark]]:
+def _select_marks(where: Any) -> Any:
     query = WaitMarkTable.select(ConversationTable.customer, *_COLUMNS).join(ConversationTable)
+    return query.where(where)
+
+
+def _group(rows: Iterable[tuple[Any, ...]]) -> dict[str, list[WaitMark]]:
     marks = collections.defaultdict(list)
-    for customer, kind, *times in fetch_rows(database, query.where(where)):
+    for customer, kind, *times in rows:
         marks[customer].append(WaitMark(MarkKind(kind), *times))
     return marks
 

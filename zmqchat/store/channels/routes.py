@@ -97,12 +97,17 @@ def find(database: Database, customer: str, row: int) -> ReplyRoute | None:
 
 def list_rows(database: Database, customer: str, limit: int) -> list[RouteRow]:
     """Return a conversation's routes, newest first."""
+    rows = _select_rows(database, customer, limit)
+    return [RouteRow(row, _decode(route)) for row, route in rows]
+
+
+@PreparedQuery
+def _select_rows(customer: str, limit: int) -> Any:
     table = ReplyRouteTable
     query = table.select(table.id, table.route).where(
         table.customer == customer, table.answer == ""
     )
-    rows = fetch_rows(database, query.order_by(table.seq.desc(), table.id.desc()).limit(limit))
-    return [RouteRow(row, _decode(route)) for row, route in rows]
+    return query.order_by(table.seq.desc(), table.id.desc()).limit(limit)
 
 
 def list_recent(database: Database, customer: str, limit: int) -> list[ReplyRoute]:
