@@ -59,7 +59,8 @@ export class Desk {
   async start(origin, cookie) {
     lastStartAt = now();
     const url = `${origin}/desk`;
-    const page = await fetch(url, { headers: { Cookie: cookie } });
+    // A busy process may reuse a connection that the node has just closed.
+    const page = await fetch(url, { headers: { Cookie: cookie, Connection: "close" } });
     this.network = new Network(origin, cookie);
     const window = {
       ...createGlobals(await page.text(), url),
