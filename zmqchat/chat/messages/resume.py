@@ -165,7 +165,8 @@ class ResumeService:
     async def _read_heads(self, since_ms: int) -> list[Head] | None:
         """Return None if the client must reload everything. An erased conversation has no head."""
         states = await self._store.read(conversations.changed_since, since_ms, MAX_HEADS + 1)
-        if len(states) > MAX_HEADS or await self._store.read(erased_names.erased_since, since_ms):
+        erased = await self._store.read(erased_names.erased_since, since_ms)
+        if erased or len(states) > MAX_HEADS:
             return None
         cases = await with_deadlines(self._store, {one.conversation: one.case for one in states})
         return [_make_head(one, cases[one.conversation]) for one in states]
