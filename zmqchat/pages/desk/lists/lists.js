@@ -281,7 +281,9 @@ export class Lists {
 
   /** Return the start of `snoozed`, and load what it lacks. */
   followSnoozed() {
-    const query = makeQuery("snoozed", {}, this.#unreserved);
+    // The first page usually has all. A filter per colleague is slow, and changes when one leaves.
+    const isBegun = this.#sources.inbox.getEnd(makeQuery("snoozed", {})) !== undefined;
+    const query = makeQuery("snoozed", {}, isBegun ? this.#unreserved : []);
     return this.#paging.follow([{ query, rows: this.snoozed }], null).rows;
   }
 
