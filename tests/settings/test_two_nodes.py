@@ -74,6 +74,8 @@ TEAM_SETTINGS = {
         "pages": ["/pricing"],
         "languages": ["de"],
         "sso_groups": ["sales"],
+        "words": ["quote"],
+        "senders": ["dealer.example"],
     },
     "sso/-": {
         "name": "Shop ID",

@@ -23,9 +23,10 @@ from zmqchat.config.opening_hours import (
     parse_shifts,
 )
 from zmqchat.i18n.language_files import normalize_tag
-from zmqchat.protocol.customer_profile import ascii_domain, is_email
+from zmqchat.protocol.customer_profile import ascii_domain, clean_email, is_email
 from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem, one_line
+from zmqchat.protocol.search_text import fold_letters
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS
 
 _HOST = r"\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9](?:[A-Za-z0-9.-]*[A-Za-z0-9])?"
@@ -45,6 +46,7 @@ _MESH_KEY = re.compile(r"[0-9A-Fa-f]{64}")
 MAX_LINK_CHARS = 1000
 MAX_TITLE_CHARS = 60
 MAX_TEXT_CHARS = 1000
+MAX_WORD_CHARS = 60
 MAX_QUESTIONS, MAX_QUESTION_CHARS = 3, 80
 _MAX_PORT = 65_535
 _DEFAULT_PORTS = {"http": "80", "https": "443"}
@@ -165,6 +167,19 @@ def _normalize_title(text: str) -> str:
     title, cleaned = text.strip(), one_line(text)
     is_harmless = len(title.splitlines()) == 1 and cleaned.split() == title.split()
     return title if is_harmless or not cleaned else cleaned
+
+
+def _is_sender(text: str) -> bool:
+    return is_email(text if "@" in text else f"any@{text}")
+
+
+def _normalize_sender(text: str) -> str:
+    """Spell an address or a domain as in a parsed mail."""
+    sender = text.strip().lower().removeprefix("@")
+    if not _is_sender(sender):
+        return text
+    prefix = "" if "@" in sender else "any@"
+    return clean_email(prefix + sender).removeprefix(prefix)
 
 
 def _is_image_url(text: str) -> bool:
@@ -304,6 +319,14 @@ WEBHOOK_EVENT = ValueFormat(
     f"one of {', '.join(WEBHOOK_KINDS)}", lambda text: text in WEBHOOK_KINDS
 )
 EMAIL = ValueFormat("an e-mail address", lambda text: text.isascii() and is_email(text))
+SENDER = ValueFormat(
+    "an e-mail address or a domain, such as bank.example", _is_sender, normalize=_normalize_sender
+)
+WORD = ValueFormat(
+    f"a word or phrase of at most {MAX_WORD_CHARS} characters",
+    lambda text: len(text) <= MAX_WORD_CHARS and any(map(str.isalnum, fold_letters(text))),
+    normalize=one_line,
+)
 FILE = ValueFormat("a file path", lambda text: text.strip() != "" and "\0" not in text)
 FILE_TYPE = ValueFormat(f"one of {', '.join(FILE_TYPES)}", lambda text: text in FILE_TYPES)
 MESH_KEY = ValueFormat(

@@ -324,12 +324,10 @@ class SettingsEdit:
             yield make_problem(card.id, *violation)
 
     def _upgrade_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        # Upgrade from 0.6: its nodes ignore all of a site's origins if one is an app's.
-        if card.id.section != "site" or not any(map(is_app_origin, changes.get("origins", ()))):
-            return
-        if outdated := nodes.list_outdated(self._database, nodes.FeatureLevel.RELEASE_0_7):
-            text = f"upgrade these nodes before you add an app's origin: {', '.join(outdated)}"
-            yield make_problem(card.id, "origins", "old_nodes", text)
+        for path, addition in _list_gated_changes(card.id.section, changes):
+            if outdated := nodes.list_outdated(self._database, nodes.FeatureLevel.RELEASE_0_7):
+                text = f"upgrade these nodes before you add {addition}: {', '.join(outdated)}"
+                yield make_problem(card.id, path, "old_nodes", text)
 
     def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "webhook" and (url := changes.get("url")):
@@ -341,6 +339,16 @@ class SettingsEdit:
         server = None if getattr(card.config, "internal", False) else changes.get(key)
         if server and is_internal(server if "//" in server else f"//{server}"):
             yield make_problem(card.id, key, "internal_address", INTERNAL_ADDRESS_MESSAGE)
+
+
+def _list_gated_changes(section: str, changes: Values) -> Iterator[tuple[str, str]]:
+    """Yield the path and a description of each change that needs all nodes to be upgraded."""
+    # Upgrade from 0.6: its nodes ignore all of a site's origins if one is an app's, and they route
+    # without words and senders.
+    if section == "site" and any(map(is_app_origin, changes.get("origins", ()))):
+        yield "origins", "an app's origin"
+    if section == "team":
+        yield from ((path, path) for path in ("words", "senders") if changes.get(path))
 
 
 def _lock_problems(card: Card, values: Values) -> Iterator[SettingProblem]:

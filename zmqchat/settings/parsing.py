@@ -26,10 +26,12 @@ from zmqchat.config.sections.teams import with_implied_shared_limit
 from zmqchat.config.values import find_errors, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import is_blank, one_line
+from zmqchat.settings.pasted_lists import split_senders, split_words
 from zmqchat.settings.sections import all_sections, editable_keys
 
 MAX_ITEMS = 400  # the maximum number of list entries, or of translations of one text
 MAX_ADDRESS_CHARS = 255
+_MAX_PASTED_CHARS = 30_000  # of one line
 _MAX_CHARS = {
     formats.TITLE: formats.MAX_TITLE_CHARS,
     formats.ORIGIN: MAX_ADDRESS_CHARS,
@@ -148,6 +150,8 @@ def _is_empty(value: object) -> bool:
 def _parse(value: Any, key: KeySpec, parser: Callable[[str], str] | None) -> Any:
     if _is_empty(value):
         return None if key.required else key.default
+    if key.item_spec is not None and (split := _SPLITTERS.get(key.item_spec.value_format)):
+        value = _split_entries(value, split)
     if key.item_spec is not None and isinstance(value, list) and len(value) <= MAX_ITEMS:
         items = [_parse(item, key.item_spec, parser) for item in value if not _is_empty(item)]
         if key.item_spec.value_format is formats.DAYS_OFF and all(
@@ -166,6 +170,14 @@ def _parse(value: Any, key: KeySpec, parser: Callable[[str], str] | None) -> Any
             for name, text in value.items()
         }
     return normalize(value, key)
+
+
+def _split_entries(value: object, split: Callable[[str], list[str]]) -> object:
+    """Split lines that have several entries. `check_value` reports anything else."""
+    lines = value if isinstance(value, list) else [value]
+    if not all(isinstance(line, str) and len(line) <= _MAX_PASTED_CHARS for line in lines):
+        return value
+    return [entry for line in lines for entry in split(line) if not _is_empty(entry)]
 
 
 def _split_url(text: str) -> tuple[str, str]:
@@ -203,6 +215,10 @@ def parse_mail_server(text: str, scheme: str, default_port: int) -> str:
     return server if ":" in server else f"{server}:{default_port}"
 
 
+_SPLITTERS: dict[formats.ValueFormat | None, Callable[[str], list[str]]] = {
+    formats.WORD: split_words,
+    formats.SENDER: split_senders,
+}
 _PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
     formats.ORIGIN: lambda text: _split_url(text)[0],
     formats.SITE_ORIGIN: _parse_site_origin,

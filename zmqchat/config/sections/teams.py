@@ -7,14 +7,24 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from zmqchat.config.formats import EMAIL, IDENTIFIER, LANGUAGE, PAGE_PREFIX, SLUG, TEXT, TITLE
+from zmqchat.config.formats import (
+    EMAIL,
+    IDENTIFIER,
+    LANGUAGE,
+    PAGE_PREFIX,
+    SENDER,
+    SLUG,
+    TEXT,
+    TITLE,
+    WORD,
+)
 from zmqchat.config.key_specs import EDITABLE
 
 DEFAULT_MAX_OPEN = 5
 
 
 class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A team of agents. A new conversation must match all of its non-empty rules."""
+    """A team of agents. A new conversation must match a word, a sender, or all its other rules."""
 
     id: Annotated[str, SLUG, "Permanent identifier of the team.", Meta(examples=["sales"])]
     name: Annotated[str, TITLE, EDITABLE, "Name shown to agents.", Meta(examples=["Sales"])]
@@ -42,6 +52,16 @@ class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         EDITABLE,
         "Groups at the identity provider whose members belong to this team; "
         "see docs/owners/sso.md.",
+    ] = []
+    words: Annotated[
+        list[Annotated[str, WORD]],
+        EDITABLE,
+        "Rule: the first message or its subject has a word that starts with one of these.",
+    ] = []
+    senders: Annotated[
+        list[Annotated[str, SENDER]],
+        EDITABLE,
+        "Rule: the first e-mail comes from one of these, and has not failed the sender check.",
     ] = []
 
 

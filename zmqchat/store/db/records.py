@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
+from zmqchat.config.first_message import FirstMessage
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case, Route
 from zmqchat.protocol.client_events import File, Message, Role
@@ -55,6 +56,8 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     starts_thread: bool = False  # an agent's new e-mail, which answers nothing
     has_left: bool = False  # an answer that another mail program has already sent
     generated: bool = False
+    first_message: FirstMessage | None = None  # replaces ``msg`` for the teams' words and senders
+    is_first_question: bool = False  # the teams' words apply, even after a messenger's greeting
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):

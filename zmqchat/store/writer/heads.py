@@ -95,7 +95,9 @@ class Heads:
             if draft.team is not None:
                 head.team = draft.team
             elif self._router is not None:
-                head.team = self._router.select_team(head.customer, draft.route)
+                head.team = self._router.select_team(head.customer, draft.route, draft)
+        elif draft.is_first_question:
+            self._route_after_greeting(head, draft)
         if draft.by_desk:
             if head.desk_read_seq == last_seq:
                 head.desk_read_seq = last_seq + 1
@@ -150,6 +152,14 @@ class Heads:
         self._statements.update_heads(self._cursor, SEQ_COLUMNS, without_case)
         self._statements.update_heads(self._cursor, CASE_COLUMNS, with_case)
         self._statements.insert_ended_waits(self._cursor, list(self._ended_waits.values()))
+
+    def _route_after_greeting(self, head: HeadRow, draft: Draft) -> None:
+        """Apply the teams' words, unless the staff have already acted on the case."""
+        if self._router is None or head.entries or head.assignee is not None:
+            return
+        if team := self._router.match_message(draft):
+            self._change_case(head)
+            head.team = team
 
     def _find_open_time(self, head: HeadRow, draft: Draft) -> int | None:
         """Return the time of the oldest mail that this batch's answers have not covered so far."""

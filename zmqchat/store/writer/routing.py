@@ -5,12 +5,15 @@ See docs/owners/teams.md.
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Sequence
 
 from zmqchat.config import Routing, TeamConfig
+from zmqchat.config.first_message import FirstMessage, MessageRules
 from zmqchat.config.team_rules import match_language, match_page, with_browser_region
 from zmqchat.protocol.cases import Route
 from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.db.records import Draft
 
 _Rank = tuple[int, int, int, bool]
 
@@ -23,12 +26,27 @@ class Router:
         self._routing = routing
         self.auto_assign = routing.auto_assign
 
-    def select_team(self, customer: str, route: Route | None) -> str | None:
+    @functools.cached_property
+    def _message_rules(self) -> MessageRules | None:
+        teams = [team for team in self._teams.values() if team.words or team.senders]
+        return MessageRules(teams) if teams else None
+
+    def match_message(self, draft: Draft) -> str | None:
+        """Return the team whose words or senders match a customer's message."""
+        if self._message_rules is None or draft.by_desk or draft.is_interim:
+            return None
+        return self._message_rules.find_team(draft.first_message or FirstMessage(draft.msg))
+
+    def select_team(
+        self, customer: str, route: Route | None, draft: Draft | None = None
+    ) -> str | None:
         """Return the team that the customer chose, else the best match, else the default team."""
         route = route or Route()
         chosen = self._teams.get(route.team)
         if chosen is not None and chosen.offered and self._routing.ask_customer:
             return chosen.id
+        if draft is not None and (matched := self.match_message(draft)):
+            return matched
         site = get_customer_site(customer) or route.site
         language = with_browser_region(route.language, route.browser_language)
         matches = self._find_matches(site, route.page, language)

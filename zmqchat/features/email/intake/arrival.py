@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
+from zmqchat.config.first_message import FirstMessage
 from zmqchat.config.sections.mailboxes import MailboxConfig
 from zmqchat.features.email.answers.own_addresses import OwnAddresses, can_send_to
 from zmqchat.features.email.intake import rules
@@ -77,6 +78,14 @@ class Arrival(NamedTuple):
     def check(self, writer: MailAddress | None) -> bool | None:
         source, writer = self.source, writer or self.mail.sender
         return rules.check_sender(self.mail, writer, source.trusted_server, source.imap_server)
+
+    def to_first_message(self) -> FirstMessage:
+        """A reported failure counts even from an untrusted server: forging it gains nothing."""
+        mail = self.mail
+        is_reported = mail.sender_check is not None and mail.sender_check.dmarc == "fail"
+        has_failed = is_reported or self.check(mail.sender) is False
+        sender = mail.sender.address if mail.sender and not has_failed else ""
+        return FirstMessage(mail.text, mail.subject, sender)
 
 
 def make_arrival(

@@ -108,7 +108,7 @@ def commit(
         customer = _lock_customer(transactions, now_ms, placement)
         if content.repeated and content.uploader != customer:  # seqs of another conversation
             raise Refused(ErrorCode.BUSY, "the place of the e-mail has just changed")
-        drafts = _make_drafts(config, arrival.mail, placement, content, customer)
+        drafts = _make_drafts(config, arrival, placement, content, customer)
         if placement.answer:
             stored, recorded = staff_mail.add_answer(
                 store, now_ms, arrival.mail, placement.answer, placement.route, drafts
@@ -151,10 +151,13 @@ def commit(
 
 
 def _make_drafts(
-    config: Config, mail: Mail, placement: Placement, content: Content, customer: str
+    config: Config, arrival: Arrival, placement: Placement, content: Content, customer: str
 ) -> list[Draft]:
-    incoming = Incoming(EMAIL_CHANNEL, mail.identity, customer, content.parts, placement.team)
+    incoming = Incoming(
+        EMAIL_CHANNEL, arrival.mail.identity, customer, content.parts, placement.team
+    )
     drafts = incoming.to_drafts(config.support.account)
+    drafts[0] = replace(drafts[0], first_message=arrival.to_first_message())
     if content.is_thanks and len(drafts) == 1 and not placement.answer:
         return [replace(drafts[0], client_id=f"{drafts[0].client_id}{THANKS_SUFFIX}")]
     return drafts

@@ -92,6 +92,14 @@ class MessageAppender:
         quote = (self._database, customer, written.quoted_id)
         return statuses.find_seq(*quote) or queries.find_seq(*quote)
 
+    def _is_routed_by_words(self, customer: str, written: Written) -> bool:
+        """Every conversation on Telegram begins with /start, so the next message decides."""
+        if written.source.team or not any(team.words for team in self._config.teams):
+            return False
+        if any(one.conversation == customer and not one.is_interim for _, one in self._received):
+            return False
+        return not queries.has_question_or_answer(self._database, customer)
+
     def _append(self, customer: str, written: Written, text: str, quote: int | None = None) -> None:
         source, texts, files = written.source, list(split_into_messages(text)), written.files
         has_caption = len(texts) <= 1 and bool(files) and isinstance(files[0], File)
@@ -105,6 +113,7 @@ class MessageAppender:
             wants_person=written.wants_person,
             route=Route(language=written.user.language),
             is_interim=replying.is_greeted(self._store, written),
+            is_first_question=self._is_routed_by_words(customer, written),
         )
         self._received.append((written, drafts[0]))
         is_editable = (has_caption or len(texts) == 1) and written.message_key not in self.rows

@@ -11,7 +11,7 @@ from peewee import fn
 from zmqchat.features.messengers.receiving.records import Written
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_new_rows
-from zmqchat.store.models import fetch_rows
+from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.models.channels import MessengerBacklogTable, MessengerMessageTable
 
 MAX_BACKLOG_CUSTOMERS = 1000  # that are served at once
@@ -57,6 +57,16 @@ def _select_received(keys: list[str]) -> Any:
     table = MessengerMessageTable
     columns = (getattr(table, name) for name in ReceivedRow._fields)
     return table.select(*columns).where(table.key_hash.in_(keys))
+
+
+def has_question_or_answer(database: Database, customer: str) -> bool:
+    return bool(_select_question_or_answer(database, customer))
+
+
+@PreparedQuery
+def _select_question_or_answer(customer: str) -> Any:
+    query = MessageTable.select(MessageTable.id).join(ConversationTable).limit(1)
+    return query.where(ConversationTable.customer == customer, ~MessageTable.is_interim)
 
 
 def find_seq(database: Database, customer: str, outside_id: str) -> int | None:

@@ -11,16 +11,20 @@ import {
   formCard,
   hint,
   iconButton,
+  link,
   liveRegion,
   row,
   setAriaLabel,
 } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";
 import { knownLanguages, languageName } from "../../ui/languages.js";
-import { t } from "../../ui/i18n.js";
+import { formatList, t } from "../../ui/i18n.js";
 import { getCards } from "../cards.js";
 import { settingField } from "../setting.js";
 import { siteName } from "../website/sites.js";
+
+const PAGE_SEPARATOR = /\n|[,;]\s|[,;\s](?=\/)/;
+const MAX_SUMMARY_ITEMS = 6;
 
 /** @param {Card} team */
 export function makeRulesCard(team) {
@@ -31,30 +35,62 @@ export function makeRulesCard(team) {
   const checklist = checklistControl(ids.map((id) => [id, getSiteLabel(id)]));
   const sites = settingField(team, "sites", t("rules.sites"), checklist);
   sites.hidden = ids.length < 2 && team.values["sites"].length === 0;
+  const senders = settingField(team, "senders", t("rules.senders"), linesControl(), {
+    help: t("rules.senders_hint"),
+  });
+  senders.hidden = getCards("mailbox").length === 0 && team.values["senders"].length === 0;
   return formCard(
     t("rules.title"),
-    make("div", "", summary, hint(t("rules.hint"))),
+    make("div", "", summary, ...makeChannelHints(team)),
+    settingField(team, "words", t("rules.words"), linesControl(), { help: t("rules.words_hint") }),
+    senders,
+    hint(t("rules.others"), " ", t("rules.hint")),
     sites,
-    settingField(team, "pages", t("rules.pages"), linesControl(), { help: t("rules.pages_hint") }),
+    settingField(team, "pages", t("rules.pages"), linesControl(PAGE_SEPARATOR), {
+      help: t("rules.pages_hint"),
+    }),
     settingField(team, "languages", t("rules.languages"), languagesControl(), {
       help: t("rules.languages_help"),
     }),
   );
 }
 
+/**
+ * Name the mailboxes and messengers whose conversations go to another team, regardless of rules.
+ * @param {Card} team
+ */
+function makeChannelHints(team) {
+  const names = [...getCards("mailbox"), ...getCards("messenger")]
+    .filter(({ values }) => values["team"] && values["team"] !== team.item)
+    .map(({ values, item }) => values["address"] || values["name"] || item);
+  if (names.length === 0) return [];
+  return [hint(link(t("rules.own_team", { list: formatList(names) }), "/settings/channels"))];
+}
+
 /** @param {Card} team */
 export function describeRules({ values }) {
-  /** @type {[import("../../ui/i18n.js").Key, string[]][]} */
-  const rules = [
-    ["rules.site_is", values["sites"].map(getSiteLabel)],
-    ["rules.page_is", values["pages"]],
-    ["rules.language_is", values["languages"].map(languageName)],
+  const words = values["words"].map((/** @type {string} */ word) => t("rules.word", { word }));
+  const visitRules = [
+    describeRule("rules.site_is", values["sites"].map(getSiteLabel)),
+    describeRule("rules.page_is", values["pages"]),
+    describeRule("rules.language_is", values["languages"].map(languageName)),
   ];
-  const conditions = rules
-    .filter(([, items]) => items.length > 0)
-    .map(([key, items]) => t(key, { list: items.join(t("rules.or")) }))
-    .join(t("rules.and"));
+  const alternatives = [
+    describeRule("rules.word_is", words),
+    describeRule("rules.sender_is", values["senders"]),
+    visitRules.filter(Boolean).join(t("rules.and")),
+  ];
+  const conditions = alternatives.filter(Boolean).join(t("rules.or_if"));
   return conditions ? t("rules.summary", { conditions }) : t("rules.none");
+}
+
+/**
+ * @param {import("../../ui/i18n.js").Key} key
+ * @param {string[]} items
+ */
+function describeRule(key, items) {
+  const shown = items.length > MAX_SUMMARY_ITEMS ? [...items.slice(0, MAX_SUMMARY_ITEMS), "…"] : items;
+  return items.length > 0 ? t(key, { list: shown.join(t("rules.or")) }) : "";
 }
 
 /** @param {string} id */
@@ -64,11 +100,11 @@ function getSiteLabel(id) {
 }
 
 /** @returns {Control} */
-function linesControl() {
+function linesControl(separator = /\n/) {
   const element = Object.assign(make("textarea"), NO_AUTOCORRECT, { rows: 3 });
   return {
     element,
-    get: () => element.value.split(/\n|[,;]\s|[,;\s](?=\/)/).filter((line) => line.trim()),
+    get: () => element.value.split(separator).filter((line) => line.trim()),
     set: (lines) => (element.value = lines.join("\n")),
   };
 }

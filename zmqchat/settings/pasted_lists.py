@@ -1,0 +1,38 @@
+"""Splits typed or pasted lists of words and senders into their entries."""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+
+_QUOTES = "\"'“”„‘’«»「」『』"
+_BULLET = re.compile(r"^[ \t]*(?:•|[-–*] |\d{1,3}[.)] )", re.MULTILINE)
+_HAN = "[\u3400-\u9fff]"
+_WORD_SEPARATOR = re.compile(rf"[\r\n\t,;|、،؛]| (?:/|OR) |(?<={_HAN})[ /]+(?={_HAN})")
+_SENDER_SEPARATOR = re.compile(r"[\s,;<>|、،؛]+")
+# Outlook leaves a name such as Lee, Ann unquoted. An address or domain is no part of such a name.
+_NAMED_ADDRESS = re.compile(
+    r'(?:^|(?<=[,;>\n]))(?: *"[^"]*" *|(?:[^,;<>@.\n]*,)?(?:(?!\.[a-z])[^,;<>@\n])*)<([^<>]*)>'
+)
+_WEBSITE = re.compile(r"(?:https?://)?(?:www\.)?([^@/]+)(?:/[^@]*)?", re.IGNORECASE)
+
+
+def split_words(text: str) -> list[str]:
+    """Spaces join the words of a phrase, except in Chinese."""
+    entries = _WORD_SEPARATOR.split(_clean(text))
+    return [entry.strip(f" *{_QUOTES}").rstrip(".。") or entry for entry in entries]
+
+
+def split_senders(text: str) -> list[str]:
+    without_names = _NAMED_ADDRESS.sub(r" \1 ", _clean(text))
+    return [_to_sender(entry) for entry in _SENDER_SEPARATOR.split(without_names)]
+
+
+def _to_sender(entry: str) -> str:
+    sender = entry.strip(_QUOTES).removeprefix("mailto:").lstrip("*@.")
+    website = _WEBSITE.fullmatch(sender)
+    return website[1] if website else sender or entry
+
+
+def _clean(text: str) -> str:
+    return _BULLET.sub("", unicodedata.normalize("NFKC", text))
