@@ -64,6 +64,7 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
     assert {"answers": 2, "bad": 1}.items() <= rows["bot", "'=Robo"].items()
     assert rows["previous", "2026-12-05 – 2026-12-07 09:10"]["usual_wait"] is None
     assert rows["hour", "Saturday 00:00"]["conversations_with_question"] == 3
+    assert rows["day", "2026-12-12"]["incoming_conversations"] == 3
     assert to_rows(figures, "de")["Tag", "2026-12-14"]["Beantwortete Unterhaltungen"] == 1
 
 
@@ -125,3 +126,17 @@ async def test_the_export_respects_teams_and_the_per_agent_switch(tmp_path):
             response = await request(here, "root", path)
             assert response.code == 400
             assert b"counting" in response.body
+
+
+async def test_a_comparison_counts_questions_that_outlasted_its_cutoff(db):
+    now = ms("2026-12-07")
+    async with opened(db, clock=lambda: now) as store:
+        for customer in "answered", "waiting":
+            await store_draft(store, draft(customer, "?"))
+        now += 20 * MINUTE_MS
+        await store_draft(store, draft("answered", "!", agent="anna"))
+        await store_draft(store, draft("too-late", "?"))
+        period = make_period("2026-12-07", "2026-12-07", "UTC", ms("2026-12-14") + 10 * MINUTE_MS)
+        period = dataclasses.replace(period, counting="team", lag_days=7)
+        total = (await store.read(overview.read, period)).total
+        assert (total.incoming, total.conversations) == (2, 0)

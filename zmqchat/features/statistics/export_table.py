@@ -88,6 +88,7 @@ class ExportTable:
             "bad": t("figures.bad"),
             "solved_by_article": t("metric.helped"),
             "conversations_with_question": t("busy.about"),
+            "incoming_conversations": t("metric.incoming"),
         }
 
     def _records(self, figures: PageFigures) -> Iterator[dict[str, object]]:
@@ -121,6 +122,7 @@ class ExportTable:
             "good": summary.good,
             "bad": summary.bad,
             "solved_by_article": summary.helped,
+            "incoming_conversations": summary.incoming,
         }
         if summary.usual_wait_ms is not None:
             cells["usual_wait_s"] = self._variant.format_seconds(summary.usual_wait_ms / 1000)

@@ -74,8 +74,13 @@ class Fact(NamedTuple):
     agent: str | None
     team: str | None
     has_bot: bool  # its agent is a bot
+    is_timed: bool = True  # false if the question was imported before it had an answer
     target_since: int | None = None  # when its target began to run; by default, ``since``
     labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
+
+    @property
+    def has_duration(self) -> bool:
+        return self.kind in TIMED and self.is_timed
 
     def group_keys(self, by: Grouping | None) -> Sequence[str]:
         """Return labels' ids, an account, a team's id, a site or a kind of channel; "" for none."""
@@ -107,7 +112,8 @@ class Period:
         if self.counting == "all":
             return True
         if fact.kind is FactKind.WAITING:
-            return self.waited_ms(fact) > 0  # before opening, it would look like an instant answer
+            # Before opening, it would look like an instant answer.
+            return fact.is_timed and self.waited_ms(fact) > 0
         return not fact.has_bot or by == "agent" or self.scope.agent is not None
 
     def is_in_busy_hours(self, fact: Fact) -> bool:
@@ -124,7 +130,7 @@ class Period:
 
     def is_late(self, fact: Fact) -> bool:
         """Whether an answer came after its target. Past reply windows are not stored."""
-        is_answer = fact.kind is FactKind.ANSWERED
+        is_answer = fact.kind is FactKind.ANSWERED and bool(fact.is_timed)
         since = fact.target_since or fact.since
         return is_answer and fact.at > self.deadlines.deadline(fact.customer, since)
 
@@ -165,15 +171,17 @@ def read(
 def read_outlasting(
     database: Database, period: Period, by: Grouping | None = None
 ) -> Iterator[Fact]:
-    """Yield the waits that began in a period but count for a later one, for its busy hours."""
-    end_ms = period.days.boundaries[-1]
-    if period.counting == "all" or period.cutoff_ms() < end_ms:
+    """Yield the waits that began in a period but outlasted it, or its cutoff."""
+    end_ms = min(period.days.boundaries[-1], round(period.cutoff_ms()) + 1)
+    if period.counting == "all" or not period.days.boundaries[0] < end_ms <= period.now_ms:
         return
     count = min(_LOOKAHEAD_DAYS, (period.now_ms - end_ms) // sources.DAY_MS + 2)
-    first = period.days.last + datetime.timedelta(1)
-    days = sources.days_between(first, period.days.last + datetime.timedelta(count), period.zone)
-    later = dataclasses.replace(period, days=days)
-    yield from filter(period.is_in_busy_hours, read(database, later, QUESTIONS, by, end_ms))
+    first = datetime.datetime.fromtimestamp(end_ms // 1000, period.zone).date()
+    days = sources.days_between(first, first + datetime.timedelta(count - 1), period.zone)
+    later = dataclasses.replace(period, days=days, lag_days=0)
+    for fact in read(database, later, QUESTIONS, by, end_ms):
+        if period.days.boundaries[0] <= fact.since < end_ms <= fact.at:
+            yield fact
 
 
 def _may_begin_before(since: Any, ms: int) -> Any:
@@ -190,7 +198,8 @@ def _read_stored(
     began_before: int | None,
 ) -> Iterator[Fact]:
     days, wait, entry = period.days, EndedWaitTable, CaseEntryTable
-    answers, ratings = sources.ended_waits(), sources.ratings()
+    with_untimed = period.counting == "team"
+    answers, ratings = sources.ended_waits(with_untimed=with_untimed), sources.ratings()
     kind = fn.COALESCE(entry.kind, "")
     was_owed = ~wait_marks.is_follow_up() if period.counting == "team" else SQL("1 = 1")
     is_answered = fn.COALESCE(wait.agent, "") != ""
@@ -214,8 +223,9 @@ def _read_stored(
                 stop_if_abandoned()
                 yield from _to_facts(fact_kind, read_between(database, start, end - 1))
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
+        since = sources.question_time() if with_untimed else sources.asked_at()
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
-            query = _select(source, period.scope, by, ConversationTable.id, sources.asked_at())
+            query = _select(source, period.scope, by, ConversationTable.id, since)
             facts = _to_facts(FactKind.WAITING, fetch_rows(database, query))
             yield from (fact for fact in facts if fact.since is not None)
 
@@ -257,5 +267,6 @@ def _select(
         agent,
         ConversationTable.team,
         fn.EXISTS(bots),
+        source.is_timed,
         TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

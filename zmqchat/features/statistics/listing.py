@@ -101,6 +101,8 @@ def read(
         for fact in found
         if key in fact.group_keys(by) and hour_of_week in (None, period.hour_of_week(fact.since))
     )
+    if figure in ("wait", "target"):
+        found = (fact for fact in found if fact.is_timed)
     if figure in ("conversations", "busy"):
         found = _latest_per_conversation(found)
     count = 0
@@ -184,7 +186,7 @@ def _describe(
             msg=text or "",
             agent=fact.agent,
             agent_name=fact.agent and names.get(fact.agent, fact.agent),
-            waited_ms=period.waited_ms(fact) if fact.kind in TIMED else None,
+            waited_ms=period.waited_ms(fact) if fact.has_duration else None,
             rating=_RATING_NAMES.get(fact.kind),
             entry=fact.id if fact.kind in RATINGS else None,
             is_late=period.is_late(fact),

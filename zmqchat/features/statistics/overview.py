@@ -14,7 +14,7 @@ import msgspec
 
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.statistics import facts
-from zmqchat.features.statistics.facts import TIMED, Fact, FactKind, Grouping, Period
+from zmqchat.features.statistics.facts import Fact, FactKind, Grouping, Period
 from zmqchat.features.statistics.sources import DAY_MS
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.dialects.base import Database
@@ -34,9 +34,10 @@ class Summary(msgspec.Struct, rename="camel"):
     good: int  # the number of good ratings
     bad: int
     helped: int  # waits that ended because the customer said that an article helped
-    answers: int
+    answers: int  # without those to imported questions, which have no target
     within_target: int  # the answers that came within their channel's target
     is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
+    incoming: int | None = None  # conversations in which a wait began; null for a group
 
 
 class BusyHour(msgspec.Struct, rename="camel"):
@@ -67,7 +68,7 @@ class _MeasuredFact(NamedTuple):
 
 
 def _measure(period: Period, fact: Fact) -> _MeasuredFact:
-    waited_ms = period.waited_ms(fact) if fact.kind in TIMED else None
+    waited_ms = period.waited_ms(fact) if fact.has_duration else None
     return _MeasuredFact(fact, waited_ms, period.is_late(fact))
 
 
@@ -82,7 +83,7 @@ class _Tally:
     def add(self, measured: _MeasuredFact) -> None:
         fact, waited_ms, is_late = measured
         self._late += is_late
-        self._counts[fact.kind] += 1
+        self._counts[fact.kind] += fact.is_timed
         if fact.kind is FactKind.ANSWERED:
             self._answered.append(fact.conversation)
         if waited_ms is not None:
@@ -105,16 +106,39 @@ class _Tally:
         )
 
 
+class _PeriodTally(_Tally):
+    """Also counts the conversations that came in, whenever and however their waits ended."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._incoming = array.array("q")
+
+    def add_question(self, fact: Fact) -> None:
+        self._incoming.append(fact.conversation)
+
+    def summarize(self, key: str, name: str) -> Summary:
+        summary = super().summarize(key, name)
+        summary.incoming = len(set(self._incoming))
+        return summary
+
+
 class DayTallies:
     """Counts facts per ``step`` days."""
 
     def __init__(self, period: Period, step: int) -> None:
         self._dates = period.days.dates()
         self._starts = period.days.boundaries[:-1:step]
-        self._tallies = [_Tally() for _ in self._starts]
+        self._tallies = [_PeriodTally() for _ in self._starts]
+        self._counting = period.counting
 
     def add(self, measured: _MeasuredFact) -> None:
-        self._tallies[bisect.bisect_right(self._starts, measured.fact.at) - 1].add(measured)
+        self._get_tally(measured.fact.at).add(measured)
+
+    def add_question(self, fact: Fact) -> None:
+        self._get_tally(fact.since if self._counting == "team" else fact.at).add_question(fact)
+
+    def _get_tally(self, ms: int) -> _PeriodTally:
+        return self._tallies[bisect.bisect_right(self._starts, ms) - 1]
 
     def summarize(self) -> list[Summary]:
         return [
@@ -159,16 +183,21 @@ def read(
 ) -> Overview:
     """Return the overview. ``groups`` and ``weeks`` count the same facts, without another read."""
     groups = groups or {}
-    total, days, has_sites = _Tally(), DayTallies(period, step), False
-    tallies: list[_Tally | DayTallies | GroupTallies] = [total, days, *groups.values()]
-    if weeks is not None:
-        tallies.append(weeks)
+    total, days, has_sites = _PeriodTally(), DayTallies(period, step), False
+    by_time: list[_PeriodTally | DayTallies] = [total, days, weeks] if weeks else [total, days]
+    tallies: list[_Tally | DayTallies | GroupTallies] = [*by_time, *groups.values()]
     # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
     for_bots = dataclasses.replace(period, open_times=copy.copy(period.open_times))
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
+
+    def add_question(fact: Fact) -> None:
+        asked[period.hour_of_week(fact.since)].add(fact.conversation)
+        for tally in by_time:
+            tally.add_question(fact)
+
     for fact in facts.read(database, period, by="label" if "label" in groups else None):
         if period.is_in_busy_hours(fact):
-            asked[period.hour_of_week(fact.since)].add(fact.conversation)
+            add_question(fact)
         if period.counts(fact):
             measured = _measure(period, fact)
             for tally in tallies:
@@ -178,7 +207,7 @@ def read(
         elif "agent" in groups and period.counts(fact, "agent"):
             groups["agent"].add(_measure(for_bots, fact))
     for fact in facts.read_outlasting(database, period):
-        asked[period.hour_of_week(fact.since)].add(fact.conversation)
+        add_question(fact)
     open_hours = _find_open_hours(period)
     return Overview(
         total=total.summarize("", ""),

@@ -107,6 +107,7 @@ class ReportSource(NamedTuple):
     agent: Any
     site: Any
     topic: Any
+    is_timed: Any = peewee.SQL("1")
 
     def select(self, scope: ReportScope, days: DayRange | None = None) -> Any:
         query = scope.restrict(self.query, self.topic)
@@ -115,12 +116,15 @@ class ReportSource(NamedTuple):
         return query if days is None else query.where(days.includes(self.timestamp))
 
 
-def ended_waits() -> ReportSource:
-    """Select past waits, except those that began in another system and were answered here."""
+def ended_waits(*, with_untimed: bool = False) -> ReportSource:
+    """Select past waits. One that began in another system and was answered here is untimed."""
     wait = EndedWaitTable
     is_inherited = wait.agent.is_null(False) & woken_at().between(wait.since + 1, wait.ended_at)
-    query, timestamp = wait.select().join(ConversationTable).where(~is_inherited), wait.ended_at
-    return ReportSource(query, timestamp, wait.agent, wait.site, _topic_open_at(timestamp))
+    query, timestamp = wait.select().join(ConversationTable), wait.ended_at
+    source = ReportSource(query, timestamp, wait.agent, wait.site, _topic_open_at(timestamp))
+    if with_untimed:
+        return source._replace(is_timed=~is_inherited)
+    return source._replace(query=query.where(~is_inherited))
 
 
 def unanswered_waits() -> ReportSource:
@@ -172,15 +176,23 @@ def snoozed_cases(now_ms: int) -> ReportSource:
 def _cases(now_ms: int, where: Any) -> ReportSource:
     table, timestamp = ConversationTable, peewee.Value(now_ms)
     query = table.select().where(where)
-    return ReportSource(
-        query, timestamp, table.assignee, _customer_site(), _topic_open_at(timestamp)
-    )
+    topic = _topic_open_at(timestamp)
+    return ReportSource(query, timestamp, table.assignee, _customer_site(), topic, _is_asked_here())
 
 
 def asked_at() -> Any:
+    """Return `question_time`, or NULL if the question was imported."""
+    return peewee.Case(None, [(_is_asked_here(), question_time())])
+
+
+def _is_asked_here() -> Any:
+    return ~IS_DORMANT & (question_time() >= woken_at())
+
+
+def question_time() -> Any:
     """Return SQL for the time of a case's unanswered question, which may precede a snooze.
 
-    It is NULL if there is none, as when only a reminder has queued the case, or if it was imported.
+    It is NULL if there is none, as when only a reminder has queued the case.
     """
     table, wait, message = ConversationTable, EndedWaitTable, MessageTable
     paused = wait.select(fn.MIN(wait.since)).where(is_paused(wait))
@@ -190,8 +202,7 @@ def asked_at() -> Any:
         message.create_time >= table.waiting_since,
     )
     never_snoozed = (table.snoozed_at.is_null(), table.waiting_since)
-    since = peewee.Case(None, [never_snoozed], fn.COALESCE(paused, question))
-    return peewee.Case(None, [(~IS_DORMANT & (since >= woken_at()), since)])
+    return peewee.Case(None, [never_snoozed], fn.COALESCE(paused, question))
 
 
 def ratings() -> ReportSource:

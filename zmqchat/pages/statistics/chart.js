@@ -15,13 +15,14 @@ import {
   durationUnit,
   formatMetric,
   hasConversations,
+  INCOMING,
   UNANSWERED,
   USUAL_WAIT,
   WITHIN_TARGET,
 } from "./metrics.js";
 import { addDays, formatPeriod } from "./periods.js";
 
-const METRICS = [CONVERSATIONS, UNANSWERED, USUAL_WAIT, WITHIN_TARGET];
+const METRICS = [CONVERSATIONS, INCOMING, UNANSWERED, USUAL_WAIT, WITHIN_TARGET];
 const MAX_LABELS = 7; // more columns get fewer labels, and are shown without the previous period
 const MAX_GRID_LINES = 4;
 
@@ -108,5 +109,5 @@ function makeColumn(metric, report, day, axisMax) {
   const column = make("button", "column", bar);
   column.title = [formatPeriod(filters), value].join(": ");
   column.setAttribute("aria-label", column.title);
-  return openOnClick(column, () => ({ figure: metric.figure, filters }));
+  return openOnClick(column, () => ({ figure: metric.figure, filters, isBot: report.total.isBot }));
 }

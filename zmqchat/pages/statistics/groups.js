@@ -111,10 +111,11 @@ function makeRow({ report: { filters, total }, by }, row) {
   const { key, name } = row;
   const title = by === "team" ? getTeamName(key) : by === "channel" ? kindName(key) : name;
   const partName = key === "" ? t(GROUPINGS[by].none) : title;
+  const isBot = row.isBot || total.isBot;
   const cells = METRICS.map((metric) => {
     const [{ figure }, text] = [metric, formatMetric(metric, row)];
     const value = hasConversations(metric, row)
-      ? openOnClick(make("button", "", text), () => ({ figure, filters, part: { by, key }, partName }))
+      ? openOnClick(make("button", "", text), () => ({ figure, filters, part: { by, key }, partName, isBot }))
       : make("span", "plain", metric === SATISFACTION ? "" : text);
     const cell = make("div", "figure", value);
     if (metric === CONVERSATIONS) cell.prepend(makeShare(row.isBot ? 0 : row.conversations, total.conversations));

@@ -7,7 +7,6 @@
  * @typedef {object} Metric
  * @property {import("./listing.js").Figure} figure selects the conversations behind it
  * @property {Key} name
- * @property {Key} about says what it counts
  * @property {(summary: Summary) => number | null} getValue null if there is no data
  * @property {(value: number) => string} format
  * @property {boolean} [isLowerBetter]
@@ -20,10 +19,17 @@ const MIN_RATINGS = 10; // for a percentage
 const MIN_CHANGE = 0.05; // smaller changes are neither good nor bad
 
 /** @type {Metric} */
+export const INCOMING = {
+  figure: "busy",
+  name: "metric.incoming",
+  getValue: ({ incoming }) => incoming ?? null,
+  format: formatCount,
+};
+
+/** @type {Metric} */
 export const CONVERSATIONS = {
   figure: "conversations",
   name: "metric.conversations",
-  about: "metric.about_conversations",
   getValue: ({ conversations }) => conversations,
   format: formatCount,
 };
@@ -32,7 +38,6 @@ export const CONVERSATIONS = {
 export const UNANSWERED = {
   figure: "unanswered",
   name: "metric.unanswered",
-  about: "metric.about_unanswered",
   getValue: ({ unanswered }) => unanswered,
   format: formatCount,
   isLowerBetter: true,
@@ -42,7 +47,6 @@ export const UNANSWERED = {
 export const HELPED = {
   figure: "helped",
   name: "metric.helped",
-  about: "metric.about_helped",
   getValue: ({ helped }) => helped,
   format: formatCount,
 };
@@ -51,7 +55,6 @@ export const HELPED = {
 export const USUAL_WAIT = {
   figure: "wait",
   name: "metric.usual_wait",
-  about: "metric.about_wait",
   getValue: ({ usualWaitMs }) => (usualWaitMs === null ? null : Math.round(usualWaitMs / 1000)),
   format: formatDuration,
   isLowerBetter: true,
@@ -61,7 +64,6 @@ export const USUAL_WAIT = {
 export const WITHIN_TARGET = {
   figure: "target",
   name: "metric.within_target",
-  about: "metric.about_target",
   getValue: ({ answers, withinTarget }) => (answers ? Math.floor((100 * withinTarget) / answers) : null),
   format: (value) => (value / 100).toLocaleString(currentLocale(), { style: "percent" }),
 };
@@ -70,7 +72,6 @@ export const WITHIN_TARGET = {
 export const SATISFACTION = {
   figure: "ratings",
   name: "metric.happy",
-  about: "metric.about_happy",
   getValue: ({ good, bad }) => (good + bad < MIN_RATINGS ? null : good / (good + bad)),
   format: (value) => value.toLocaleString(currentLocale(), { style: "percent" }),
 };

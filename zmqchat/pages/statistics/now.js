@@ -76,13 +76,11 @@ function showToday({ total }) {
   const [target, satisfaction] = tiles;
   fillTile(target, {
     name: "now.within_target",
-    about: WITHIN_TARGET.about,
     value: total.answers ? t("metric.good_of", { good: total.withinTarget, count: total.answers }) : "–",
     detail: total.answers ? t("now.of_answers") : "",
   });
   fillTile(satisfaction, {
     name: "now.happy",
-    about: SATISFACTION.about,
     value: formatMetric(SATISFACTION, total),
     detail: describeRatings(total),
   });
@@ -110,15 +108,14 @@ function showWorkload([{ agents, others, unassigned }, queue]) {
   showChannels(queue.channels);
   const here = queue.here ? t("now.here", { count: queue.here }) : "";
   const dueSoon = queue.dueSoon ? t("now.due_soon", { count: queue.dueSoon }) : "";
+  waitingTile.title = t("now.about_waiting"); // it opens the desk, which has no explanation
   fillTile(waitingTile, {
     name: "now.waiting",
-    about: "now.about_waiting",
     value: formatCount(queue.waiting),
     detail: here,
   });
   fillTile(overdueTile, {
     name: "now.overdue",
-    about: "now.about_overdue",
     value: formatCount(queue.overdue),
     detail: dueSoon,
   });

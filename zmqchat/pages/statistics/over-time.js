@@ -16,6 +16,7 @@ import {
   describeChange,
   formatMetric,
   HELPED,
+  INCOMING,
   SATISFACTION,
   UNANSWERED,
   USUAL_WAIT,
@@ -64,7 +65,7 @@ async function load(signal) {
 /** @param {Report[]} reports */
 function show([current, previous]) {
   allowAgentFilter(current.perAgent); // per-agent statistics can be turned off
-  const metrics = [CONVERSATIONS, UNANSWERED, USUAL_WAIT, WITHIN_TARGET, SATISFACTION];
+  const metrics = [INCOMING, CONVERSATIONS, UNANSWERED, USUAL_WAIT, WITHIN_TARGET, SATISFACTION];
   if (current.total.helped || previous.total.helped) metrics.push(HELPED);
   totals.replaceChildren(...metrics.map((metric) => makeTile(metric, current, previous)));
   charts.hidden = false;
@@ -92,9 +93,8 @@ function makeTile(metric, { filters, total, hasHours }, previous) {
   const tile = make("button");
   fillTile(tile, {
     name: metric === USUAL_WAIT && hasHours ? "metric.usual_wait_open" : metric.name,
-    about: total.isBot ? null : metric.about, // the explanations are about people
     value: formatMetric(metric, total),
     ...describeChange(metric, total, previous.total),
   });
-  return openOnClick(tile, () => ({ figure: metric.figure, filters }));
+  return openOnClick(tile, () => ({ figure: metric.figure, filters, isBot: total.isBot }));
 }

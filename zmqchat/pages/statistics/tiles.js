@@ -9,11 +9,10 @@ import { t } from "../ui/i18n.js";
 
 /**
  * @param {HTMLElement} tile
- * @param {{name: Key, about: Key | null, value: string, detail: string, trend?: number}} content
+ * @param {{name: Key, value: string, detail: string, trend?: number}} content
  */
-export function fillTile(tile, { name, about, value, detail, trend = 0 }) {
+export function fillTile(tile, { name, value, detail, trend = 0 }) {
   const figure = make("strong", "", value, icon("back"));
   tile.replaceChildren(make("span", "", t(name)), " ", figure, " ", make("span", "change", detail));
-  if (about) tile.append(" ", make("span", "about", t(about)));
   tile.dataset.trend = String(trend);
 }

@@ -13,8 +13,10 @@ from tests.features.importing.afterwards.old_tool import (
     move_in,
     overlapping,
 )
+from tests.features.statistics.periods import assert_lists_match, make_period
 from tests.support.waiting import count_open_cases, list_unassigned, waiting_cases
 from zmqchat.config import Config
+from zmqchat.features.statistics import overview
 from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import days_between
 from zmqchat.protocol.cases import CaseAction
@@ -130,3 +132,17 @@ async def test_a_wait_from_before_the_import_is_in_no_waiting_time(db):
         await shop.write("zoe")
         shop.now_ms += 5 * MINUTE_MS
         assert await figures_a_minute_later() == (1, 2, 1)
+
+
+async def test_the_page_counts_imported_questions_and_their_answers_untimed(db):
+    async with alert_shop(db) as shop:
+        waiting = (history(name, RECENT_MS, "Hello?") for name in ("zoe", "yan"))
+        await shop.store.write(move_in, *waiting, history("max", MAY_2015_MS, "When?"))
+        await shop.write("zoe", "max", agent="anna")
+        period = make_period("2027-03-26", "2027-03-27", "UTC", shop.now_ms + MINUTE_MS)
+        assert (await shop.store.read(overview.read, period)).total.conversations == 0
+        period.counting = "team"
+        total = (await shop.store.read(overview.read, period)).total
+        assert (total.incoming, total.conversations) == (2, 2)
+        assert (total.answers, total.within_target, total.usual_wait_ms) == (0, 0, None)
+        await assert_lists_match(shop.store, period, total)

@@ -128,6 +128,12 @@ class Report:
             rows = page["days"] if by == "day" else await self.get("groups", f"&by={by}")
             shown = without_empty({row["key"]: from_json(row) for row in rows})
             assert shown == self.grouped(by), by
+        questions = of_kind(self.asked, "answer", "waiting", "unanswered", "helped")
+        incoming = {fact.case for fact in questions}
+        assert page["total"]["incoming"] == len(incoming) == len(await self.listed("busy"))
+        for day in page["days"]:
+            cases = {fact.case for fact in questions if str(local(fact.since).date()) == day["key"]}
+            assert day["incoming"] == len(cases)
         assert count.busy_hours(self.asked) == {
             (weekday, hour): cell["conversations"]
             for weekday, cells in enumerate(page["busyHours"])
