@@ -73,7 +73,7 @@ def _make_closed_story(chance: random.Random, name: str, asked: float) -> Story:
     usual_wait = _USUAL_MAIL_WAIT_MIN if is_mail else _USUAL_CHAT_WAIT_MIN
     answered = asked - min(usual_wait * chance.lognormvariate(0, 0.9), asked / 2)
     steps = [Step(asked, question), Step(answered, answer, agent)]
-    if chance.random() < _RATED_SHARE:
+    if not is_mail and chance.random() < _RATED_SHARE:  # only the chat asks for a rating
         rating = "good" if chance.random() < _GOOD_SHARE else "bad"
         steps.append(Step(answered - 1, chance.choice(parts[rating]), kind=rating))
     return Story(name, steps, team, agent, [label], subject if is_mail else "", done=True)
