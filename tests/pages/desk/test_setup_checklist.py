@@ -39,6 +39,7 @@ def test_checklist_and_restore_banner_are_controlled_by_admins(windows, start_cl
 
     page.set_viewport_size(PHONE)
     expect(checklist).to_be_visible()
+    expect(done.first).to_be_hidden()
     is_accessible(page)
     checklist.get_by_role("button", name="Hide this list").click()
     expect(checklist).to_be_hidden()
