@@ -47,6 +47,7 @@ from zmqchat.protocol import (
     channels,
     client_events,
     customer_profile,
+    customer_record,
     file_types,
     mentions,
     mesh_codec,
@@ -254,6 +255,8 @@ SECTIONS = {
         "site's identity token": _chars(tokens.MAX_SITE_TOKEN_CHARS),
         "custom fields per customer": f"{customer_profile.MAX_FIELDS}; further ones are ignored"
         " and reported, as are invalid ones",
+        "fields from the back end per customer": f"{customer_profile.MAX_FIELDS}",
+        "note about a customer": _chars(customer_record.MAX_NOTE_CHARS),
         "name of a custom field": _chars(customer_profile.MAX_FIELD_NAME_CHARS),
         "value of a custom field": _chars(customer_profile.MAX_FIELD_CHARS),
         "title of the customer's page": f"{_chars(customer_profile.MAX_TITLE_CHARS)}; the chat"

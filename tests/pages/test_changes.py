@@ -56,6 +56,7 @@ CHANGES = {
         "/api/customers/{user}",
         "/api/customers/{user}/articles/helped",
         "/api/customers/{user}/articles/offer",
+        "/api/customers/{user}/note",
         "/api/identity",
         "/api/labels",
         "/api/messages/scheduled/{clientId}",

@@ -83,6 +83,8 @@ async def write_as_agent(admin, name):
     case = f"conversations/{name}/case"
     await post(admin, "messages", msg=f"answer {CARD}", receiver=name)
     await post(admin, f"conversations/{name}/entries", msg=f"note {CARD}")
+    await post(admin, f"customers/{name}/note", text=f"record {CARD}")
+    await post(admin, f"customers/{name}", fields={CARD: "name", "Card": CARD})
     await post(admin, case, act="give", to=DESK, seen=DESK, msg=f"handover {CARD}")
     await post(admin, case, act="snooze", msg=f"reminder {CARD}")
     await post(admin, case, act="done")

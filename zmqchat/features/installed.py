@@ -30,6 +30,7 @@ NAMES = (
     "self_service",
     "assist",
     "orders",
+    "customer_records",
     "statistics",
     "privacy",
     "export",

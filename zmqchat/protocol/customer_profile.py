@@ -233,13 +233,13 @@ def check_attributes(raw: RawAttributes) -> tuple[CustomerAttributes, list[str]]
             )
             break
         try:
-            fields |= _validate_field(name, value)
+            fields |= validate_field(name, value)
         except Refused as refused:
             problems.append(refused.detail)
     return CustomerAttributes(email, fields), problems
 
 
-def _validate_field(name: str, value: object) -> dict[str, Any]:
+def validate_field(name: str, value: object) -> dict[str, Any]:
     label = unicodedata.normalize("NFC", name).strip()
     if len(label) > MAX_FIELD_NAME_CHARS or name_problem(label):
         raise _bad_argument("fields", f"names of 1 to {MAX_FIELD_NAME_CHARS} characters", name)

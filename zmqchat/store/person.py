@@ -6,6 +6,8 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
+import msgspec
+
 from zmqchat.protocol.customer_profile import is_email
 from zmqchat.protocol.mentions import parse_mentions
 from zmqchat.protocol.search_text import fold, fold_letters
@@ -16,6 +18,7 @@ from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import ConversationTable, UserTable, fetch_rows
+from zmqchat.store.models.customer_records import CustomerRecordTable
 
 MIN_PREFIX_CHARS = 4  # a shorter search could be for anybody
 MIN_NUMBER_DIGITS = 5  # a custom field with this many digits is a phone or customer number
@@ -48,6 +51,7 @@ class Identifiers:
         emails.update(filter(is_email, (address, handle)))
         emails = (emails | {account.email if account else ""}) - {""}
         fields = [*map(str, (*details.said.fields.values(), *details.proven.fields.values()))]
+        fields += _read_record_fields(database, name, address)
         fields += (text for text in (address, handle) if not any(map(str.isalpha, text)))
         numbers = {text for text in fields if sum(map(str.isdigit, text)) >= MIN_NUMBER_DIGITS}
         names = {name, self._display_name, edits.replaced_name, handle, handle.lstrip("@")} - {""}
@@ -121,6 +125,13 @@ class Identifiers:
                 ends = range(min(len(note), start + 2 * len(name)), start, -1)
                 return next((end for end in ends if fold_letters(note[start:end]) == name), None)
         return None
+
+
+def _read_record_fields(database: Database, name: str, address: str) -> Iterator[str]:
+    table = CustomerRecordTable
+    is_own = table.customer.in_([name, ""]) & table.address.in_([address, ""])
+    for (fields,) in fetch_rows(database, table.select(table.fields_json).where(is_own)):
+        yield from msgspec.json.decode(fields).values()
 
 
 def _is_distinctive(term: str) -> bool:

@@ -4,11 +4,14 @@ import contextlib
 import itertools
 
 from tests.store.stores import draft, opened, store_draft
+from zmqchat.features.installed import DATA
 from zmqchat.features.persons import decisions, links, overview
+from zmqchat.features.privacy import purge
 from zmqchat.features.search.service import Search
 from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses
+from zmqchat.store.db.transactions import open_database
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import customer_profile
 
@@ -77,6 +80,19 @@ class Customers:
         """Return the linked and the offered conversations."""
         person = await self.person(name)
         return tuple({one.conversation for one in part} for part in (person.linked, person.offers))
+
+
+def expire(db, name):
+    own = f"(SELECT id FROM conversation WHERE customer = '{name}')"
+    db.run(f"UPDATE message SET create_time = 1 WHERE conversation_id = {own}")
+    db.run(
+        f"UPDATE conversation SET updated_at = 1, waiting_since = NULL WHERE customer = '{name}'"
+    )
+    db.run(f"UPDATE user SET changed_at = 1 WHERE name = '{name}'")
+    db.run(f"UPDATE customer_details SET changed_at = 1 WHERE customer = '{name}'")
+    db.run(f"UPDATE channel_address SET created_at = 1 WHERE customer = '{name}'")
+    with open_database(db.url) as transactions:
+        purge.purge(transactions, DATA, days=1)
 
 
 @contextlib.asynccontextmanager

@@ -2,13 +2,13 @@
 
 import pytest
 
-from tests.features.persons.customers import PAULA, customers
+from tests.features.persons.customers import PAULA, customers, expire
 from tests.features.privacy import copies
 from tests.store.stores import TempSqlite, draft, store_draft
 from zmqchat.features.email.answers import imported
 from zmqchat.features.installed import DATA
 from zmqchat.features.persons import links, overview
-from zmqchat.features.privacy import privacy, purge
+from zmqchat.features.privacy import privacy
 from zmqchat.features.search import customers as search
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
@@ -38,19 +38,6 @@ async def rename(shop, name, display_name):
     edit = customer_edits.CustomerEdit("anna", UNRESTRICTED, display_name, None)
     await shop.store.write(customer_edits.apply, name, edit)
     await shop.store.write(contacts.share_name, name)
-
-
-def expire(db, name):
-    own = f"(SELECT id FROM conversation WHERE customer = '{name}')"
-    db.run(f"UPDATE message SET create_time = 1 WHERE conversation_id = {own}")
-    db.run(
-        f"UPDATE conversation SET updated_at = 1, waiting_since = NULL WHERE customer = '{name}'"
-    )
-    db.run(f"UPDATE user SET changed_at = 1 WHERE name = '{name}'")
-    db.run(f"UPDATE customer_details SET changed_at = 1 WHERE customer = '{name}'")
-    db.run(f"UPDATE channel_address SET created_at = 1 WHERE customer = '{name}'")
-    with open_database(db.url) as transactions:
-        purge.purge(transactions, DATA, days=1)
 
 
 async def test_a_block_closes_all_threads_and_any_thread_ends_it(db):

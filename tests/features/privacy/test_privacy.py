@@ -272,6 +272,8 @@ PLANTED = {
     "letter": "INSERT INTO letter (author, client_id, agent, kind, state, version, started_at,"
     " updated_at) VALUES ('u1', 'a', '', 'new', 'sent', 'w.1', 0, 0)",
     "set_aside_mark": "INSERT INTO set_aside_mark (agent, seen_until) VALUES ('u1', 0)",
+    "customer_record": "INSERT INTO customer_record (customer, address, note, fields_json,"
+    " changed_at) VALUES ('u1', '', '', '{}', 0)",
     "person_link": "INSERT INTO person_link (customer, other, state, at)"
     " VALUES ('u0', 'u1', 'linked', 0)",
     "channel_address": "INSERT INTO channel_address (channel, address, customer, is_verified,"

@@ -12,7 +12,8 @@
  * @typedef {object} Origin A language model's part in a draft.
  * @property {boolean} [generated] whether the text began as the model's draft
  * @property {boolean} [isRestored] whether a generated message was put back after the `change`
- * @property {object} [change] what the desk needs to describe and undo the model's last change
+ * @property {object} [change] what the desk needs to describe and undo the model's last change.
+ *   The note about a customer stores here which text it replaces.
  */
 
 import { personalStorage } from "../ui/browser/storage.js";
@@ -21,7 +22,7 @@ const MESSAGE_PREFIX = "zmqchat-draft/";
 export const NOTE_PREFIX = "zmqchat-note/";
 export const MAIL_PREFIX = "zmqchat-mail/"; // see desk/letters/state/old-drafts.js
 export const REPLY_PREFIX = "zmqchat-reply/"; // saved replies and articles, by their key
-export const PANEL_PREFIXES = Object.freeze({ assign: "zmqchat-assign/", snooze: "zmqchat-snooze/", assist: "zmqchat-assist/" });
+export const PANEL_PREFIXES = Object.freeze({ assign: "zmqchat-assign/", snooze: "zmqchat-snooze/", assist: "zmqchat-assist/", record: "zmqchat-record/" });
 /** @type {Readonly<Draft>} */
 const EMPTY = Object.freeze({ text: "", sentAs: "" });
 

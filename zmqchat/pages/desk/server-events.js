@@ -122,6 +122,7 @@ const handlers = {
   [KEY.ERASED]: ({ data }) => {
     if (data.conversation === null) reportErrors(removal.onUnknownErased());
     else removal.onErased(data.conversation);
+    reportErrors(details.onErased());
     reloadEditorQuestions();
   },
 };

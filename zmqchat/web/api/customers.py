@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections.abc import Awaitable, Callable
+from typing import Annotated, Any, Literal, NamedTuple
 
 import msgspec
 
 from zmqchat.chat.sessions.permissions import check_is_agent
+from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import (
     CustomerAddress,
@@ -20,6 +22,7 @@ from zmqchat.protocol.customer_profile import (
     email_for_customer,
     list_addresses,
 )
+from zmqchat.protocol.customer_record import FieldChanges, RecordOverview, check_field_changes
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import (
     VISITOR_PREFIX,
@@ -35,7 +38,9 @@ from zmqchat.store.cases import cases, closing, visitor_sign_in
 from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import customer_edits, customer_profile, delivery_states
 from zmqchat.store.messages.customer_edits import CustomerEdit
@@ -44,6 +49,13 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.services import Services
+
+
+class RecordHooks(NamedTuple):
+    """The component through which a feature adds the customer's record to the details."""
+
+    read: Callable[[Database, str, Viewer, Config], tuple[dict[str, str], RecordOverview]]
+    set_fields: Callable[[Services, str, Viewer, FieldChanges], Awaitable[dict[str, str]]]
 
 
 class ProfileUpdate(msgspec.Struct):
@@ -60,6 +72,7 @@ class ProfileUpdate(msgspec.Struct):
     token: str | None = None  # a site token that carries verified details
     prove: bool = False  # asks for `addressProof`
     client_id: str | None = msgspec.field(default=None, name="clientId")  # only with `prove`
+    fields: Annotated[Any, msgspec.Meta(extra_json_schema={"type": ["object", "null"]})] = None
 
 
 class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
@@ -71,6 +84,8 @@ class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
     subject: str = ""
     contact: str = ""
     via: str = ""
+    fields: dict[str, str] = msgspec.field(default_factory=dict)
+    record: RecordOverview | None = None
 
 
 class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
@@ -81,6 +96,7 @@ class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     unsubscribed: bool = False  # for customers, only if this conversation was e-mailed there
     # For a customer who has entered a new address; see `/api/identity`.
     address_proof: str = msgspec.field(default="", name="addressProof")
+    fields: dict[str, str] | None = None  # all stored ones, if the request has set any
 
 
 class ContactStatus(msgspec.Struct, rename="camel", omit_defaults=True):
@@ -199,6 +215,7 @@ class CustomerHandler(ApiHandler):
         Right.SIGNED_IN,
         "Get a customer's details",
         only=Only.AGENT,
+        query={"record": Literal[0, 1]},
         response=ProfileResponse,
     )
     async def get(self, user: str) -> None:
@@ -212,6 +229,11 @@ class CustomerHandler(ApiHandler):
         An e-mail conversation has one address, with the `source` `channel`. It is `verified` once a
         mail from it has passed the sender check. That address is its `contact`. A thread also has a
         `subject`, and `via` if another sender, such as a form, has only named the address.
+
+        `fields` are those of your back end. `record=1` adds the rest of the
+        [customer's record](../agents/customers.md#keep-a-note-about-a-customer): the team's `note`,
+        and in `others` the records of conversations that have proved the same address. It is
+        `unverified` beside e-mail that has not passed the sender check.
         """
         check_is_agent(self.caller)
         name, store = await self.checked_conversation(user), self.services.store
@@ -219,6 +241,7 @@ class CustomerHandler(ApiHandler):
         details, edits = await store.read(customer_profile.find_with_edits, name)
         heading, config = await store.read(contacts.read_heading, name), self.services.config
         site = config.find_site(get_customer_site(name) or details.visit.site)
+        fields, record = await self._read_record(name)
         await self.log_read(ReadKind.OPENED, name)
         self.respond(
             ProfileResponse(
@@ -230,9 +253,24 @@ class CustomerHandler(ApiHandler):
                 subject=heading.subject,
                 contact=heading.contact,
                 via=heading.via,
+                fields=fields,
+                record=record,
                 **msgspec.structs.asdict(details),
             )
         )
+
+    @property
+    def _records(self) -> RecordHooks | None:
+        """None without accounts, since any client could then claim to be an agent."""
+        has_accounts = self.services.access.sign_ins is not None
+        return self.services.components.get(RecordHooks) if has_accounts else None
+
+    async def _read_record(self, name: str) -> tuple[dict[str, str], RecordOverview | None]:
+        if self._records is None:
+            return {}, None
+        store, config = self.services.store, self.services.config
+        fields, record = await store.read(self._records.read, name, self.viewer, config)
+        return fields, record if self.int_argument("record", 0, 1) else None
 
     async def _list_addresses(
         self, name: str, details: Details, edits: Edits
@@ -265,6 +303,10 @@ class CustomerHandler(ApiHandler):
         Invalid values in `said` and `token` are dropped. `ignored` lists the reason for each, such
         as `"fields: Plan: expected at most 200 characters, got '201'"`.
 
+        `fields`, from an agent or a bot, are merged by name into the customer's record, which no
+        page can change. `null` or `""` deletes one, and an invalid one fails the request. The
+        response then has all stored `fields`.
+
         With `edit: true`, an agent's `email` and `displayName` are [edits](../agents/customers.md),
         and the response to the customer never has that address. Without it, `email` counts as the
         customer's own, and `displayName` is ignored.
@@ -282,7 +324,10 @@ class CustomerHandler(ApiHandler):
         if "email" in changes and get_customer_channel(name) == EMAIL_CHANNEL:
             await self._check_same_address(name, changes.pop("email"))
         edit = self._parse_edit(update, changes.pop("email", None) if update.edit else None)
-        if edit is None:  # the customer's requests must not use up an agent's edits
+        fields = await self._set_fields(name, update.fields)
+        if fields is None and update.fields is not None:
+            ignored.append("fields: only a signed-in agent or a bot can set them")
+        if edit is None and fields is None:  # a customer must not use up the team's requests
             services.limiter.requests.check_customer_update(name)
         before = await services.store.read(customer_profile.find, name)
         proof = ""
@@ -291,7 +336,13 @@ class CustomerHandler(ApiHandler):
         details, edits = await self._save(name, before, changes, edit)
         email = details.preferred_email if self._is_agent else email_for_customer(details, edits)
         is_unsubscribed = await _is_unsubscribed(services, name, email, edits, self._is_agent)
-        self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof))
+        self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof, fields))
+
+    async def _set_fields(self, name: str, raw: object) -> dict[str, str] | None:
+        if raw is None or self._records is None or not self._is_agent:
+            return None
+        changes = check_field_changes(raw)
+        return await self._records.set_fields(self.services, name, self.viewer, changes)
 
     async def _check_same_address(self, name: str, email: str) -> None:
         own = await self.services.store.read(channel_addresses.find_by_customer, name)

@@ -24,5 +24,6 @@ export function forgetPanelDrafts(conversation) {
 
 conversationErased.subscribe((conversation) => {
   forgetPanelDrafts(conversation);
+  getPanelDrafts("record").forget(conversation);
   forgetPanelDrafts(SELECTION); // its text may be about the erased customer
 });

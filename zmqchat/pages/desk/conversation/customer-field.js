@@ -25,7 +25,19 @@ export function describeEditError(error) {
 }
 
 /**
- * Show a form in place of a row. Enter saves, and Escape cancels; touch screens get buttons.
+ * The agent may be selecting text to copy, so unchanged content stays.
+ * @param {HTMLElement} container
+ * @param {Node[]} nodes
+ */
+export function replaceIfChanged(container, nodes) {
+  const shown = container.childNodes;
+  const isSame = nodes.length === shown.length && nodes.every((node, i) => node.isEqualNode(shown[i]));
+  if (!isSame) container.replaceChildren(...nodes);
+}
+
+/**
+ * Show a form in place of a row. Enter saves, and Escape cancels. Touch screens get buttons; so
+ * does a text of several lines, which Ctrl+Enter saves.
  * @param {object} options
  * @param {HTMLElement} options.row
  * @param {HTMLElement} options.button gets the focus afterwards
@@ -33,18 +45,23 @@ export function describeEditError(error) {
  * @param {string} options.hint the tooltip of the input
  * @param {Partial<HTMLInputElement>} options.properties those of the input, with its value
  * @param {boolean} [options.canRemove] adds a button that saves ""
+ * @param {boolean} [options.isMultiline]
+ * @param {boolean} [options.takesFocus]
+ * @param {string} [options.invalidText] explains a value that the node rejects
+ * @param {(value: string, seen: string) => void} [options.saveDraft] gets "" after a save or a cancel
  * @param {string} options.seen the stored value that the edit replaces
  * @param {(value: string, seen: string) => Promise<void>} options.save
  * @returns {() => void} closes the form
  */
-export function openField({ row, button, label, hint, properties, canRemove = false, seen, save }) {
-  const input = Object.assign(make("input"), { autocomplete: "off", spellcheck: false, title: hint }, properties);
-  let original = input.value;
+export function openField({ row, button, label, hint, properties, seen, save, ...options }) {
+  const { canRemove, isMultiline, takesFocus = true, invalidText, saveDraft } = options;
+  const input = Object.assign(make(isMultiline ? "textarea" : "input"), { autocomplete: "off", spellcheck: false, title: hint }, properties);
+  let original = saveDraft ? seen : input.value;
   const problem = make("p", "problem");
   const [cancel, remove] = [t("message.cancel"), t("customer.remove_email")].map((text) =>
     Object.assign(make("button", "quiet", text), { type: "button" }),
   );
-  const buttons = hasTouchKeyboard()
+  const buttons = isMultiline || hasTouchKeyboard()
     ? make("div", "", make("button", "", t("edit.save")), cancel)
     : make("div", "", make("small", "", t("customer.edit_keys")));
   remove.classList.add("customer-remove");
@@ -56,21 +73,29 @@ export function openField({ row, button, label, hint, properties, canRemove = fa
 
   const isComposing = watchComposition(input);
   form.addEventListener("keydown", (event) => {
-    if (event.key !== "Escape" || isComposing(event)) return;
+    const isSaveKey = isMultiline && event.key === "Enter" && (event.ctrlKey || event.metaKey);
+    if (!(isSaveKey || event.key === "Escape") || isComposing(event)) return;
     event.stopPropagation();
-    close();
+    if (isSaveKey) form.requestSubmit();
+    else finish();
   });
+  form.addEventListener("input", () => saveDraft?.(input.value, seen));
   form.addEventListener("submit", (event) => {
     event.preventDefault();
     submit(input.value.trim());
   });
-  cancel.addEventListener("click", close);
+  cancel.addEventListener("click", finish);
   remove.addEventListener("click", () => submit(""));
   row.after(form);
   row.hidden = true;
-  input.focus();
-  input.select();
+  if (takesFocus) input.focus();
+  if (!isMultiline) input.select();
   return close;
+
+  function finish() {
+    saveDraft?.("", "");
+    close();
+  }
 
   function close() {
     if (!form.isConnected) return;
@@ -86,7 +111,7 @@ export function openField({ row, button, label, hint, properties, canRemove = fa
     setText(problem, "");
     try {
       if (value !== original) await whileSaving(form, () => save(value, seen));
-      close();
+      finish();
     } catch (error) {
       rethrowUnexpected(error);
       const newer = getNewerValue(error);
@@ -96,7 +121,7 @@ export function openField({ row, button, label, hint, properties, canRemove = fa
         original = newer;
       }
       const isInvalid = error instanceof Refused && error.code === "bad_argument";
-      const text = isInvalid && input.inputMode === "email" ? t("customer.bad_email") : describeEditError(error);
+      const text = isInvalid && invalidText ? invalidText : describeEditError(error);
       if (form.isConnected) setText(problem, text);
       else showError(text);
     }

@@ -1,6 +1,6 @@
 /**
- * The customer panel: name, addresses, a few facts, and the data that the site sends. That data is
- * either confirmed (the API field `proven`) or not (`said`).
+ * The customer panel: name, addresses, note, a few facts, and the data that the site sends. That data is
+ * either confirmed (the API fields `fields` and `proven`) or not (`said`).
  *
  * @typedef {import("./customer-details.js").Address} Address
  * @typedef {[string, string | Node, string?]} Row label, value and remark
@@ -13,14 +13,17 @@ import { serverDate } from "../../client/clock.js";
 import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
-import { buttons, delivery, details, isReadOnly, person } from "../components.js";
+import { getPanelDrafts } from "../actions/panel-drafts.js";
+import { buttons, currentCase, delivery, details, directory, isReadOnly, person } from "../components.js";
 import { getEnvelopes } from "../mail/threads.js";
 import { activateOrders, showOrders } from "../orders/orders-panel.js";
 import { showOthers } from "../persons/others-panel.js";
 import { showPerson } from "../persons/person-panel.js";
+import { labels } from "../state/label-directory.js";
 import { joinParts } from "./channels.js";
-import { openField } from "./customer-field.js";
+import { openField, replaceIfChanged } from "./customer-field.js";
 import { activateCustomerMenu } from "./customer-menu.js";
+import { CustomerNote } from "./customer-note.js";
 import { topicList } from "./topic-history.js";
 
 /** @type {Readonly<Record<Address["source"], import("../../ui/i18n.js").Key>>} */
@@ -38,9 +41,12 @@ const element = (/** @type {string} */ name) => byId(`customer-${name}`, HTMLEle
 /** @type {string | null} */
 let customer = null;
 let closeField = () => {};
+/** @type {CustomerNote} */
+let note;
 
 export function activateCustomerPanel() {
   details.editEmail = editEmail;
+  note = new CustomerNote(details, getPanelDrafts("record"), () => buttons.details.click());
   activateOrders();
   activateCustomerMenu(element("menu"), () => customer ?? "");
   element("offer-use").addEventListener("click", () => {
@@ -67,6 +73,8 @@ export function showCustomer(name, isOnline) {
   setText(element("blocked"), details.current?.blocked ? t("details.blocked") : "");
   replaceIfChanged(element("handle"), describeHandle());
   showAddresses();
+  note.render();
+  showCase();
   showPerson();
   showOthers();
   showOrders();
@@ -103,6 +111,7 @@ function editEmail() {
     hint: t("customer.email_hint"),
     properties: { value: details.email, dir: "ltr", inputMode: "email", autocapitalize: "none" },
     canRemove: Boolean(details.current?.email), // the site's addresses cannot be removed here
+    invalidText: t("customer.bad_email"),
     seen: details.current?.email ?? "",
     save: (email, ifEmail) => details.save({ email, ifEmail }),
   });
@@ -141,11 +150,49 @@ function describeAddress({ address, source, verified }, isPreferred) {
   return isPreferred ? [...lines, make("small", "", t("customer.gets_mail"))] : lines;
 }
 
+function showCase() {
+  const state = currentCase();
+  const labelNames = labels.find(state?.labels).map(({ name }) => name);
+  const team = (state && directory?.getName(state.team)) || "";
+  const rows = makeList([
+    [t("filter.label"), makeShortcut(labelNames.join(", "), "case-label")],
+    [t("pages.team"), makeShortcut(team, "case-assign")],
+  ]);
+  replaceIfChanged(element("case"), rows);
+}
+
+/**
+ * @param {string} text
+ * @param {string} id the button in the conversation's heading that changes it
+ */
+function makeShortcut(text, id) {
+  if (isReadOnly || text === "") return text;
+  const button = make("button", "quiet", text);
+  button.addEventListener("click", () => {
+    if (byId("chat", HTMLElement).offsetParent === null) buttons.details.click();
+    byId(id, HTMLElement).click();
+  });
+  return button;
+}
+
+/** The back end's fields come first, since no page can change them. */
+function listFields() {
+  const { fields, record, proven, said } = details.current ?? {};
+  const warning = record?.unverified ? t("record.unverified") : "";
+  const fromToken = fieldRows(proven?.fields, "").filter(([label, value]) => fields?.[label] !== value);
+  return [
+    ...fieldRows(fields, warning),
+    ...fromToken,
+    ...(record?.others ?? []).flatMap((one) => fieldRows(one.fields, joinParts(kindName(one.channel), warning))),
+    ...fieldRows(said?.fields, t("details.unconfirmed")),
+  ];
+}
+
 /** @param {boolean} isOnline */
 function showFacts(isOnline) {
-  const { visit, proven, said, siteName = "" } = details.current ?? {};
+  const { visit, siteName = "" } = details.current ?? {};
   const { title, address = "", timeZone = "" } = visit ?? {};
-  const fields = [...fieldRows(proven?.fields, ""), ...fieldRows(said?.fields, t("details.unconfirmed"))];
+  const fields = listFields();
   const facts = makeList([
     [t("details.site"), siteName],
     [t(isOnline ? "details.on_page" : "details.was_on_page"), pageLink(title || address, address)],
@@ -171,17 +218,6 @@ function fieldRows(fields, remark) {
 /** @param {string} tag a language tag. In Chinese, the region decides the script, and so stays. */
 function withoutRegion(tag) {
   return tag.startsWith("zh") ? tag : tag.split("-")[0];
-}
-
-/**
- * The agent may be selecting text to copy, so unchanged content stays.
- * @param {HTMLElement} container
- * @param {Node[]} nodes
- */
-function replaceIfChanged(container, nodes) {
-  const shown = container.childNodes;
-  const isSame = nodes.length === shown.length && nodes.every((node, i) => node.isEqualNode(shown[i]));
-  if (!isSame) container.replaceChildren(...nodes);
 }
 
 /** @param {Row[]} rows */

@@ -15,6 +15,7 @@ from tests.features.privacy.copies import TEXT, erase, places
 from tests.store.stores import TempSqlite, draft, opened, store_draft
 from tests.support.template_database import copy_template
 from tests.web.uploads.real_pictures import PNG
+from zmqchat.features.customer_records import queries as customer_records
 from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.report import ImportCounts
@@ -32,6 +33,7 @@ from zmqchat.store.accounts import accounts, pictures
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.channels import addresses, routes
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import customer_profile, delivery_states, edits, files
 from zmqchat.store.messages.delivery_states import DeliveryResult
 from zmqchat.store.models import MessageTable
@@ -116,6 +118,8 @@ async def fill(db):
         await say(store, name, TEXT)
         await write(edits.change, name, 1, name, "Is it in stock?")
         await write(add_mail, name)
+        await write(customer_records.set_note, name, Viewer("anna"), TEXT, None)
+        await write(customer_records.set_fields, "shop:42", Viewer("anna"), {"Plan": "pro"})
         await say(store, name, "It is.", "anna")
         failure = DeliveryResult(2, DeliveryState.FAILED, "mailbox_full")
         await write(delivery_states.record, name, "email", [failure])

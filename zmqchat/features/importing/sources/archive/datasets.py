@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Annotated, Any, Generic, TypeVar
 
-from msgspec import Meta
+from msgspec import Meta, field
 
 from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.importing.format import records
@@ -111,6 +111,17 @@ class Link(Record):
     time: Time
 
 
+class CustomerRecord(Record, kw_only=True):
+    """The team's note and the back end's fields. ``customer`` also identifies an address."""
+
+    customer: str
+    note: str = ""
+    author: str | None = None
+    note_time: Time | None = None
+    fields: dict[str, Any] = field(default_factory=dict)
+    updated_at: Time
+
+
 class Picture(Record):
     """Only the pictures of saved replies are imported."""
 
@@ -159,6 +170,7 @@ DELIVERIES = Dataset("delivery-states", Delivery, position=_by_message)
 MAILS = Dataset("received-mails", ReceivedMail, position=_by_message)
 ROUTES = Dataset("reply-routes", Route, position=lambda one: None if one.pinned else one.after_seq)
 LINKS = Dataset("links", Link)
+CUSTOMER_RECORDS = Dataset("customer-records", CustomerRecord, None)
 REPLIES = Dataset("saved-replies", records.SavedReply, None)
 SECTIONS = Dataset("reply-sections", Section, None)
 PICTURES = Dataset("pictures", Picture, "id")
@@ -166,7 +178,7 @@ PICTURES = Dataset("pictures", Picture, "id")
 _ALL: tuple[Dataset[Any], ...] = (
     *(MESSAGES, CONVERSATIONS, ENTRIES, WAITS, TOPICS, TOPIC_LABELS, LABELS, ACCOUNTS, DETAILS),
     *(ADDRESSES, SCHEDULED, EARLIER_TEXTS, DELIVERIES, MAILS, ROUTES, LINKS),
-    *(REPLIES, SECTIONS, PICTURES),
+    *(CUSTOMER_RECORDS, REPLIES, SECTIONS, PICTURES),
 )
 BY_NAME = {dataset.name: dataset for dataset in _ALL}  # all others are reported as skipped
 REDUNDANT = "files"  # each message describes its own

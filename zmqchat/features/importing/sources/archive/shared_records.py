@@ -1,4 +1,4 @@
-"""Stores what belongs to no single customer: links, and the pictures of replies."""
+"""Stores what belongs to no single customer: links, records, and the pictures of replies."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import itertools
 from collections.abc import Callable
 
 from zmqchat.errors import Refused
+from zmqchat.features.customer_records import queries as customer_records
 from zmqchat.features.importing.format.records import to_ms
 from zmqchat.features.importing.format.report import ImportReport, Skip
 from zmqchat.features.importing.sources.archive import datasets
@@ -13,8 +14,10 @@ from zmqchat.features.importing.sources.archive.index import RecordIndex
 from zmqchat.features.persons import graph
 from zmqchat.features.replies import queries, rules
 from zmqchat.features.replies.article_text import picture_keys
-from zmqchat.store.accounts import pictures
+from zmqchat.protocol.customer_record import check_field_changes, check_note
+from zmqchat.store.accounts import accounts, pictures
 from zmqchat.store.db.transactions import OPERATOR, Transactions
+from zmqchat.store.messages.masked_details import mask_details
 from zmqchat.web.api.pictures import read_picture
 
 
@@ -40,6 +43,43 @@ def store_link(
                 report.skip(Skip.LIMIT, datasets.LINKS.path)
                 return
         graph.put(database, min(to_ms(link.time), now_ms), (one, other), link.state, by_agent=False)
+
+
+def store_customer_record(
+    transactions: Transactions,
+    record: datasets.CustomerRecord,
+    find_customer: Callable[[str], str | None],
+    report: ImportReport,
+) -> None:
+    """Add a record, unless its customer has one here."""
+    database, path = transactions.database, datasets.CUSTOMER_RECORDS.path
+    name = find_customer(record.customer)
+    with transactions.serialized() as now_ms:
+        if name is None or transactions.erased_names.is_erased(database, name):
+            report.skip(Skip.NO_CUSTOMER, path)
+            return
+        try:
+            customer_records.check_nodes(database)
+            content = _convert_record(transactions, record)
+        except Refused as refused:
+            report.skip(Skip.LIMIT, f"{path}: {refused}")
+            return
+        key = customer_records.find_key(database, name)
+        changed_at = min(to_ms(record.updated_at), now_ms)
+        customer_records.add_if_missing(database, changed_at, key, content)
+
+
+def _convert_record(
+    transactions: Transactions, record: datasets.CustomerRecord
+) -> customer_records.StoredRecord:
+    content = customer_records.StoredRecord()
+    if note := transactions.mask(check_note(record.note)):
+        account = accounts.find(transactions.database, record.author or "")
+        author = account.name if account and account.role.is_agent else None
+        noted_at = to_ms(record.note_time or record.updated_at)
+        content = customer_records.StoredRecord(note, author, noted_at)
+    fields = mask_details(check_field_changes(record.fields), transactions.mask)
+    return customer_records.merge_fields(content, fields)
 
 
 def list_used_pictures(index: RecordIndex) -> set[str]:

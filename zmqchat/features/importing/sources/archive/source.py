@@ -79,6 +79,9 @@ class ArchiveSource(Source):
         for link in index.read_all(datasets.LINKS):
             self._progress(report.done, report.total)
             shared_records.store_link(transactions, link, find_customer, report)
+        for record in index.read_all(datasets.CUSTOMER_RECORDS):
+            self._progress(report.done, report.total)
+            shared_records.store_customer_record(transactions, record, find_customer, report)
 
     def close(self) -> None:
         self._resources.close()

@@ -1,0 +1,58 @@
+"""The record through a node."""
+
+import pytest
+
+from tests.features.email.intake.shop import ANN, open_shop, verified
+from tests.support.accounts import error_of
+from zmqchat.store.db import nodes
+
+pytestmark = pytest.mark.long
+
+
+async def test_fields_are_merged_and_a_customer_neither_reads_nor_changes_the_record(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        path = f"/api/customers/{await shop.chat()}"
+        await shop.call(path, {"fields": {"Plan": "pro", "Trial": True}})
+        result = await shop.call(path, {"fields": {"Trial": None, "Seats": 0}})
+        assert result["fields"] == {"Plan": "pro", "Seats": "0"}
+        await shop.call(f"{path}/note", {"text": "😀" * 1000})
+        assert (
+            "at most 1000" in (await shop.ask(f"{path}/note", {"text": "x" * 1001})).body.decode()
+        )
+        for bad in (
+            "pro",
+            {"": 1},
+            {"Plan": {}},
+            {"Plan": "x" * 201},
+            {str(n): n for n in range(19)},
+        ):
+            assert error_of(await shop.ask(path, {"fields": bad})) == (400, "bad_argument")
+
+        own = await shop.call(path, {"fields": {"Plan": "gold"}, "said": {}}, "ann")
+        assert own.keys() == {"email", "ignored"}
+        assert (await shop.ask(f"{path}?record=1", who="ann")).code == 403
+        assert (await shop.ask(f"{path}/note", {"text": ""}, "ann")).code == 403
+        details = await shop.call(path)
+        assert (details["fields"], "record" in details) == (result["fields"], False)
+
+
+async def test_an_unverified_mail_marks_the_record_of_a_verified_contact(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(**verified())
+        path = f"/api/customers/{await shop.customer()}"
+        await shop.call(f"{path}/note", {"text": "Free shipping"})
+        assert not (await shop.call(f"{path}?record=1"))["record"]["unverified"]
+        await shop.receive("Send it elsewhere", From=ANN)
+        assert (await shop.call(f"{path}?record=1"))["record"]["unverified"]
+
+
+async def test_nothing_is_stored_while_an_old_node_runs(tmp_path, monkeypatch):
+    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
+    async with open_shop(tmp_path) as shop:
+        path = "/api/customers/shop:1"
+        assert error_of(await shop.ask(path, {"fields": {"a": 1}, "email": ANN})) == (
+            409,
+            "old_nodes",
+        )
+        assert error_of(await shop.ask(f"{path}/note", {"text": "a"})) == (409, "old_nodes")
+        assert await shop.call(path) == {"blocked": False}
