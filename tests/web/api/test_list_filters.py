@@ -1,6 +1,7 @@
 """Filters and counts of the conversation lists."""
 
-from tests.support.accounts import error_of
+from tests.support.accounts import connected, error_of
+from tests.support.client import eventually
 from tests.web.teams import call, request, start_conversation, two_teams
 
 COUNT = "/api/conversation-count"
@@ -25,6 +26,28 @@ async def test_filters_and_counts_cover_only_what_the_caller_may_see(tmp_path):
         for query in ("list=all", "filter=team", "filter=status:late", *too_much):
             response = await request(here, "root", f"{COUNT}?{query}")
             assert error_of(response) == (400, "bad_argument")
+
+
+async def test_the_stated_number_of_filters_works(tmp_path):
+    filters = "&".join(f"filter=-channel:c{number}" for number in range(90))
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ben", "sales")
+        assert await call(here, "anna", f"{COUNT}?{filters}") == 1
+        for query in ("list=all", "list=waiting", "order=queue"):
+            assert len(await call(here, "anna", f"/api/conversations?{query}&{filters}")) == 1
+
+
+async def test_conversations_of_available_colleagues_can_be_left_out(tmp_path):
+    path = "/api/conversations?order=queue&reserved=exclude"
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ben", "sales")
+        await call(here, "anna", f"/api/conversations/{here['ben'].user}/case", {"act": "take"})
+        assert len(await call(here, "lea", path)) == 1
+        desk = await connected(here.url, here["anna"])
+        await eventually(lambda: call(here, "lea", path), lambda rows: not rows)
+        assert b'"excludedAssignees":["anna"]' in (await request(here, "lea", path)).body
+        assert len(await call(here, "anna", path)) == 1
+        await desk.close()
 
 
 async def test_an_excerpt_is_plain_text_and_only_sent_on_request(tmp_path):

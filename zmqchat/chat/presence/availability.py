@@ -64,6 +64,10 @@ class AgentAvailability:
             return "here" if user in self._available else "away"
         return "gone"
 
+    def list_reserving(self, user: str) -> list[str]:
+        """List the user's colleagues who are available, or have only just left."""
+        return sorted(self._available.union(self._grace_deadlines) - {user})
+
     async def list_agents(self) -> Sequence[AccountRecord]:
         """Read all agents and bots. Desks that connect together share a read."""
         return await self._agent_reads.submit(None)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 from typing import Any, NamedTuple
 
-from peewee import SQL, Case, fn
+from peewee import SQL, Case, NodeList, fn
 
 from zmqchat.errors import InvalidField
 from zmqchat.protocol.names import MAX_NAME_CHARS, VISITOR_PREFIX
@@ -49,7 +49,13 @@ def parse_filters(filters: Sequence[str]) -> list[Any]:
     """Turn texts such as ``team:billing`` into conditions on `ConversationTable`."""
     if len(filters) > MAX_FILTERS:
         raise InvalidField("filter", f"expected at most {MAX_FILTERS} filters")
-    return [_parse_filter(text) for text in filters]
+    conditions = [_parse_filter(text) for text in filters]
+    # Peewee would nest each condition in brackets, which overflows the stack of SQLite's parser.
+    return [NodeList(conditions, " AND ", parens=True)] if conditions else []
+
+
+def exclude_assignees(names: Sequence[str]) -> Any:
+    return _FIELDS["assignee"].not_in(names)
 
 
 def _parse_filter(text: str) -> Any:

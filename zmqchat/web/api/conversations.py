@@ -113,9 +113,11 @@ class ConversationsHandler(ApiHandler):
             "only": list[str],
             "excerpt": bounded_int(MAX_EXCERPT_CHARS),
             "filter": list[str],
+            "reserved": Literal["exclude"],
         },
         response=list[ConversationHead],
         extra={
+            "excludedAssignees": list[str],
             "hasMore": bool,
             "listVersion": int,
             "rulesVersion": str,
@@ -145,6 +147,9 @@ class ConversationsHandler(ApiHandler):
         (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`
         and `status:done`. A leading `-` negates it. Nodes before 0.6 ignore it.
 
+        `reserved=exclude` leaves out the conversations of the caller's colleagues who are available
+        or have only just left, and names them in `excludedAssignees`. Nodes before 0.7 ignore it.
+
         `order=wake` implies `snoozed`, starts with the next to wake up, and takes neither `contact`
         nor `only`. Nodes before 0.6 refuse it.
 
@@ -152,6 +157,9 @@ class ConversationsHandler(ApiHandler):
         before 0.6 ignore it.
         """
         query = self._parse_query()
+        excluded = self._list_excluded_assignees()
+        if excluded:
+            query.conditions.append(list_filters.exclude_assignees(excluded))
         store = self.services.store
         # Both versions are taken first, so that neither is newer than the rows.
         version = self.services.chat.presence.version_for(self.caller)
@@ -172,7 +180,14 @@ class ConversationsHandler(ApiHandler):
             hasMore=has_more,
             listVersion=version,
             rulesVersion=rules_version,
+            excludedAssignees=excluded,
         )
+
+    def _list_excluded_assignees(self) -> list[str]:
+        text = self.get_query_argument("reserved", "")
+        if text not in ("", "exclude"):
+            raise InvalidField("reserved", f"expected exclude: {text[:20]!r}")
+        return self.services.chat.availability.list_reserving(self.caller.user) if text else []
 
     def _parse_query(self) -> _ListQuery:
         return _ListQuery(
