@@ -13,7 +13,9 @@ from tests.store.stores import TempDatabase, draft, opened, store_draft
 from tests.tools.bench import filled
 from tests.tools.growth.searches import SMALL_TEAM, TEAM
 from zmqchat.features.search import candidates as search_candidates
+from zmqchat.features.search import scope as search_scope
 from zmqchat.features.search.messages import MessageSearch
+from zmqchat.features.search.scope import Scope
 from zmqchat.store.db import migrate
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Database
@@ -25,7 +27,8 @@ MESSAGES = 6000
 @pytest.fixture
 def search(db: TempDatabase, monkeypatch: pytest.MonkeyPatch) -> Iterator[MessageSearch]:
     """A search in a filled store, with limits that are scaled down to its size."""
-    limits = {"SAMPLE_ROWS": 100, "MAX_SCAN_ROWS": 400, "FEW_CONVERSATIONS": 25}
+    limits = {"SAMPLE_ROWS": 100, "MAX_SCAN_ROWS": 400}
+    monkeypatch.setattr(search_scope, "FEW_ROWS", 25)
     for name, value in (limits | {"ASSUMED_MESSAGES": MESSAGES}).items():
         monkeypatch.setattr(search_candidates, name, value)
     filled.fill_url(db.url, MESSAGES, 300)
@@ -43,7 +46,7 @@ def test_pages_contain_every_visible_match_once(db: TempDatabase, search: Messag
     for viewer in (UNRESTRICTED, TEAM, SMALL_TEAM):
         for q in ("order", "voucher", "the you x", "the 订单", "货", "订单发货", rows[-1][1]):
             own, found, before = (
-                MessageSearch(search._database, search._statements, viewer),
+                MessageSearch(search._database, search._statements, Scope.visible_to(viewer)),
                 [],
                 None,
             )
@@ -92,7 +95,9 @@ def test_searches_read_a_small_part_of_the_store(
         ("the", SMALL_TEAM),
     ):
         with work(search._database) as counted:
-            MessageSearch(search._database, search._statements, viewer).page(q, None, 3)
+            MessageSearch(search._database, search._statements, Scope.visible_to(viewer)).page(
+                q, None, 3
+            )
         assert 0 < sum(counted) < MESSAGES / 2, (q, viewer)
     assert looked_up == {"0reorde", "0eorder", "0orderi", "0rderin", "0dering"}
 

@@ -13,6 +13,7 @@ from tests.tools.bench import filled
 from tests.tools.bench.texts import chinese, english, texts
 from zmqchat.features.search.messages import MessageSearch
 from zmqchat.features.search.records import SearchPage
+from zmqchat.features.search.scope import Scope
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_see
@@ -88,7 +89,7 @@ def measure(url: str, runs: int) -> Iterator[Result]:
     with database.connection_context(), unlimited.connection_context():
         expected = _Expected(unlimited)
         for case in cases(expected.pool):
-            search = MessageSearch(database, dialect.search, case.viewer)
+            search = MessageSearch(database, dialect.search, Scope.visible_to(case.viewer))
             started = time.perf_counter()
             try:
                 yield _measure(search, case, runs, expected)

@@ -10,7 +10,7 @@ import pytest
 
 from tests.features.email.intake.shop import open_shop
 from tests.features.search.searching import index_customers
-from tests.support.accounts import connected, error_of
+from tests.support.accounts import connected, data_of, error_of
 from tests.support.client import PATIENCE_S
 from tests.web.example_requests import rows_of
 from tests.web.teams import call, request, start_conversation, two_teams
@@ -28,6 +28,7 @@ OWN_ACCOUNT = {"/api/profile", "/api/profile/password", "/api/pictures", "/api/s
 OWN_ACCOUNT |= {"/api/me/device", "/api/me/devices/{id}/remove"}
 OWN_ACCOUNT |= {"/api/sso/link", "/api/me/factors", "/api/me/factors/{id}/remove"}
 OWN_ACCOUNT |= {"/api/me/factors/setup", "/api/me/factors/recovery-codes"}
+SEARCHES = {"postSearch", "postSetAside", "postConversationSearch"}
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
 MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
 MISSING_ARGUMENT |= {"getLetterDefaults None", "getNumbers?counting=team None"}
@@ -41,6 +42,14 @@ def bodies_for(operation, user):
     bodies = {
         "postArticleHelped": [{"slug": "returns", "seq": 1}],
         "postArticleOffer": [{}],
+        "postSearch": [{"q": "hello"}],
+        "postSetAside": [{"q": "hello"}],
+        "postConversationSearch": [
+            {},
+            {"q": "hello"},
+            {"q": "@example.com"},
+            {"conversation": user},
+        ],
         "postPoll": [{}],
         "postVisitorSignedIn": [{}],
         "postAnswerDraft": [{"language": "en"}],
@@ -97,9 +106,15 @@ async def sweep(here, who, user, file="0" * 32, reply="0" * 32):
             yield operation, f"{operation.id}{query} {body}", response
 
 
+def stable_body(operation, response):
+    if operation.id == "postConversationSearch":
+        return data_of(response) | {"time": None}
+    return b"" if operation.id in RANDOM_RESPONSES else response.body
+
+
 async def snapshot(here, *target):
     return {
-        label: (response.code, b"" if operation.id in RANDOM_RESPONSES else response.body)
+        label: (response.code, stable_body(operation, response))
         async for operation, label, response in sweep(here, *target)
     }
 
@@ -177,6 +192,7 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
             if operation.right in PUBLIC or operation.path in OWN_ACCOUNT:
                 continue
             is_read = operation.method == "GET" and operation.right in readable
+            is_read |= operation.id in SEARCHES
             expected = 200 if is_read and operation.only is not Only.OWNER else 403
             if operation.id == "getDraft":
                 expected = 404  # only its author reads a draft, and an auditor can write none

@@ -2,21 +2,122 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
+import msgspec
+
 from zmqchat.features.search import customers, named_messages
-from zmqchat.features.search.records import FoundCustomer, FoundNote, Hit
+from zmqchat.features.search.query import ConversationQuery
+from zmqchat.features.search.records import FoundCustomer, FoundNote, Hit, MatchPage
 from zmqchat.features.search.service import Search
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
+from zmqchat.store.db.records import ConversationHead
+from zmqchat.store.db.visibility import may_see
+from zmqchat.store.queue.rows import read_rows
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import DisplayNames, bounded_int, operation
 
 SEARCH_DEFAULT, SEARCH_MAX = 20, 100
 
+_Limit = Annotated[int, msgspec.Meta(ge=1, le=SEARCH_MAX)]
+_EXTRA = {
+    "hasMore": bool,
+    "next": str | None,
+    "complete": bool,
+    "displayNames": DisplayNames,
+    "subjects": dict[str, str],
+    "contacts": dict[str, str],
+    "customers": list[FoundCustomer],
+    "notes": list[FoundNote],
+    "hasMoreNotes": bool,
+    "named": list[Hit],
+}
+
+
+class SearchRequest(msgspec.Struct):
+    """The parameters of `GET /api/search`."""
+
+    q: str
+    before: str | None = None
+    limit: _Limit = SEARCH_DEFAULT
+    named: _Limit | None = None
+
+
+class FoundConversations(MatchPage, frozen=True):
+    """A page of matches, and the list rows of the first ones. `time` is that of the search."""
+
+    rows: list[ConversationHead]
+    display_names: dict[str, str]
+    list_version: int
+    time: int
+
+
+class ConversationSearchHandler(CancellingHandler):
+    """The desk's list, when it has search text or dates."""
+
+    auditors_may_post = True
+
+    @operation(
+        "/api/conversation-search",
+        Right.AGENT,
+        "Find conversations by words, address, dates and filters",
+        request=ConversationQuery,
+        response=FoundConversations,
+    )
+    async def post(self) -> None:
+        """Return up to 500 `matches`, newest first, and the `rows` of up to 50. It changes nothing.
+
+        In `q`, the first `ann@acme.example` or `@acme.example` outside quotation marks is the
+        customer's exact address or domain. `unverified` marks customers who have not proved it. The
+        other words must all be in one message, one note, the subject, or the customer's name and
+        address. Up to three words at either end can instead name the customer: `miller refund`.
+
+        With dates, the matching message or note must have been written from `since` to just before
+        `until`. For other matches, any message or note counts. `filters` takes the values of
+        `filter` in `/api/conversations`, and also `label:ID` and `status:snoozed`.
+
+        There are no further matches only if `next` is null, even if the page is short or empty.
+        Otherwise pass it as `before`. A page has each conversation once, but a later page can
+        repeat it for an older match. `complete: false` means that messages are still being indexed.
+
+        With `conversation`, the response has each of its matching messages and notes.
+        """
+        await self.while_connected(self._search(self.parse_body(ConversationQuery)))
+
+    async def _search(self, query: ConversationQuery) -> None:
+        services = self.services
+        version = services.chat.presence.version_for(self.caller)  # not newer than the rows
+        now_ms = services.clock.now_ms()
+        page = await services.component(Search).conversations(query, self.viewer)
+        if query.q:
+            await self.log_read(ReadKind.SEARCHED, detail=query.q)
+        first = list(dict.fromkeys(match.conversation for match in page.matches[: query.rows]))
+        rows, names = await self._read_rows(first)
+        fields = msgspec.structs.asdict(page)
+        found = FoundConversations(
+            **fields, rows=rows, display_names=names, list_version=version, time=now_ms
+        )
+        await self.respond_large(found)
+
+    async def _read_rows(self, order: list[str]) -> tuple[list[ConversationHead], dict[str, str]]:
+        rows, names = await read_rows(self.services.store, order)
+        viewer = self.viewer
+        shown = {
+            row.conversation: row
+            for row in rows
+            if may_see(viewer, row.case.team, row.case.assignee)
+        }
+        names = {name: names[name] for name in shown if name in names}
+        return [shown[name] for name in order if name in shown], names
+
 
 class SearchHandler(CancellingHandler):
     """Full-text search."""
+
+    auditors_may_post = True
 
     @operation(
         "/api/search",
@@ -29,18 +130,7 @@ class SearchHandler(CancellingHandler):
             "named": bounded_int(SEARCH_MAX),
         },
         response=list[Hit],
-        extra={
-            "hasMore": bool,
-            "next": str | None,
-            "complete": bool,
-            "displayNames": DisplayNames,
-            "subjects": dict[str, str],
-            "contacts": dict[str, str],
-            "customers": list[FoundCustomer],
-            "notes": list[FoundNote],
-            "hasMoreNotes": bool,
-            "named": list[Hit],
-        },
+        extra=_EXTRA,
     )
     async def get(self) -> None:
         """Return the messages that contain all words of `q`, newest first.
@@ -64,13 +154,30 @@ class SearchHandler(CancellingHandler):
         `subjects` and `contacts` have the subject and the address of each e-mail conversation. An
         address with threads appears once in `customers`, with its newest thread.
         """
-        await self.while_connected(self._search())
+        before = self.get_query_argument("before", None)
+        request = SearchRequest(
+            # Tornado removes control characters, which the search treats as spaces.
+            q=self.get_query_argument("q", ""),
+            before=before,
+            limit=self.limit_argument(SEARCH_DEFAULT, SEARCH_MAX),
+            named=None if before else self.int_argument("named", 1, SEARCH_MAX),
+        )
+        await self.while_connected(self._search(request))
 
-    async def _search(self) -> None:
-        limit = self.limit_argument(SEARCH_DEFAULT, SEARCH_MAX)
-        before = self.get_query_argument("before", None) or None
-        # Tornado removes control characters, which the search treats as spaces.
-        query = self.get_query_argument("q", "")
+    @operation(
+        "/api/search",
+        Right.AGENT,
+        "Search messages, notes and customers, without the words in the URL",
+        request=SearchRequest,
+        response=list[Hit],
+        extra=_EXTRA,
+    )
+    async def post(self) -> None:
+        """The same as `GET`, whose URL a proxy may write to its log."""
+        await self.while_connected(self._search(self.parse_body(SearchRequest)))
+
+    async def _search(self, request: SearchRequest) -> None:
+        query, before, limit = request.q, request.before or None, request.limit
         search = self.services.component(Search)
         results = await search.messages(query, before, limit, self.viewer)
         await self.log_read(ReadKind.SEARCHED, detail=query)
@@ -79,7 +186,7 @@ class SearchHandler(CancellingHandler):
         notes, has_more_notes = (
             ([], False) if before else await search.notes(query, limit, self.viewer)
         )
-        named_limit = None if before else self.int_argument("named", 1, SEARCH_MAX)
+        named_limit = None if before else request.named
         named_hits = (
             await store.searches.read(named_messages.find, query, named_limit, self.viewer)
             if named_limit

@@ -5,9 +5,6 @@ Scanning the newest messages fills a page quickly if the words are common. The f
 quick only for rare words, since a lookup reads every message that contains the token. A search
 therefore first counts each token (n-gram) in a sample of messages. It then keeps scanning for the
 estimated duration of an index lookup. Finally, only the rarest tokens are looked up.
-
-Hidden messages are excluded in SQL. If they were filtered afterwards, an empty page with a cursor
-would reveal hidden matches.
 """
 
 from __future__ import annotations
@@ -17,10 +14,10 @@ from typing import Any
 
 import peewee
 
+from zmqchat.features.search.scope import Scope, all_of, has_row
 from zmqchat.protocol.ngrams import Gram, SearchQuery
 from zmqchat.store.db.dialects.base import Database, SearchStatements
-from zmqchat.store.db.visibility import Viewer, visible
-from zmqchat.store.models import ConversationTable, MessageTable, SearchTextTable, fetch_rows
+from zmqchat.store.models import ConversationTable, MessageTable, SearchTextTable
 
 SAMPLE_ROWS = 5000
 # The message count used to estimate the cost of an index lookup. A smaller database is scanned for
@@ -29,8 +26,6 @@ ASSUMED_MESSAGES = 10_000_000
 MAX_SCAN_ROWS = 400_000
 SCAN_GROWTH = 3  # growth factor from one chunk of a scan to the next
 MAX_FREQUENCY_RATIO = 8  # look up tokens up to this many times as common as the rarest
-FEW_CONVERSATIONS = 500  # if a viewer sees fewer conversations, only those are scanned
-FEW_MESSAGES = 50_000  # maximum number of messages across those conversations
 BATCH_CANDIDATES = 200
 
 
@@ -44,32 +39,38 @@ class Candidates:
         self,
         database: Database,
         statements: SearchStatements,
-        viewer: Viewer,
+        scope: Scope,
         terms: SearchQuery,
         wanted: int,
     ) -> None:
         self.stopped_at: int | None = None
         self._database = database
         self._statements = statements
-        self._viewer = viewer
+        self._scope = scope
+        self._first_id = scope.id_range.start
         self._grams = terms.grams
         self._batch_size = min(wanted, BATCH_CANDIDATES)
         self._has_gram = f"INSTR(search_text.tokens, {database.param}) > 0"
         self._needles = [f" {gram.token}" for gram in self._grams]
-        visibility, values = self._visibility()
-        self._condition = " AND ".join([*[self._has_gram] * len(self._grams), visibility])
+        in_scope, values = self._scope_condition()
+        self._condition = " AND ".join([*[self._has_gram] * len(self._grams), in_scope])
         self._values = [*self._needles, *values]
 
     def batches(self, before_id: int) -> Iterator[list[int]]:
         """Yield the ids below ``before_id``; each batch is read when it is needed."""
+        if self._scope.is_small:
+            yield from self._scan_conversations(self._scope, before_id)
+            return
         lowest_id = yield from self._scan(before_id, SAMPLE_ROWS)
         if lowest_id is None:
             return
         counts = self._count_grams(lowest_id, before_id)
         frequency = min(counts) / max(1, SAMPLE_ROWS)
-        if frequency and (conversations := self._list_conversations_if_few()) is not None:
-            yield from self._scan_conversations(conversations, lowest_id)
-            return
+        if frequency and self._scope.conditions:
+            scope = self._scope.resolve(self._database)
+            if scope.is_small:
+                yield from self._scan_conversations(scope, lowest_id)
+                return
         rows = min(MAX_SCAN_ROWS, int(frequency * ASSUMED_MESSAGES * self._statements.lookup_cost))
         lowest_id = yield from self._scan(lowest_id, rows)
         if lowest_id is None:
@@ -90,9 +91,10 @@ class Candidates:
         while rows > 0:
             chunk_rows = min(rows, chunk_rows * SCAN_GROWTH)
             older = table.select(table.message).where(table.message < before_id)
+            older = older.where(table.message >= self._first_id)
             last = older.order_by(table.message.desc()).limit(1).offset(chunk_rows - 1)
             lowest_id: int | None = last.bind(self._database).scalar()
-            yield from self._read_pages(sql, [lowest_id or 0], before_id)
+            yield from self._read_pages(sql, [lowest_id or self._first_id], before_id)
             if lowest_id is None:
                 return None
             before_id, rows = lowest_id, rows - chunk_rows
@@ -109,28 +111,15 @@ class Candidates:
         sql, expression = self._statements.lookup(grams, self._condition)
         return self._read_pages(sql, [expression], before_id)
 
-    def _list_conversations_if_few(self) -> list[int] | None:
-        """Return the conversations that the viewer may see, or None if there are too many."""
-        if not self._viewer.restricted:
-            return None
-        query = ConversationTable.select(ConversationTable.id, ConversationTable.last_seq)
-        query = query.where(visible(self._viewer)).limit(FEW_CONVERSATIONS)
-        lengths = dict(fetch_rows(self._database, query))
-        is_few = len(lengths) < FEW_CONVERSATIONS and sum(lengths.values()) <= FEW_MESSAGES
-        return list(lengths) if is_few else None
-
-    def _scan_conversations(self, conversations: list[int], before_id: int) -> Iterator[list[int]]:
-        if not conversations:
-            return
-        param = self._database.param
-        # "+ 0" prevents the database from scanning all messages in id order.
-        sql = (
-            "SELECT m.id FROM message m CROSS JOIN search_text ON search_text.message = m.id + 0"  # nosec B608
-            f" WHERE {self._condition}"
-            f" AND m.conversation_id IN ({', '.join([param] * len(conversations))})"
-            f" AND m.id + 0 < {param} ORDER BY m.id + 0 DESC LIMIT {param}"
-        )
-        yield from self._read_pages(sql, conversations, before_id)
+    def _scan_conversations(self, scope: Scope, before_id: int) -> Iterator[list[int]]:
+        table, key = SearchTextTable, scope.sort_key(MessageTable.id)
+        has_grams = all_of(peewee.fn.INSTR(table.tokens, needle) > 0 for needle in self._needles)
+        is_candidate = has_row(table.select().where(table.message == MessageTable.id, has_grams))
+        query = MessageTable.select(MessageTable.id).order_by(key.desc())
+        query = query.where(scope.covers(MessageTable), key < before_id, is_candidate)
+        ids = [message_id for (message_id,) in self._database.execute(query).fetchall()]
+        for start in range(0, len(ids), BATCH_CANDIDATES):
+            yield ids[start : start + BATCH_CANDIDATES]
 
     def _read_pages(self, sql: str, values: Sequence[Any], before_id: int) -> Iterator[list[int]]:
         """Page through a query that takes the filter values, ``values``, an id and a limit."""
@@ -144,15 +133,16 @@ class Candidates:
                 return
             before_id, self._batch_size = ids[-1], BATCH_CANDIDATES
 
-    def _visibility(self) -> tuple[str, list[Any]]:
-        """Return the SQL condition that excludes hidden messages, and its values."""
-        if not self._viewer.restricted:
+    def _scope_condition(self) -> tuple[str, list[Any]]:
+        """Return the scope as an SQL condition on ``search_text``, and its values."""
+        if not self._scope.conditions and not self._scope.has_dates:
             return "1 = 1", []
         is_candidate = MessageTable.id == peewee.SQL("search_text.message")
         # Use COUNT: MySQL would turn EXISTS into a join, and might not start with the index.
         query = MessageTable.select(peewee.fn.COUNT(MessageTable.id)).join(ConversationTable)
-        sql, values = query.where(is_candidate, visible(self._viewer)).bind(self._database).sql()
-        return f"({sql}) > 0", values
+        conditions = [is_candidate, *self._scope.in_period(MessageTable), *self._scope.conditions]
+        sql, values = query.where(all_of(conditions)).bind(self._database).sql()
+        return f"search_text.message + 0 >= {self._first_id:d} AND ({sql}) > 0", values
 
 
 def _rarest(grams: Sequence[Gram], counts: Sequence[int]) -> list[Gram]:

@@ -77,9 +77,9 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
 
     An account with exactly this name comes before the others.
     """
-    prefixes = sorted(set(map(_strip_separators, fold(q).split())) - {""}, key=len, reverse=True)
-    if not prefixes or (len(prefixes[0]) < 2 and prefixes[0].isascii()):
-        return []  # would match nearly every customer
+    prefixes = list_prefixes(q)
+    if not prefixes:
+        return []
     names = {q.strip(), *_by_account_name(database, q.strip(), viewer)}
     for source, customer in (
         (NAME_SOURCE, UserTable.name),
@@ -130,7 +130,14 @@ def find_by_name_word(database: Database, word: str, viewer: Viewer) -> list[str
     return [name for (name,) in fetch_rows(database, query)]
 
 
-def _strip_separators(chunk: str) -> str:
+def list_prefixes(q: str) -> list[str]:
+    """Return a query's words, longest first, unless they would match nearly every customer."""
+    prefixes = sorted(set(map(strip_separators, fold(q).split())) - {""}, key=len, reverse=True)
+    is_broad = not prefixes or (len(prefixes[0]) < 2 and prefixes[0].isascii())
+    return [] if is_broad else prefixes
+
+
+def strip_separators(chunk: str) -> str:
     """Strip punctuation and other unsearchable characters from both ends."""
     return chunk.strip("".join(char for char in chunk if not is_searchable(char)))[:MAX_WORD_CHARS]
 
@@ -161,7 +168,7 @@ def _by_words(
     end = first + ("0" if is_whole_word else MAX_CHAR)
     query = model.select(customer)
     for prefix in others:
-        query = query.where(_has_word(source, prefix, prefix + MAX_CHAR))
+        query = query.where(source.has_word(prefix, prefix + MAX_CHAR))
     matches = word.select(word.owner).where(word.word >= first, word.word < end)
     some = matches.order_by(word.word, word.owner).limit(MAX_FIRST_MATCHES).alias("first")
     queries = [query.join(some, on=some.c.owner_id == model.id)]
@@ -170,20 +177,13 @@ def _by_words(
         recent = case.select(case.customer).order_by(case.updated_at.desc())
         recent = recent.limit(MAX_RECENT).alias("recent")
         query = query.join(recent, on=recent.c.customer == customer)
-        queries.append(query.where(_has_word(source, first, end)))
+        queries.append(query.where(source.has_word(first, end)))
     per_contact = source is NAME_SOURCE and not is_whole_word
     return [
         name
         for one in queries
         for name in _read_latest(database, one, customer, viewer, per_contact=per_contact)
     ]
-
-
-def _has_word(source: WordSource, start: str, end: str) -> Any:
-    word: Any = source.word.alias()
-    matches = (word.owner == source.model.id) & (word.word >= start) & (word.word < end)
-    # Use COUNT: MySQL would turn EXISTS into a join and sort all matches on either side.
-    return word.select(fn.COUNT(word.id)).where(matches) > 0
 
 
 def _read_latest(

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Literal
+
 import msgspec
 
 from zmqchat.protocol.client_events import Message
@@ -30,6 +32,30 @@ class FoundNote(msgspec.Struct, frozen=True, rename="camel"):
     agent: str  # the author's display name
     msg: str
     create_time: str  # ISO 8601
+
+
+class ConversationMatch(msgspec.Struct, frozen=True, rename="camel"):
+    """A found conversation, with its newest matching message or note, if it has one."""
+
+    conversation: str
+    time: str  # ISO 8601
+    version: int  # of the case
+    unverified: bool  # it was found by an address that its customer has not proved
+    kind: Literal["conversation", "message", "note"] = "conversation"
+    excerpt: str = ""
+    message_id: str | None = None
+    seq: int | None = None
+    note_id: int | None = None
+
+
+class MatchPage(msgspec.Struct, frozen=True, rename="camel"):
+    """A page of found conversations. `address` and `words` are the parts of the search text."""
+
+    matches: list[ConversationMatch]
+    next: str | None
+    complete: bool
+    address: str
+    words: str
 
 
 class SearchPage(msgspec.Struct, frozen=True):

@@ -7,9 +7,12 @@ from typing import TypeVar
 
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused
 from zmqchat.features.search import notes
+from zmqchat.features.search.conversations import ConversationSearch
 from zmqchat.features.search.indexer import Indexer
 from zmqchat.features.search.messages import MessageSearch
-from zmqchat.features.search.records import FoundNote, SearchPage
+from zmqchat.features.search.query import ConversationQuery
+from zmqchat.features.search.records import FoundNote, MatchPage, SearchPage
+from zmqchat.features.search.scope import Scope
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
@@ -36,8 +39,15 @@ class Search:
         self, q: str, before: str | None, limit: int, viewer: Viewer = UNRESTRICTED
     ) -> SearchPage:
         statements = self._store.search_statements
+        scope = Scope.visible_to(viewer)
         return await self._run(
-            lambda database: MessageSearch(database, statements, viewer).page(q, before, limit)
+            lambda database: MessageSearch(database, statements, scope).page(q, before, limit)
+        )
+
+    async def conversations(self, query: ConversationQuery, viewer: Viewer) -> MatchPage:
+        statements = self._store.search_statements
+        return await self._run(
+            lambda database: ConversationSearch(database, statements, query).page(viewer)
         )
 
     async def notes(

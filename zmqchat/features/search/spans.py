@@ -11,11 +11,11 @@ from typing import Any, NamedTuple
 import peewee
 from peewee import fn
 
+from zmqchat.features.search.scope import Scope
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import LOOK_BACK_MS
-from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, visible
 from zmqchat.store.models import (
     ConversationTable,
     IndexProgressTable,
@@ -79,11 +79,9 @@ def _select_newest_change() -> Any:
     return ConversationTable.select(changed).order_by(changed.desc()).limit(1)
 
 
-def list_recent_spans(
-    database: Database, since_ms: int, limit: int, viewer: Viewer = UNRESTRICTED
-) -> list[Span]:
+def list_recent_spans(database: Database, since_ms: int, limit: int, scope: Scope) -> list[Span]:
     """List the unindexed spans of conversations changed since ``since_ms``, newest first."""
-    where = _is_behind(since_ms - LOOK_BACK_MS) & visible(viewer)
+    where = _is_behind(since_ms - LOOK_BACK_MS) & scope.where
     return _read_spans(database, where, ConversationTable.updated_at.desc(), limit)
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection
 from typing import Any, NamedTuple
 
 from zmqchat.features.search.index_writer import IndexWriter
+from zmqchat.features.search.scope import has_row
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
@@ -39,6 +40,12 @@ class WordSource(NamedTuple):
         return (
             query.where(changed >= since_ms, is_after_position).order_by(changed, key).limit(limit)
         )
+
+    def has_word(self, start: str, end: str) -> Any:
+        """Build a condition on `model`: one of the row's words is in this range."""
+        word: Any = self.word.alias()
+        is_its_own = word.owner == self.model.id
+        return has_row(word.select().where(is_its_own, word.word >= start, word.word < end))
 
     def select_words(self, owners: list[int]) -> Any:
         table: Any = self.word

@@ -65,6 +65,15 @@ def imported_id(unix_ms: int, number: int) -> int:
     return max(tick, lowest_id(tick >> _COUNTER_BITS) | tick & _COUNTER_MASK)
 
 
+def time_of_id(message_id: int) -> int:
+    """Return the time in an id, in milliseconds since 1970.
+
+    >>> [time_of_id(imported_id(unix_ms, 7)) for unix_ms in (1000, 1_800_000_000_000)]
+    [1000, 1800000000000]
+    """
+    return min(message_id >> _COUNTER_BITS, EPOCH_MS + (message_id >> _NODE_BITS + _COUNTER_BITS))
+
+
 def format_id(message_id: int) -> str:
     """Format an id as clients see it: 16 lower-case hex digits.
 

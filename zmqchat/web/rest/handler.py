@@ -122,7 +122,7 @@ class ApiHandler(ReadHandler):
     _field_and_reason: tuple[str | None, str | None] = (None, None)  # of a refusal
     is_monitoring = False  # if true, operators are not rate-limited
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
-    auditors_may_post = False  # true only for handlers that change the caller's own account
+    auditors_may_post = False  # true only for searches, and changes to the caller's own account
 
     def initialize(
         self, services: Services, operations: Mapping[str, Operation] | None = None

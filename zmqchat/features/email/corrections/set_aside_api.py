@@ -31,6 +31,14 @@ class SetAsidePage(msgspec.Struct, rename="camel"):
     mark: int  # marks these mails and all older ones as seen
 
 
+class SetAsideQuery(msgspec.Struct):
+    """The parameters of `GET /api/set-aside`."""
+
+    q: str = ""
+    mailbox: str = ""
+    before: Number | None = None
+
+
 class SetAsideSeen(msgspec.Struct):
     """The `mark` of the page that the caller has seen."""
 
@@ -67,6 +75,8 @@ class _SetAsideHandler(api.StoredMailHandler):
 class SetAsideHandler(_SetAsideHandler):
     """The list of mails that opened no conversation."""
 
+    auditors_may_post = True
+
     @operation(
         "/api/set-aside",
         Right.AGENT,
@@ -81,14 +91,35 @@ class SetAsideHandler(_SetAsideHandler):
         `q` has at most 200 characters. All its words must be in the sender, subject or text. One
         request searches 2,000 mails, so a page can be short although `next` is set.
         """
-        if len(words := self.get_query_argument("q", "")) > set_aside.MAX_QUERY_CHARS:
+        query = SetAsideQuery(
+            q=self.get_query_argument("q", ""),
+            mailbox=self.get_query_argument("mailbox", ""),
+            before=self.int_argument("before", 1, MAX_NUMBER),
+        )
+        await self._list(query)
+
+    @operation(
+        "/api/set-aside",
+        Right.AGENT,
+        "Search the e-mails that were set aside, without the words in the URL",
+        request=SetAsideQuery,
+        response=SetAsidePage,
+        accounts_only=True,
+    )
+    async def post(self) -> None:
+        """The same as `GET`, whose URL a proxy may write to its log."""
+        await self._list(self.parse_body(SetAsideQuery))
+
+    async def _list(self, query: SetAsideQuery) -> None:
+        words = query.q
+        if len(words) > set_aside.MAX_QUERY_CHARS:
             raise InvalidField("q", f"expected at most {set_aside.MAX_QUERY_CHARS} characters")
         mails, next_id, mark = await self.services.store.read(
             set_aside.list_page,
             self.visible,
             self.caller.user,
-            mailbox=self.get_query_argument("mailbox", ""),
-            before=self.int_argument("before", 1, MAX_NUMBER),
+            mailbox=query.mailbox,
+            before=query.before,
             words=words.split(),
         )
         if words:

@@ -1,0 +1,122 @@
+"""Narrows a scope by a customer's address or name, or by a thread's subject."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import Any
+
+from peewee import NodeList, fn
+
+from zmqchat.features.search.customers import EMAIL_SOURCE, NAME_SOURCE, strip_separators
+from zmqchat.features.search.scope import Scope, all_of, has_row
+from zmqchat.features.search.word_index import MAX_CHAR, WordSource
+from zmqchat.protocol.customer_profile import list_addresses
+from zmqchat.protocol.search_text import fold
+from zmqchat.store.channels.contacts import IS_EMAIL
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import ConversationTable, CustomerDetailsTable, UserTable, fetch_rows
+from zmqchat.store.models.channels import ChannelAddressTable
+
+_EMAIL_PATHS = ("$.email", "$.proven.email", "$.said.email")  # in `Details`
+_OWN_CHANNEL = ChannelAddressTable.select().where(
+    ChannelAddressTable.customer == ConversationTable.customer
+)
+_OWN_DETAILS = CustomerDetailsTable.select().where(
+    CustomerDetailsTable.customer == ConversationTable.customer
+)
+
+
+def by_account(database: Database, scope: Scope, name: str) -> Scope:
+    is_named = ConversationTable.customer == name
+    candidates = ConversationTable.select(ConversationTable.id).where(is_named)
+    return scope.narrow(database, is_named, [candidates])
+
+
+def by_address(database: Database, scope: Scope, address: str) -> Scope:
+    """``address`` is in lower case, and may be ``@domain``. A thread has only its own address."""
+    is_contact = _is_address(ChannelAddressTable.address, address) & IS_EMAIL
+    is_thread = has_row(_OWN_CHANNEL.where(ChannelAddressTable.thread != ""))
+    in_details = has_row(_OWN_DETAILS.where(_details_have(address))) & ~is_thread
+    word = strip_separators(fold(address))
+    candidates = [
+        _select_by_word(EMAIL_SOURCE, CustomerDetailsTable.customer, word, word + MAX_CHAR),
+        _select_by_channel(is_contact),
+    ]
+    return scope.narrow(database, has_row(_OWN_CHANNEL.where(is_contact)) | in_details, candidates)
+
+
+def by_name(database: Database, scope: Scope, word: str, *, is_whole: bool = False) -> Scope:
+    """Match the beginning of a word in the customer's name, handle or address."""
+    # After a whole word, allow a hyphen, comma or full stop, which all sort before "0".
+    end = word + ("0" if is_whole else MAX_CHAR)
+    conditions, candidates = [], []
+    for source, customer in (
+        (NAME_SOURCE, UserTable.name),
+        (EMAIL_SOURCE, CustomerDetailsTable.customer),
+    ):
+        own = source.model.select().where(customer == ConversationTable.customer)
+        conditions.append(has_row(own.where(source.has_word(word, end))))
+        candidates.append(_select_by_word(source, customer, word, end))
+    return scope.narrow(database, _any_of(conditions), candidates)
+
+
+def by_subject(database: Database, scope: Scope, words: str) -> Scope:
+    """Subjects have no index, and their accents must match."""
+    has_words = all_of(map(_subject_has, words.split()))
+    condition = has_row(_OWN_CHANNEL.where(has_words))
+    return scope.narrow(database, condition, [_select_by_channel(has_words)])
+
+
+def find_verified(database: Database, customers: Collection[str], address: str) -> set[str]:
+    """Return those of the customers who have proved the address, or one at the ``@domain``."""
+    channel, details, names = ChannelAddressTable, CustomerDetailsTable, list(customers)
+    is_proven = channel.is_verified & _is_address(channel.address, address) & IS_EMAIL
+    query = channel.select(channel.customer).where(channel.customer.in_(names), is_proven)
+    verified = {name for (name,) in fetch_rows(database, query)}
+    profiles = details.select(details.customer, details.details_json, details.edits)
+    for name, *columns in fetch_rows(database, profiles.where(details.customer.in_(names))):
+        for one in list_addresses(*customer_profile.decode(*columns)):
+            own = one.address.lower()
+            if one.verified and address in (own, own[own.rfind("@") :]):
+                verified.add(name)
+    return verified
+
+
+def _is_address(column: Any, address: str) -> Any:
+    if address.startswith("@"):
+        return fn.SUBSTR(column, -len(address)) == address
+    return column == address
+
+
+def _details_have(address: str) -> Any:
+    values = [fn.JSON_EXTRACT(CustomerDetailsTable.details_json, path) for path in _EMAIL_PATHS]
+    emails = [fn.LOWER(fn.REPLACE(value, '"', "")) for value in values]  # MySQL keeps the quotes
+    return _any_of([_is_address(email, address) for email in emails])
+
+
+def _subject_has(word: str) -> Any:
+    # SQLite's LOWER changes only ASCII letters.
+    forms = {word} if word.isascii() else {word, word.lower(), word.capitalize(), word.upper()}
+    subject = fn.LOWER(ChannelAddressTable.subject)
+    return _any_of([fn.INSTR(subject, fn.LOWER(form)) > 0 for form in sorted(forms)])
+
+
+def _select_by_word(source: WordSource, customer: Any, start: str, end: str) -> Any:
+    table: Any = source.word
+    query = table.select(_conversation_id(customer)).join(source.model)
+    return query.where(table.word >= start, table.word < end)
+
+
+def _select_by_channel(condition: Any) -> Any:
+    table = ChannelAddressTable
+    return table.select(_conversation_id(table.customer)).where(condition)
+
+
+def _conversation_id(customer: Any) -> Any:
+    table = ConversationTable
+    return table.select(table.id).where(table.customer == customer)
+
+
+def _any_of(conditions: list[Any]) -> Any:
+    return NodeList(conditions, " OR ", parens=True)
