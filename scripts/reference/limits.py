@@ -34,6 +34,7 @@ from zmqchat.features.persons import graph
 from zmqchat.features.replies import csv_file, sections, transfer
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies import rules as reply
+from zmqchat.features.search import query as search_query
 from zmqchat.features.self_service import matcher
 from zmqchat.features.statistics import api as statistics
 from zmqchat.features.suggestions import examples, learner
@@ -210,6 +211,8 @@ SECTIONS = {
         "conversations named in a request for a list": f"{conversations.MAX_NAMED_CONVERSATIONS}",
         "filters in a request for a list": f"{list_filters.MAX_FILTERS}",
         "search query": _chars(ngrams.MAX_CHARS),
+        "search for conversations": f"{_chars(search_query.MAX_TEXT_CHARS)} including an address;"
+        f" {search_query.MAX_MATCHES} matches and {search_query.MAX_ROWS} rows per response",
         "range of a report": f"{statistics.MAX_DAYS:,} days",
         "conversations skipped in the list behind a figure": f"{statistics.MAX_OFFSET:,}",
     },

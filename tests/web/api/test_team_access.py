@@ -28,7 +28,7 @@ OWN_ACCOUNT = {"/api/profile", "/api/profile/password", "/api/pictures", "/api/s
 OWN_ACCOUNT |= {"/api/me/device", "/api/me/devices/{id}/remove"}
 OWN_ACCOUNT |= {"/api/sso/link", "/api/me/factors", "/api/me/factors/{id}/remove"}
 OWN_ACCOUNT |= {"/api/me/factors/setup", "/api/me/factors/recovery-codes"}
-SEARCHES = {"postSearch", "postSetAside", "postConversationSearch"}
+SEARCHES = {"postSearch", "postSetAside", "postConversationSearch", "postLinkCandidates"}
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
 MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
 MISSING_ARGUMENT |= {"getLetterDefaults None", "getNumbers?counting=team None"}
@@ -50,6 +50,7 @@ def bodies_for(operation, user):
             {"q": "@example.com"},
             {"conversation": user},
         ],
+        "postLinkCandidates": [{"q": "Ann"}],
         "postPoll": [{}],
         "postVisitorSignedIn": [{}],
         "postAnswerDraft": [{"language": "en"}],

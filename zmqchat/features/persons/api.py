@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+import msgspec
+
 from zmqchat.errors import InvalidField
 from zmqchat.features.persons import decisions, graph, links, overview
 from zmqchat.features.persons.decisions import LinkDecision
@@ -76,8 +78,16 @@ class PersonHandler(ApiHandler):
             self.services.chat.typing.notify_customer_changed(name, names.get(name, name))
 
 
+class LinkCandidatesQuery(msgspec.Struct):
+    """A customer's name or address."""
+
+    q: str
+
+
 class LinkCandidatesHandler(ApiHandler):
     """Finds a conversation to link."""
+
+    auditors_may_post = True
 
     @operation(
         "/api/conversations/{user}/person/candidates",
@@ -88,7 +98,23 @@ class LinkCandidatesHandler(ApiHandler):
         accounts_only=True,
     )
     async def get(self, user: str) -> None:
-        name, query = await self.checked_conversation(user), self.get_query_argument("q", "")
+        name = await self.checked_conversation(user)
+        await self._search(name, self.get_query_argument("q", ""))
+
+    @operation(
+        "/api/conversations/{user}/person/candidates",
+        Right.AGENT,
+        "Find conversations to link, without the words in the URL",
+        request=LinkCandidatesQuery,
+        response=list[RelatedConversation],
+        accounts_only=True,
+    )
+    async def post(self, user: str) -> None:
+        """The same as `GET`, whose URL a proxy may write to its log."""
+        name = await self.checked_conversation(user)
+        await self._search(name, self.parse_body(LinkCandidatesQuery).q)
+
+    async def _search(self, name: str, query: str) -> None:
         if len(query) > MAX_QUERY_CHARS:
             raise InvalidField("q", f"expected at most {MAX_QUERY_CHARS} characters")
         await self.log_read(ReadKind.SEARCHED, detail=query)
