@@ -1,4 +1,4 @@
-"""The desk's palette, and the list of all search results."""
+"""The desk's palette, and a search in its list."""
 
 from __future__ import annotations
 
@@ -10,13 +10,16 @@ from tests.support.processes import wait_until
 
 
 class SearchBox:
-    """The desk's search. `result` is the palette's while it is open, and otherwise the list."""
+    """The desk's search. `rows`, `names` and `total` belong to the list."""
 
     def __init__(self, page: Page) -> None:
         self.button = page.get_by_role("button", name="Search or do anything")
         self.field = page.get_by_role("combobox", name="Search", exact=True)
-        self.clear_button = page.get_by_role("button", name="Clear search")
-        self.result = page.get_by_role("region", name="Search results").last
+        self.clear_button = page.get_by_role("button", name="Show all", exact=True)
+        self.rows = page.get_by_role("tabpanel").locator(".person")
+        self.names = self.rows.locator(".name")
+        self.total = page.locator("#search-status")
+        self.result = page.get_by_role("region", name="Search results")
         self.status = self.result.get_by_role("status")
         self.selected = self.result.get_by_role("option", selected=True)
 

@@ -37,6 +37,8 @@ import { editReplies } from "./writing/reply-dialog.js";
 import { Suggestions } from "./writing/suggestions.js";
 import { Roster } from "./state/roster.js";
 import { Search } from "./search/search.js";
+import { SearchRequests } from "./state/search-requests.js";
+import { refine } from "./state/query.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
 import { SetupStatus } from "../shell/setup-status.js";
 import { isUserActive, recordActivity } from "../ui/browser/visibility.js";
@@ -141,9 +143,10 @@ export const replies = new ReplyPicker(api, byId("text", HTMLTextAreaElement), {
 export const getMentionable = () => ({ colleagues: team?.others ?? [], teams: directory?.all ?? [] });
 export const noteForm = new NoteForm(account?.user ?? desk, api, getMentionable, onCaseChange);
 renderers.push(() => noteForm.refreshPicker());
+const requests = new SearchRequests(api, roster, names);
 /** @type {Lists} */
 export const lists = new Lists(
-  { inbox, roster, presence, names, typingTracker, queueDetails, team, directory, mentions },
+  { inbox, roster, presence, names, typingTracker, queueDetails, requests, team, directory, mentions },
   {
     desk,
     isReadOnly,
@@ -166,17 +169,21 @@ export const panes = new Panes(byId("desk", HTMLElement), buttons, {
   focusList: () => lists.focus(),
   onChanged: () => typingReporter.report(),
 });
-export const search = new Search({
-  api,
-  names,
-  roster,
-  presence,
-  directory,
-  onJump: (name, seq, entry) => navigation.jump(name, seq, entry),
-  focusList: () => lists.focus(),
-  showLists: () => panes.showLists(),
-  revealSelected: () => lists.reveal(chat.name ?? ""),
-});
+/** @type {Search} */
+export const search = new Search(
+  {
+    api,
+    names,
+    roster,
+    presence,
+    directory,
+    requests,
+    onJump: (match) => navigation.openMatch(match),
+    onList: (changes) => navigation.openList(refine(lists.query, changes)),
+  },
+  lists,
+);
+renderers.push(() => search.earlierMatch.follow(chat.name));
 export const alerts = new MessageAlerts({
   isIncoming: (message) => message.sender !== desk && !message.interim && !isReadOnly && !roster.isDoneAfter(message),
   // Sound is for a desk that is out of sight: an agent who is working here sees the lists.
@@ -340,7 +347,7 @@ export function listLetterDrafts(conversation) {
 /** @returns {string[]} the conversations that the roster needs, even if no loaded page has them */
 export function listRowsInUse() {
   const withLetters = letterStore.list().map(({ content }) => content.conversation);
-  const used = [chat.name, ...lists.selection.picked.keys(), ...(mentions?.conversations ?? []), ...withLetters];
+  const used = [chat.name, ...lists.selection.picked.keys(), ...lists.found.inUse, ...(mentions?.conversations ?? []), ...withLetters];
   return used.flatMap((name) => name || []);
 }
 

@@ -6,7 +6,6 @@ import { byId } from "../ui/dom.js";
 import { api, credentials, names } from "../chat/session.js";
 import { activateAppHeader } from "../shell/app-header.js";
 import { activateCommands } from "./search/commands.js";
-import { activateTabs } from "./lists/tabs.js";
 import {
   account,
   chat,
@@ -49,7 +48,6 @@ acceptInput();
 startRendering();
 handleServerEvents();
 activateLabels();
-activateTabs(byId("tabs", HTMLElement));
 activateActionRow();
 activateBulkBar();
 watchUnconfirmed();
@@ -72,6 +70,7 @@ activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiti
 if (account) staySignedIn(account, credentials);
 activateDevice(account);
 panes.followHistory((name) => {
+  navigation.restoreList();
   if (name === chat.name) return;
   if (name === null) closeConversation();
   else openConversation(name);

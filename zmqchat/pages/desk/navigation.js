@@ -1,10 +1,16 @@
-/** Moves between conversations: from a list, a search result, a notification or a shortcut. */
+/**
+ * Moves between lists, and between conversations: from a list, a search result, a notification or a
+ * shortcut.
+ *
+ * @typedef {import("./state/query.js").Query} Query
+ */
 
 import { byId } from "../ui/dom.js";
 import { watchNotificationClicks } from "../ui/browser/service-worker.js";
 import { showToast } from "../ui/toasts.js";
 import { t } from "../ui/i18n.js";
 import { conversationFromPath } from "../shell/address.js";
+import { parseFragment, toFragment } from "./state/query.js";
 
 const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 
@@ -22,14 +28,42 @@ export class Navigation {
    */
   constructor(components) {
     this.#components = components;
-    for (const button of [this.#nextButton, byId("open-waiting", HTMLButtonElement)]) {
-      button.addEventListener("click", () => this.openNextWaiting());
-    }
+    this.#nextButton.addEventListener("click", () => this.openNextWaiting());
+    // The empty pane counts the whole queue, so its button may have to leave the list.
+    byId("open-waiting", HTMLElement).addEventListener("click", () => {
+      if (components.lists.nextWaiting(null) === null) this.setQuery({ tab: "waiting", filter: {} });
+      this.openNextWaiting();
+    });
     watchNotificationClicks(({ page: path }) => {
       const name = conversationFromPath(path);
       if (name === null) components.panes.showLists();
       else this.goTo(name);
     });
+  }
+
+  /**
+   * @param {Query} query
+   * @param {boolean} [isNew] whether Back returns to the previous query
+   */
+  setQuery(query, isNew = true) {
+    const { lists, panes } = this.#components;
+    lists.setQuery(query);
+    panes.saveFragment(toFragment(lists.query), isNew);
+  }
+
+  /** @param {Query} query shown and focused, also if another pane covers the list */
+  openList(query) {
+    this.setQuery(query);
+    this.#components.panes.showLists();
+    this.#components.lists.requestFocus();
+  }
+
+  /** Show the query of the URL. If that is the current one, its matches stay. */
+  restoreList() {
+    const { lists, panes } = this.#components;
+    const query = parseFragment(panes.fragment);
+    if (toFragment(query) !== toFragment(lists.query)) lists.setQuery(query);
+    panes.saveFragment(toFragment(lists.query), false);
   }
 
   /**
@@ -48,7 +82,9 @@ export class Navigation {
    * @param {boolean} [byPointer]
    */
   choose(name, byPointer) {
+    const match = this.#components.lists.found.byName.get(name);
     this.#skipFor(name);
+    if (match) this.#selectAt(name, match.seq ?? 0, match.noteId ?? null);
     this.open(name, byPointer);
   }
 
@@ -57,7 +93,7 @@ export class Navigation {
    * @param {string} name
    */
   goTo(name) {
-    this.#components.search.close();
+    this.#components.search.palette.close();
     this.open(name);
     this.#components.lists.reveal(name);
   }
@@ -69,12 +105,27 @@ export class Navigation {
    * @param {number | null} [entry] id of the case entry to show
    */
   jump(name, seq = 0, entry = null) {
-    const { chat, panes, select } = this.#components;
+    this.#selectAt(name, seq, entry);
+    this.#components.panes.showChat();
+    focusComposer();
+  }
+
+  /** @type {import("./search/search-groups.js").SearchSources["onJump"]} */
+  openMatch({ conversation, seq, noteId }) {
+    this.jump(conversation, seq ?? 0, noteId);
+    this.#components.lists.reveal(conversation);
+  }
+
+  /**
+   * @param {string} name
+   * @param {number} seq
+   * @param {number | null} entry
+   */
+  #selectAt(name, seq, entry) {
+    const { chat, select } = this.#components;
     if (name === chat.name && seq > 0) chat.goTo(seq);
     else select(name, seq);
     if (entry !== null) chat.goToRow(`entry ${entry}`);
-    panes.showChat();
-    focusComposer();
   }
 
   /** @param {1 | -1} delta offset in the current list */
@@ -83,17 +134,19 @@ export class Navigation {
     const index = shown.indexOf(this.#components.chat.name ?? "");
     const name = index < 0 ? shown[0] : shown[index + delta];
     if (name === undefined) return;
-    this.#skipFor(name);
-    this.goTo(name);
+    this.choose(name);
+    this.#components.lists.reveal(name);
   }
 
-  /** Open the oldest conversation with a notification, or else the next waiting customer. */
+  /** Open the next conversation of the list; see `Lists.nextWaiting`. */
   openNextWaiting() {
-    const name = this.#components.lists.nextWaiting(this.#components.chat.name);
+    const { chat, lists } = this.#components;
+    const isQueue = toFragment(lists.query) === "";
+    const name = lists.nextWaiting(chat.name);
     if (name !== null) {
       this.#skipFor(name);
       this.openForReply(name);
-    } else if (!this.#nextButton.disabled) showToast(t("desk.all_viewed"), "bad");
+    } else if (!this.#nextButton.disabled) showToast(t(isQueue ? "desk.all_viewed" : "desk.list_end"), "bad");
   }
 
   /** @param {string} finished the conversation to leave, which may still be waiting */

@@ -1,7 +1,7 @@
 /**
  * Switches between the lists, the conversation and the customer panel on screens too small for all
- * three. The pane and the conversation are saved in the browser's history, so that reloading and
- * the Back button work. Set-aside mail takes the place of the lists and the conversation.
+ * three. The pane, the conversation and the list's query are saved in the browser's history, so that
+ * reloading and the Back button work. Set-aside mail takes the place of the lists and the conversation.
  *
  * @typedef {"list" | "chat" | "customer"} Pane
  */
@@ -13,6 +13,10 @@ import { watchPhoneLayout } from "./phone.js";
 export class Panes {
   /** @type {number | null} the open set-aside mail, 0 for only its list, or null for neither */
   setAside = null;
+  /** The list's query; see state/query.js. */
+  fragment = location.hash;
+  /** @type {string | null} */
+  #conversation = null;
   #onSetAside = () => {};
   #desk;
   #buttons;
@@ -54,7 +58,9 @@ export class Panes {
   /** @param {(conversation: string | null) => void} onRestore called now, and on Back or Forward */
   followHistory(onRestore) {
     const restore = () => {
-      if (history.state === null) return; // only the fragment has changed
+      this.fragment = location.hash;
+      // A link or a bookmark has changed only the fragment.
+      if (history.state === null) history.replaceState({ conversation: this.#conversation, pane: "list" }, "");
       const { pane, conversation, setAside = null } = history.state;
       this.#desk.dataset.pane = pane;
       onRestore(conversation);
@@ -77,6 +83,16 @@ export class Panes {
     this.#saveState(state, isNew);
   }
 
+  /**
+   * @param {string} fragment
+   * @param {boolean} isNew whether Back returns to the previous query
+   */
+  saveFragment(fragment, isNew) {
+    if (fragment === this.fragment) return;
+    this.fragment = fragment;
+    this.#saveState(history.state, isNew);
+  }
+
   /** Let Back return to the current view. */
   addHistoryEntry() {
     this.#saveState(history.state, true);
@@ -87,8 +103,9 @@ export class Panes {
    * @param {boolean} isNew
    */
   #saveState(state, isNew) {
+    this.#conversation = state?.conversation ?? null;
     try {
-      history[isNew ? "pushState" : "replaceState"](state, "", deskPath(state?.conversation ?? null));
+      history[isNew ? "pushState" : "replaceState"](state, "", deskPath(this.#conversation) + this.fragment);
     } catch (error) {
       if (!(error instanceof DOMException)) throw error; // Safari rate-limits history updates
     }
@@ -98,7 +115,7 @@ export class Panes {
   #initHistory() {
     const linked = conversationFromPath(location.pathname);
     if (linked !== null && returnsToLink) {
-      return history.replaceState({ conversation: linked, pane: "chat" }, "", deskPath(linked));
+      return history.replaceState({ conversation: linked, pane: "chat" }, "", deskPath(linked) + this.fragment);
     }
     this.saveConversation(null);
     if (linked === null) return;

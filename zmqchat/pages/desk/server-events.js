@@ -156,7 +156,7 @@ function onOtherMessage(message, answersOpenChat) {
 
 /** Reload everything that depends on the agent's teams and role. */
 async function onAccessChanged() {
-  search.close();
+  search.refresh();
   setup?.refresh();
   const reloaded = Promise.all([inbox.reload(), presence.reload()]);
   const pruned = reloaded.then(() => removal.removeUnlisted());

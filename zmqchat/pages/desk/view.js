@@ -51,7 +51,7 @@ function renderNow() {
   setText(byId("online-total", HTMLElement), total);
   const { waiting: queue, notified } = lists;
   const pending = [...new Set([...notified, ...queue.filter((name) => !lists.getAnswerTime(name))])];
-  buttons.next.disabled = !pending.some((name) => name !== chat.name);
+  buttons.next.disabled = !lists.isFiltered && !pending.some((name) => name !== chat.name);
   const { unloadedCount } = lists;
   showEmptyPane(queue.length + unloadedCount);
   const title = t("desk.name");

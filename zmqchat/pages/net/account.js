@@ -14,6 +14,7 @@ export const SIGN_IN_TIMEOUT_MS = 20_000;
 
 const SIGN_IN_PATH = "/sign-in";
 const REASON_KEY = "zmqchat-sign-out-reason";
+const LIST_KEY = "zmqchat-list";
 
 /** @type {string | undefined} */
 let pageUser;
@@ -25,6 +26,16 @@ let pageUser;
  */
 export function bindPageTo(user) {
   pageUser = user;
+}
+
+/**
+ * Put the desk's query back into the URL after a sign-in, unless it was another agent's.
+ * @param {string} user
+ */
+export function restoreList(user) {
+  const { fragment, owner = user } = JSON.parse(tabStorage.get(LIST_KEY) || "{}");
+  tabStorage.set(LIST_KEY, "");
+  if (fragment && owner === user && !location.hash) history.replaceState(history.state, "", fragment);
 }
 
 /**
@@ -82,6 +93,9 @@ export function goToSignIn(reason = "ended", path = location.pathname.split("/c/
   // The browser could still restore the desk from its back/forward cache, so reload in that case.
   addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
   tabStorage.set(REASON_KEY, reason);
+  // The query must stay out of `next`, which proxies log. It does not outlast a deliberate sign-out.
+  const keepsList = path.startsWith("/desk") && location.hash && (!pageUser || reason === "ended");
+  tabStorage.set(LIST_KEY, keepsList ? JSON.stringify({ fragment: location.hash, owner: pageUser }) : "");
   location.replace(`${SIGN_IN_PATH}${next}`);
 }
 

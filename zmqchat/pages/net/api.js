@@ -28,12 +28,11 @@ import { Preloads } from "./preloads.js";
 import { refreshAll } from "./resource.js";
 import { fillRoute } from "./routes.js";
 import { ChatApi } from "../client/chat-api.js";
-import { Unreachable, sendRequest } from "../client/rest.js";
+import { Refused, Unreachable, sendRequest } from "../client/rest.js";
 
 export const EXCERPT_CHARS = 200; // of a message in a list, whose rows show one line
 
 const LIST_PAGE_SIZE = 500;
-const SEARCH_PAGE_SIZE = 30;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api extends ChatApi {
@@ -154,19 +153,18 @@ export class Api extends ChatApi {
   }
 
   /**
-   * Search all messages, notes and customers.
-   * @param {string} q the search query
-   * @param {string} [before] the cursor from the previous response
-   * @returns {Promise<import("../client/protocol.js").SearchPage>}
+   * Send a search as a POST, because proxies log URLs.
+   * @param {string} path
+   * @param {Record<string, any>} body
    */
-  async search(q, before) {
-    const result = await this.request({
-      path: "/api/search",
-      query: { q, before, limit: SEARCH_PAGE_SIZE, named: SEARCH_PAGE_SIZE },
-      timeoutMs: SEARCH_TIMEOUT_MS,
-      timeoutCode: "too_common",
-    });
-    const { data, customers = [], notes = [], hasMoreNotes, displayNames, subjects, next, complete } = result;
-    return { hits: [...(result.named ?? []), ...data], customers, notes, hasMoreNotes, displayNames, subjects, next, complete };
+  async search(path, body) {
+    const request = { path, timeoutMs: SEARCH_TIMEOUT_MS, timeoutCode: "too_common" };
+    try {
+      return await this.requestAnyNode({ ...request, body });
+    } catch (error) {
+      if (!(error instanceof Refused && error.code === "method_not_allowed")) throw error;
+      // Upgrade from 0.6: its nodes have only the GET.
+      return this.request({ ...request, query: body });
+    }
   }
 }

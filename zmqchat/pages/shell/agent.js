@@ -9,7 +9,7 @@
  * @property {() => number} countWaiting counts the agent's waiting customers
  */
 
-import { bindPageTo, goToSignIn, signOut, currentAccount } from "../net/account.js";
+import { bindPageTo, goToSignIn, restoreList, signOut, currentAccount } from "../net/account.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
 import { allowInterruption, allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
@@ -47,6 +47,7 @@ export async function requireSignIn() {
       const account = await currentAccount();
       showLoadState(document.body, LOADED, document.title);
       bindPageTo(account.user);
+      restoreList(account.user);
       announceSignIn(account);
       return account;
     } catch (error) {

@@ -54,7 +54,7 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluste
     expect(page.locator("#toasts")).to_contain_text("copied")
     release_timers(page)
     desk.box.press("ControlOrMeta+v")
-    expect(desk.box).to_have_value(page.url)
+    expect(desk.box).to_have_value(page.url.partition("#")[0])
 
     page.set_viewport_size({"width": 1024, "height": 640})
     desk.act("About this customer")

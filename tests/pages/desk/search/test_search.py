@@ -31,7 +31,7 @@ def numbers(count: int) -> list[str]:
 def test_a_chinese_word_is_found_highlighted_and_opened(
     windows: Windows, urls: list[str], desk: DeskPage
 ) -> None:
-    """Enter in an IME neither searches nor runs a command. Escape returns to the lists."""
+    """Enter in an IME neither searches nor runs a command. Escape ends the search."""
     windows.peers.customer(urls[1], "Wei", "我在北京工作", "and something else")
     windows.peers.customer(urls[1], "Xaver", "hello")
     desk.select("Xaver")
@@ -48,15 +48,15 @@ def test_a_chinese_word_is_found_highlighted_and_opened(
     expect(search.hit("我在北京工作").locator("mark")).to_have_text("北京")
     expect(search.hit("我在北京工作")).to_contain_text("Wei")
     search.field.press("Control+Enter")
-    expect(desk.page.get_by_role("tabpanel")).to_be_hidden()
-    search.hit("北京").click()
+    expect(search.names).to_have_text(["Wei"])
+    search.rows.locator("mark").click()
     expect(desk.selected).to_have_text("Wei")
     expect(desk.bubble("我在北京工作")).to_have_attribute("aria-current", "true")
     expect(desk.bubble("我在北京工作")).to_be_in_viewport()
     expect(desk.box).to_be_focused()
-    desk.box.press("Escape")
-    expect(search.result).to_be_hidden()
-    expect(desk.person("Wei")).to_be_visible()
+    search.rows.press("Escape")
+    expect(search.total).to_be_hidden()
+    expect(desk.person("Xaver")).to_be_visible()
 
 
 def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None:
@@ -93,28 +93,24 @@ def test_a_hit_on_an_old_message_loads_its_history(windows: Windows, urls: list[
     expect(desk.page.locator(".message[aria-current]")).to_have_count(1)
 
 
-def test_results_are_grouped_and_paged_and_open_old_notes(
+def test_a_conversation_is_listed_once_and_leads_to_each_match(
     windows: Windows, urls: list[str]
 ) -> None:
     customer = windows.peers.customer(urls[1], "Zeno Kiwi", "hello")
     agent = windows.peers.agent(urls[1])
     agent.request("/api/conversations/Zeno%20Kiwi/entries", {"msg": "allergic to kiwis"})
-    customer.say(*numbers(120), *(f"kiwi {number}" for number in range(1, 41)))
+    customer.say(*numbers(120), *(f"kiwi {number}" for number in range(1, 6)))
     desk = windows.desk(urls[0])
     search = SearchBox(desk.page)
     search.find("kiwi")
     expect(search.group("Customers")).to_have_attribute("aria-selected", "true")
     expect(search.group("Messages and notes")).to_have_count(4 + 1)
     search.hit("Show all in the list").click()
-    expect(search.group("Messages")).to_have_count(5 + 1)
-    expect(search.status).to_have_text("32 so far")
-    for key in ("ArrowUp", "ArrowUp", "Enter"):  # past the note to "Show more"
-        desk.page.keyboard.press(key)
-    expect(search.status).to_have_text("42 results")
-    expect(search.selected).to_contain_text("kiwi 35")
-    search.hit("Show more").click()
-    expect(search.group("Messages")).to_have_count(40)
-    search.group("Notes").click()
+    expect(search.names).to_have_text(["Zeno Kiwi"])
+    search.rows.click()
+    for number in range(5, 0, -1):
+        expect(desk.bubble(f"kiwi {number}")).to_have_attribute("aria-current", "true")
+        desk.page.get_by_role("button", name="Earlier match").click()
     note = desk.log.locator("[aria-current]")
     expect(note).to_contain_text("allergic to kiwis")
     expect(note).to_be_in_viewport()

@@ -34,7 +34,6 @@ import {
   isReadOnly,
   renderers,
   roster,
-  search,
   team,
   typingTracker,
 } from "../components.js";
@@ -142,9 +141,7 @@ function watchComposer() {
       const colleague = typingTracker.get(chat.name).find(({ user, typing }) => typing && user !== chat.name);
       // For a letter, the node decides whether a colleague was first.
       const isFirst = () => chat.composer.letter !== null || answerGuard.maySend(chat.name, colleague?.displayName);
-      const isAllowed = internalText.maySend() && isFirst() && maySendOnRoute() && maySendToSender();
-      if (isAllowed) search.close(); // search results would hide the queue
-      return isAllowed;
+      return internalText.maySend() && isFirst() && maySendOnRoute() && maySendToSender();
     },
     onChanged: () => {
       internalText.reset();

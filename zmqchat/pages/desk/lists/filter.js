@@ -1,10 +1,7 @@
 /**
- * The filter beside the tabs. It survives a reload, and is described in a strip above the lists.
+ * The controls of the list's query: the tabs, the filter beside them, and the strip that describes it.
  *
- * Team, label and channel apply to every list. Status and assignee lead to "All", though a link can
- * filter "Waiting" by assignee. Both end when another tab is chosen,
- * since they would hide the customers who are waiting.
- *
+ * @typedef {import("../state/query.js").Query} Query
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
  *
  * @typedef {object} FilterField
@@ -12,65 +9,50 @@
  * @property {string} title
  * @property {string} any the text of the choice that does not filter
  * @property {[string, string][]} choices values and their texts
+ * @property {boolean} [isLoaded] whether a value that is no choice has been deleted
  */
 
 import { staffName } from "../../shell/staff-name.js";
 import { linkedFilter } from "../../shell/address.js";
 import { kindName, listUsedKinds } from "../../shell/channel-kinds.js";
 import { byId, make, setText } from "../../ui/dom.js";
-import { t } from "../../ui/i18n.js";
+import { dateFormatter, formatCount, t } from "../../ui/i18n.js";
 import { Popover } from "../../ui/popover.js";
-import { account, directory, lists, renderers, search, team } from "../components.js";
+import { account, directory, lists, navigation, renderers, search, team } from "../components.js";
 import { labels } from "../state/label-directory.js";
+import { describeSearch } from "../search/search-status.js";
+import { isSearch, parseLink, refine, switchTab, TABS } from "../state/query.js";
+import { describeDates, makeDateField, makeLabelled } from "./date-field.js";
+import { activateTabs } from "./tabs.js";
 
 const button = byId("filter-open", HTMLButtonElement);
+const formatClock = dateFormatter({ timeStyle: "short" });
 
 export function activateFilter() {
+  activateTabs(byId("tabs", HTMLElement), chooseTab);
   button.addEventListener("click", openMenu);
-  byId("filter-clear", HTMLElement).addEventListener("click", () => {
-    setFilter({});
-    button.focus();
+  byId("filter-clear", HTMLElement).addEventListener("click", clear);
+  byId("people", HTMLElement).addEventListener("keydown", ({ key }) => {
+    if (key === "Escape" && isSearch(lists.query) && !lists.selection.isActive) clear();
   });
-  byId("tabs", HTMLElement).addEventListener("change", () => {
-    const { status, assignee, ...rest } = lists.filter;
-    if (byId("all-panel", HTMLElement).hidden && (status ?? assignee) !== undefined) setFilter(rest);
-  });
-  renderers.push(renderStrip);
-  labels.watchers.add(dropDeletedLabel);
-  search.setLabels({ list: () => labels.all, open: (id) => showFiltered({ label: String(id) }) });
-  const [assignee, kind] = ["assignee", "channel"].map((name) => linkedFilter.get(name) ?? undefined);
-  const linked = { assignee, channel: kind === "chat" ? "" : kind };
-  if (linkedFilter.get("list") === "waiting") {
-    byId("waiting-tab", HTMLElement).click();
-    lists.showReserved(true);
-    setFilter(linked);
-  } else if ((assignee ?? kind) === undefined) applyFilter(history.state?.filter ?? {});
-  else showFiltered({ ...linked, status: "open" });
+  byId("search-again", HTMLElement).addEventListener("click", () => lists.setQuery(lists.query));
+  renderers.push(renderStrip, renderSearch);
+  search.palette.sources.listLabels = () => labels.all;
+  const linked = parseLink(linkedFilter);
+  if (linked) navigation.setQuery(linked, false);
+  if (linked?.tab === "waiting") lists.showReserved(true);
 }
 
-/** @param {ListFilter} filter shown in the "All" list */
-export function showFiltered(filter) {
-  search.close();
-  byId("all-tab", HTMLElement).click();
-  setFilter(filter);
+/** @param {HTMLElement} element */
+function chooseTab({ id }) {
+  const { query } = lists;
+  const tab = TABS.find((name) => id === `${name}-tab`);
+  if (tab && tab !== query.tab) navigation.setQuery(switchTab(query, tab), isSearch(query));
 }
 
-/** @param {ListFilter} filter */
-function applyFilter(filter) {
-  if ((filter.status ?? filter.assignee) === undefined) setFilter(filter);
-  else showFiltered(filter);
-}
-
-/** @param {ListFilter} filter */
-function setFilter(filter) {
-  history.replaceState({ ...history.state, filter }, "");
-  lists.setFilter(filter);
-}
-
-function dropDeletedLabel() {
-  if (labels.error) return;
-  const { label, ...rest } = lists.filter;
-  if (label && labels.all.every(({ id }) => String(id) !== label)) setFilter(rest);
+function clear() {
+  navigation.setQuery({ tab: lists.query.tab, filter: {} });
+  button.focus();
 }
 
 /** @returns {FilterField[]} */
@@ -101,12 +83,14 @@ function listFields() {
       title: t("team.title"),
       any: t("filter.all_teams"),
       choices: (directory?.all ?? []).map(({ id, name }) => choice(id, name)),
+      isLoaded: directory?.state === "loaded",
     },
     {
       name: "label",
       title: t("filter.label"),
       any: t("labels.all"),
       choices: labels.all.map(({ id, name }) => choice(String(id), name)),
+      isLoaded: labels.state === "loaded",
     },
     {
       name: "channel",
@@ -127,35 +111,55 @@ function choice(value, text) {
 }
 
 function openMenu() {
-  const content = listFields().filter(({ choices }) => choices.length > 0).map(makeField);
+  const before = lists.query;
+  /** @param {Partial<Query>} changes all changes in one menu are one step for Back */
+  const apply = (changes) => navigation.setQuery(refine(lists.query, changes), lists.query === before);
+  const fields = listFields().filter(({ choices }) => choices.length > 0);
+  const content = fields.map((field) => makeField(field, apply));
+  content.push(makeDateField(before.dates ?? "", (dates) => apply({ dates })));
   const focus = content[0].querySelector("select") ?? undefined;
   new Popover({ id: "filter-menu", title: t("filter.title"), anchor: button, content, focus });
 }
 
-/** @param {FilterField} field */
-function makeField({ name, title, any, choices }) {
+/**
+ * @param {FilterField} field
+ * @param {(changes: Partial<Query>) => void} apply
+ */
+function makeField({ name, title, any, choices }, apply) {
   const select = make("select", "", new Option(any), ...choices.map(([, text]) => new Option(text)));
-  select.id = `${name}-filter`;
   select.selectedIndex = choices.findIndex(([value]) => value === lists.filter[name]) + 1;
   select.addEventListener("change", () => {
     const value = choices[select.selectedIndex - 1]?.[0];
-    applyFilter({ ...lists.filter, [name]: value });
+    apply({ filter: { ...lists.filter, [name]: value } });
   });
-  const label = Object.assign(make("label", "", title), { htmlFor: select.id });
-  return make("div", "popover-field", label, select);
+  return makeLabelled(name, title, select);
 }
 
 function renderStrip() {
   const isSet = lists.isFiltered;
   byId("filter-strip", HTMLElement).hidden = !isSet;
   button.classList.toggle("active", isSet);
-  setText(byId("filter-text", HTMLElement), isSet ? listFields().flatMap(describe).join(" · ") : "");
+  const { text = "", dates } = lists.query;
+  const parts = isSet ? listFields().flatMap(describe) : [];
+  if (dates) parts.push(describeDates(dates));
+  setText(byId("filter-words", HTMLElement), text);
+  setText(byId("filter-text", HTMLElement), parts.join(" · "));
+}
+
+function renderSearch() {
+  const { matches, byName } = lists.found;
+  const { page } = matches;
+  const number = formatCount(byName.size) + (page?.next ? "+" : "");
+  const total = page ? t("search.found_at", { number, time: formatClock(new Date(page.time)) }) : "";
+  const isShown = isSearch(lists.query);
+  setText(byId("search-status", HTMLElement), isShown ? describeSearch(matches, total) : "");
+  byId("search-line", HTMLElement).hidden = !isShown;
 }
 
 /** @param {FilterField} field */
-function describe({ name, choices }) {
+function describe({ name, title, choices, isLoaded }) {
   const value = lists.filter[name];
   if (value === undefined) return [];
   if (name === "assignee" && value) return t("desk.assigned_to", { name: team?.getName(value) ?? value });
-  return choices.find(([other]) => other === value)?.[1] ?? [];
+  return choices.find(([other]) => other === value)?.[1] ?? (isLoaded ? t("filter.deleted", { name: title }) : title);
 }

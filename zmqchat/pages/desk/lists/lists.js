@@ -4,9 +4,10 @@
  * The waiting list is sorted in queue-order.js, and omits cases assigned to available colleagues. The
  * other lists are sorted by latest message. Customers without messages come last, sorted by name.
  * Closed cases are hidden or moved to the end, except in "all". Tasks (see mentions.js) count as
- * waiting until they have been opened.
+ * waiting until they have been opened. With text or dates, "all" shows the matches of a search.
  *
- * @typedef {"waiting" | "mine" | "all" | "online"} ListName
+ * @typedef {import("../state/query.js").Tab} ListName
+ * @typedef {import("../state/query.js").Query} Query
  * @typedef {import("../state/queue-order.js").Wait} Wait
  * @typedef {import("./filter-rules.js").ListFilter} ListFilter
  * @typedef {import("../state/list-ranges.js").ListQuery} ListQuery
@@ -18,12 +19,13 @@
  * @property {import("../../chat/display-names.js").DisplayNames} names
  * @property {import("../../chat/typing.js").TypingTracker} typingTracker
  * @property {import("../state/queue-details.js").QueueDetails} queueDetails
+ * @property {import("../state/search-requests.js").SearchRequests} requests
  * @property {import("../state/team.js").Team | null} team
  * @property {import("../state/team-directory.js").TeamDirectory | null} directory
  * @property {import("../status/mentions.js").Mentions | null} mentions
  */
 
-import { serverNow } from "../../client/clock.js";
+import { serverDate, serverNow } from "../../client/clock.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
@@ -31,22 +33,24 @@ import { matchesFilter, sortForFilter } from "./filter-rules.js";
 import { getCustomerChannel } from "../conversation/channels.js";
 import { getRank, RANK, sortWaits } from "../state/queue-order.js";
 import { makeQuery, Paging } from "./paging.js";
-import { QUEUE } from "../state/inbox.js";
+import { FoundRows } from "../state/found-rows.js";
+import { MAX_AUTOMATIC_ROWS, QUEUE } from "../state/inbox.js";
+import { getTimeRange, isNarrowed, isSearch, switchTab, TABS } from "../state/query.js";
 import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
 import { isUnanswered, isWoken, SkippedCustomers, sortSnoozed } from "../state/queue.js";
 import { RowRenderer } from "./rows.js";
+import { selectTab } from "./tabs.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
-
-/** @type {readonly ListName[]} */
-const LISTS = Object.freeze(["waiting", "mine", "all", "online"]);
 
 export class Lists {
   rows;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   myUnloadedCount = 0; // the same for `myWaiting`
-  /** @type {ListFilter} */
-  filter = {};
+  /** @type {Query} */
+  query = { tab: "waiting", filter: {} };
+  found;
+  #isSearchDue = false;
   #sources;
   #onChanged;
   #showsReserved = false; // whether "waiting" includes the customers of colleagues
@@ -66,6 +70,7 @@ export class Lists {
   #isReadOnly;
   #toReveal = ""; // a row to scroll to after the next render
   #wantsFocus = false;
+  #isFocusWaiting = false;
   /** @type {Map<string, Wait> | null} see `waits` */
   #waits = null;
   selection = new RowSelection((name) => this.#sources.roster.summary(name));
@@ -89,6 +94,7 @@ export class Lists {
     this.#isReadOnly = isReadOnly;
     this.#sources = sources;
     this.#onChanged = onChanged;
+    this.found = new FoundRows((name) => sources.roster.has(name), onChanged);
     this.rows = new RowRenderer(sources, desk, hasDraft);
     this.#paging = new Paging(sources.inbox, (name) => (this.#getCase(name)?.waitingSince ? this.waits.get(name) : undefined));
     const onViewChange = () => sources.mentions?.showCount();
@@ -99,7 +105,7 @@ export class Lists {
       onChanged();
     };
     const handlers = { onSelect, onPick: isReadOnly ? null : onPick, isPicking: () => this.selection.isActive };
-    for (const list of LISTS) {
+    for (const list of TABS) {
       const panel = byId(`${list}-panel`, HTMLElement);
       panel.addEventListener("scroll", onViewChange);
       new ResizeObserver(onViewChange).observe(panel);
@@ -109,6 +115,8 @@ export class Lists {
         onMore: () => {
           const query = this.#nextQueries[list];
           if (query) sources.inbox.loadMore(query, this.#accountsByList[list].length);
+          else this.found.showMore();
+          onChanged();
         },
         onRelease: onChanged,
       });
@@ -117,7 +125,6 @@ export class Lists {
     this.#reservedToggle.addEventListener("click", () => this.showReserved(!this.#showsReserved));
     this.#lists.waiting.addBelowFooter(this.#reservedToggle);
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
-    byId("tabs", HTMLElement).addEventListener("change", () => this.endSelection());
     this.#heading = new QueueHeading(this.#lists.waiting, (name) => {
       if (!this.shown.includes(name)) byId("filter-clear", HTMLElement).click();
       this.#toReveal = name;
@@ -142,15 +149,62 @@ export class Lists {
     return this.#accountsByList[this.#currentList] ?? [];
   }
 
-  get isFiltered() {
-    return Object.values(this.filter).some((value) => value !== undefined);
+  get filter() {
+    return this.query.filter;
   }
 
-  /** @param {ListFilter} filter its status applies only to "all" */
-  setFilter(filter) {
-    this.filter = filter;
+  get isFiltered() {
+    return isNarrowed(this.query);
+  }
+
+  /** @param {Query} query use `Navigation.setQuery`, which also updates the URL */
+  setQuery(query) {
+    const tab = byId(`${query.tab}-tab`, HTMLElement).hidden ? "all" : query.tab;
+    this.query = { ...query, tab };
+    this.#isSearchDue = isSearch(query);
+    this.found.matches.find(null);
+    if (tab === "waiting" && query.filter.assignee) this.#showsReserved = true;
+    selectTab(byId(`${tab}-tab`, HTMLElement));
     this.reset();
     this.endSelection();
+  }
+
+  /** @param {Partial<import("../state/search-requests.js").SearchArguments>} options */
+  fetchMatches(options) {
+    const { text = "", dates, filter } = this.query;
+    const { filters } = makeQuery("all", filter);
+    return this.#sources.requests.findConversations({ q: text, filters, ...getTimeRange(dates, serverDate()), ...options });
+  }
+
+  /**
+   * @returns {{count: number | undefined, isLoaded: boolean, isComplete: boolean}} the number of rows
+   *   after `loadAll` if it is known, whether it has nothing to load, and whether no others exist
+   */
+  get extent() {
+    const { found, shown } = this;
+    if (isSearch(this.query)) {
+      const count = found.byName.size;
+      return { count, isLoaded: shown.length === count, isComplete: found.matches.page?.next === null };
+    }
+    const { inbox } = this.#sources;
+    const next = this.#nextQueries[this.#currentList];
+    if (!next || inbox.isAtLimit(next)) return { count: shown.length, isLoaded: true, isComplete: !next };
+    const total = this.#currentList === "waiting" ? inbox.getTotal(next, shown.length) : undefined;
+    const isComplete = (total ?? 0) <= MAX_AUTOMATIC_ROWS;
+    return { count: isComplete ? total : MAX_AUTOMATIC_ROWS, isLoaded: false, isComplete };
+  }
+
+  /** Load the rest of the current list. Return false if the agent has chosen another one meanwhile. */
+  async loadAll() {
+    const { query, found } = this;
+    const { inbox } = this.#sources;
+    const sections = this.#nextQueries[query.tab] ? this.#split(query.tab, query.filter, []) : [];
+    for (const section of sections) await inbox.loadRest(section.query);
+    await inbox.loadRows(found.names);
+    if (query !== this.query) return false;
+    found.showAll();
+    this.show(this.#selected);
+    return true;
   }
 
   /** @param {string | null} selected */
@@ -180,8 +234,12 @@ export class Lists {
       all: t("desk.all_empty"),
     };
     const unfiltered = this.#buildLists(this.#showsReserved ? [...this.waits.keys()] : waiting);
-    for (const list of LISTS) {
-      const filter = list === "all" || list === this.#currentList ? this.filter : { ...this.filter, status: undefined, assignee: undefined };
+    for (const list of TABS) {
+      if (list === "all" && isSearch(this.query)) {
+        this.#showFound(selected);
+        continue;
+      }
+      const { filter } = switchTab(this.query, list);
       const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
       const sections = this.#split(list, filter, known);
       const { rows: shown, next } = list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList);
@@ -203,13 +261,42 @@ export class Lists {
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";
-    if (this.#wantsFocus && this.shown.length > 0) this.focus();
-    else if (this.#wantsFocus) byId(`${this.#currentList}-tab`, HTMLElement).focus();
-    this.#wantsFocus = false;
+    this.#moveFocus();
     const isSeen = (/** @type {string} */ name) => name === selected || this.isInView(name);
     const waits = waiting.flatMap((name) => this.waits.get(name) ?? []);
     this.#heading.show(waits, isSeen, this.#isReadOnly || !inbox.isLoaded);
     this.#sources.mentions?.showCount();
+  }
+
+  /** @param {string | null} selected */
+  #showFound(selected) {
+    const { found } = this;
+    // A search that preceded the connection would miss erasures.
+    if (this.#isSearchDue && this.#sources.inbox.isLoaded) {
+      this.#isSearchDue = false;
+      found.matches.find((before) => this.fetchMatches({ before }));
+    }
+    found.follow(selected);
+    const { shown, hasMore, byName } = found;
+    const { page } = found.matches;
+    this.#accountsByList.all = shown;
+    this.#nextQueries.all = undefined;
+    const footer = byName.size === 0 && page?.next === null ? t("search.nothing") : "";
+    const olderLabel = page?.next ? t("search.older") : "";
+    const moreLabel = hasMore ? t("people.more") : olderLabel;
+    this.#lists.all.reset(); // matches keep their order, and a withdrawn one must not linger
+    this.#lists.all.show(shown, { selected, footer, moreLabel, firstGroup: [], isHeld: false });
+    showLoadState(byId("all-panel", HTMLElement), LOADED, "");
+    setText(byId("all-count", HTMLElement), "");
+  }
+
+  /** During a search, the focus waits on the tab. It moves on to the rows unless the agent took it. */
+  #moveFocus() {
+    const tab = byId(`${this.#currentList}-tab`, HTMLElement);
+    const shouldMove = this.#wantsFocus || (this.#isFocusWaiting && document.activeElement === tab);
+    this.#wantsFocus = false;
+    this.#isFocusWaiting = shouldMove && this.found.matches.isPending;
+    if (shouldMove) (this.shown.length > 0 ? this : tab).focus();
   }
 
   /** The filters that leave out the customers of available colleagues. */
@@ -263,15 +350,17 @@ export class Lists {
   }
 
   /**
-   * Keep the customers loaded among whom `nextWaiting` chooses, whatever list is shown.
+   * Keep the customers loaded among whom `nextWaiting` chooses.
    * @param {string[]} waiting
    */
   #followNext(waiting) {
     const { inbox, team, directory } = this.#sources;
     if (!inbox.hasMore(QUEUE)) return;
-    const fresh = waiting.filter((name) => !this.#skipped.has(name, performance.now()) && !this.getAnswerTime(name));
+    const filter = { ...this.filter, status: undefined, assignee: undefined };
+    const listed = waiting.filter((name) => matchesFilter(filter, name, this.#getCase(name)));
+    const fresh = listed.filter((name) => !this.#skipped.has(name, performance.now()) && !this.getAnswerTime(name));
     const follow = (/** @type {string[]} */ filters, /** @type {string[]} */ rows) =>
-      this.#paging.follow([{ query: makeQuery("waiting", {}, filters), rows }], this.#selected);
+      this.#paging.follow([{ query: makeQuery("waiting", filter, filters), rows }], this.#selected);
     const otherTeams = directory?.all.filter(({ id }) => directory.isOtherTeam(id)) ?? [];
     const ofMyTeams = fresh.filter((name) => !directory?.isOtherTeam(this.#getCase(name)?.team));
     follow(this.#unreserved, fresh);
@@ -321,13 +410,13 @@ export class Lists {
   /** @param {(name: string) => boolean} isGone selects erased or hidden customers */
   remove(isGone) {
     this.selection.remove(isGone);
-    for (const name of LISTS) this.#lists[name].remove(isGone);
+    for (const name of TABS) this.#lists[name].remove(isGone);
     this.#onChanged();
   }
 
   /** Unfreeze the row order, after a filter change. */
   reset() {
-    for (const name of LISTS) this.#lists[name].reset();
+    for (const name of TABS) this.#lists[name].reset();
   }
 
   /**
@@ -381,6 +470,7 @@ export class Lists {
   }
 
   /**
+   * Choose the next conversation within the current list.
    * @param {string | null} current the open conversation
    * @param {boolean} [fromTop] start at the top of the list instead of after `current`, but put
    *   skipped customers last
@@ -390,17 +480,17 @@ export class Lists {
    *   of a higher rank, such as a live chat, comes before either, unless the agent has skipped them.
    */
   nextWaiting(current, fromTop = false) {
+    const { status, assignee } = this.filter;
+    if (isSearch(this.query) || (status ?? assignee) !== undefined) return this.#nextRow(current);
     const tasks = this.#sources.mentions?.tasks; // these have their place in the queue
-    const notified = this.notified.find((name) => name !== current && !tasks?.has(name));
-    const { waiting } = this;
+    const notified = this.notified.find((name) => name !== current && !tasks?.has(name) && this.#belongs(name));
+    const waiting = this.waiting.filter((name) => this.#belongs(name));
     const start = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
     const rotated = [...waiting.slice(start), ...waiting.slice(0, start)];
-    const isFree = (/** @type {string} */ name) =>
-      name !== current && (this.#isMine(name) || this.#colleagueActivity(name).length === 0);
     const { roster, directory } = this.#sources;
     const isForMyTeam = (/** @type {string} */ name) =>
       this.#isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
-    const free = rotated.filter((name) => isFree(name) && !this.getAnswerTime(name));
+    const free = rotated.filter((name) => name !== current && this.#isFree(name));
     const fresh = free.filter((name) => !(fromTop && this.#skipped.has(name, performance.now())));
     const candidates = fresh.length > 0 ? fresh : free;
     const next = notified ?? candidates.find(isForMyTeam) ?? candidates[0];
@@ -410,6 +500,34 @@ export class Lists {
     const limit = notified ? noticeRank : rank(next);
     const eligible = new Set(free.filter((name) => isForMyTeam(name) && !this.#skipped.has(name, performance.now())));
     return waiting.find((name) => eligible.has(name) && rank(name) < limit) ?? next;
+  }
+
+  /**
+   * A list that is no part of the queue is worked off from top to bottom.
+   * @param {string | null} current it may have left the list
+   */
+  #nextRow(current) {
+    const { status, assignee } = this.filter;
+    const index = this.shown.indexOf(current ?? "");
+    const rest = this.shown.slice(index + 1).filter((name) => {
+      const state = this.#getCase(name);
+      const isWanted = status !== undefined || matchesFilter({ status: "open" }, name, state);
+      const isReserved = assignee === undefined && this.#sources.team?.reservedFor(state);
+      return isWanted && !isReserved && this.#isFree(name);
+    });
+    return rest.find((name) => index >= 0 || !this.#skipped.has(name, performance.now())) ?? null;
+  }
+
+  /** @param {string} name whether the current tab and filter admit a waiting or notified conversation */
+  #belongs(name) {
+    if (this.#currentList === "mine" && !this.#isMine(name)) return false;
+    if (this.showsOnline && !this.#sources.presence.isHere(name)) return false;
+    return matchesFilter(this.filter, name, this.#getCase(name));
+  }
+
+  /** @param {string} name whether neither a colleague nor a scheduled answer takes care of it */
+  #isFree(name) {
+    return (this.#isMine(name) || this.#colleagueActivity(name).length === 0) && !this.getAnswerTime(name);
   }
 
   /** @param {string} name a conversation that the agent has left for another one */
@@ -526,7 +644,7 @@ export class Lists {
   }
 
   get #currentList() {
-    return LISTS.find((name) => !byId(`${name}-panel`, HTMLElement).hidden) ?? "all";
+    return this.query.tab;
   }
 
   /** @param {string[]} accounts */
@@ -548,6 +666,7 @@ export class Lists {
    * @param {ListName} list the list that shows the row
    */
   #updateRow(item, name, list) {
+    const match = this.found.byName.get(name);
     this.rows.update(item, name, {
       isSelected: name === this.#selected && !this.selection.isActive,
       wait: this.getWait(name),
@@ -555,7 +674,9 @@ export class Lists {
       isPicked: this.selection.isActive ? this.selection.picked.has(name) : undefined,
       answerTime: this.getAnswerTime(name),
       isInQueue: list === "waiting",
-      distinction: this.getDistinction(name),
+      distinction: match?.unverified ? t("person.unverified") : this.getDistinction(name),
+      match,
+      words: this.found.matches.page?.words,
     });
   }
 }

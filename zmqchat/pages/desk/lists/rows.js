@@ -13,6 +13,8 @@
  * @property {string} [answerTime] ISO 8601, when this agent's scheduled answer is due
  * @property {boolean} [isInQueue] whether the row is in the "Waiting" list
  * @property {string} [distinction] shown if another customer has the same display name
+ * @property {import("../state/matches.js").Match} [match] why a search has found the row
+ * @property {string} [words] those of the search
  */
 
 import { displayText } from "../../chat/quote.js";
@@ -25,6 +27,7 @@ import { kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { getChannelHint, getCustomerChannel, usesMail } from "../conversation/channels.js";
 import { describeFailure } from "../conversation/delivery-failures.js";
 import { letterStore } from "../letters/state/desk-store.js";
+import { dropSubject, excerpt } from "../search/highlight.js";
 import { isWoken } from "../state/queue.js";
 import { UNCONFIRMED } from "../state/roster.js";
 import { describeColleagueDrafts } from "./colleague-drafts.js";
@@ -39,6 +42,9 @@ const PRESENCE_KEYS = Object.freeze({
 });
 
 const MAX_PREVIEW_CHARS = 120; // as much as fits in a row
+// These leave room for the first matching word.
+const MATCH_SUBJECT_CHARS = 14;
+const MATCH_CONTEXT_CHARS = 8;
 
 export function makeRow() {
   const firstLine = make(
@@ -129,7 +135,7 @@ export class RowRenderer {
    * @param {string} name
    * @param {RowState} state
    */
-  #showPreview(find, name, { answerTime }) {
+  #showPreview(find, name, { answerTime, match, words = "" }) {
     const { roster, typingTracker } = this.#sources;
     const { newest: last, preview, subject, case: caseState } = roster.summary(name);
     const newest = last?.interim ? (preview ?? last) : last;
@@ -148,10 +154,11 @@ export class RowRenderer {
     const line = find("line");
     const due = answerTime && t("people.scheduled", { time: formatDueTime(new Date(answerTime)) });
     const notice = typing || failure || due;
-    setText(line, notice || (isWoken(caseState) ? t("people.back", { text }) : text));
+    const found = match?.excerpt && !notice ? describeMatch(match, subject, words) : null;
+    showParts(line, found ?? [notice || (isWoken(caseState) ? t("people.back", { text }) : text)]);
     line.classList.toggle("doing", typing !== "");
     line.classList.toggle("failed", Boolean(failure));
-    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !subject && !notice && !showsSnooze);
+    updateFileMarker(find("file-sign"), Boolean(newest?.file) && !subject && !notice && !found && !showsSnooze);
   }
 
   /** @param {string} name */
@@ -188,6 +195,28 @@ export class RowRenderer {
   }
 }
 
+/**
+ * @param {import("../state/matches.js").Match} match
+ * @param {string | null} subject
+ * @param {string} words
+ */
+function describeMatch({ kind, excerpt: text }, subject, words) {
+  const heading = kind === "note" ? t("note.mode") : subject;
+  const start = heading ? [...excerpt(heading, words, MATCH_SUBJECT_CHARS, 0), " · "] : [];
+  return [...start, ...excerpt(dropSubject(text, subject), words, MAX_PREVIEW_CHARS, MATCH_CONTEXT_CHARS)];
+}
+
+/**
+ * Leave unchanged parts in place, so that a click that has begun is not lost.
+ * @param {HTMLElement} line
+ * @param {(string | HTMLElement)[]} parts
+ */
+function showParts(line, parts) {
+  const marks = parts.filter((part) => typeof part !== "string");
+  const text = parts.map((part) => (typeof part === "string" ? part : part.textContent)).join("");
+  if (line.textContent !== text || line.childElementCount !== marks.length) line.replaceChildren(...parts);
+}
+
 /** @param {import("../../client/protocol.js").BellItem} assignment an automatic one has no author */
 function describeOrigin({ author, authorName }) {
   return author ? t("people.from", { name: authorName }) : t("people.for_you");
@@ -212,7 +241,7 @@ function showKind(element, channel, caseState, { answerTime }) {
  * @param {import("../state/roster.js").Summary} summary
  * @param {RowState} state
  */
-function showRowTime(element, { lastTime, case: caseState }, { wait, isInQueue }) {
+function showRowTime(element, { lastTime, case: caseState }, { wait, isInQueue, match }) {
   const { snoozed, snoozedUntil } = caseState ?? {};
   const text = wait && describeWait(wait);
   for (const tone of ["overdue", "ending"]) element.classList.toggle(tone, text?.tone === tone);
@@ -221,7 +250,7 @@ function showRowTime(element, { lastTime, case: caseState }, { wait, isInQueue }
     showTime(element, new Date(wait.since).toISOString(), format);
     const time = formatFullTime(new Date(wait.deadline));
     if (caseState?.deadline) element.title = [element.title, t("queue.due", { time })].join("\n");
-  } else if (!snoozed) showTime(element, lastTime);
+  } else if (!snoozed) showTime(element, match?.time || lastTime);
   else if (snoozedUntil) showTime(element, snoozedUntil, formatDueTime);
   else showTime(element, lastTime, () => t("people.until_reply"));
 }

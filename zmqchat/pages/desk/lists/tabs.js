@@ -15,14 +15,13 @@ const MOVES = Object.freeze({
 /**
  * Set up a tab list; each tab names its panel in `aria-controls`.
  * @param {HTMLElement} tabList
+ * @param {(tab: HTMLElement) => void} onChoose must lead to `selectTab`
  */
-export function activateTabs(tabList) {
-  const tabs = /** @type {HTMLElement[]} */ ([...tabList.querySelectorAll("[role=tab]")]);
-  const savedTab = tabs.find((tab) => tab.id === history.state?.tab); // restored after a reload
-  if (savedTab && !savedTab.hidden) select(tabs, savedTab);
+export function activateTabs(tabList, onChoose) {
+  const tabs = /** @type {HTMLElement[]} */ ([...tabList.children]);
   tabList.addEventListener("click", (event) => {
     const clicked = /** @type {HTMLElement} */ (event.target).closest("[role=tab]");
-    if (clicked) select(tabs, /** @type {HTMLElement} */ (clicked));
+    if (clicked) onChoose(/** @type {HTMLElement} */ (clicked));
   });
   tabList.addEventListener("keydown", (event) => {
     const move = MOVES[event.key];
@@ -31,19 +30,14 @@ export function activateTabs(tabList) {
     const visibleTabs = tabs.filter((tab) => !tab.hidden);
     const index = visibleTabs.findIndex((tab) => tab === document.activeElement);
     const next = visibleTabs[move(index, visibleTabs.length)];
-    select(tabs, next);
+    onChoose(next);
     next.focus();
   });
 }
 
-/**
- * Select a tab, and fire `change` on the tab list if the selection changed.
- * @param {HTMLElement[]} tabs
- * @param {HTMLElement} selected
- */
-function select(tabs, selected) {
-  const hasChanged = selected.ariaSelected !== "true";
-  history.replaceState({ ...history.state, tab: selected.id }, "");
+/** @param {HTMLElement} selected */
+export function selectTab(selected) {
+  const tabs = /** @type {HTMLElement[]} */ ([...(selected.parentElement?.children ?? [])]);
   for (const tab of tabs) {
     const panel = document.getElementById(tab.getAttribute("aria-controls") ?? "");
     tab.setAttribute("aria-selected", String(tab === selected));
@@ -51,5 +45,4 @@ function select(tabs, selected) {
     if (panel) panel.hidden = tab !== selected;
   }
   selected.scrollIntoView({ block: "nearest", inline: "nearest" });
-  if (hasChanged) selected.closest("[role=tablist]")?.dispatchEvent(new Event("change"));
 }

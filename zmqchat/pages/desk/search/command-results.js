@@ -2,7 +2,7 @@
  * Finds the commands that match a query, as rows of the palette.
  *
  * @typedef {import("./commands.js").Command} Command
- * @typedef {import("./search-view.js").SearchOption} SearchOption
+ * @typedef {import("./palette.js").SearchOption} SearchOption
  */
 
 import { make } from "../../ui/dom.js";

@@ -55,7 +55,6 @@ import {
   team,
 } from "../components.js";
 import { changeLabel } from "../conversation/label-picker.js";
-import { showFiltered } from "../lists/filter.js";
 import { canWriteMail, getSetAside } from "../mail/mail-menu.js";
 import { activateShortcuts } from "../shortcuts.js";
 import { labels } from "../state/label-directory.js";
@@ -169,10 +168,7 @@ const GO = [
   list("desk.online", "online-tab"),
   {
     ...list("desk.snoozed", "all-tab"),
-    run: () => {
-      panes.showLists();
-      showFiltered({ status: "snoozed" });
-    },
+    run: () => navigation.openList({ tab: "all", filter: { status: "snoozed" } }),
   },
   list("filter.title", "filter-open"),
   { text: "bulk.select", icon: "done", run: startSelection, when: () => !isReadOnly && lists.shown.length > 0 },
@@ -274,7 +270,6 @@ function moveSelection(delta) {
 
 function startSelection() {
   const name = lists.shown.find((row) => row === chat.name) ?? lists.shown[0];
-  search.close();
   panes.showLists();
   if (!lists.selection.isActive) lists.selection.toggle(name);
   lists.focus(name);
@@ -293,7 +288,6 @@ function focusField() {
  */
 function list(text, tab) {
   const run = () => {
-    search.close();
     panes.showLists();
     byId(tab, HTMLElement).click();
   };

@@ -50,3 +50,11 @@ function toSingleLine(text) {
   const wellFormed = text.replace(/^[\udc00-\udfff]|[\ud800-\udbff]$/g, "");
   return wellFormed.replace(/\s+/g, " ");
 }
+
+/**
+ * @param {string} text the excerpt of a match
+ * @param {string | null} [subject] the first message of an e-mail begins with it
+ */
+export function dropSubject(text, subject) {
+  return subject && text.startsWith(`${subject}\n`) ? text.slice(subject.length).trim() : text;
+}

@@ -4,52 +4,54 @@
  * Customers come before commands, and Enter waits for the server before it runs a command that the
  * agent has not selected. Enter after a customer's name therefore never changes anything.
  *
- * @typedef {import("./search-view.js").SearchOption} SearchOption
+ * @typedef {import("../../ui/listbox.js").ListOption & {open: () => void}} SearchOption
+ * @typedef {import("./search-groups.js").SearchResult} SearchResult
+ * @typedef {import("../state/matches.js").MatchPage & {setAside?: import("./search-groups.js").EntryPage | null}} Preview
  * @typedef {import("./command-results.js").CommandResults} CommandResults
  */
 
-import { byId, make } from "../../ui/dom.js";
+import { nullIfNotFound } from "../../client/rest.js";
+import { byId, make, setText } from "../../ui/dom.js";
 import { watchComposition } from "../../ui/ime.js";
 import { t } from "../../ui/i18n.js";
 import { Listbox } from "../../ui/listbox.js";
 import { restoreCaret } from "../../ui/popover.js";
-import { tokenize } from "../../ui/search-text.js";
+import { makeMatcher, tokenize } from "../../ui/search-text.js";
 import { makeKeycaps } from "../shortcuts.js";
-import { makeHit } from "./search-groups.js";
-import { countResults, SearchView, toOptions } from "./search-view.js";
+import { fetchEntries } from "../set-aside/entries.js";
+import { Matches } from "../state/matches.js";
+import { findCustomers, findFilters, findSetAside, makeHit, textResult } from "./search-groups.js";
+import { describeSearch } from "./search-status.js";
 
+const DEBOUNCE_MS = 250;
 const GROUP_ROWS = 4; // so that the later groups are in view
 const HINT_EM = 13; // the width that the placeholder needs
 const NOTE_ROWS = 2; // in addition to the messages
 
 export class Palette {
-  view;
+  /** @type {Matches<Preview>} */
+  matches = new Matches(() => this.#onChanged());
+  sources;
   /** @type {CommandResults | null} set once the components that commands need exist */
   commands = null;
   #dialog = byId("palette", HTMLDialogElement);
   #field = byId("search-text", HTMLInputElement);
   /** @type {Listbox<SearchOption>} */
   #listbox;
-  #sources;
-  #showInList;
+  #query = "";
   /** @type {SearchOption | undefined} */
   #first;
   #showsAllCommands = false;
   #hasSelected = false; // whether the agent has selected an option with the arrow keys
   #isOpenPending = false; // Enter was pressed before the results arrived
 
-  /**
-   * @param {import("./search-groups.js").SearchSources} sources
-   * @param {(view: SearchView) => void} showInList
-   */
-  constructor(sources, showInList) {
+  /** @param {import("./search-groups.js").SearchSources} sources */
+  constructor(sources) {
     const control = this.#field;
-    this.#sources = sources;
-    this.#showInList = showInList;
-    this.view = new SearchView("palette-results", sources, {
-      control,
-      render: () => this.#render(),
-      onLoaded: () => this.#onLoaded(),
+    this.sources = sources;
+    byId("palette-results-retry", HTMLElement).addEventListener("click", () => {
+      control.focus();
+      this.matches.loadMore();
     });
     this.#listbox = new Listbox({
       id: "palette-list",
@@ -105,7 +107,7 @@ export class Palette {
   #watchField() {
     const update = () => {
       const query = this.#field.value.trim();
-      if (this.isOpen && query !== this.view.request.query) this.#find(query);
+      if (this.isOpen && query !== this.#query) this.#find(query);
     };
     this.#field.addEventListener("input", (event) => {
       // Ignore unfinished IME input such as Pinyin, except on touch screens, whose keyboards also
@@ -150,73 +152,122 @@ export class Palette {
   /** @param {string} query */
   #find(query) {
     this.#hasSelected = this.#isOpenPending = false;
-    this.view.find(query);
+    this.#query = query;
+    if (!isSpecific(query)) return this.matches.find(null);
+    const isMatch = makeMatcher(query);
+    const meanwhile = this.matches.all.filter(({ excerpt }) => isMatch(excerpt));
+    this.matches.find(() => this.#fetchPreview(query), { delayMs: DEBOUNCE_MS, meanwhile });
+  }
+
+  /** @param {string} q */
+  async #fetchPreview(q) {
+    const { api, requests, openSetAside } = this.sources;
+    const [page, setAside] = await Promise.all([
+      isScoped(q) ? requests.findConversations({ q, limit: GROUP_ROWS }) : requests.findTexts(q),
+      openSetAside && nullIfNotFound(fetchEntries(api, q)),
+    ]);
+    return { ...page, setAside };
   }
 
   /** Open the first result, as soon as it is known. */
   #openFirst() {
-    const { isPending, error } = this.view.request;
-    if (this.#first?.group === t("search.customers") || !(isPending || error)) {
+    const { isPending, error } = this.matches;
+    if (isScoped(this.#query) || this.#first?.group === t("search.customers") || !(isPending || error)) {
       this.#first?.open();
     } else {
       this.#isOpenPending = true;
-      this.view.loadMore();
+      this.matches.loadMore();
     }
   }
 
-  #onLoaded() {
-    const shouldOpen = this.#isOpenPending && !this.view.request.error;
+  #onChanged() {
+    this.#render();
+    if (!this.#isOpenPending || this.matches.isPending) return;
     this.#isOpenPending = false;
-    if (shouldOpen) this.#first?.open();
+    if (!this.matches.error) this.#first?.open();
   }
 
   #listAll() {
-    if (tokenize(this.view.request.query).length === 0) return;
-    this.#dialog.close(); // the list can get the focus only after this
-    this.#showInList(this.view);
-    this.#reset();
+    const text = this.#query;
+    if (!isSpecific(text)) return;
+    this.close();
+    this.sources.onList({ text });
   }
 
   #render() {
-    const { groups, request } = this.view;
-    const commands = (this.isOpen && this.commands?.find(request.query, this.#showsAllCommands)) || [];
-    const options = this.#buildOptions(groups, commands);
+    const commands = (this.isOpen && this.commands?.find(this.#query, this.#showsAllCommands)) || [];
+    const options = tokenize(this.#query).length > 0 ? this.#buildOptions(commands) : commands;
     const selectedKey = this.#listbox.selected?.key;
     this.#hasSelected &&= options.some(({ key }) => key === selectedKey);
     this.#first = options[0];
     this.#listbox.show(options, this.#hasSelected ? selectedKey : undefined);
-    this.view.showStatus(countResults(groups) || commands.length, true);
+    this.#showStatus(options.filter(({ group }) => group).length);
+  }
+
+  /** @param {number} count the options shown; only screen readers get a status that merely counts them */
+  #showStatus(count) {
+    const { isPending, error, page, all } = this.matches;
+    const status = byId("palette-results-status", HTMLElement);
+    const exact = count > 0 ? t("search.found", { count }) : t("search.nothing");
+    const total = page?.next || all.length > count ? t("search.found_so_far", { count }) : exact;
+    const isSent = isSpecific(this.#query);
+    setText(status, isSent ? describeSearch(this.matches, total) : this.#query && t("search.too_vague"));
+    status.classList.toggle("unseen", count > 0 && isSent && !error && page?.complete !== false);
+    status.classList.toggle("problem", error !== null);
+    byId("palette-results", HTMLElement).setAttribute("aria-busy", String(isPending));
+    byId("palette-results-retry", HTMLElement).hidden = error === null;
   }
 
   /**
-   * @param {import("./search-view.js").SearchGroups} groups
    * @param {SearchOption[]} commands
+   * @returns {SearchOption[]} the list precedes the texts, unless there is only one to open
    */
-  #buildOptions(groups, commands) {
-    const { customers, messages, notes, labels, teams, setAside } = groups;
-    /** @type {(title: string, results: typeof customers.results, rows?: number) => SearchOption[]} */
-    const preview = (title, results, rows = GROUP_ROWS) =>
-      toOptions(title, results.slice(0, rows)).map((option) => ({
-        ...option,
-        open: () => {
-          this.close();
-          option.open();
-          this.#sources.revealSelected();
-        },
-      }));
-    const texts = [...messages.results.slice(0, GROUP_ROWS), ...notes.results];
-    const options = [
-      ...preview(customers.title, customers.results),
+  #buildOptions(commands) {
+    const { sources, matches } = this;
+    const query = this.#query;
+    const findTexts = (/** @type {string} */ kind) =>
+      matches.all.filter((match) => match.kind === kind).map((match) => textResult(match, matches.page?.words ?? query, sources));
+    const named = [
+      ...this.#toOptions("search.customers", findCustomers(query, matches.all, sources)),
       ...commands,
-      ...preview(labels.title, labels.results),
-      ...preview(teams.title, teams.results),
-      ...preview(t("palette.texts"), texts, GROUP_ROWS + NOTE_ROWS),
-      ...preview(setAside.title, setAside.results),
+      ...this.#toOptions("search.labels", findFilters(query, "label", sources)),
+      ...this.#toOptions("search.teams", findFilters(query, "team", sources)),
     ];
-    const count = countResults(groups);
-    if (count < 2 && !messages.hasMore) return options;
-    const text = messages.hasMore ? t("palette.list_more") : t("palette.list_all", { count });
-    const label = makeHit("list", make("span", "", text), [], make("span", "keys", ...makeKeycaps("Control+Enter")));
-    return [...options, { key: "all", label, open: () => this.#listAll() }];
+    const texts = [
+      ...this.#toOptions("palette.texts", findTexts("message")),
+      ...this.#toOptions("palette.texts", findTexts("note").slice(0, NOTE_ROWS)),
+      ...this.#toOptions("set_aside.title", findSetAside(query, matches.page?.setAside, sources)),
+    ];
+    const keys = make("span", "keys", ...makeKeycaps("Control+Enter"));
+    const label = makeHit("list", make("span", "", t("palette.list_more")), [], keys);
+    const list = { key: "all", label, open: () => this.#listAll() };
+    if (isScoped(query)) return [list, ...named, ...texts];
+    return matches.all.length > 1 || matches.page?.next ? [...named, list, ...texts] : [...named, ...texts];
   }
+
+  /**
+   * @param {import("../../ui/i18n.js").Key} title
+   * @param {SearchResult[]} results
+   */
+  #toOptions(title, results) {
+    return results.slice(0, GROUP_ROWS).map(({ key, render, open }) => ({
+      key: `${title} ${key}`,
+      group: t(title),
+      label: render(),
+      open: () => {
+        this.close();
+        open();
+      },
+    }));
+  }
+}
+
+/** @param {string} query whether the node accepts it: a single ASCII character matches too much */
+function isSpecific(query) {
+  return tokenize(query).some((word) => !/^\w$/.test(word));
+}
+
+/** @param {string} query whether it names a domain, or an address together with words */
+function isScoped(query) {
+  return /@\S+\.\S/.test(query) && /^@|\s/.test(query);
 }

@@ -1,68 +1,53 @@
-/** The desk's search: the palette, and the list of all results that it can open. */
+/** Connects the desk's searches to its events: the palette's, the list's, and the open conversation's. */
 
+import { plainText } from "../../chat/formatting/parse.js";
 import { byId } from "../../ui/dom.js";
-import { Palette } from "./palette.js";
-import { ResultList } from "./result-list.js";
 import { conversationUnlisted, messageEdited } from "../state/signals.js";
+import { EarlierMatch } from "./earlier-match.js";
+import { Palette } from "./palette.js";
 
 export class Search {
   palette;
-  #sources;
-  #list;
+  earlierMatch;
+  #lists;
+  #searches;
 
-  /** @param {import("./search-groups.js").SearchSources} sources */
-  constructor(sources) {
-    this.#sources = sources;
-    this.#list = new ResultList(sources);
-    this.palette = new Palette(sources, (view) => this.#list.open(view));
+  /**
+   * @param {import("./search-groups.js").SearchSources} sources
+   * @param {import("../lists/lists.js").Lists} lists
+   */
+  constructor(sources, lists) {
+    this.#lists = lists;
+    this.palette = new Palette(sources);
+    this.earlierMatch = new EarlierMatch(lists, sources.onJump);
+    this.#searches = [this.palette.matches, lists.found.matches, this.earlierMatch.matches];
     const button = byId("search-open", HTMLButtonElement);
     button.addEventListener("click", () => this.open());
     button.addEventListener("keydown", (event) => {
       if (event.key !== "ArrowDown") return;
       event.preventDefault();
-      this.#list.focus();
+      lists.focus();
     });
-    conversationUnlisted.subscribe((name) => this.forget(name));
-    messageEdited.subscribe((message) => this.onEdit(message));
-  }
-
-  /** @param {import("./search-groups.js").LabelSource} labels */
-  setLabels(labels) {
-    this.#sources.labels = labels;
-  }
-
-  /** @param {(query: string, id?: number) => void} open shows set-aside mail, which is searched from now on */
-  setSetAside(open) {
-    this.#sources.openSetAside = open;
+    conversationUnlisted.subscribe((name) => {
+      for (const holder of [sources.requests, ...this.#searches]) holder.forget(name);
+    });
+    messageEdited.subscribe((message) => {
+      const text = message.withdrawn ? null : plainText(message, true);
+      for (const matches of this.#searches) matches.edit(message.id, text);
+    });
   }
 
   get hasFocus() {
-    return this.palette.isOpen || this.#list.hasFocus;
+    return this.palette.isOpen;
   }
 
-  /** Open the palette. If results are listed, their query can be refined. */
+  /** Open the palette with the list's text, so that it can be refined. */
   open() {
-    this.palette.open(this.#list.view.request.query);
-  }
-
-  /** Show the lists again. */
-  close() {
-    this.palette.close();
-    this.#list.close();
-  }
-
-  /** @param {string} conversation an erased or hidden conversation */
-  forget(conversation) {
-    for (const { view } of [this.palette, this.#list]) view.forget(conversation);
-  }
-
-  /** @param {import("../../client/protocol.js").Message} message an edited or withdrawn message */
-  onEdit(message) {
-    for (const { view } of [this.palette, this.#list]) view.onEdit(message);
+    this.palette.open(this.#lists.query.text ?? "");
   }
 
   /** Discard the results, and search again. */
   refresh() {
-    for (const { view } of [this.palette, this.#list]) view.refresh();
+    for (const matches of this.#searches) matches.refresh();
   }
 }

@@ -30,9 +30,11 @@ const REASONS = {
  * @returns {Promise<EntryPage>}
  */
 export async function fetchEntries(api, words, before) {
-  const query = { q: words || undefined, before };
-  const { data } = await api.get("/api/set-aside", { query });
-  return data;
+  const route = "/api/set-aside";
+  const request = words
+    ? api.search(route, { q: words, before })
+    : api.get(route, { query: { before } });
+  return (await request).data;
 }
 
 /**

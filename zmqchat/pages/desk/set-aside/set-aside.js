@@ -10,6 +10,7 @@ import { Resource } from "../../net/resource.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { closeConversation, lists, panes, render, renderers, search } from "../components.js";
+import { fetchEntries } from "./entries.js";
 import { EntryList } from "./entry-list.js";
 import { EntryView } from "./entry-view.js";
 
@@ -29,6 +30,8 @@ export class SetAside {
   });
   #view = new EntryView({ onBack: () => this.#select(0), onGone: (id) => this.#remove(id) });
   #counts = new Resource(countNew, render);
+  /** The entries with the list's text. */
+  #found = new Resource((text) => fetchEntries(api, text), render, { retriesSlowQuery: false });
 
   constructor() {
     this.#opener.hidden = false;
@@ -39,7 +42,7 @@ export class SetAside {
       this.#list.render();
       this.#view.show(panes.setAside ?? 0);
     });
-    search.setSetAside((query, id) => this.open(query, id));
+    search.palette.sources.openSetAside = (query, id) => this.open(query, id);
     panes.watchSetAside(() => this.#show());
     this.#counts.open("");
   }
@@ -66,11 +69,12 @@ export class SetAside {
   }
 
   #watchControls() {
-    this.#opener.addEventListener("click", () => this.open());
+    this.#opener.addEventListener("click", () =>
+      this.open(this.#describeFound() && lists.query.text),
+    );
     this.#arrived.addEventListener("click", () => this.open());
     byId("set-aside-close", HTMLElement).addEventListener("click", () => this.#close());
     byId("set-aside-waiting", HTMLElement).addEventListener("click", () => {
-      search.close();
       byId("waiting-tab", HTMLElement).click();
       lists.requestFocus();
     });
@@ -100,7 +104,7 @@ export class SetAside {
   #remove(id) {
     this.#list.remove(id);
     if (panes.setAside === id) this.#select(0);
-    search.refresh();
+    this.#searchAgain();
   }
 
   #show() {
@@ -125,7 +129,7 @@ export class SetAside {
     const mayBeOutdated = key === KEY.ERASED || isAccessChange;
     if (key === KEY.SET_ASIDE) this.#counts.set("", data.new);
     if (mayBeOutdated && this.#counts.data !== 0) this.#counts.refresh();
-    if (key === KEY.ERASED) search.refresh();
+    if (key === KEY.ERASED) this.#searchAgain();
     if (!mayBeOutdated || !this.isOpen) return;
     this.#list.reload();
     this.#view.reload();
@@ -140,10 +144,24 @@ export class SetAside {
     await this.#counts.refresh();
   }
 
+  #searchAgain() {
+    search.palette.matches.refresh();
+    this.#found.refresh();
+  }
+
+  /** @returns {string} "" unless the list's text may be in set-aside mail */
+  #describeFound() {
+    const count = this.#found.data?.mails.length ?? 0;
+    if (this.#found.data?.hasMore) return t("search.found_so_far", { count });
+    return count > 0 ? t("search.found", { count }) : "";
+  }
+
   #renderCounts() {
+    const words = lists.query.text || null;
+    if (words !== this.#found.key) this.#found.open(words);
     const newCount = this.#counts.data ?? 0;
     const text = newCount > 0 ? t("set_aside.new_count", { count: newCount }) : "";
-    setText(byId("set-aside-count", HTMLElement), text);
+    setText(byId("set-aside-count", HTMLElement), this.#describeFound() || text);
     if (!this.isOpen) return;
     // Arriving mail waits for a click, so that no row moves under the pointer.
     setText(this.#arrived, text);

@@ -27,7 +27,7 @@ import { requestStarted } from "./signals.js";
 const PAGE_ROWS = 50;
 const QUEUE_ROWS = 150; // most queues fit, and then need neither totals nor further pages
 const MORE_ROWS = 200;
-const MAX_AUTOMATIC_ROWS = 2000; // per query
+export const MAX_AUTOMATIC_ROWS = 2000; // per query
 const MAX_KEPT_ROWS = 200; // beyond the pages of a full load
 const CATCH_UP_ROWS = 50; // the most conversations that a request may name
 
@@ -163,6 +163,29 @@ export class Inbox {
   loadMore(query, shownCount) {
     this.#extended = { query, count: Math.min(shownCount + MORE_ROWS, MAX_AUTOMATIC_ROWS) };
     if (this.getPageState(query)?.state !== "loading") this.#startPage(query, MORE_ROWS);
+  }
+
+  /**
+   * Load the rest of a list, up to `MAX_AUTOMATIC_ROWS`.
+   * @param {ListQuery} query
+   */
+  async loadRest(query) {
+    this.#extended = { query, count: MAX_AUTOMATIC_ROWS };
+    let ranges;
+    do {
+      ranges = this.#newestRanges;
+      await this.#restoreExtended(ranges);
+    } while (ranges !== this.#newestRanges);
+  }
+
+  /** @param {string[]} conversations resolves once the roster has those that still exist */
+  loadRows(conversations) {
+    return this.#loadNamed(new Set(conversations.filter((name) => !this.#roster.has(name))));
+  }
+
+  /** @param {ListQuery} query whether only "Load more" continues it */
+  isAtLimit(query) {
+    return this.#ranges.count(query) >= MAX_AUTOMATIC_ROWS;
   }
 
   /** @param {ListQuery} query a list that has too few rows */

@@ -1,0 +1,128 @@
+/**
+ * The desk's searches. Their names and rows go to the desk's caches, and their matches to the caller.
+ *
+ * @typedef {import("./matches.js").Match} Match
+ * @typedef {import("./matches.js").MatchPage} MatchPage
+ *
+ * @typedef {object} SearchArguments
+ * @property {string} q
+ * @property {string[]} [filters]
+ * @property {number} [since]
+ * @property {number} [until]
+ * @property {string} [before]
+ * @property {number} [limit]
+ * @property {number} [rows]
+ * @property {string} [conversation] lists all matches within this one
+ */
+
+import { plainText } from "../../chat/formatting/parse.js";
+import { serverNow } from "../../client/clock.js";
+import { nullIfNotFound, Refused } from "../../client/rest.js";
+
+const TEXT_PAGE_SIZE = 30;
+
+export class SearchRequests {
+  #api;
+  #roster;
+  #names;
+  /** @type {Set<Set<string>>} for each running request, the conversations removed since it began */
+  #running = new Set();
+
+  /**
+   * @param {import("../../net/api.js").Api} api
+   * @param {import("./roster.js").Roster} roster
+   * @param {import("../../chat/display-names.js").DisplayNames} names
+   */
+  constructor(api, roster, names) {
+    this.#api = api;
+    this.#roster = roster;
+    this.#names = names;
+  }
+
+  /** @param {string} conversation one whose row a late response must not bring back */
+  forget(conversation) {
+    for (const removed of this.#running) removed.add(conversation);
+  }
+
+  /**
+   * @param {SearchArguments} search
+   * @returns {Promise<MatchPage>}
+   */
+  async findConversations(search) {
+    const removed = new Set();
+    this.#running.add(removed);
+    const request = nullIfNotFound(this.#api.search("/api/conversation-search", search));
+    const response = await request.finally(() => this.#running.delete(removed));
+    if (response === null) return this.#findOnOldNode(search);
+    const { rows, displayNames, ...page } = response.data;
+    this.#names.update(displayNames);
+    for (const row of rows) if (!removed.has(row.conversation)) this.#roster.merge(row);
+    return page;
+  }
+
+  /**
+   * Upgrade from 0.6: its nodes search only for words.
+   * @param {SearchArguments} search
+   */
+  #findOnOldNode({ q, before, filters = [], since, until, conversation }) {
+    if (filters.length > 0 || since || until || conversation) {
+      throw new Refused("this node cannot narrow a search", "old_nodes");
+    }
+    return this.findTexts(q, before);
+  }
+
+  /**
+   * Find customers, however long ago they wrote, and the newest messages and notes.
+   * @param {string} q
+   * @param {string} [before]
+   * @returns {Promise<MatchPage>}
+   */
+  async findTexts(q, before) {
+    const search = { q, before, limit: TEXT_PAGE_SIZE, named: TEXT_PAGE_SIZE };
+    const response = await nullIfNotFound(this.#api.search("/api/search", search));
+    const page = { matches: [], next: null, complete: true, words: q, time: serverNow() };
+    if (response === null) return page; // the node runs without search
+    this.#names.update(response.displayNames);
+    return {
+      ...page,
+      matches: toMatches(response),
+      next: response.next,
+      complete: response.complete,
+    };
+  }
+}
+
+/**
+ * @param {import("../../client/protocol.js").SearchPage} page
+ * @returns {Match[]}
+ */
+function toMatches({ customers = [], named = [], data, notes = [], subjects = {} }) {
+  // A message can match by its text alone, and again together with its customer's name.
+  const messages = new Map([...named, ...data].map(({ message }) => [message.id, message]));
+  return [
+    ...customers.map(({ user, email }) => ({
+      kind: "conversation",
+      conversation: user,
+      time: "",
+      excerpt: email,
+    })),
+    ...[...messages.values()].map((message) => ({
+      kind: "message",
+      conversation: message.conversation,
+      time: message.createTime,
+      excerpt: plainText(message, true),
+      messageId: message.id,
+      seq: message.seq,
+      author: message.agent ?? undefined,
+      isFile: Boolean(message.file),
+    })),
+    ...notes.map(({ id, conversation, agent, msg, createTime }) => ({
+      kind: "note",
+      conversation,
+      time: createTime,
+      excerpt: msg,
+      noteId: id,
+      author: agent,
+    })),
+  ].map((match) => ({ ...match, subject: subjects[match.conversation] }));
+}
