@@ -53,6 +53,45 @@ def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, start_cluster
     expect(row(page, mails[0]).locator(".overdue")).to_have_text("1 h late")
 
 
+def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, start_cluster):
+    staff = start_cluster()
+    mails = store_mails(staff, 170)
+    page = staff.desk(windows, staff.hire("Anna")).page
+    expect(page.locator("#waiting-count")).to_have_text("170")
+    row(page, mails[0]).press("Space")
+    press(page, "Select all")
+    expect(page.locator("#bulk-count")).to_have_text("170 selected")
+
+    windows.expect_outage()
+    page.route("**/case", lambda route: mails[0] in route.request.url and route.continue_())
+    page.keyboard.press("Alt+y")
+    expect(page.locator("#toasts")).to_contain_text("1 of 170…")
+    page.on("dialog", lambda dialog: dialog.accept())
+    with page.expect_event("dialog"):
+        page.reload()
+    expect(page.locator("#failure")).to_contain_text("interrupted after 1 of 170")
+
+
+def test_assign_counts_finished_conversations_and_live_chats(windows, start_cluster):
+    staff = start_cluster()
+    mails = store_mails(staff, 3)
+    windows.peers.customer(staff.urls[0], "Ada", "hi")
+    page = staff.desk(windows, staff.hire("Anna")).page
+    row(page, mails[0]).press("Space")
+    press(page, "Done")
+    page.get_by_role("button", name="Close anyway").click()
+    expect(page.locator("#bulk-bar")).to_be_hidden()
+    page.locator("#all-tab").click()
+    page.locator(f'#all-panel [data-name="{mails[0]}"]').click(modifiers=["Control"])
+    press(page, "Select all 3")
+    page.keyboard.press("Alt+y")
+    expect(page.locator("#case-result")).to_have_text(
+        "2 conversations assigned. 1 was skipped because it is already done."
+        " 1 live chat was left out."
+    )
+    expect(page.locator("#waiting-count")).to_have_text("3")
+
+
 def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 8)
@@ -100,9 +139,10 @@ def test_assign_snooze_and_label_by_keyboard(windows, start_cluster):
         expect(page.locator(changed)).to_have_count(before)
         expect(first_row(page)).to_contain_text("1 h late")
     row(page, mails[0]).press("Space")
-    expect(page.locator("#tabs")).to_be_hidden()
-    page.keyboard.press("Escape")
+    expect(page.locator("#bulk-bar")).to_be_visible()
     expect(page.locator("#tabs")).to_be_visible()
+    page.keyboard.press("Escape")
+    expect(page.locator("#bulk-bar")).to_be_hidden()
 
     # A running action refuses a second one, and leaves the new selection alone.
     held = []

@@ -171,11 +171,36 @@ async function submit(action, resultText) {
   forgetResult(null); // meanwhile, "Undo" must not reverse the action before
   bar.setAttribute("aria-busy", "true");
   const picked = new Map(lists.selection.picked);
-  const rows = [...picked].filter(([name]) => !missesWindow(name, action.until));
+  const { rows, remarks } = findApplicable(action);
   const result = await applyToRows(rows, action).finally(() => bar.removeAttribute("aria-busy"));
+  for (const { name } of result.unfinished) picked.delete(name); // they stay selected
   deselect(picked);
-  const count = picked.size - rows.length;
-  report(resultText, result, result.undos, count > 0 ? t("bulk.window_skipped", { count }) : "");
+  report(resultText, result, result.undos, remarks);
+}
+
+/**
+ * Return the selected rows that an action applies to, and why it leaves out others.
+ * @param {import("./bulk-requests.js").BulkFields} action
+ */
+function findApplicable({ act, until }) {
+  const { picked, omitted } = lists.selection;
+  // Assigning would reopen a finished conversation.
+  const open = [...picked].filter(([, row]) => act === "label" || row.case?.status !== "done");
+  const rows = open.filter(([name]) => !missesWindow(name, until));
+  const remarks = [
+    describeCount("bulk.done_skipped", picked.size - open.length),
+    describeCount("bulk.window_skipped", open.length - rows.length),
+    describeCount("bulk.live_skipped", omitted.filter((name) => !picked.has(name)).length),
+  ];
+  return { rows, remarks };
+}
+
+/**
+ * @param {Key} text
+ * @param {number} count
+ */
+function describeCount(text, count) {
+  return count > 0 ? t(text, { count }) : "";
 }
 
 /**
@@ -200,12 +225,14 @@ async function undo(steps) {
  * @param {Key} text
  * @param {import("./bulk-requests.js").BulkResult} result
  * @param {import("./bulk-requests.js").Step[]} undos
+ * @param {string[]} [remarks]
  */
-function report(text, { count, skipped, error }, undos, remark = "") {
+function report(text, { count, skipped, unfinished, error }, undos, remarks = []) {
   const parts = [
-    count > 0 && t(text, { count }),
-    skipped > 0 && t("bulk.skipped", { count: skipped }),
-    remark,
+    describeCount(text, count),
+    describeCount("bulk.skipped", skipped),
+    ...remarks,
+    count > 0 && describeCount("bulk.unfinished", unfinished.length),
     error && describeActionError(error),
   ];
   const onUndo = undos.length > 0 ? () => undo(undos) : null;

@@ -1,10 +1,14 @@
-/** The bar that replaces the tabs while rows are selected. Buttons that do not fit go into a menu. */
+/** The bar below the list while rows are selected. Buttons that do not fit go into a menu. */
 
+import { hasLeadAccess } from "../../net/account.js";
+import { describeError } from "../../net/failures.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
-import { lists, render, renderers } from "../components.js";
+import { showError } from "../../ui/toasts.js";
+import { account, lists, render, renderers } from "../components.js";
 import { BULK_ACTIONS, refuseIfBusy } from "./bulk-actions.js";
+import { reportInterruption } from "./bulk-progress.js";
 import { forgetPanelDrafts, SELECTION } from "./panel-drafts.js";
 
 const bar = byId("bulk-bar", HTMLElement);
@@ -27,18 +31,45 @@ export function activateBulkBar() {
     );
     menu.replaceChildren(...items);
   });
-  selectAll.addEventListener("click", () => {
-    lists.selection.add(lists.selectable);
-    lists.focus();
-    render();
-  });
+  selectAll.addEventListener("click", selectWholeList);
   byId("bulk-end", HTMLElement).addEventListener("click", end);
   document.addEventListener("keydown", ({ key, target }) => {
     const isInDialog = target instanceof Element && target.closest("dialog");
     if (key === "Escape" && lists.selection.isActive && !isInDialog) end();
   });
   addEventListener("resize", renderBar);
-  renderers.push(renderBar);
+  renderers.push(renderBar, renderHandoverLink);
+  reportInterruption();
+}
+
+/** Actions are refused meanwhile, since they would miss the rows that are loading. */
+async function selectWholeList() {
+  if (refuseIfBusy()) return;
+  bar.setAttribute("aria-busy", "true");
+  try {
+    const isSameList = lists.extent.isLoaded || (await lists.loadAll());
+    if (isSameList && lists.selection.isActive) selectLoaded();
+  } catch (error) {
+    showError(describeError(error));
+  } finally {
+    bar.removeAttribute("aria-busy");
+  }
+}
+
+function selectLoaded() {
+  lists.selection.add(lists.selectable);
+  lists.selection.omitted = lists.shown.filter((name) => lists.waits.get(name)?.here);
+  lists.focus();
+  render();
+}
+
+function renderSelectAll() {
+  const { selectable, selection, extent } = lists;
+  const count = selectable.length;
+  const text = extent.isComplete ? "bulk.all" : "bulk.these";
+  setText(selectAll, extent.isLoaded ? t(text, { count }) : t("bulk.all_unknown"));
+  selectAll.hidden = extent.isLoaded && selectable.every((name) => selection.picked.has(name));
+  byId("bulk-partial", HTMLElement).hidden = !selectAll.hidden || extent.isComplete;
 }
 
 /** @param {import("./bulk-actions.js").BulkAction} action */
@@ -61,12 +92,8 @@ function renderBar() {
   bar.hidden = !isActive;
   byId("desk", HTMLElement).classList.toggle("picking", isActive);
   if (!isActive) return;
-  const tabs = /** @type {HTMLElement} */ (bar.previousElementSibling);
-  bar.style.height = `${tabs.offsetTop + tabs.offsetHeight}px`;
-  const { selectable } = lists;
   setText(byId("bulk-count", HTMLElement), t("bulk.count", { count: picked.size }));
-  setText(selectAll, t("bulk.all", { count: selectable.length }));
-  selectAll.hidden = selectable.every((name) => picked.has(name));
+  renderSelectAll();
   for (const [action, button] of buttons) {
     setText(button, t(action.text));
     button.hidden = !action.when() || Boolean(action.isInMenu);
@@ -75,4 +102,12 @@ function renderBar() {
   for (const button of [...buttons.values()].reverse()) {
     if (row.scrollWidth > row.clientWidth) button.hidden = true;
   }
+}
+
+/** Above a colleague's list, leads can hand over all of it without selecting. */
+function renderHandoverLink() {
+  const link = byId("hand-over", HTMLAnchorElement);
+  const { assignee } = lists.filter;
+  link.hidden = !(assignee && account && hasLeadAccess(account) && !account.auditor);
+  if (assignee) link.href = `/numbers#hand-over=${encodeURIComponent(assignee)}`;
 }

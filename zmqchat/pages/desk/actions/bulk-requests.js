@@ -20,6 +20,7 @@
 
 import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { caseRequests, roster } from "../components.js";
+import { BulkProgress } from "./bulk-progress.js";
 import { restore, reverseAction } from "./case-actions.js";
 
 const PARALLEL_REQUESTS = 4;
@@ -47,14 +48,16 @@ export async function runSteps(steps) {
   /** @type {BulkResult} */
   const result = { count: 0, skipped: 0, undos: [], unfinished: [], error: null };
   const remaining = steps.values();
+  const progress = new BulkProgress(steps.length);
   const work = async () => {
     for (const step of remaining) {
       if (result.error) result.unfinished.unshift(step);
       else if (isUnchanged(step)) await runStep(step, result);
       else result.skipped += 1;
+      if (!result.error) progress.advance();
     }
   };
-  await Promise.all(Array.from({ length: PARALLEL_REQUESTS }, work));
+  await Promise.all(Array.from({ length: PARALLEL_REQUESTS }, work)).finally(() => progress.end());
   return result;
 }
 
@@ -95,7 +98,7 @@ function getState({ lastSeq, newest, case: state }) {
  * @param {BulkFields} action
  */
 async function changeCase(conversation, { lastSeq: seq, case: before }, action) {
-  if (!before || (action.act === "done" && before.status === "done")) return null;
+  if (!before) return null;
   const { assignee: seen, version } = before;
   const target = { conversation, seq, seen, version, seenTime: seenTime(conversation) };
   const reverse = reverseAction(target, action);

@@ -8,6 +8,8 @@
 export class RowSelection {
   /** @type {Map<string, Summary>} */
   picked = new Map();
+  /** @type {string[]} the live chats that "Select all" has left out */
+  omitted = [];
   #anchor = "";
   /** @type {string[]} the rows that the latest range has added */
   #range = [];
@@ -24,6 +26,7 @@ export class RowSelection {
 
   /** @param {string[]} names customers who have not written are left out */
   add(names) {
+    if (!this.isActive) this.omitted = [];
     for (const name of names) {
       const summary = this.#getSummary(name);
       if (summary.case && !this.picked.has(name)) this.picked.set(name, summary);
