@@ -133,7 +133,7 @@ class Driver:
         bus = MemoryNetwork().bus(Codec("test", record.number, record.incarnation))
         config = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
         node = self._node = Node(config, store, bus, record)
-        self._letters = Letters(store, node.delivery, node.cases, node.drafts)
+        self._letters = Letters(store, node.delivery, node.cases, node.drafts, node.settings.teams)
         node.scheduled.set_letter_sender(self._letters)
         for name in (ADMIN, *agents):
             role = Role.ADMIN if name == ADMIN else Role.AGENT
@@ -372,6 +372,9 @@ class Driver:
 
     def distribute(self, assignee: str | None) -> None:
         self._run(self._assigner.distribute(self._identity(ADMIN), assignee, dry_run=False))
+
+    def hand_over_all(self, assignee: str, *to: str) -> None:
+        self._run(self._assigner.hand_over(self._identity(ADMIN), assignee, set(to), dry_run=False))
 
     def rate(self, customer: str, rating: str, seq: int | None = None) -> None:
         """Rate in the chat, or with ``seq`` in the e-mail that has this answer."""

@@ -207,6 +207,28 @@ async def test_both_routes_share_an_id(tmp_path):
         assert error_of(await shop.ask("/api/letters", plain, "root"))[1] == "client_id_reused"
 
 
+async def test_a_draft_is_shown_only_while_its_author_can_send_it(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        root = shop.here["root"]
+        name, first = await begin_answer(shop)
+        await shop.call(PATH, first, "anna")
+        desk = await connected_at(await address_for(shop.url, root) + "&batch=1", root)
+        case = f"/api/conversations/{name}/case"
+        steps = [
+            (case, {"act": "give", "team": SALES.team}, []),
+            (case, {"act": "give", "to": "anna"}, ["anna"]),
+            ("/api/team/accounts/anna", {"disabled": True}, []),
+        ]
+        for count, (path, body, authors) in enumerate(steps, 1):
+            await shop.call(path, body, "root")
+            listed = (await shop.call("/api/drafts", who="root"))["colleagues"]
+            assert [one["user"] for one in listed] == authors
+            await shop.node.jobs.run("check the authors of drafts")
+            events = await desk.wait_for(Key.DRAFTS, count)
+            assert [one["user"] for one in events[-1]["data"]["drafts"]] == authors
+        await desk.close()
+
+
 async def test_desks_learn_who_has_a_draft(tmp_path, db):
     async with open_shop(tmp_path, database=db.url) as shop:
         anna = shop.here["anna"]

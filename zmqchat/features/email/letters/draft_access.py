@@ -1,13 +1,20 @@
-"""What an author can still read of a draft after losing access to its conversation."""
+"""What an author can still do with a draft after losing access to its conversation."""
 
 from __future__ import annotations
 
 from msgspec.structs import replace
 
 from zmqchat.features.email.letters.content import LetterContent
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.cases import topics
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer, may_see
+
+
+def may_send(teams: TeamDirectory, author: str, team: str | None, assignee: str | None) -> bool:
+    account = teams.staff.get(author)  # "open" mode needs no accounts
+    is_active = account is None or account.active
+    return is_active and may_see(teams.viewer_for(author), team, assignee)
 
 
 def restrict(database: Database, viewer: Viewer, content: LetterContent) -> LetterContent:

@@ -9,11 +9,14 @@ from zmqchat.tasks import PeriodicTask
 from zmqchat.web.rest.services import Services
 
 HOLD_CHECK_INTERVAL_S = 30.0
+AUTHOR_CHECK_INTERVAL_S = 10.0
 
 
 def _register(services: Services) -> list[object]:
     chat = services.chat
-    letters = Letters(services.store, chat.delivery, chat.cases, chat.drafts)
+    letters = Letters(
+        services.store, chat.delivery, chat.cases, chat.drafts, services.settings.teams
+    )
     chat.scheduled.set_letter_sender(letters)
     return [letters]
 
@@ -27,9 +30,22 @@ def _make_hold_check(services: Services) -> PeriodicTask:
     )
 
 
+def _make_author_check(services: Services) -> PeriodicTask:
+    return PeriodicTask(
+        "check the authors of drafts",
+        services.component(Letters).check_authors,
+        lambda: AUTHOR_CHECK_INTERVAL_S,
+        is_needed=lambda: bool(services.config.mailboxes),
+    )
+
+
 PART = Feature(
     routes={"E-mail": [api, drafts_api]},
     data=DATA,
     components=_register,
-    tasks=lambda services: [draft_expiry.make_task(services), _make_hold_check(services)],
+    tasks=lambda services: [
+        draft_expiry.make_task(services),
+        _make_hold_check(services),
+        _make_author_check(services),
+    ],
 )

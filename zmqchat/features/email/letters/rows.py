@@ -10,12 +10,13 @@ from typing import Any, NamedTuple
 import msgspec
 from peewee import JOIN, fn
 
-from zmqchat.features.email.letters import versions
+from zmqchat.features.email.letters import draft_access, versions
 from zmqchat.features.email.letters.content import LetterContent, decode_content, from_scheduled
 from zmqchat.features.email.letters.records import decode
 from zmqchat.features.email.letters.versions import OPEN_STATES, LetterState
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.server_events import DraftAuthor
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.messages import scheduled
@@ -119,26 +120,41 @@ def _to_row(*columns: Any) -> Row:
     return row
 
 
-def list_authors(database: Database, conversation: str) -> list[DraftAuthor]:
-    found = _list_answers(database, LetterTable.conversation == conversation)
-    return [DraftAuthor(one.user, one.agent, one.since) for one in found]
+def list_authors(database: Database, teams: TeamDirectory, conversation: str) -> list[DraftAuthor]:
+    found = _read_answers(database, teams, LetterTable.conversation == conversation)
+    return [DraftAuthor(one.user, one.agent, one.since) for one, may_send in found if may_send]
 
 
-def list_colleagues(database: Database, viewer: Viewer, user: str) -> list[ColleagueDraft]:
-    return _list_answers(database, visible(viewer), LetterTable.author != user)
+def list_colleagues(
+    database: Database, teams: TeamDirectory, viewer: Viewer, user: str
+) -> list[ColleagueDraft]:
+    found = _read_answers(database, teams, visible(viewer), LetterTable.author != user)
+    return [draft for draft, may_send in found if may_send]
 
 
-def _list_answers(database: Database, *where: Any) -> list[ColleagueDraft]:
+def find_stranded(database: Database, teams: TeamDirectory) -> set[ColleagueDraft]:
+    """Return the drafts that their authors cannot send."""
+    return {draft for draft, may_send in _read_answers(database, teams) if not may_send}
+
+
+def _read_answers(
+    database: Database, teams: TeamDirectory, *where: Any
+) -> list[tuple[ColleagueDraft, bool]]:
+    """Return drafts of answers, each with whether its author can send it."""
     table = LetterTable
     since = fn.MIN(table.started_at)
     query = table.select(table.author, fn.MAX(table.agent), since, table.conversation)
+    query = query.select_extend(fn.MAX(ConversationTable.team), fn.MAX(ConversationTable.assignee))
     query = query.join(ConversationTable, on=ConversationTable.customer == table.conversation)
     query = query.where(_is_draft, table.kind == "answer", table.agent != "", ~_has_left(), *where)
     query = query.group_by(table.conversation, table.author)
     newest = fetch_rows(database, query.order_by(since.desc()).limit(MAX_LISTED_AUTHORS))
     return [
-        ColleagueDraft(user, agent, iso_time(started_at), conversation)
-        for user, agent, started_at, conversation in reversed(newest)
+        (
+            ColleagueDraft(user, agent, iso_time(started_at), conversation),
+            draft_access.may_send(teams, user, team, assignee),
+        )
+        for user, agent, started_at, conversation, team, assignee in reversed(newest)
     ]
 
 

@@ -12,6 +12,7 @@ from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.features.email.letters import holding, releasing, rows
 from zmqchat.features.email.letters.records import HeldLetter
 from zmqchat.protocol.server_events import Receipt
+from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.messages.scheduled import DueMessage, Schedule
@@ -21,12 +22,21 @@ from zmqchat.store.messages.scheduled_review import LetterNoter
 class Letters:
     """The scheduler's `LetterSender`."""
 
-    def __init__(self, store: Store, delivery: Delivery, cases: Cases, drafts: DraftRelay) -> None:
+    def __init__(
+        self,
+        store: Store,
+        delivery: Delivery,
+        cases: Cases,
+        drafts: DraftRelay,
+        teams: TeamDirectory,
+    ) -> None:
         self.to_note: LetterNoter = releasing.to_note
         self._store = store
         self._delivery = delivery
         self._cases = cases
         self._drafts = drafts
+        self._teams = teams
+        self._stranded: set[rows.ColleagueDraft] = set()
         self._announcing = asyncio.Lock()  # an older list must not follow a newer one
         self._lock = asyncio.Lock()  # letters that are due together keep their order
 
@@ -61,8 +71,15 @@ class Letters:
         """Tell the desks who has a draft. The change is committed, so this must not fail it."""
         with contextlib.suppress(StoreUnavailable):
             async with self._announcing:
-                authors = await self._store.read(rows.list_authors, conversation)
+                authors = await self._store.read(rows.list_authors, self._teams, conversation)
                 self._drafts.publish(conversation, authors)
+
+    async def check_authors(self) -> None:
+        """Announce the drafts whose authors have lost or regained access, whatever the cause."""
+        stranded = await self._store.read(rows.find_stranded, self._teams)
+        for conversation in {draft.conversation for draft in stranded ^ self._stranded}:
+            await self.announce(conversation)
+        self._stranded = stranded
 
     async def _announce_letter(self, author: str, client_id: str) -> None:
         with contextlib.suppress(StoreUnavailable):
