@@ -526,8 +526,30 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
     def share_out(self, assignee):
         before = self.product.views()
         self.product.distribute(assignee)
+        self._record_handovers(before)
+
+    @event(3, customer=customers, to=agents)
+    def hand_over_all(self, customer, to):
+        """Hand over all the work of a customer's assignee."""
+        before = self.product.views()
+        assignee = before[customer].assignee
+        if assignee in (None, to) or self.staff[to] != "agent":
+            raise NothingToDo
+        self.product.hand_over_all(assignee, to)
+        after = self.product.views()
+        for name in self.records:
+            view = before[name]
+            if view.is_done:  # a duplicate follows its target's team and assignee
+                require(after[name].is_done, "a handover reopened a case", view)
+                continue
+            expected = view._replace(assignee=to) if view.assignee == assignee else view
+            require(after[name] == expected, "wrong handover", view, after[name])
+        self._record_handovers(before)
+
+    def _record_handovers(self, before) -> None:
         for customer, view in self.product.views().items():
-            if view.assignee != before[customer].assignee:
+            is_moved = view.assignee != before[customer].assignee and not view.is_done
+            if is_moved and customer in self.records:
                 record = self.records[customer]
                 record.chosen_assignee, record.is_taken = view.assignee, False
                 record.handover, record.is_handover_closed = (view.assignee, self.now_ms), False

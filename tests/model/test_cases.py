@@ -96,6 +96,7 @@ LATER = Step("time_passes", {"ms": 11 * MINUTE_MS, "jobs": JOBS})
 EXPIRY = Step("time_passes", {"ms": 3000 * MINUTE_MS, "jobs": JOBS})
 PERSON = step("customer_asks_for_person")
 BY_BOT = step("answer", by="bot")
+HAND_OVER = step("hand_over_all", to="ben")
 HELPED = step("article_helps")
 DUPLICATE = step("close_as_duplicate", by="anna", customer="yan")
 CONTINUED = step("chat_continues_by_mail")
@@ -249,6 +250,9 @@ STORIES = {
         MAIL,
         LATER,
     ],
+    "a handover keeps a snooze": [ANSWER, MAIL, SNOOZE, HAND_OVER, LATER],
+    "a handover keeps a scheduled answer": [ANSWER, MAIL, SCHEDULE, HAND_OVER, LATER],
+    "a handover reopens nothing": [ANSWER, CLOSE, HAND_OVER, LATER],
 }
 
 
@@ -269,6 +273,16 @@ def tell(url: str, story: list[Step], *, is_imported: bool = False) -> None:
 )
 def test_story(new_sqlite, story):
     tell(new_sqlite(), STORIES[story])
+
+
+def test_a_forward_is_handed_over_with_its_source(new_sqlite):
+    with contextlib.closing(Driver(new_sqlite(), ("anna", "ben"))) as product:
+        product.receive_mail("zoe", "Where is my tent?")
+        product.act("anna", "zoe", "Take")
+        forward = product.forward("anna", "zoe")
+        assert product.case(forward).assignee == "anna"
+        product.hand_over_all("anna", "ben", "root")
+        assert product.case(forward).assignee == product.case("zoe").assignee != "anna"
 
 
 def test_answers_are_held_on_a_database_server(server):

@@ -119,10 +119,11 @@ class Cases:
         if isinstance(action, Reopen):
             self.publish_all(await self._store.write(duplicates.undo, conversation, action.by))
         elif isinstance(action, Give | GiveBack | Take):
-            await self._hand_over_related(conversation, action, viewer)
+            await self.hand_over_related(conversation, action, viewer)
         return change
 
-    async def _hand_over_related(self, conversation: str, action: Action, viewer: Viewer) -> None:
+    async def hand_over_related(self, conversation: str, action: Action, viewer: Viewer) -> None:
+        """Give a conversation's duplicates and forwards its team and assignee."""
         store = self._store
         pending = await store.read(duplicates.list_pending, conversation, viewer)
         if pending:

@@ -179,4 +179,4 @@ def test_a_required_authenticator_app_is_set_up_recovered_and_reset(windows, sta
     choose(row, "Reset 2FA")
     click(page.get_by_role("dialog"), "Reset 2FA")
     expect(page.get_by_text("was reset for Anna")).to_be_visible()
-    expect(open_menu(row)).to_have_text(["Edit", "New link", "Disable"])
+    expect(open_menu(row)).to_have_text(["Edit", "New link", "Hand over conversations…", "Disable"])

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import collections
+from typing import Annotated, Literal
 
 import msgspec
 
-from zmqchat.features.assignment import workload
+from zmqchat.errors import InvalidField
+from zmqchat.features.assignment import open_work, workload
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.features.assignment.workload import CaseCounts
 from zmqchat.protocol.client_events import Role
@@ -14,6 +16,8 @@ from zmqchat.store.accounts import accounts
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
+
+MAX_RECIPIENTS = 1000
 
 
 class AgentWorkload(CaseCounts):
@@ -34,10 +38,13 @@ class DeskWorkload(msgspec.Struct):
 
 
 class ShareOutRequest(msgspec.Struct, rename="camel", forbid_unknown_fields=True):
-    """Selects the waiting customers to distribute."""
+    """Selects the conversations to distribute, and their recipients."""
 
     assignee: str | None = None  # null selects the unassigned ones
     dry_run: bool = False  # only report what would happen
+    scope: Literal["waiting", "open"] = "waiting"  # "open" adds answered and snoozed ones
+    # Accounts; null selects the available agents.
+    to: Annotated[list[str], msgspec.Meta(max_length=MAX_RECIPIENTS)] | None = None
 
 
 class ShareOutResult(msgspec.Struct):
@@ -45,6 +52,10 @@ class ShareOutResult(msgspec.Struct):
 
     shares: dict[str, int]  # by account
     skipped: int  # cases that changed in the meantime, or whose team has no available member
+    # With the scope "open": the assignee's scheduled messages, which stay theirs.
+    scheduled: int | msgspec.UnsetType = msgspec.UNSET
+    # With the scope "open": whether the caller sees, and so hands over, only some teams' cases.
+    restricted: bool | msgspec.UnsetType = msgspec.UNSET
 
 
 class WorkloadHandler(ApiHandler):
@@ -82,13 +93,44 @@ class ShareOutHandler(ApiHandler):
     @operation(
         "/api/workload/share-out",
         Right.LEAD,
-        "Distribute waiting customers evenly among available agents",
+        "Distribute waiting customers, or hand over an agent's open conversations",
         request=ShareOutRequest,
         response=ShareOutResult,
     )
     async def post(self) -> None:
-        """Conversations stay within their teams. The limits in `routing` do not apply."""
-        body, assigner = self.parse_body(ShareOutRequest), self.services.component(Assigner)
-        recipients = await assigner.distribute(self.caller, body.assignee, dry_run=body.dry_run)
-        shares = collections.Counter(filter(None, recipients))
-        self.respond(ShareOutResult(dict(shares), recipients.count(None)))
+        """Conversations keep their teams, snoozes and deadlines, and go to members of their teams.
+
+        With the scope `open`, one whose team has no member in `to` goes to any account in `to`.
+        The limits in `routing` do not apply.
+        """
+        body = self.parse_body(ShareOutRequest)
+        assigner = self.services.component(Assigner)
+        assignee = body.assignee
+        to = await self._check_recipients(body)
+        if body.scope == "waiting":
+            recipients = await assigner.distribute(self.caller, assignee, to, dry_run=body.dry_run)
+            self.respond(_count_shares(recipients))
+            return
+        if assignee is None:
+            raise InvalidField("assignee", 'expected an account, since the scope is "open"')
+        scheduled = await self.services.store.read(open_work.count_scheduled, assignee, self.viewer)
+        recipients = await assigner.hand_over(self.caller, assignee, to, dry_run=body.dry_run)
+        result = _count_shares(recipients)
+        result.scheduled = scheduled
+        result.restricted = self.viewer.restricted
+        self.respond(result)
+
+    async def _check_recipients(self, body: ShareOutRequest) -> set[str] | None:
+        if body.to is None:
+            return None
+        staff = await self.services.store.read(accounts.list_agents)
+        agents = {one.name for one in staff if one.role is not Role.BOT and not one.auditor}
+        for name in body.to:
+            if name not in agents or name == body.assignee:
+                raise InvalidField("to", f"expected other enabled agents, not {name!r}")
+        return set(body.to)
+
+
+def _count_shares(recipients: list[str | None]) -> ShareOutResult:
+    shares = collections.Counter(filter(None, recipients))
+    return ShareOutResult(dict(shares), recipients.count(None))

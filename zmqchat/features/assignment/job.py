@@ -10,7 +10,7 @@ from zmqchat.chat.cases import Cases
 from zmqchat.chat.presence.availability import AgentAvailability
 from zmqchat.chat.queue import WaitingQueue
 from zmqchat.chat.sessions.permissions import Identity
-from zmqchat.features.assignment import queries
+from zmqchat.features.assignment import open_work, queries
 from zmqchat.features.assignment.candidates import AssignmentCandidates
 from zmqchat.features.assignment.capacity import AgentLoad
 from zmqchat.features.assignment.former_agents import FormerAgents
@@ -18,6 +18,7 @@ from zmqchat.features.assignment.queries import Assignment
 from zmqchat.features.assignment.rules import Staffing, decide, distribute
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.cases import abandoned
+from zmqchat.store.cases.case_events import Give
 from zmqchat.store.database import Store
 from zmqchat.store.db.visibility import may_change
 from zmqchat.store.jobs.timed_worker import TimedJob
@@ -51,10 +52,16 @@ class Assigner:
         self._assigned_at_ms: dict[str, int] = {}  # for round-robin among equally busy agents
 
     async def distribute(
-        self, team_lead: Identity, assignee: str | None, *, dry_run: bool
+        self,
+        team_lead: Identity,
+        assignee: str | None,
+        to: Set[str] | None = None,
+        *,
+        dry_run: bool,
     ) -> list[str | None]:
         """Redistribute an agent's waiting cases, or the unassigned ones if ``assignee`` is None.
 
+        They go to the members of their teams among ``to``, by default the available agents.
         Returns the new assignee of each case, or None for a case that is not reassigned.
         """
         teams, store = self._settings.teams, self._store
@@ -66,18 +73,42 @@ class Assigner:
             if case.assignee == assignee and may_change(viewer, case.team, assignee)
         ]
         queue = await store.read(queries.waiting_cases, entries)
-        staffing = Staffing(await self._read_loads(set()), teams.members, set(), {})
+        staffing = Staffing(await self._read_loads(set(), to), teams.members, set(), {})
         plan = list(distribute(queue, staffing, Counter(case.assignee for case in waiting)))
-        if dry_run:
-            new_assignees = {decision.case.conversation: decision.agent for decision in plan}
-        else:
-            new_assignees = await self._reassign(plan, author)
+        new_assignees = await self._reassign(plan, author, dry_run=dry_run)
         return [new_assignees.get(case.conversation) for case in queue]
 
+    async def hand_over(
+        self, team_lead: Identity, assignee: str, to: Set[str] | None = None, *, dry_run: bool
+    ) -> list[str | None]:
+        """Like `distribute`, but divide all open cases equally.
+
+        A case whose team has no member among ``to`` goes to any of them.
+        """
+        teams = self._settings.teams
+        viewer = teams.viewer(team_lead)
+        action = Give((team_lead.user, team_lead.display_name))
+        work = await self._store.read(open_work.read, assignee, viewer, action)
+
+        def members(team: str | None) -> Set[str]:
+            return teams.members(team) if to is None else teams.members(team) & to
+
+        staffing = Staffing(await self._read_loads(set(), to), members, set(), {})
+        cases = [case for case in work.cases if case.conversation not in work.sources]
+        plan = list(distribute(cases, staffing, {}))
+        new_assignees = await self._reassign(plan, action.by, dry_run=dry_run)
+        if not dry_run:
+            for conversation in sorted(work.related & new_assignees.keys()):
+                await self._cases.hand_over_related(conversation, action, viewer)
+        names = (case.conversation for case in work.cases)
+        return [new_assignees.get(work.sources.get(name, name)) for name in names]
+
     async def _reassign(
-        self, plan: Sequence[Assignment], author: tuple[str, str]
+        self, plan: Sequence[Assignment], author: tuple[str, str], *, dry_run: bool
     ) -> dict[str, str | None]:
         """Apply a plan in short transactions, and return the new assignees by conversation."""
+        if dry_run:
+            return {decision.case.conversation: decision.agent for decision in plan}
         new_assignees = {}
         for start in range(0, len(plan), MAX_ASSIGNMENTS_PER_STEP):
             batch = plan[start : start + MAX_ASSIGNMENTS_PER_STEP]
@@ -119,12 +150,14 @@ class Assigner:
         }
         return {agent for agent in assignees if get_presence(agent) == "away"}
 
-    async def _read_loads(self, here: Set[str]) -> dict[str, AgentLoad]:
-        """Count the cases of each available agent."""
+    async def _read_loads(
+        self, here: Set[str], agents: Set[str] | None = None
+    ) -> dict[str, AgentLoad]:
+        """Count the cases of these agents, by default the available ones."""
         staff = self._settings.teams.staff
         inactive = {name for name, account in staff.items() if not account.active}
         available = sorted(
-            self._availability.present_agents - inactive,
+            (self._availability.present_agents if agents is None else agents) - inactive,
             key=lambda agent: (self._assigned_at_ms.get(agent, 0), agent),
         )
         return await self._store.read(queries.read_loads, available, here)

@@ -38,7 +38,7 @@ _LOCK_KEY = "assignment_lock"
 
 
 class WaitingCase(NamedTuple):
-    """A case whose customer is waiting for a reply."""
+    """A case whose customer is waiting for a reply, or any open case in a handover."""
 
     conversation: str
     team: str | None

@@ -133,7 +133,7 @@
  *
  * @typedef {object} BellItem A notification for this agent.
  * @property {number} entry the id of its case entry
- * @property {"assigned" | "mention" | "note" | "rating" | "comment" | "snooze" | "service"} kind
+ * @property {"assigned" | "mention" | "note" | "rating" | "comment" | "snooze" | "abandoned" | "service"} kind
  * @property {string | null} [reason] that of its case entry
  * @property {string} conversation "" for a failed service
  * @property {string} customerName

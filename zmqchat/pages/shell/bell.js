@@ -291,6 +291,7 @@ export function describeBellItem({ kind, author, authorName, customerName, team,
   if (reason === "copy_failed") return `${customerName} · ${t("entry.copy_failed")}`;
   if (reason === "forward_failed") return `${customerName} · ${t("entry.forward_failed")}`;
   const keys = /** @type {const} */ ({
+    abandoned: "bell.abandoned",
     assigned: author ? "desk.assigned" : "desk.auto_assigned",
     comment: "bell.comment",
     mention: team ? "bell.team_mention" : "desk.mentioned",

@@ -31,7 +31,8 @@ import { listPath, makeCountCells, makeOverdueButton, showChannels, updateCounts
 import { RatingList } from "./ratings.js";
 import { fetchData, fetchReport, ReportView } from "./requests.js";
 import { fillTile } from "./tiles.js";
-import { distributeCustomers } from "./distribution.js";
+import { openHandover } from "../shell/handover.js";
+import { staffName } from "../shell/staff-name.js";
 
 const WORKLOAD_REFRESH_MS = 5000;
 const REPORT_REFRESH_MS = 30_000;
@@ -121,6 +122,7 @@ function showWorkload([{ agents, others, unassigned }, queue]) {
   });
   overdueTile.classList.toggle("overdue", Boolean(queue.overdue));
   setText(updatedLabel, t("now.updated", { time: formatTime(serverDate()) }));
+  followLink();
 }
 
 /**
@@ -156,10 +158,7 @@ function makeRow({ user, name, picture }) {
   const header = Object.assign(make("th", "", link), { scope: "row", id: `assignee-${user}` });
   const button = make("button", "quiet");
   button.setAttribute("aria-describedby", header.id);
-  button.addEventListener("click", async () => {
-    await distributeCustomers(user || null, new Map(rows.map((row) => [row.user, row.name])));
-    view.refresh();
-  });
+  button.addEventListener("click", () => handOver(user));
   const cells = [make("td", "state"), ...makeCountCells()];
   const row = make("tr", "", header, ...cells, make("td", "", button));
   row.addEventListener("click", ({ target }) => {
@@ -179,6 +178,24 @@ function updateRow(row, workload) {
   setText(row.querySelectorAll("td")[0], user && t(STATE_TEXTS[state]));
   updateCounts(row, { open, waiting, overdue }, { assignee: user });
   setText(row.querySelectorAll("bdi")[0], name);
-  setText(button, t("distribute.open"));
-  button.hidden = isReadOnly || waiting === 0 || (state === AVAILABLE && overdue === 0);
+  setText(button, t(user ? "handover.open" : "distribute.open"));
+  button.hidden = isReadOnly || (user ? open : waiting) === 0;
+}
+
+/** The desk links here from a colleague's list. */
+function followLink() {
+  const user = new URLSearchParams(location.hash.slice(1)).get("hand-over");
+  if (!user || isReadOnly) return;
+  history.replaceState(history.state, "", location.pathname);
+  handOver(user);
+}
+
+/** @param {string} user "" for the unassigned customers */
+async function handOver(user) {
+  const resultLabel = byId("shared", HTMLElement);
+  const name = staffName(rows.find((row) => row.user === user)?.name ?? user);
+  const result = await openHandover({ assignee: user || null, name });
+  setText(resultLabel, result ?? "");
+  if (result) resultLabel.focus(); // the button may disappear
+  view.refresh();
 }

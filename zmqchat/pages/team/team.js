@@ -28,6 +28,7 @@ import { loadProblems, showMenu } from "../shell/settings-menu.js";
 import { currentLanguage, formatList, t, watchLanguage } from "../ui/i18n.js";
 import { acceptInput, whileSaving } from "../ui/readiness.js";
 import { refuseIfStale } from "../shell/forms/stale.js";
+import { openHandover } from "../shell/handover.js";
 
 const POLL_MS = 5000;
 const BUILT_IN_ACCOUNT = metaContent("zmqchat-desk"); // its name means nothing to its owner
@@ -107,7 +108,7 @@ function makeRow({ user }) {
   const more = make("button", "quiet more", icon("dots"));
   more.id = `more-${rowCount}`;
   more.setAttribute("aria-describedby", name.id);
-  const actions = { edit, link: createLink, reset: resetFactors, switch: toggleDisabled };
+  const actions = { edit, link: createLink, reset: resetFactors, work: handOver, switch: toggleDisabled };
   const items = Object.entries(actions).map(([className, action]) => {
     const item = make("button", className);
     item.addEventListener("click", () => action(findColleague(user)));
@@ -155,6 +156,7 @@ function updateRow(row, colleague) {
   setText(findElement("edit"), t(imported ? "team.invite_imported" : "message.edit"));
   setText(findElement("link"), t("team.link"));
   setText(findElement("reset"), t("factor.reset"));
+  setText(findElement("work"), t("handover.open"));
   setText(findElement("switch"), t(isDisabled ? "team.enable" : "team.disable"));
   setText(findElement("profile"), t("header.profile"));
   findElement("profile").hidden = !isSelf;
@@ -162,6 +164,7 @@ function updateRow(row, colleague) {
   findElement("edit").hidden = (isDisabled && !imported) || isSelf;
   findElement("link").hidden = isDisabled || isSelf || role === "bot";
   findElement("reset").hidden = isSelf || !hasSecondFactor;
+  findElement("work").hidden = isDisabled || isSelf || colleague.auditor || role === "bot";
   findElement("switch").hidden = isSelf;
 }
 
@@ -331,18 +334,25 @@ async function resetFactors(colleague) {
 }
 
 /** @param {Colleague} colleague */
+async function handOver(colleague) {
+  const result = await openHandover({ assignee: colleague.user, name: getName(colleague) });
+  setText(resultLabel, result ?? "");
+  if (result) resultLabel.scrollIntoView({ block: "nearest" });
+}
+
+/** @param {Colleague} colleague */
 async function toggleDisabled(colleague) {
   const { user, disabled: isDisabled } = colleague;
   const displayName = getName(colleague);
   const effects = [t("team.disable_question", { name: displayName }), getLastMemberWarning(user)];
-  const question = effects.join("\n\n").trim();
-  const answers = { yes: t("team.disable"), no: t("message.cancel") };
-  if (!isDisabled && !(await confirmDialog(question, answers))) return;
-  if (!(await attempt(() => staff.update(user, { disabled: !isDisabled })))) return;
-  setText(
-    resultLabel,
-    t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }),
-  );
+  const options = { assignee: user, name: displayName, disableQuestion: effects.join("\n\n").trim() };
+  // The handover comes first, since disabling unassigns the conversations.
+  const handover = isDisabled ? "" : await openHandover(options);
+  if (handover === null) return;
+  const isChanged = await attempt(() => staff.update(user, { disabled: !isDisabled }));
+  const change = isChanged ? t(isDisabled ? "team.is_enabled" : "team.is_disabled", { name: displayName }) : "";
+  setText(resultLabel, `${change} ${handover}`.trim());
+  if (!isChanged) return;
   await roster.load();
   const row = (isDisabled ? activeList : disabledList).child(user);
   row?.querySelector("button")?.focus();

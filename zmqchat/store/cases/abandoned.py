@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any
 
 from peewee import fn
 
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts.imported_agents import IS_UNINVITED, list_uninvited
+from zmqchat.store.accounts.teams import StaffMember, read_staff
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import AssigneeRemoved
 from zmqchat.store.cases.imported import IS_DORMANT
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import ConversationTable, MessageTable, UserTable
+from zmqchat.store.models import ConversationTable, MessageTable, UserTable, fetch_rows
 
 MAX_RELEASES_PER_STEP = 20
 
@@ -55,22 +57,37 @@ def _select_of_customers() -> Any:
 def release_abandoned(transactions: Transactions) -> dict[str, cases.CaseUpdate]:
     """Unassign some abandoned cases, and return the changes by conversation."""
     changes = {}
+    staff = read_staff(transactions.reader)
     with transactions.write() as now_ms:
         for conversation, agent in sorted(list_abandoned(transactions.database)):
-            # As a column: in a WHERE clause, MariaDB rewrites it into a query that it cannot run.
-            query = ConversationTable.select(case_history.is_assigned_by_hand(by_assignee=False))
-            query = query.where(ConversationTable.customer == conversation)
-            successor = _find_successor(transactions.database, conversation, agent)
-            event = AssigneeRemoved(agent, bool(query.scalar(transactions.database)), successor)
+            event = _make_event(transactions.database, conversation, agent, staff)
             if update := cases.apply_if_exists(transactions, now_ms, conversation, event):
                 changes[conversation] = update
     return changes
 
 
-def _find_successor(database: Database, customer: str, agent: str) -> str | None:
+def _make_event(
+    database: Database, customer: str, agent: str, staff: Mapping[str, StaffMember]
+) -> AssigneeRemoved:
+    table = ConversationTable
+    # As a column: in a WHERE clause, MariaDB rewrites it into a query that it cannot run.
+    query = table.select(case_history.is_assigned_by_hand(by_assignee=False), table.team)
+    rows = fetch_rows(database, query.where(table.customer == customer))
+    has_handover, team = rows[0] if rows else (False, None)
+    if agent in list_uninvited(database):
+        return AssigneeRemoved(agent, bool(has_handover), _find_successor(database, customer))
+    return AssigneeRemoved(agent, bool(has_handover), supervisors=_list_supervisors(staff, team))
+
+
+def _list_supervisors(staff: Mapping[str, StaffMember], team: str | None) -> tuple[str, ...]:
+    """List a team's leads, or else the admins."""
+    active = [name for name in staff if staff[name].active]
+    leads = tuple(name for name in active if team in staff[name].led_teams)
+    return leads or tuple(name for name in active if staff[name].role is Role.ADMIN)
+
+
+def _find_successor(database: Database, customer: str) -> str | None:
     """The desk shows an uninvited agent's case as unassigned, so the first answer takes it."""
-    if agent not in list_uninvited(database):
-        return None
     table, message, user = ConversationTable, MessageTable, UserTable
     query = (
         message.select(message.author)

@@ -344,7 +344,7 @@ class SnoozeDue(Event, frozen=True):
 
 
 class Reassign(Event, frozen=True):
-    """Automatic assignment, or a team lead who shares out waiting cases, chose an assignee."""
+    """Automatic assignment, or a team lead who distributes cases, chose an assignee."""
 
     version: int
     to: str | None
@@ -368,3 +368,4 @@ class AssigneeRemoved(Event, frozen=True):
     agent: str
     has_handover: bool = False  # a colleague gave them the case, and they have not answered since
     successor: str | None = None  # who has answered in place of an imported, uninvited agent
+    supervisors: tuple[str, ...] = ()  # the leads or admins to notify

@@ -46,6 +46,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     a snooze runs out            open    yes                             -
     no reply to the reminder     done    no                              -
     automatic assignment         -       -                               the chosen agent
+    a lead distributes cases     -       -                               the chosen agent
     retention deletes messages   -       -                               -
     the assignee is disabled     -       yes, if a handover is open      none, or the successor
 

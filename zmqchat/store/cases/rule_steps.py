@@ -82,9 +82,10 @@ def explain_requeue(before: CaseState, after: CaseState, reason: RequeueReason) 
 
 
 def notify(
-    agents: Iterable[str | None], kind: NotificationKind, *, but: str = ""
+    agents: Iterable[str | None], kind: NotificationKind, *, but: str = "", is_quiet: bool = False
 ) -> tuple[Notice, ...]:
-    return tuple(sorted(Notice(agent, kind) for agent in agents if agent and agent != but))
+    recipients = sorted(agent for agent in agents if agent and agent != but)
+    return tuple(Notice(agent, kind, is_quiet=is_quiet) for agent in recipients)
 
 
 def mentions(mentioned: events.Mentioned, *but: str | None) -> tuple[Notice, ...]:

@@ -51,7 +51,10 @@ def _reassign(case: CaseState, event: events.Reassign, now_ms: int) -> Change:
         return Change(case)
     kind = CaseAction.UNASSIGN if event.to is None else CaseAction.ASSIGN
     entry = NewEntry(kind, event.by, event.to, reason=event.reason)
-    notices = steps.notify([event.to], NotificationKind.ASSIGNED, but=event.by[0])
+    # A notification would put a snoozed case into the desk's queue. Its reminder comes later.
+    agents = [] if waits.is_snoozed(case) else [event.to]
+    is_quiet = case.waiting_since is None
+    notices = steps.notify(agents, NotificationKind.ASSIGNED, but=event.by[0], is_quiet=is_quiet)
     return Change(replace(case, assignee=event.to), entry, notices)
 
 
@@ -78,7 +81,8 @@ def _assignee_removed(case: CaseState, event: events.AssigneeRemoved, now_ms: in
     if event.has_handover and case.snooze is None:
         case = waits.start(case, now_ms)
     entry = NewEntry(CaseAction.UNASSIGN, SYSTEM_AUTHOR, reason=AssignmentReason.AGENT_LEFT)
-    return Change(replace(case, assignee=None), entry)
+    notices = steps.notify(event.supervisors, NotificationKind.ABANDONED, is_quiet=True)
+    return Change(replace(case, assignee=None), entry, notices)
 
 
 RULES: Final[Rules] = {

@@ -14,7 +14,13 @@ from zmqchat.protocol.server_events import LetterFields, ScheduledMessage
 from zmqchat.store.cases import case_history
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages.scheduled import SUMMARY_COLUMNS, time_field
-from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
+from zmqchat.store.models import (
+    ConversationTable,
+    MessageTable,
+    ScheduledMessageTable,
+    UserTable,
+    fetch_rows,
+)
 
 MAX_LISTED_ANSWERS = 20  # per conversation
 
@@ -30,6 +36,7 @@ class ScheduledAnswer(msgspec.Struct, rename="camel"):
     due_at: str
     formatted: bool
     client_id: str
+    author_disabled: bool | msgspec.UnsetType = msgspec.UNSET  # if so, it will not be sent
 
 
 def list_by_author(
@@ -82,15 +89,24 @@ def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
 def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
     """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
     table = ScheduledMessageTable
+    disabled_at = UserTable.select(UserTable.disabled_at).where(UserTable.name == _author)
     query = table.select(
-        _author, table.agent, table.msg, table.due_at, table.is_formatted, _client_id
+        _author, table.agent, table.msg, table.due_at, table.is_formatted, _client_id, disabled_at
     ).where(
         table.receiver == customer, case_history.is_scheduled_answer(), table.node.is_null(False)
     )
     rows = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
     return [
-        ScheduledAnswer(author, agent, msg, iso_time(due), bool(formatted), client_id)
-        for author, agent, msg, due, formatted, client_id in rows
+        ScheduledAnswer(
+            author,
+            agent,
+            msg,
+            iso_time(due),
+            bool(formatted),
+            client_id,
+            bool(disabled) or msgspec.UNSET,
+        )
+        for author, agent, msg, due, formatted, client_id, disabled in rows
     ]
 
 

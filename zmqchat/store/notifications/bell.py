@@ -54,6 +54,7 @@ KINDS = (
     NotificationKind.NOTE,
     NotificationKind.RATING,
     NotificationKind.SNOOZE,
+    NotificationKind.ABANDONED,
 )
 # The kinds of case entries that may add or remove notifications.
 TRIGGER_KINDS = frozenset({*ASSIGNMENT_ACTIONS, *CLOSING_ACTIONS, *Rating, NOTE, CaseAction.WAIT})
@@ -71,7 +72,8 @@ class BellItem(msgspec.Struct, rename="camel"):
     """A notification for an agent."""
 
     entry: int  # the id of its case entry
-    kind: str  # assigned, mention, note, rating (bad), comment (good rating), snooze or service
+    # assigned, mention, note, rating (bad), comment (good rating), snooze, abandoned or service
+    kind: str
     conversation: str
     customer_name: str
     author: str  # an account; "" for automatic changes
@@ -89,19 +91,20 @@ def on_entry(
 ) -> None:
     """Store the notifications about a new case entry, and retire those that it supersedes."""
     # A task is a notification that asks the agent to act: an assignment or a snooze reminder.
-    tasks = (NotificationKind.ASSIGNED, NotificationKind.SNOOZE)
+    assignments = (NotificationKind.ASSIGNED, NotificationKind.ABANDONED)
+    tasks = (*assignments, NotificationKind.SNOOZE)
     if entry.kind in CLOSING_ACTIONS:
         _set_read(database, now_ms, _matches_kinds(conversation_id, *tasks) & _IS_UNREAD)
     elif entry.kind in ASSIGNMENT_ACTIONS:
-        superseded = tasks if entry.author else tasks[:1]  # a timer does not cancel a reminder
+        superseded = tasks if entry.author else assignments  # a timer does not cancel a reminder
         _delete(database, _matches_kinds(conversation_id, *superseded) & _IS_UNREAD)
     elif entry.kind in _RATINGS and _mark_rating_unread(database, now_ms, conversation_id, entry):
         return
-    for agent, kind, team in notices:
+    for agent, kind, team, is_quiet in notices:
         if _receives_notifications(database, agent):
             # Automatic assignments need no push, since the agent gets the regular alert anyway.
             is_automatic = kind is NotificationKind.ASSIGNED and not entry.author
-            targets = [] if is_automatic else _push_targets(database, now_ms, agent)
+            targets = [] if is_automatic or is_quiet else _push_targets(database, now_ms, agent)
             notification = Notification(agent, kind, conversation_id, entry.id, text=team)
             notifications.add(database, now_ms, notification, targets)
 

@@ -26,6 +26,7 @@ class NotificationKind(enum.StrEnum):
     NOTE = "note"  # tells the assignee about a note that does not mention them
     RATING = "rating"
     SNOOZE = "snooze"
+    ABANDONED = "abandoned"  # for leads or admins: the assignee can no longer answer
 
 
 class Notice(NamedTuple):
@@ -34,6 +35,7 @@ class Notice(NamedTuple):
     agent: str
     kind: NotificationKind
     team: str = ""  # the name of the mentioned team, if any
+    is_quiet: bool = False  # it causes no push
 
 
 class Medium(enum.StrEnum):

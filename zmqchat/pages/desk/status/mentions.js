@@ -59,9 +59,9 @@ export class Mentions {
     if (item) this.#options.onOpen(item, link?.[1] === "reply");
   }
 
-  /** @returns {BellItem[]} oldest first; excludes ratings and failed services, which need no reply */
+  /** @returns {BellItem[]} oldest first; excludes the kinds that need no reply from this agent */
   get unread() {
-    return this.#bell.unread.filter(({ kind }) => !["rating", "comment", "service"].includes(kind)).reverse();
+    return this.#bell.unread.filter(({ kind }) => !["rating", "comment", "abandoned", "service"].includes(kind)).reverse();
   }
 
   /** The conversations that a notification can put into "Waiting", or before it. */

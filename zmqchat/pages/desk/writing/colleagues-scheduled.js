@@ -66,7 +66,7 @@ export class ColleagueScheduleList {
 /** @param {ScheduledAnswer} answer */
 function makeRow(answer) {
   const { agent, clientId, dueAt } = answer;
-  const due = joinParts(dueText(dueAt), describeScheduledRoute(clientId));
+  const due = answer.authorDisabled ? t("schedule.author_disabled") : joinParts(dueText(dueAt), describeScheduledRoute(clientId));
   const text = make("bdi", "", plainText(answer));
   text.title = plainText(answer, true);
   const title = make("strong", "", t("people.preview", { name: agent, text: due }));

@@ -1,0 +1,103 @@
+"""Handing over all of an agent's work, and what follows if she is disabled without that."""
+
+from tests.support.waits import StoredWait, store_waits
+from tests.web.teams import call, request, two_teams
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import abandoned, case_entries
+
+PATH = "/api/workload/share-out"
+ALL_OF_ANNA = {"assignee": "anna", "scope": "open"}
+
+
+async def give_anna(here, teams):
+    services = here.node.services
+    since = services.clock.now_ms() - 60_000
+    waits = [
+        StoredWait(f"u{number}", since, since, team=team, assignee="anna")
+        for number, team in enumerate(teams)
+    ]
+    await services.store.write(store_waits, waits)
+    return [wait.name for wait in waits]
+
+
+async def read_cases(here, names):
+    return [await here.node.services.store.read(case_entries.read_case, name) for name in names]
+
+
+async def read_bell(here, who, kind):
+    items = await call(here, who, "/api/notifications")
+    return {item["conversation"] for item in items if item["kind"] == kind and not item["read"]}
+
+
+def tomorrow(here):
+    return iso_time(here.node.services.clock.now_ms() + 86_400_000)
+
+
+async def test_only_the_assignee_of_open_cases_changes(tmp_path, db):
+    async with two_teams(tmp_path, database=db.url) as here:
+        names = await give_anna(here, [None] * 61)
+        await call(here, "anna", "/api/conversations/u0/case", {"act": "done"})
+        snooze = {"act": "snooze", "until": tomorrow(here)}
+        await call(here, "anna", "/api/conversations/u1/case", snooze)
+        await call(here, "anna", "/api/messages", {"receiver": "u2", "msg": "I will ask."})
+        later = {"receiver": "u3", "msg": "Shipped.", "delayMs": 86_400_000}
+        await call(here, "anna", "/api/messages", later)
+        before = await read_cases(here, names)
+
+        body = ALL_OF_ANNA | {"to": ["lea", "sam"]}
+        plan = await call(here, "root", PATH, body | {"dryRun": True})
+        assert (plan["shares"], plan["scheduled"]) == ({"lea": 30, "sam": 30}, 1)
+        assert await read_cases(here, names) == before
+        assert await call(here, "root", PATH, body) == plan
+        assert (await call(here, "root", PATH, body))["shares"] == {}
+
+        after = await read_cases(here, names)
+        assert after[0] == before[0]
+        assert {case.assignee for case in after[1:]} == {"lea", "sam"}
+        for field in ("status", "waiting_since", "snoozed", "snoozed_until"):
+            assert [getattr(one, field) for one in after] == [getattr(one, field) for one in before]
+        rung = await read_bell(here, "lea", "assigned") | await read_bell(here, "sam", "assigned")
+        assert rung == set(names[2:])
+
+        scheduled = "/api/conversations/u3/scheduled"
+        assert "authorDisabled" not in (await call(here, "root", scheduled))[0]
+        await call(here, "root", "/api/team/accounts/anna", {"disabled": True})
+        assert (await call(here, "root", scheduled))[0]["authorDisabled"]
+
+
+async def test_recipients_and_teams(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await give_anna(here, ["sales", "sales", "sales", "support"])
+        for who, fields, shares, skipped in (
+            ("root", {"to": ["lea", "sam"]}, {"lea": 3, "sam": 1}, 0),
+            ("root", {"to": ["sam"]}, {"sam": 4}, 0),
+            ("root", {"to": ["sam"], "scope": "waiting"}, {"sam": 1}, 3),
+            ("root", {"to": []}, {}, 4),
+            ("lea", {"to": ["lea"]}, {"lea": 3}, 0),
+        ):
+            plan = await call(here, who, PATH, ALL_OF_ANNA | fields | {"dryRun": True})
+            assert (plan["shares"], plan["skipped"]) == (shares, skipped)
+            assert plan.get("restricted", False) == (who == "lea")
+
+        await call(here, "root", "/api/team/accounts/sam", {"disabled": True})
+        for name in ("anna", "audrey", "sam", "unknown"):
+            response = await request(here, "root", PATH, ALL_OF_ANNA | {"to": [name]})
+            assert f"to: expected other enabled agents, not '{name}'" in response.body.decode()
+        response = await request(here, "root", PATH, {"scope": "open"})
+        assert "assignee: expected an account" in response.body.decode()
+
+
+async def test_disabling_notifies_the_leads_or_else_the_admins(tmp_path, db):
+    async with two_teams(tmp_path, database=db.url) as here:
+        await give_anna(here, ["sales", "support", None, None])
+        await call(here, "anna", "/api/conversations/u3/case", {"act": "done"})
+        await here.node.services.store.write(accounts.disable_user, "anna")
+        await here.node.services.store.write(abandoned.release_abandoned)
+        assert await read_bell(here, "lea", "abandoned") == {"u0"}
+        assert await read_bell(here, "root", "abandoned") == {"u1", "u2"}
+        assert await read_bell(here, "sam", "abandoned") == set()
+
+        await call(here, "sam", "/api/conversations/u1/case", {"act": "take"})
+        await call(here, "sam", "/api/conversations/u2/case", {"act": "done"})
+        assert await read_bell(here, "root", "abandoned") == set()

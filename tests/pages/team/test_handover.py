@@ -1,0 +1,43 @@
+"""Handing over a colleague's conversations, for a holiday and for good."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.desk.lists.backlog import store_mails
+from tests.pages.team.rows import choose
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.phones import PHONE
+from zmqchat.protocol.client_events import Role
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_from_the_desk_and_at_disable_on_a_phone(windows, start_cluster):
+    staff = start_cluster()
+    mia, _, _ = map(staff.hire, ("Mia", "Ben", "Priya"))
+    store_mails(staff, 6)
+    staff.execute("UPDATE conversation SET assignee = ?", mia)
+    windows.context = {"viewport": PHONE}
+    page = staff.page(windows, staff.hire("Lea", role=Role.ADMIN), f"/desk?assignee={mia}")
+    page.get_by_role("link", name="Hand over conversations…").click()
+    dialog = page.get_by_role("dialog")
+    expect(dialog).to_contain_text("6 conversations are open or snoozed.")
+    expect(dialog.get_by_role("button", name="Assign")).to_be_disabled()
+    dialog.get_by_role("checkbox", name="Ben").check()
+    dialog.get_by_role("checkbox", name="Priya").check()
+    expect(dialog).to_contain_text("Ben gets 3")
+    is_accessible(page)
+    dialog.get_by_role("button", name="Assign").click()
+    expect(page.get_by_text("6 conversations assigned.")).to_be_focused()
+
+    page.goto(f"{staff.urls[0]}/team")
+    choose(page.locator(".colleague", has_text="Ben"), "Disable")
+    expect(dialog).to_contain_text("the conversations become unassigned")
+    dialog.get_by_role("checkbox", name="Priya").check()
+    dialog.get_by_role("button", name="Hand over and disable").click()
+    expect(page.locator("#done")).to_have_text("Ben is disabled. 3 conversations assigned.")
+
+    choose(page.locator(".colleague", has_text="Priya"), "Disable")
+    expect(dialog).to_contain_text("6 conversations")
+    dialog.get_by_role("button", name="Disable").click()
+    expect(page.locator("#bell-count")).to_have_text("6")
