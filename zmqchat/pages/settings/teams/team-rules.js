@@ -5,7 +5,12 @@
  * @typedef {import("../../shell/forms/controls.js").Control} Control
  */
 
-import { checklistControl, menuControl, notifyChange, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
+import {
+  checklistControl,
+  menuControl,
+  notifyChange,
+  NO_AUTOCORRECT,
+} from "../../shell/forms/controls.js";
 import {
   button,
   formCard,
@@ -38,7 +43,7 @@ export function makeRulesCard(team) {
   const senders = settingField(team, "senders", t("rules.senders"), linesControl(), {
     help: t("rules.senders_hint"),
   });
-  senders.hidden = getCards("mailbox").length === 0 && team.values["senders"].length === 0;
+  senders.hidden = getCards("mailbox").length === 0 && !team.values["senders"]?.length;
   return formCard(
     t("rules.title"),
     make("div", "", summary, ...makeChannelHints(team)),
@@ -69,15 +74,16 @@ function makeChannelHints(team) {
 
 /** @param {Card} team */
 export function describeRules({ values }) {
-  const words = values["words"].map((/** @type {string} */ word) => t("rules.word", { word }));
+  const { words = [], senders = [] } = values; // Upgrade from 0.6: its nodes return neither
+  const quoted = words.map((/** @type {string} */ word) => t("rules.word", { word }));
   const visitRules = [
     describeRule("rules.site_is", values["sites"].map(getSiteLabel)),
     describeRule("rules.page_is", values["pages"]),
     describeRule("rules.language_is", values["languages"].map(languageName)),
   ];
   const alternatives = [
-    describeRule("rules.word_is", words),
-    describeRule("rules.sender_is", values["senders"]),
+    describeRule("rules.word_is", quoted),
+    describeRule("rules.sender_is", senders),
     visitRules.filter(Boolean).join(t("rules.and")),
   ];
   const conditions = alternatives.filter(Boolean).join(t("rules.or_if"));
@@ -89,7 +95,8 @@ export function describeRules({ values }) {
  * @param {string[]} items
  */
 function describeRule(key, items) {
-  const shown = items.length > MAX_SUMMARY_ITEMS ? [...items.slice(0, MAX_SUMMARY_ITEMS), "…"] : items;
+  const shown =
+    items.length > MAX_SUMMARY_ITEMS ? [...items.slice(0, MAX_SUMMARY_ITEMS), "…"] : items;
   return items.length > 0 ? t(key, { list: shown.join(t("rules.or")) }) : "";
 }
 
@@ -105,7 +112,7 @@ function linesControl(separator = /\n/) {
   return {
     element,
     get: () => element.value.split(separator).filter((line) => line.trim()),
-    set: (lines) => (element.value = lines.join("\n")),
+    set: (lines = []) => (element.value = lines.join("\n")),
   };
 }
 
