@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import shutil
+import statistics
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
@@ -16,7 +17,7 @@ from tests.support.databases import MariaServer
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.filled import fill, fill_url
 from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, BenchError
-from tests.tools.growth import desk, instructions, searches
+from tests.tools.growth import desk, instructions, queries, searches
 from tests.tools.growth.counted_node import BATCH
 from tests.tools.growth.history import fill_history
 
@@ -52,11 +53,40 @@ def search(folder: Path, stored: int, mariadb: bool, runs: int) -> None:
     """Time common and rare searches; fail if a result is wrong or a search times out."""
     with contextlib.ExitStack() as stack:
         if mariadb:
-            url = stack.enter_context(_server(folder, stored))
+            conversations = stored // MESSAGES_PER_CONVERSATION
+            place = folder / f"mariadb-{stored}"
+            server = _server(place, lambda new: fill_url(new, stored, conversations))
+            url = stack.enter_context(server)
         else:
             url = f"sqlite:///{_file(folder, stored)}"
         if runs:
             sys.exit(_report(searches.measure(url, runs)))
+
+
+@main.command("query")
+@_folder
+@click.option("--conversations", type=click.IntRange(100, 10**6), default=200_000, help="[200000]")
+@click.option("--mariadb", is_flag=True, help="Use a private MariaDB server instead of SQLite.")
+@click.option("--runs", type=click.IntRange(0, 10), default=3, help="Per query; 0 only fills. [3]")
+def time_queries(folder: Path, conversations: int, mariadb: bool, runs: int) -> None:
+    """Time the list's queries over HTTP, as an agent who sees one team; fail if one is refused."""
+    store = folder.resolve() / f"query-{conversations}.db"
+    _fill_once(store, lambda path: fill_history(path, conversations))
+    with contextlib.ExitStack() as stack:
+        url = f"sqlite:///{store}"
+        if mariadb:
+            place = store.with_suffix(".mariadb")
+            server = _server(place, lambda new: queries.copy_to_server(store, new))
+            url = stack.enter_context(server)
+        if not runs:
+            return
+        timings = asyncio.run(queries.measure(url, runs))
+    click.echo(f"{'query':36}{'median ms':>10}{'found':>7}")
+    for name, median_ms, count in timings:
+        click.echo(f"{name:36}{median_ms:10.0f}{count:>7}")
+    times = [timing.median_ms for timing in timings]
+    click.echo(f"median {statistics.median(times):.0f} ms, slowest {max(times):.0f} ms")
+    sys.exit(any(timing.count == queries.FAILED for timing in timings))
 
 
 @main.command("instructions")
@@ -139,8 +169,8 @@ def _fill_once(path: Path, write: Callable[[Path], object]) -> None:
 
 
 @contextlib.contextmanager
-def _server(folder: Path, stored: int) -> Iterator[str]:
-    server = MariaServer(folder.resolve() / f"mariadb-{stored}", *_SERVER_OPTIONS)
+def _server(folder: Path, write: Callable[[str], object]) -> Iterator[str]:
+    server = MariaServer(folder.resolve(), *_SERVER_OPTIONS)
     is_new = not server.folder.exists()
     complete = server.folder / "database-name"
     if is_new:
@@ -152,7 +182,7 @@ def _server(folder: Path, stored: int) -> Iterator[str]:
         if is_new:
             server.add_user()
             url = server.fresh()
-            fill_url(url, stored, stored // MESSAGES_PER_CONVERSATION)
+            write(url)
             complete.write_text(url.rpartition("/")[2])
         yield server.url(complete.read_text())
     finally:
