@@ -174,7 +174,7 @@ def _parse(value: Any, key: KeySpec, parser: Callable[[str], str] | None) -> Any
 
 def _split_entries(value: object, split: Callable[[str], list[str]]) -> object:
     """Split lines that have several entries. `check_value` reports anything else."""
-    lines = value if isinstance(value, list) else [value]
+    lines: list[Any] = value if isinstance(value, list) else [value]
     if not all(isinstance(line, str) and len(line) <= _MAX_PASTED_CHARS for line in lines):
         return value
     return [entry for line in lines for entry in split(line) if not _is_empty(entry)]
