@@ -247,7 +247,8 @@
  *   FoundNote
  *
  * @typedef {object} SearchPage Only the first page has customers and notes.
- * @property {Hit[]} hits newest first
+ * @property {Hit[]} data newest first
+ * @property {Hit[]} [named] found together with their customer's name
  * @property {FoundCustomer[]} customers
  * @property {FoundNote[]} notes
  * @property {boolean} hasMoreNotes

@@ -56,5 +56,6 @@ function toSingleLine(text) {
  * @param {string | null} [subject] the first message of an e-mail begins with it
  */
 export function dropSubject(text, subject) {
-  return subject && text.startsWith(`${subject}\n`) ? text.slice(subject.length).trim() : text;
+  const rest = subject && text.startsWith(subject) ? text.slice(subject.length) : "";
+  return /^\s/.test(rest) ? rest.trim() : text;
 }
