@@ -1,5 +1,7 @@
 """A conversation per e-mail thread: duplicates, spam, and answering the right person."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -38,6 +40,52 @@ def receive(mailbox, desk):
         expect(desk.person(subject)).to_be_visible()
 
     return receive
+
+
+def test_a_note_about_the_customer_reaches_her_next_mail(desk, receive, windows, staff):
+    windows.expected_error = re.compile("409.*/note")
+    page, kim = desk.page, "Kim Lee <kim@club.example>"
+    note, field = page.locator("#customer-note-edit"), page.locator(".customer-field textarea")
+    receive(kim, "Six tents")
+    desk.select("Six tents")
+    path = "/api/customers/" + page.evaluate("history.state.conversation")
+    note.click()
+    field.fill("Never charge <b>shipping</b>.\nBuys for the club.")
+    colleague = staff.peer(windows, staff.hire("Ben"))
+    colleague.request(f"{path}/note", {"text": "Pays late"})
+    page.reload()  # the draft still knows which note it replaces
+    expect(field).to_be_visible()
+    field.press("Control+Enter")
+    expect(page.locator(".customer-field .problem")).to_contain_text("Pays late")
+    page.locator(".customer-field").get_by_role("button", name="Save").click()
+    expect(note).to_be_focused()
+
+    receive(kim, "Two stoves", "And gas")
+    desk.select("Two stoves")
+    expect(note).to_contain_text("Sender not verifiedNever charge <b>shipping</b>.")
+    colleague.request(path, {"fields": {"Plan": "Trade"}})
+    expect(page.locator("#customer-facts")).to_contain_text("PlanTrade")
+    is_accessible(page)
+    page.keyboard.press("Alt+l")
+    page.get_by_label("Find or create a label").fill("Clubs")
+    page.get_by_role("option", name="Clubs").click()
+    expect(page.locator("#customer-case")).to_contain_text("Clubs")
+
+    page.set_viewport_size({"width": 360, "height": 640})
+    line = page.locator("#customer-note-line")
+    expect(line).to_contain_text("Never charge <b>shipping</b>. …")
+    line.click()
+    note.click()
+    page.locator(".customer-remove").click()
+    expect(note).to_have_text("Add a note about this customer")
+    page.locator("#customer-case").get_by_role("button", name="Clubs").click()
+    expect(page.get_by_label("Find or create a label")).to_be_visible()
+    expect(line).to_be_hidden()
+    page.keyboard.press("Escape")
+    page.locator("#case-more").click()
+    page.locator("#details").click()
+    page.get_by_role("link", name="@club.example", exact=True).click()
+    expect(desk.person("Six tents")).to_be_visible()
 
 
 def test_a_second_mail_is_closed_as_a_duplicate(desk, receive):

@@ -20,6 +20,7 @@ import { activateOrders, showOrders } from "../orders/orders-panel.js";
 import { showOthers } from "../persons/others-panel.js";
 import { showPerson } from "../persons/person-panel.js";
 import { labels } from "../state/label-directory.js";
+import { toFragment } from "../state/query.js";
 import { joinParts } from "./channels.js";
 import { openField, replaceIfChanged } from "./customer-field.js";
 import { activateCustomerMenu } from "./customer-menu.js";
@@ -146,8 +147,18 @@ function showAddresses() {
  */
 function describeAddress({ address, source, verified }, isPreferred) {
   const state = verified ? make("small", "verified", t("customer.verified")) : make("small", "", t(UNVERIFIED[source]));
-  const lines = [make("span", "", make("bdi", "", address)), state];
+  const parts = details.isEmailFixed ? linkDomain(address) : [address]; // a click edits the others
+  const lines = [make("span", "", make("bdi", "", ...parts)), state];
   return isPreferred ? [...lines, make("small", "", t("customer.gets_mail"))] : lines;
+}
+
+/** @param {string} address */
+function linkDomain(address) {
+  const at = address.lastIndexOf("@");
+  const text = address.slice(at);
+  const link = make("a", "", text);
+  link.href = toFragment({ tab: "all", filter: {}, text });
+  return [address.slice(0, at), link];
 }
 
 function showCase() {
