@@ -69,11 +69,7 @@ export async function confirmUnlink(other) {
  * @returns {Promise<Related | undefined>}
  */
 export async function findCustomer(customer) {
-  const input = Object.assign(make("input"), {
-    dir: "auto",
-    autocomplete: "off",
-    maxLength: MAX_QUERY_CHARS,
-  });
+  const input = Object.assign(make("input"), { dir: "auto", autocomplete: "off", maxLength: MAX_QUERY_CHARS });
   const [results, status] = [make("div", "person-results"), make("small")];
   const candidates = new Resource(search, draw);
   let timer = 0;
@@ -82,19 +78,14 @@ export async function findCustomer(customer) {
     clearTimeout(timer);
     candidates.close();
     draw();
-    if (input.value.trim())
-      timer = window.setTimeout(() => candidates.open(input.value), SEARCH_DELAY_MS);
+    if (input.value.trim()) timer = window.setTimeout(() => candidates.open(input.value), SEARCH_DELAY_MS);
   });
   input.addEventListener("keydown", (event) => {
     if (event.isComposing || !["Enter", "ArrowDown"].includes(event.key)) return;
     event.preventDefault();
     results.querySelector("button")?.focus();
   });
-  const choice = await ask(t("person.link_with"), [
-    make("label", "person-search", t("person.find"), input),
-    status,
-    results,
-  ]);
+  const choice = await ask(t("person.link_with"), [make("label", "person-search", t("person.find"), input), status, results]);
   clearTimeout(timer);
   const chosen = candidates.data?.find(({ conversation }) => conversation === choice);
   candidates.close();
@@ -111,19 +102,10 @@ export async function findCustomer(customer) {
 
   function draw() {
     const list = candidates.data ?? [];
-    const summary =
-      list.length > 0 ? t("search.found", { count: list.length }) : t("search.nothing");
+    const summary = list.length > 0 ? t("search.found", { count: list.length }) : t("search.nothing");
     setText(status, candidates.state === "loaded" ? summary : "");
-    showLoadState(
-      results,
-      input.value.trim() ? candidates : { state: "loaded" },
-      t("customer.title"),
-    );
-    results.replaceChildren(
-      ...list.map((one) =>
-        Object.assign(make("button", "quiet", describeRelated(one)), { value: one.conversation }),
-      ),
-    );
+    showLoadState(results, input.value.trim() ? candidates : { state: "loaded" }, t("customer.title"));
+    results.replaceChildren(...list.map((one) => Object.assign(make("button", "quiet", describeRelated(one)), { value: one.conversation })));
   }
 }
 
@@ -135,34 +117,15 @@ export async function findCustomer(customer) {
  * @param {{title: string, button: HTMLButtonElement, describe?: (chosen: string[]) => string}} options
  * @returns {Promise<string[]>} the customer and the selected conversations; none if cancelled
  */
-export async function chooseConversations(
-  customer,
-  linked,
-  { title, button, describe = () => "" },
-) {
-  const boxes = linked.map((one) =>
-    Object.assign(make("input"), {
-      type: "checkbox",
-      value: one.conversation,
-      checked: one.proven,
-    }),
-  );
+export async function chooseConversations(customer, linked, { title, button, describe = () => "" }) {
+  const boxes = linked.map((one) => Object.assign(make("input"), { type: "checkbox", value: one.conversation, checked: one.proven }));
   const chosen = () => [customer, ...boxes.filter((box) => box.checked).map((box) => box.value)];
   const text = make("p", "", describe(chosen()));
-  const choices = make(
-    "fieldset",
-    "",
-    make("legend", "", t("person.include")),
-    make("small", "", t("person.include_hint")),
-  );
-  choices.append(
-    ...linked.map((one, i) => make("label", "choice", boxes[i], describeRelated(one))),
-  );
+  const choices = make("fieldset", "", make("legend", "", t("person.include")), make("small", "", t("person.include_hint")));
+  choices.append(...linked.map((one, i) => make("label", "choice", boxes[i], describeRelated(one))));
   choices.addEventListener("change", () => setText(text, describe(chosen())));
   text.setAttribute("aria-live", "polite");
-  return (await ask(title, [linked.length > 0 ? choices : "", text], button)) === "yes"
-    ? chosen()
-    : [];
+  return (await ask(title, [linked.length > 0 ? choices : "", text], button)) === "yes" ? chosen() : [];
 }
 
 /**
@@ -173,15 +136,8 @@ export async function chooseConversations(
  */
 async function ask(title, content, confirm) {
   const cancel = make("button", "quiet", t("message.cancel"));
-  const buttons = make(
-    "div",
-    "answers",
-    cancel,
-    confirm ? Object.assign(confirm, { value: "yes" }) : "",
-  );
-  const form = Object.assign(make("form", "question", make("h2", "", title), ...content, buttons), {
-    method: "dialog",
-  });
+  const buttons = make("div", "answers", cancel, confirm ? Object.assign(confirm, { value: "yes" }) : "");
+  const form = Object.assign(make("form", "question", make("h2", "", title), ...content, buttons), { method: "dialog" });
   const dialog = make("dialog", "person-dialog", form);
   const texts = [...form.querySelectorAll("h2, p")].map((element) => element.textContent);
   dialog.setAttribute("aria-label", texts.join(" ").trim());
