@@ -224,5 +224,5 @@ function describeState({ state }) {
 function makeCheckbox(title) {
   const input = Object.assign(make("input"), { type: "checkbox" });
   const text = make("bdi", "", title);
-  return { input, text, label: make("label", "", input, text) };
+  return { input, text, label: make("label", "choice", input, text) };
 }
