@@ -18,7 +18,6 @@ from click.testing import CliRunner
 
 from tests.compat.releases import LAST, released
 from tests.store.stores import TempSqlite
-from tests.support import databases
 from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
 from tests.tools.bench import load, report
@@ -271,13 +270,3 @@ def test_import(tmp_path: Path) -> None:
     assert figures["import_250"]["lost"]["most"] == 0
     assert 20 < figures["import_250"]["peak_mb"]["median"] < 300
     assert figures["chat_during_import_250"].keys() == figures["chat_before_import_250"].keys()
-
-
-@pytest.mark.large
-@pytest.mark.cluster
-@pytest.mark.skipif(not databases.is_installed(), reason=databases.MISSING)
-def test_mesh_delivers_to_each_team_only_its_messages(tmp_path: Path) -> None:
-    options = ("--only", "mesh-teams", "--size", "2,7,50,14", "--messages", "20")
-    found = _measured(tmp_path, *options)["mesh_teams"]
-    assert found["lost"]["most"] == found["doubled"]["most"] == 0
-    assert found["rows_each"]["median"] > 0

@@ -17,7 +17,6 @@ from tests.tools.bench.builds import CHECKOUT, PEERS, Build
 from tests.tools.bench.channels import channels
 from tests.tools.bench.importing import importing
 from tests.tools.bench.mail import mail
-from tests.tools.bench.mesh import MESH_SCENARIOS
 from tests.tools.bench.scenarios import PEER_SCENARIOS, SCENARIOS
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
@@ -27,7 +26,7 @@ from tests.tools.bench.workspace import workspace
 
 # Those that are added here run only if they are named.
 _KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
-_KNOWN |= {"waiting": waiting, "threads": threads, **MESH_SCENARIOS}
+_KNOWN |= {"waiting": waiting, "threads": threads}
 _KNOWN |= {"backups": backups, "backups-mariadb": backups_mariadb}
 _KNOWN |= {"assist": assist, "assist-light": assist_light}
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents=50)
@@ -69,7 +68,6 @@ def _numbers(
 @click.option("--threads", type=click.IntRange(100, 10**5), help="Of one sender. [5000]")
 @click.option("--attachments-mb", type=click.IntRange(50, 10**5), help="To back up. [1000]")
 @click.option("--nights", type=click.IntRange(2, 30), help="Number of backups. [14]")
-@click.option("--size", callback=_numbers, help="For mesh-*: nodes,agents,rate,customers,pages.")
 @click.option("--topology", type=click.Choice(["direct", "forwarder"]), default="direct")
 @click.option(
     "--client-ids",
@@ -115,7 +113,7 @@ def main(
 ) -> None:
     """Benchmark a cluster on this machine.
 
-    Except in mesh-*, CPU time counts until the search index and all queues have caught up.
+    CPU time counts until the search index and all queues have caught up.
     """
     given = {name: value for name, value in options.items() if value is not None}
     settings = (_QUICK if quick else Settings())._replace(**given)

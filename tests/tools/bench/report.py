@@ -32,10 +32,6 @@ FAULTS = (
 _COMPARED = {
     **dict.fromkeys(("windowed", "wide", "steady", "webhook", "https"), "messages_per_cpu_s"),
     "idle": "cpu_percent",
-    **dict.fromkeys(("mesh_small", "mesh_agents", "mesh_teams"), "cpu_ms_each"),
-    "mesh_peak": "p99_ms",
-    "mesh_nodes": "rows_each",
-    "mesh_desk": "browser_cpu_percent",
 }
 _FSYNCS = 50
 
@@ -57,7 +53,6 @@ RATIOS = (
     Ratio("assist", "p99_ms", "assist_without"),
     Ratio("assist_light", "p50_ms", "assist_light_without"),
     Ratio("assist_light", "p99_ms", "assist_light_without"),
-    Ratio("mesh_teams", "cpu_ms_each", "mesh_nodes"),
     Ratio("visits_accounts", "cpu_ms_per_connect", "visits_open"),
     Ratio("connects", "cpu_ms_per_connect", "bare_connects"),
     Ratio("connects", "cpu_ms_per_connect_there", "bare_connects"),

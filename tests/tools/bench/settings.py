@@ -31,7 +31,6 @@ class Settings(NamedTuple):
     threads: int = 5000  # of one sender
     attachments_mb: int = 1000  # in the database at the last backup
     nights: int = 14
-    size: Sequence[int] = ()  # the leading fields of `mesh.Size`
     pin: bool = False
     shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
     webhook: str = ""  # "http" or "https", for a webhook that receives every message
