@@ -197,7 +197,8 @@ async function loadPlan(choice) {
 async function send(choice) {
   const { data } = await sendFormRequest(ownNode, { ...REQUEST, body: choice });
   const moved = t("bulk.assigned", { count: countMoved(data) });
-  return data.skipped > 0 ? `${moved} ${t("bulk.unfinished", { count: data.skipped })}` : moved;
+  const remaining = t("bulk.unfinished", { count: data.skipped });
+  return data.skipped > 0 ? `${moved} ${remaining}` : moved;
 }
 
 /** @param {Plan} plan */
