@@ -81,11 +81,13 @@ def time_queries(folder: Path, conversations: int, mariadb: bool, runs: int) -> 
         if not runs:
             return
         timings = asyncio.run(queries.measure(url, runs))
-    click.echo(f"{'query':36}{'median ms':>10}{'found':>7}")
-    for name, median_ms, count in timings:
-        click.echo(f"{name:36}{median_ms:10.0f}{count:>7}")
-    times = [timing.median_ms for timing in timings]
-    click.echo(f"median {statistics.median(times):.0f} ms, slowest {max(times):.0f} ms")
+    click.echo(f"{'query':36}{'median ms':>10}{'CPU ms':>8}{'found':>7}")
+    for name, median_ms, cpu_ms, count in timings:
+        click.echo(f"{name:36}{median_ms:10.0f}{cpu_ms:8.0f}{count:>7}")
+    for label, summarize in (("median", statistics.median), ("slowest", max)):
+        elapsed_ms = summarize(timing.median_ms for timing in timings)
+        cpu_ms = summarize(timing.cpu_ms for timing in timings)
+        click.echo(f"{label:36}{elapsed_ms:10.0f}{cpu_ms:8.0f}")
     sys.exit(any(timing.count == queries.FAILED for timing in timings))
 
 

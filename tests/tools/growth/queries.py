@@ -37,6 +37,7 @@ class Timing(NamedTuple):
 
     name: str
     median_ms: float
+    cpu_ms: float  # the mean, of node and client; it includes SQLite, but no database server
     count: str  # ends with "+" if there is a cursor
 
 
@@ -75,15 +76,17 @@ async def measure(database_url: str, runs: int) -> list[Timing]:
 
 async def _time(url: str, agent: accounts.Person, name: str, body: object, runs: int) -> Timing:
     took_ms, headers = [], {"X-XSRF-Token": agent.xsrf}
+    cpu_before = time.process_time()
     for _ in range(runs):
         started = time.perf_counter()
         response = await accounts.ask(f"{url}/api/conversation-search", agent, body, **headers)
         took_ms.append(1000 * (time.perf_counter() - started))
         if response.code != 200:
-            return Timing(name, took_ms[-1], FAILED)
+            return Timing(name, took_ms[-1], 0, FAILED)
+    cpu_ms = 1000 * (time.process_time() - cpu_before) / runs
     page = accounts.data_of(response)
     count = f"{len(page['matches'])}{'+' if page['next'] else ''}"
-    return Timing(name, statistics.median(took_ms), count)
+    return Timing(name, statistics.median(took_ms), cpu_ms, count)
 
 
 @contextlib.asynccontextmanager
