@@ -1,0 +1,102 @@
+"""The list's query: text, dates and filters, its URL, and the next conversation."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.compat.releases import V0_6, by_release, unpack
+from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.pages import DeskPage
+from tests.support.browser.phones import PHONE
+from tests.support.browser.search import SearchBox
+from tests.support.browser.staff import fill_in
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_a_query_follows_the_history_and_reaches_no_request_url(windows, staff):
+    for name, domain, text in (
+        ("Ann", "acme", "a refund"),
+        ("Bob", "other", "a refund"),
+        ("Cat", "acme", "an invoice"),
+        ("Dan", "acme", "my refund"),
+    ):
+        customer = windows.peers.customer(staff.urls[0], name, text)
+        customer.request(f"/api/customers/{customer.user}", {"email": f"{name}@{domain}.example"})
+    urls = []
+
+    def record(page):
+        page.on("request", lambda request: urls.append(request.url.partition("#")[0]))
+
+    windows.expect_outage()  # signed out
+    page = windows.page(f"{staff.urls[0]}/desk#list=all&q=refund", prepare=record)
+    fill_in(page, staff.hire("Anna"))
+    desk, search = DeskPage(page), SearchBox(page)
+    expect(search.names).to_have_text(["Dan", "Bob", "Ann"])
+
+    search.wait_for_hit("@acme.example refund", "Dan")
+    search.field.press("Enter")
+    expect(search.names).to_have_text(["Dan", "Ann"])
+    expect(search.total).to_contain_text("2 found at")
+    expect(search.rows.first).to_be_focused()
+    expect(search.rows.first).to_contain_text("Not verified")
+    desk.filter_by("Date", "Last month")
+    expect(page.get_by_role("tabpanel")).to_have_text("No results")
+    page.reload()
+    expect(page.locator("#filter-text")).to_have_text("Last month")
+    page.go_back()
+    expect(search.names).to_have_text(["Dan", "Ann"])
+
+    page.set_viewport_size(PHONE)
+    is_accessible(page)
+    desk.select("Ann")
+    page.evaluate("location.hash = 'list=all&q=@acme.example'")
+    expect(search.names).to_have_count(3)
+    page.go_back()
+    expect(desk.bubble("a refund")).to_be_visible()
+    assert [url for url in urls if "refund" in url or "acme" in url] == []
+
+
+@pytest.mark.parametrize("kind", ["label", "text"])
+def test_done_stays_in_the_list_and_stops_at_its_end(windows, staff, kind):
+    colleague = staff.peer(windows, staff.hire("Greta"))
+    label = colleague.request("/api/labels", {"name": kind})
+    for name in ("Eva", "Finn"):
+        windows.peers.customer(staff.urls[0], "Other", "hello")
+        customer = windows.peers.customer(staff.urls[0], name, f"a return by {kind}")
+        colleague.request(f"/api/conversations/{customer.user}/labels", {"add": [label["id"]]})
+    desk = staff.desk(windows, staff.hire("Anna"))
+    search = SearchBox(desk.page)
+    if kind == "label":
+        desk.filter_by("Label", kind)
+    else:
+        search.list_all(f"return {kind}")
+    expect(search.names).to_have_count(2)
+    names = search.names.all_inner_texts()
+    search.rows.first.click()
+    for name in names:
+        expect(desk.selected).to_have_text(name)
+        desk.close_unanswered()
+        expect(desk.page.locator("#case-result")).to_contain_text(name)
+    desk.page.keyboard.press("Alt+u")
+    expect(desk.page.locator("#toasts")).to_contain_text("no next conversation")
+    expect(desk.selected).to_have_text(names[-1])
+    if kind == "text":
+        expect(search.rows.locator(".tag")).to_have_text(["Done", "Done"])
+
+
+def test_a_node_of_the_previous_release_still_finds_words(windows, start_cluster, tmp_path):
+    unpack(V0_6, source := tmp_path / V0_6)
+    upgraded = {"n1"}
+    staff = start_cluster(own_argv=by_release(source, upgraded), keep_ports=True)
+    windows.expect_outage()
+    windows.peers.customer(staff.urls[0], "Ann", "a refund")
+    desk = staff.desk(windows, staff.hire("Anna"))
+    upgraded.clear()
+    staff.cluster.stop("n1")
+    staff.cluster.start("n1")
+
+    search = SearchBox(desk.page)
+    search.list_all("refund")
+    expect(search.names).to_have_text(["Ann"])
+    desk.filter_by("Date", "Today")
+    expect(search.total).to_have_text("all nodes must be upgraded first")
