@@ -10,11 +10,13 @@ own conversation; agents may do so in any conversation.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, Send, Typing
 from zmqchat.protocol.names import MAX_NAME_CHARS, check_name
+from zmqchat.protocol.scopes import Scope
 
 
 class Identity(NamedTuple):
@@ -33,6 +35,16 @@ class Identity(NamedTuple):
     is_auditor: bool = False
     is_team_lead: bool = False
     is_sso_linked: bool = False  # the account is linked to the current identity provider
+    scopes: frozenset[Scope] | None = None  # None unless the caller has a scoped token
+    token_name: str = ""  # of that token
+    is_admin_by_scope: bool = False  # for this request only; see `ADMIN_SCOPES`
+
+    def has_scope(self, scope: Scope) -> bool:
+        return self.scopes is None or scope in self.scopes
+
+    @property
+    def is_admin(self) -> bool:
+        return self.role is Role.ADMIN or self.is_admin_by_scope
 
     @property
     def is_agent(self) -> bool:
@@ -93,3 +105,21 @@ def check_may_type(typing: Typing, identity: Identity) -> str:
 def check_is_agent(identity: Identity) -> None:
     if not identity.is_agent:
         raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} is not an agent")
+
+
+def check_scope(identity: Identity, *scopes: Scope, field: str | None = None) -> None:
+    """Refuse a scoped token that has none of these scopes; ``field`` is what requires one."""
+    if identity.scopes is None or identity.scopes.intersection(scopes):
+        return
+    text = f"requires the scope {' or '.join(scopes)}" if scopes else "no scope allows this"
+    detail = f"{field}: {text}" if field else text
+    refused = Refused(ErrorCode.FORBIDDEN, detail, field=field, reason="missing_scope")
+    refused.data = {"scopes": scopes}
+    raise refused
+
+
+def check_read_scope(identity: Identity, used_fields: Mapping[str, bool]) -> None:
+    """Require the scope ``read`` for fields that can pass a customer's text on to others."""
+    for field, is_used in used_fields.items():
+        if is_used:
+            check_scope(identity, Scope.READ, field=field)

@@ -13,6 +13,7 @@ from typing import Annotated, Any, NamedTuple, TypeVar
 
 from msgspec import Meta
 
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 
 METHODS = ("GET", "POST")
@@ -53,6 +54,7 @@ class Operation(NamedTuple):
     deprecated: bool
     for_sites: bool
     for_reports: bool
+    scopes: tuple[Scope, ...]  # a scoped token needs one of them
 
 
 _registry: dict[Callable[..., Any], Operation] = {}
@@ -72,6 +74,7 @@ def operation(
     deprecated: bool = False,
     for_sites: bool = False,
     for_reports: bool = False,
+    scope: Scope | tuple[Scope, ...] = (),
 ) -> Callable[[Method], Method]:
     """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
 
@@ -111,6 +114,7 @@ def operation(
             deprecated=deprecated,
             for_sites=for_sites,
             for_reports=for_reports,
+            scopes=scope if isinstance(scope, tuple) else (scope,),
         )
         return method
 
