@@ -7,14 +7,22 @@ import functools
 import json
 import re
 from collections.abc import Mapping
+from http import HTTPStatus
 from typing import Any
 
 import msgspec
+from msgspec import UNSET, UnsetType
 
 from zmqchat.errors import ErrorCode
+from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import PROTOCOL_V1
+from zmqchat.protocol.scopes import Scope
+from zmqchat.settings.parsing import SettingProblem
+from zmqchat.web.api.health import Readiness
+from zmqchat.web.api.settings.cards import SettingsCard
 from zmqchat.web.assets.static import FileHandler
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.auth.second_factor.challenges import FactorChallenge
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.routes import PARAMETER, Routes
 from zmqchat.web.server.compression import compress_in_thread
@@ -30,6 +38,16 @@ _SCHEMA_NAMES = {
     "StatisticsReport": "Numbers",
 }
 
+_BINARY = {"type": "string", "format": "binary"}
+_REQUEST_SCHEMAS: dict[str, Any] = {
+    # Without the empty schema, TypeScript would accept only a string, and no Blob.
+    "application/octet-stream": {"anyOf": [_BINARY, {}]},
+    "application/x-www-form-urlencoded": {
+        "type": "object",
+        "additionalProperties": {"type": "string"},
+    },
+}
+
 _REFERENCE = re.compile(r'"#/components/schemas/([^"]+)"')
 _CREDENTIALS: list[dict[str, list[str]]] = [{"bearer": []}, {"cookie": []}]
 SECURITY: dict[Right, list[dict[str, list[str]]]] = {
@@ -40,7 +58,8 @@ SCHEMES = {
     "bearer": {
         "type": "http",
         "scheme": "bearer",
-        "description": "An identity, a renewal token of WELCOME, or a bot or report token.",
+        "description": "An identity, a renewal token of WELCOME, or an API token."
+        " A token with scopes needs one of the operation's x-scopes.",
     },
     "cookie": {
         "type": "apiKey",
@@ -52,18 +71,36 @@ SCHEMES = {
 }
 
 
+class RefusalDetails(msgspec.Struct):
+    """Details of a refusal. Each error sets only the fields that apply to it."""
+
+    problems: list[SettingProblem] | UnsetType = UNSET
+    card: SettingsCard | UnsetType = UNSET
+    current: str | UnsetType = UNSET
+    reason: str | UnsetType = UNSET
+    detail: str | UnsetType = UNSET
+    scopes: list[Scope] | UnsetType = UNSET
+    stored: bool | UnsetType = UNSET
+
+
+# Generated clients take the first type that fits, and every object fits `RefusalDetails`.
+_REFUSAL_DATA = (None, Case, FactorChallenge, Readiness, RefusalDetails)
+
+
 def describe(routes: Routes) -> dict[str, Any]:
     """Build the OpenAPI document."""
     types = [kind for operation in routes.operations for kind in _json_types(operation)]
+    types += [ErrorCode, *_REFUSAL_DATA]
     result, components = msgspec.json.schema_components(
-        [*types, ErrorCode], ref_template="#/components/schemas/{name}"
+        types, ref_template="#/components/schemas/{name}"
     )
-    schemas = dict(zip([*types, ErrorCode], result, strict=True))
+    result, components = json.loads(json.dumps([result, components]), object_hook=_make_explicit)
+    schemas = dict(zip(types, result, strict=True))
     bodies = [schemas.get(operation.request) for operation in routes.operations]
     for name in _find_components(bodies, components):
         _describe_defaults(components[name])
-    refusal = _envelope(0, {"type": "null"}, {"error": schemas[ErrorCode]})
-    refusal["properties"] |= {name: {"type": ["string", "null"]} for name in ("field", "reason")}
+    components["Refusal"] = _refusal(schemas)
+    refusal = {"$ref": "#/components/schemas/Refusal"}
     return {
         "openapi": "3.1.0",
         "info": {
@@ -85,6 +122,24 @@ def describe(routes: Routes) -> dict[str, Any]:
             "responses": {"Refused": {"description": "Refused", "content": _as_json(refusal)}},
         },
     }
+
+
+def _make_explicit(schema: dict[str, Any]) -> dict[str, Any]:
+    """Return an equivalent schema that client generators understand."""
+    declared = schema.get("type")
+    types = declared if isinstance(declared, list) else [declared]
+    if "object" in types and "properties" not in schema:
+        schema.setdefault("additionalProperties", True)
+    if schema.get("items") is False:  # a tuple; maxItems also limits its length
+        schema["items"] = schema["prefixItems"][-1]
+    return schema
+
+
+def _refusal(schemas: Mapping[Any, Any]) -> dict[str, Any]:
+    data = {"anyOf": [schemas[kind] for kind in _REFUSAL_DATA]}
+    refusal = _envelope(0, data, {"error": schemas[ErrorCode]})
+    refusal["properties"] |= {name: {"type": ["string", "null"]} for name in ("field", "reason")}
+    return refusal
 
 
 def _find_components(schema: Any, components: Mapping[str, Any]) -> set[str]:
@@ -117,27 +172,24 @@ def _json_types(operation: Operation) -> list[Any]:
 
 
 def _operation(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, Any]:
-    data, extra, right = operation.response, operation.extra, operation.right
-    body, query = operation.request, operation.query
-    if data is bytes:
-        content: dict[str, Any] = {"*/*": {}}
-    else:
-        schema = {"type": "null"} if data is None else schemas[data]
-        content = _as_json(_envelope(1, schema, {name: schemas[extra[name]] for name in extra}))
+    right, query = operation.right, operation.query
+    content = _response_content(operation, schemas)
     result: dict[str, Any] = {
         "operationId": operation.id,
         "summary": operation.summary,
-        "description": f"Requires {right.value}.\n\n{operation.description}".strip(),
+        "description": f"{_describe_access(operation)}\n\n{operation.description}".strip(),
         "x-right": right.name.lower(),
         "security": SECURITY[right],
         "responses": {
-            "200": {"description": "Success", "content": content},
+            **{str(status): _response(status, content) for status in operation.statuses},
             "default": {"$ref": "#/components/responses/Refused"},
         },
     }
     if operation.for_sites:
         result["x-for-sites"] = True
-    if operation.for_reports:
+    if operation.scopes:
+        result["x-scopes"] = operation.scopes
+    if Scope.REPORTS in operation.scopes:
         result["x-for-reports"] = True
     if operation.deprecated:
         result["deprecated"] = True
@@ -145,10 +197,44 @@ def _operation(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, An
         result["parameters"] = [
             {"name": name, "in": "query", "schema": schemas[kind]} for name, kind in query.items()
         ]
-    if body is not None:
-        sent = {"*/*": {}} if body is bytes else _as_json(schemas[body])
-        result["requestBody"] = {"required": True, "content": sent}
+    if operation.request is not None:
+        result["requestBody"] = {"required": True, **_request_body(operation, schemas)}
     return result
+
+
+def _describe_access(operation: Operation) -> str:
+    access = f"Requires {operation.right.value}."
+    scopes = " or ".join(f"`{scope}`" for scope in operation.scopes)
+    return f"{access} Token scope: {scopes}." if scopes else access
+
+
+def _request_body(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, Any]:
+    if operation.request is not bytes:
+        return {"content": _as_json(schemas[operation.request])}
+    media_type = operation.consumes or "application/octet-stream"
+    body: dict[str, Any] = {"content": {media_type: {"schema": _REQUEST_SCHEMAS[media_type]}}}
+    if operation.consumes is None:
+        body["description"] = "The content itself. It can also be sent with its own media type."
+    return body
+
+
+def _response_content(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, Any]:
+    if operation.response is bytes:  # openapi-python-client ignores media ranges
+        return {"application/octet-stream": {"schema": _BINARY}, "*/*": {}}
+    extra = {name: schemas[kind] for name, kind in operation.extra.items()}
+    content = _as_json(_envelope(1, schemas[operation.response], extra))
+    if operation.produces:
+        content[operation.produces] = {"schema": {"type": "string"}}
+    return content
+
+
+def _response(status: int, content: Mapping[str, Any]) -> dict[str, Any]:
+    response: dict[str, Any] = {"description": HTTPStatus(status).phrase}
+    if status < HTTPStatus.MULTIPLE_CHOICES:
+        response["content"] = content
+    if status == HTTPStatus.FOUND:
+        response["headers"] = {"Location": {"schema": {"type": "string"}}}
+    return response
 
 
 def _path_parameters(path: str) -> dict[str, Any]:

@@ -237,6 +237,7 @@ class FileDownloadHandler(ApiHandler):
         only=Only.OWNER_OR_AGENT,
         query={"token": str},
         response=bytes,
+        statuses=(200, 206, 304),
         for_sites=True,
     )
     async def get(self, conversation: str, file_id: str) -> None:

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import enum
 import inspect
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Annotated, Any, NamedTuple, TypeVar
 
 from msgspec import Meta
@@ -49,6 +49,9 @@ class Operation(NamedTuple):
     query: Mapping[str, Any]
     request: Any
     response: Any
+    consumes: str | None
+    produces: str | None
+    statuses: Sequence[int]
     extra: Mapping[str, Any]
     accounts_only: bool
     deprecated: bool
@@ -68,6 +71,9 @@ def operation(
     response: Any,
     extra: Mapping[str, Any] | None = None,
     request: Any = None,
+    consumes: str | None = None,
+    produces: str | None = None,
+    statuses: Sequence[int] = (200,),
     query: Mapping[str, Any] | None = None,
     only: Only | None = None,
     accounts_only: bool = False,
@@ -90,6 +96,9 @@ def operation(
     stands for a body that is not JSON. ``extra`` gives the types of any response fields other than
     ``data``, and ``query`` gives the types of the query parameters.
 
+    ``consumes`` is the media type of a `bytes` request, if only one is accepted. ``produces`` is a
+    text type that the caller can request instead of JSON. ``statuses`` excludes refusals.
+
     The method's docstring is published as Markdown. The class name is public too:
     ``HistoryHandler.get`` has the operation id ``getHistory``.
     """
@@ -109,6 +118,9 @@ def operation(
             query=query or {},
             request=request,
             response=response,
+            consumes=consumes,
+            produces=produces,
+            statuses=statuses,
             extra=extra or {},
             accounts_only=accounts_only,
             deprecated=deprecated,

@@ -143,6 +143,7 @@ class SsoLogoutHandler(SsoHandler):
         Right.ANYBODY,
         "End sessions on behalf of the identity provider",
         request=bytes,
+        consumes="application/x-www-form-urlencoded",
         response=None,
         accounts_only=True,
     )

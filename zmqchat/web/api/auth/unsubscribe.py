@@ -23,6 +23,7 @@ class OneClickHandler(AuthHandler):
         return self.get_query_argument("token", "")
 
     def redirect_to_form(self, form: str) -> None:
+        self.clear_header("Content-Type")
         self.redirect(f"/mail#{form}={quote(self.link_token, safe='')}")
 
 
@@ -35,6 +36,7 @@ class MailStopHandler(OneClickHandler):
         "Redirect to the unsubscribe confirmation page",
         query={"token": str},
         response=bytes,
+        statuses=(302,),
         accounts_only=True,
     )
     async def get(self) -> None:
@@ -64,6 +66,7 @@ class AlertMailStopHandler(OneClickHandler):
         "Redirect to the page that turns off alert e-mails",
         query={"token": str},
         response=bytes,
+        statuses=(302,),
         accounts_only=True,
     )
     async def get(self) -> None:
