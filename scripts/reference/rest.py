@@ -28,9 +28,9 @@ serve it too, so you can [generate a client](../developers/rest-api.md#generate-
 ## Conventions
 
 **Authentication.** Send `Authorization: Bearer` with an identity, a renewal token or an
-[API token](../developers/tokens.md). The desk's own pages use a cookie; every POST then needs the header
-`X-XSRF-Token` with the `xsrf` from `/api/me`. With `auth: {mode: open}` there is no identity,
-sign-in or sign-out, and every caller has the rights of an agent.
+[API token](../developers/tokens.md). The desk's own pages use a cookie; every POST then needs
+the header `X-XSRF-Token` with the `xsrf` from `/api/me`. With `auth: {mode: open}` there is no
+identity, sign-in or sign-out, and every caller has the rights of an agent.
 
 **Responses** are `{"code": 1, "msg": "ok", "data": …}`, some with more fields next to `data`. A
 refused request has `code` 0, a matching HTTP status, and an [error code](protocol.md#errors) in

@@ -13,6 +13,7 @@ from tornado.httpclient import AsyncHTTPClient, HTTPRequest, HTTPResponse
 
 from tests.support.client import V1, V1Client, ask_address
 from tests.support.processes import PATIENCE_S
+from tests.support.refusals import check_refusal
 from zmqchat.store.accounts import passwords
 
 PASSWORD = "correct horse battery"
@@ -48,7 +49,9 @@ async def ask(
         request_timeout=PATIENCE_S,
         follow_redirects=False,
     )
-    return await AsyncHTTPClient().fetch(request, raise_error=False)
+    response = await AsyncHTTPClient().fetch(request, raise_error=False)
+    check_refusal(response)
+    return response
 
 
 def data_of(response: HTTPResponse) -> Any:
@@ -60,6 +63,7 @@ def data_of(response: HTTPResponse) -> Any:
 
 def error_of(response: HTTPResponse) -> tuple[int, str]:
     """Return the status and error code of an error response."""
+    check_refusal(response)
     return response.code, json.loads(response.body)["error"]
 
 
