@@ -72,6 +72,7 @@ def find_proof(subprotocols: str) -> str | None:
 TICKET_LIFETIME_S = 30
 ANY_NODE = (0, 0)  # the node and incarnation in a ticket for a shared URL
 FILE_TOKEN_LIFETIME_S = 10 * 60
+PROGRAM_LIFETIME_S = 100 * 365 * 24 * 3600  # in effect, valid until revoked
 COMMAND_LIFETIME_S = 60
 COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
 
@@ -92,6 +93,7 @@ class Purpose(enum.StrEnum):
     COOKIE = "cookie"  # an account with a password, on the host where it signed in
     BEARER = "renewal"  # an agent or a bot, on all nodes; also called a renewal token
     REPORT = "report"  # reading statistics; `sub` is the token's name, and no account
+    SCOPED = "scoped"  # an account, limited to the scopes of the stored token `jti`
     TICKET = "ticket"  # one WebSocket
     FILE = "file"  # reading one file, in a player that cannot send headers
     DEVICE = "device"  # exempts a known device from sign-in delays caused by other devices

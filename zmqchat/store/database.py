@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import functools
 import sys
 import time
@@ -181,10 +182,11 @@ class Store:
         The function is retried for `WRITE_TIMEOUT_S` while the database rejects writes, for example
         during a failover.
         """
+        context = contextvars.copy_context()  # for `audit_log.acting_token`
 
         def run() -> _Result:
             with self._write_connections.borrow_for_writing():
-                return function(self.transactions, *args, **kwargs)
+                return context.run(function, self.transactions, *args, **kwargs)
 
         return await self._threads.write(run, WRITE_TIMEOUT_S)
 

@@ -28,6 +28,7 @@ from zmqchat.web.api import (
     trace,
 )
 from zmqchat.web.api.auth import (
+    api_tokens,
     mail_rating,
     password_reset,
     second_factor,
@@ -46,6 +47,7 @@ CORE_SECTIONS: Sections = {
     "Identity and sign-in": (sign_in, unsubscribe, mail_rating, visitor_cookie, password_reset),
     "Second factor": (second_factor,),
     "Single sign-on": (sso,),
+    "Tokens": (api_tokens,),
     "Profile and pictures": (profile, pictures),
     "Devices and alert preferences": (devices,),
     "Conversations": (original_api, conversations, customers),

@@ -7,6 +7,7 @@ import msgspec
 from zmqchat.features.alerts import job
 from zmqchat.features.alerts.delivery import AlertDelivery
 from zmqchat.outbound.outbound import SendResult
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.notifications.notifications import Medium
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.monitoring.health_report import ServiceState
@@ -96,6 +97,7 @@ class GroupChatTestHandler(ApiHandler):
         "Send a test message to a group chat",
         response=SendResult,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the service was not contacted."""

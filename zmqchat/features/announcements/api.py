@@ -6,6 +6,7 @@ import msgspec
 
 from zmqchat.features.announcements.broadcast import Announcements
 from zmqchat.protocol.client_events import Announcement, Recipients
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -27,6 +28,7 @@ class AnnouncementsHandler(ApiHandler):
         "Send an announcement to connected users",
         request=NewAnnouncement,
         response=Announcement,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """`to` is `customers`, `agents` or `all`.

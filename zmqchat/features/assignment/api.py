@@ -12,6 +12,7 @@ from zmqchat.features.assignment import open_work, workload
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.features.assignment.workload import CaseCounts
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
@@ -61,7 +62,13 @@ class ShareOutResult(msgspec.Struct):
 class WorkloadHandler(ApiHandler):
     """Agent workload."""
 
-    @operation("/api/workload", Right.AGENT, "Count each agent's open cases", response=DeskWorkload)
+    @operation(
+        "/api/workload",
+        Right.AGENT,
+        "Count each agent's open cases",
+        response=DeskWorkload,
+        scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
+    )
     async def get(self) -> None:
         """Counts only conversations that the caller may see, and omits snoozed ones."""
         store, get_presence = self.services.store, self.services.chat.availability.get_presence
@@ -96,6 +103,7 @@ class ShareOutHandler(ApiHandler):
         "Distribute waiting customers, or hand over an agent's open conversations",
         request=ShareOutRequest,
         response=ShareOutResult,
+        scope=(Scope.ORGANISE, Scope.ADMIN),
     )
     async def post(self) -> None:
         """Conversations keep their teams, snoozes and deadlines, and go to members of their teams.

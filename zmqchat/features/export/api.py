@@ -13,6 +13,7 @@ from zmqchat.features.export.archive import AUDIT_ACTION, ArchiveWriter
 from zmqchat.features.export.document import TranscriptDocument
 from zmqchat.features.export.stream import TranscriptStream
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
@@ -39,6 +40,7 @@ class TranscriptHandler(AttachmentHandler, CancellingHandler):
             "language": str,
         },
         response=bytes,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """See [the parameters and formats](../owners/export.md#one-conversation)."""
@@ -87,6 +89,7 @@ class ExportHandler(AttachmentHandler):
         "Download all data as a ZIP archive",
         response=bytes,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """See [the format](../owners/export.md#all-data). The audit log records the export."""

@@ -227,7 +227,7 @@ DATASETS = (
     Dataset(
         "read-log",
         models.ReadLogTable,
-        {"at": ("at", iso_time), **same_names("agent", "kind", "conversation", "detail")},
+        {"at": ("at", iso_time), **same_names("agent", "kind", "conversation", "detail", "token")},
     ),
     Dataset(
         "audit-log",
@@ -237,6 +237,7 @@ DATASETS = (
             **same_names("node", "action", "actor", "subject", "address", "detail"),
             "before": ("old_values", decode),
             "after": ("new_values", decode),
+            "token": "token",
         },
     ),
 )

@@ -9,6 +9,7 @@ import msgspec
 from zmqchat.features.labels import queries
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import topics
 from zmqchat.web.auth.rights import Right
@@ -48,6 +49,7 @@ class TopicsHandler(ApiHandler):
         Right.AGENT,
         "List the newest 200 topics of a conversation, oldest first",
         response=list[topics.Topic],
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
@@ -66,6 +68,7 @@ class TopicLabelsHandler(ApiHandler):
         query={"version": Number},  # not in the body, where older nodes refuse unknown fields
         request=TopicLabelChange,
         response=Case,
+        scope=Scope.ORGANISE,
     )
     async def post(self, user: str) -> None:
         """If the case is newer than `version`, nothing changes.
@@ -91,6 +94,7 @@ class LabelsHandler(ApiHandler):
         "List all labels",
         response=list[queries.Label],
         extra={"askLabel": bool},
+        scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
     )
     async def get(self) -> None:
         """`askLabel` is the setting `desk.ask_label`."""
@@ -98,7 +102,12 @@ class LabelsHandler(ApiHandler):
         await self.respond_large(all_labels, askLabel=self.services.config.desk.ask_label)
 
     @operation(
-        "/api/labels", Right.AGENT, "Create a label", request=NewLabel, response=queries.Label
+        "/api/labels",
+        Right.AGENT,
+        "Create a label",
+        request=NewLabel,
+        response=queries.Label,
+        scope=(Scope.ORGANISE, Scope.ADMIN),
     )
     async def post(self) -> None:
         """If a label with this name exists (ignoring case), that label is returned unchanged."""
@@ -115,6 +124,7 @@ class LabelHandler(ApiHandler):
         "Change a label's name or colour",
         request=LabelChange,
         response=queries.Label,
+        scope=Scope.ADMIN,
     )
     async def post(self, label: str) -> None:
         body, store = self.parse_body(LabelChange), self.services.store
@@ -125,7 +135,11 @@ class LabelDeletionHandler(ApiHandler):
     """Deletes a label."""
 
     @operation(
-        "/api/labels/{label}/delete", Right.ADMIN, "Delete a label from all topics", response=None
+        "/api/labels/{label}/delete",
+        Right.ADMIN,
+        "Delete a label from all topics",
+        response=None,
+        scope=Scope.ADMIN,
     )
     async def post(self, label: str) -> None:
         await self.services.store.write(queries.delete, int(label))

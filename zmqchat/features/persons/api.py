@@ -10,6 +10,7 @@ from zmqchat.errors import InvalidField
 from zmqchat.features.persons import decisions, graph, links, overview
 from zmqchat.features.persons.decisions import LinkDecision
 from zmqchat.features.persons.overview import PersonOverview, RelatedConversation
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
@@ -28,6 +29,7 @@ class PersonHandler(ApiHandler):
         "List the linked conversations, and those that may be the same person's",
         response=PersonOverview,
         accounts_only=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """Both lists omit this conversation, and those that the caller may not see.

@@ -8,6 +8,7 @@ from zmqchat.errors import NotApplicable
 from zmqchat.features.persons import graph
 from zmqchat.protocol.cases import ReferenceReason
 from zmqchat.protocol.client_events import Message, Number
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import cases, duplicates, references, repeats
@@ -54,6 +55,7 @@ class DuplicateHandler(ApiHandler):
         "Close a conversation as a duplicate of another one",
         request=DuplicateRequest,
         response=CaseResult,
+        scope=Scope.ORGANISE,
     )
     async def post(self, user: str) -> None:
         """Both must be open, and belong to one contact or to linked conversations.
@@ -92,6 +94,7 @@ class CaseReferencesHandler(ApiHandler):
         Right.AGENT,
         "List the conversations that the entries of a case point to",
         response=list[CaseReference],
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """The newest 50, without those that the caller may not see, or that were erased.

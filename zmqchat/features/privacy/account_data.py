@@ -10,7 +10,7 @@ import msgspec
 from peewee import fn
 
 from zmqchat.protocol.client_events import Role, iso_time
-from zmqchat.store.accounts import accounts, devices, factors, pictures, sso_sessions
+from zmqchat.store.accounts import accounts, devices, factors, pictures, scoped_tokens, sso_sessions
 from zmqchat.store.cases import abandoned
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -35,6 +35,7 @@ from zmqchat.store.models import (
     UserWordTable,
     fetch_rows,
 )
+from zmqchat.store.models.accounts import ScopedTokenTable
 from zmqchat.store.notifications import alert_preferences, looking
 from zmqchat.store.person import Person, eraser_by_name, eraser_by_owner
 from zmqchat.store.writer import logins
@@ -210,6 +211,7 @@ def _export_login(database: Database, name: str) -> Iterator[Record]:
 
 LOGIN = PersonalData("login", _export_login, eraser_by_name(LoginTable.user))
 DEVICE = PersonalData("device", devices.export_for_person, eraser_by_owner(DeviceTable))
+TOKEN = PersonalData("token", scoped_tokens.export_for_person, eraser_by_owner(ScopedTokenTable))
 ALERT_PREFERENCE = PersonalData(
     "alert preference", alert_preferences.export_for_person, eraser_by_owner(AlertPreferenceTable)
 )

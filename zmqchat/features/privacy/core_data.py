@@ -14,6 +14,7 @@ PERSONAL_DATA = (
     account_data.LOGIN,
     account_data.OPEN_DESK,
     account_data.SSO_SESSION,
+    account_data.TOKEN,
     account_data.FACTOR,
     account_data.ALERT_PREFERENCE,
     account_data.DEVICE,

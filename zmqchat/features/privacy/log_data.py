@@ -42,7 +42,9 @@ def _audit_rows(database: Database, person: Person) -> Iterator[RowChange]:
         if changes:
             yield RowChange(table, table.id == row_id, changes)
     for ids in batched(own_ids):
-        yield RowChange(table, table.id.in_(ids), {"actor": person.pseudonym, **cleared})
+        yield RowChange(
+            table, table.id.in_(ids), {"actor": person.pseudonym, "token": None, **cleared}
+        )
 
 
 AUDIT = PersonalData("audit", _export_audit, rows=_audit_rows)
@@ -63,16 +65,22 @@ def _export_read_log(database: Database, name: str) -> Iterator[Record]:
         ReadLogTable.select().where(involves_person).order_by(ReadLogTable.id).bind(database)
     ):
         record = {"type": row.kind, "at": iso_time(row.at), "conversation": row.conversation}
+        if row.agent == name and row.token:
+            record["token"] = row.token
         yield record | ({"agent": name, "detail": row.detail} if row.agent == name else {})
 
 
 def _read_log_rows(database: Database, person: Person) -> Iterator[RowChange]:
     """Anonymize the person's access log entries, and clear searches for the person."""
     table = ReadLogTable
-    for column in (table.agent, table.conversation):
-        yield RowChange(
-            table, column == person.name, {column.name: person.pseudonym, "detail": None}
-        )
+    yield RowChange(
+        table,
+        table.agent == person.name,
+        {"agent": person.pseudonym, "detail": None, "token": None},
+    )
+    yield RowChange(
+        table, table.conversation == person.name, {"conversation": person.pseudonym, "detail": None}
+    )
     is_searched_by = functools.lru_cache(10_000)(person.identifiers.is_searched_by)
     details = scan_since(database, person, table.at, table.detail)
     for ids in batched(row_id for row_id, detail in details if is_searched_by(detail)):

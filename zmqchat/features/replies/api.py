@@ -18,8 +18,8 @@ from zmqchat.features.replies.records import (
     Texts,
 )
 from zmqchat.features.replies.rules import MAX_LANGUAGES
-from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import parse_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.api.pictures import UploadedPicture, store_upload
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
@@ -55,13 +55,19 @@ def _reply_texts(body: ReplyChange) -> Texts | None:
 def get_author(handler: ApiHandler) -> ReplyAuthor:
     caller = handler.caller
     address = handler.services.access.proxies.client_address(handler.request)
-    return ReplyAuthor(caller.user, address, caller.role is Role.ADMIN or caller.is_team_lead)
+    return ReplyAuthor(caller.user, address, caller.is_admin or caller.is_team_lead)
 
 
 class RepliesHandler(ApiHandler):
     """Saved replies."""
 
-    @operation("/api/replies", Right.AGENT, "List the saved replies", response=list[Reply])
+    @operation(
+        "/api/replies",
+        Right.AGENT,
+        "List the saved replies",
+        response=list[Reply],
+        scope=(Scope.READ, Scope.ADMIN),
+    )
     async def get(self) -> None:
         await self.respond_large(await self.services.store.read(queries.read))
 
@@ -71,6 +77,7 @@ class RepliesHandler(ApiHandler):
         "Save, rename or delete a reply",
         request=ReplyChange,
         response=Reply,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """To rename a reply, send its old name as `insteadOf`. To delete it, send no text.
@@ -120,7 +127,13 @@ class RepliesHandler(ApiHandler):
 class ReplySectionsHandler(ApiHandler):
     """The sections of the help centre."""
 
-    @operation("/api/replies/sections", Right.AGENT, "List the sections", response=list[Section])
+    @operation(
+        "/api/replies/sections",
+        Right.AGENT,
+        "List the sections",
+        response=list[Section],
+        scope=(Scope.READ, Scope.ADMIN),
+    )
     async def get(self) -> None:
         self.respond(await self.services.store.read(queries.read_sections))
 
@@ -130,6 +143,7 @@ class ReplySectionsHandler(ApiHandler):
         "Add, change, move or delete a section",
         request=SectionChange,
         response=list[Section],
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """Without `key`, a section is added. `position` counts from 0.

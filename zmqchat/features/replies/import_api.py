@@ -9,6 +9,7 @@ from tornado.web import stream_request_body
 from zmqchat.features.replies.api import get_author
 from zmqchat.features.replies.csv_file import MAX_CSV_BYTES, too_large_error
 from zmqchat.features.replies.csv_import import CsvOptions, CsvReport, import_csv
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -37,6 +38,7 @@ class ReplyImportHandler(ApiHandler):
         request=bytes,
         query={"dryRun": Literal[0, 1], "publish": Literal[0, 1], "language": str, "encoding": str},
         response=CsvReport,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """The body is the file, of at most 4 MiB. Replies with the same name are updated.

@@ -10,6 +10,7 @@ from zmqchat.features.search import customers, named_messages
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import FoundCustomer, FoundNote, Hit, MatchPage
 from zmqchat.features.search.service import Search
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
@@ -66,6 +67,7 @@ class ConversationSearchHandler(CancellingHandler):
         "Find conversations by words, address, dates and filters",
         request=ConversationQuery,
         response=FoundConversations,
+        scope=Scope.READ,
     )
     async def post(self) -> None:
         """Return up to 500 `matches`, newest first, and the `rows` of up to 50. It changes nothing.
@@ -131,6 +133,7 @@ class SearchHandler(CancellingHandler):
         },
         response=list[Hit],
         extra=_EXTRA,
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """Return the messages that contain all words of `q`, newest first.
@@ -171,6 +174,7 @@ class SearchHandler(CancellingHandler):
         request=SearchRequest,
         response=list[Hit],
         extra=_EXTRA,
+        scope=Scope.READ,
     )
     async def post(self) -> None:
         """The same as `GET`, whose URL a proxy may write to its log."""

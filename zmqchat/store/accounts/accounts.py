@@ -18,7 +18,7 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, parse_name
-from zmqchat.store.accounts import devices, first_sign_in
+from zmqchat.store.accounts import devices, first_sign_in, scoped_tokens
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password
 from zmqchat.store.accounts.roles import enabled_columns, role_columns, role_name
 from zmqchat.store.db import audit_log
@@ -120,6 +120,7 @@ def enable_user(transactions: Transactions, name: str, *, by: str | None = None)
         account = get(database, name)
         if account.disabled:  # releases up to 0.6 disabled it without revoking its sign-ins
             _revoke_sign_ins(database, now_ms, account)
+            scoped_tokens.remove_invalid(database, name)
         return change(database, now_ms, name, **enabled_columns(auditor=account.auditor))
 
 
@@ -390,6 +391,7 @@ def change(database: Database, now_ms: int, name: str, **values: Any) -> Account
     )
     if values.keys() & {"disabled_at", "password_version", "role"}:
         devices.remove_invalid(database, now_ms, name)
+        scoped_tokens.remove_invalid(database, name)
     return get(database, name)
 
 

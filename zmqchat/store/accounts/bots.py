@@ -6,10 +6,14 @@ account, but never count it as online. Each token is tied to the account's passw
 
 from __future__ import annotations
 
+import hashlib
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import parse_name
-from zmqchat.store.accounts import accounts, report_tokens
+from zmqchat.store.accounts import accounts, report_tokens, scoped_tokens
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.db.transactions import Transactions
 
@@ -19,39 +23,71 @@ def renew(transactions: Transactions, name: str, display_name: str | None) -> Ac
 
     Raise `Refused` if the account is not a bot's.
     """
-    if display_name is not None:
-        display_name = parse_name(display_name, "display name")
     with accounts.audited(transactions, "token_made", name) as now_ms:
-        database = transactions.database
-        existing = accounts.find(database, name)
-        if existing is not None and existing.role is not Role.BOT:
-            text = f"{name!r} is not a bot, and only bots can have a token"
-            raise Refused(ErrorCode.NAME_IN_USE, text)
-        if existing is None:
-            if report_tokens.find_id(database, name) is not None:
-                text = f"{name!r} is a report token; add --reports to replace it"
-                raise Refused(ErrorCode.NAME_IN_USE, text)
-            accounts.check_name_available(database, name)
-        account = existing or accounts.get_or_create(transactions, now_ms, name, Role.AGENT, name)
+        account = _get_or_create(transactions, now_ms, name, display_name)
+        version = account.password_version + 1
         return accounts.change(
-            database,
-            now_ms,
-            name,
-            display_name=display_name or account.display_name,
-            password_version=account.password_version + 1,
-            disabled_at=None,
-            away_at=now_ms,
-            is_bot=True,
+            transactions.database, now_ms, name, password_version=version, disabled_at=None
         )
 
 
+def enable(
+    transactions: Transactions, now_ms: int, name: str, display_name: str | None
+) -> AccountRecord:
+    """Like `renew`, but inside a transaction, and an enabled bot's tokens stay valid."""
+    database = transactions.database
+    account = _get_or_create(transactions, now_ms, name, display_name)
+    if not account.disabled:
+        return account
+    revoke_unscoped_token(database, now_ms, account)  # enabling would revive it
+    return accounts.change(database, now_ms, name, disabled_at=None)
+
+
+def _get_or_create(
+    transactions: Transactions, now_ms: int, name: str, display_name: str | None
+) -> AccountRecord:
+    if display_name is not None:
+        display_name = parse_name(display_name, "display name")
+    database = transactions.database
+    existing = accounts.find(database, name)
+    if existing is not None and existing.role is not Role.BOT:
+        text = f"{name!r} is not a bot; a person's token needs scopes and a user"
+        raise Refused(ErrorCode.NAME_IN_USE, text)
+    if existing is None:
+        if report_tokens.find_id(database, name) is not None:
+            text = f"{name!r} is a report token; add --reports to replace it"
+            raise Refused(ErrorCode.NAME_IN_USE, text)
+        accounts.check_name_available(database, name)
+    account = existing or accounts.get_or_create(transactions, now_ms, name, Role.AGENT, name)
+    display_name = display_name or account.display_name
+    return accounts.change(
+        database, now_ms, name, display_name=display_name, away_at=now_ms, is_bot=True
+    )
+
+
+def has_unscoped_token(database: Database, bot: AccountRecord) -> bool:
+    """That token is not stored: each password version has one, unless it is marked as unissued."""
+    unissued_version = int(key_values.get(database, _unissued_key(bot)) or 0)
+    return not bot.disabled and bot.password_version != unissued_version
+
+
+def revoke_unscoped_token(database: Database, now_ms: int, bot: AccountRecord) -> None:
+    """Revoke only the token without scopes, inside a transaction."""
+    version = bot.password_version + 1
+    scoped_tokens.carry_over(database, bot, version)
+    accounts.change(database, now_ms, bot.name, password_version=version)
+    key_values.put(database, _unissued_key(bot), str(version))
+
+
+def _unissued_key(bot: AccountRecord) -> str:
+    return "unissued-token " + hashlib.sha256(bot.name.encode()).hexdigest()[:32]
+
+
 def revoke(transactions: Transactions, name: str) -> AccountRecord:
-    """Disable a bot and revoke its token. Issuing a new token re-enables the bot."""
+    """Disable a bot and revoke its tokens. Issuing a new token re-enables the bot."""
     with accounts.audited(transactions, "token_revoked", name, exclusive=True) as now_ms:
         account = accounts.get(transactions.database, name)
         if account.role is not Role.BOT:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"{name!r} is not a bot and has no token")
-        version = account.password_version + 1
-        return accounts.change(
-            transactions.database, now_ms, name, disabled_at=now_ms, password_version=version
-        )
+        revoke_unscoped_token(transactions.database, now_ms, account)
+        return accounts.change(transactions.database, now_ms, name, disabled_at=now_ms)

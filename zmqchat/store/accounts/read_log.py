@@ -34,6 +34,7 @@ class ReadAccess(NamedTuple):
     kind: ReadKind
     conversation: str | None = None
     detail: str | None = None
+    token: str | None = None
 
 
 class ReadLogEntry(msgspec.Struct, frozen=True, rename="camel"):
@@ -46,6 +47,7 @@ class ReadLogEntry(msgspec.Struct, frozen=True, rename="camel"):
     kind: str
     conversation: str | None
     detail: str | None
+    token: str | None  # the name of the scoped token that was used
 
 
 def record(transactions: Transactions, access: ReadAccess) -> None:
@@ -66,7 +68,9 @@ def record(transactions: Transactions, access: ReadAccess) -> None:
 def _is_repeat(database: Database, access: ReadAccess, now_ms: int) -> bool:
     table = ReadLogTable
     # Only the agent's latest entries are checked, so the cost does not grow with the log.
-    query = table.select(table.at, table.agent, table.kind, table.conversation, table.detail)
+    query = table.select(
+        table.at, table.agent, table.kind, table.conversation, table.detail, table.token
+    )
     latest = query.where(table.agent == access.agent).order_by(table.id.desc()).limit(DEDUP_ROWS)
     return any(
         row[0] > now_ms - DEDUP_WINDOW_MS and row[1:] == access
@@ -80,7 +84,7 @@ def list_entries(
     """List entries, newest first; ``before`` is an entry id."""
     table = ReadLogTable
     columns = (table.id, table.at, table.agent, table.kind, table.conversation, table.detail)
-    query = table.select(*columns).order_by(table.id.desc()).limit(limit)
+    query = table.select(*columns, table.token).order_by(table.id.desc()).limit(limit)
     if before is not None:
         query = query.where(table.id < before)
     if agent is not None:

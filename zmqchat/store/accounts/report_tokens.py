@@ -32,8 +32,8 @@ def renew(transactions: Transactions, name: str) -> str:
     return token_id
 
 
-def revoke(transactions: Transactions, name: str) -> None:
-    with accounts.audited(transactions, "token_revoked", name, _AUDIT_DETAIL):
+def revoke(transactions: Transactions, name: str, *, by: str | None = None) -> None:
+    with accounts.audited(transactions, "token_revoked", name, _AUDIT_DETAIL, by=by):
         key_values.delete(transactions.database, _key(name))
 
 
@@ -44,8 +44,13 @@ def find_id(database: Database, name: str) -> str | None:
 
 def list_names(transactions: Transactions) -> list[str]:
     with transactions.database.connection_context():
-        values = key_values.with_prefix(transactions.database, _PREFIX).values()
-    return sorted(value.partition(" ")[2] for value in values)
+        return sorted(read_ids(transactions.database))
+
+
+def read_ids(database: Database) -> dict[str, str]:
+    """Map each token's name to its id."""
+    pairs = (value.split(" ", 1) for value in key_values.with_prefix(database, _PREFIX).values())
+    return {name: token_id for token_id, name in pairs}
 
 
 def _key(name: str) -> str:

@@ -13,6 +13,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, devices, factors, sso_sessions
 from zmqchat.store.accounts.roles import role_name
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import DeviceTable, UserTable, fetch_rows
 
@@ -41,10 +42,25 @@ def _needs_stronger_sign_in(database: Database, config: Config, user: str) -> bo
     account = accounts.find(database, user)
     if account is None or account.role not in (Role.AGENT, Role.ADMIN):
         return False
-    if account.sso_issuer == config.sso.active_issuer or not config.sso.allows_passwords:
+    if _must_use_sso(config, account):
         return True
     role = role_name(account.role, auditor=account.auditor)
     return role in config.auth.require_second_factor and not factors.list_for_user(database, user)
+
+
+def _must_use_sso(config: Config, account: AccountRecord) -> bool:
+    return account.sso_issuer == config.sso.active_issuer or not config.sso.allows_passwords
+
+
+def lacks_sso_confirmation(
+    database: Database, config: Config, now_ms: int, account: AccountRecord
+) -> bool:
+    """Whether the provider may have removed a person. Their account stays enabled in that case."""
+    return _must_use_sso(config, account) and not any(
+        session.issuer == config.sso.active_issuer
+        and now_ms - session.confirmed_at_ms < sso_sessions.LAPSE_AFTER_MS
+        for session in sso_sessions.read(database, account.name)
+    )
 
 
 def find_to_expire(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import re
+from contextvars import ContextVar
 from typing import Any
 
 import msgspec
@@ -20,6 +21,10 @@ MAX_CHECKED_CHARS = 255 + 64  # a name that begins in the stored part of a detai
 ENDED_BY = "ended by "
 _NAME = re.compile(f"(?<=^{ENDED_BY}).+|(?<=')[^']{{1,64}}(?=')")
 
+# The account and the name of the current request's scoped token. `Store.write` passes it to its
+# thread, so that every entry by that account names the token, whichever function writes it.
+acting_token: ContextVar[tuple[str, str] | None] = ContextVar("acting_token", default=None)
+
 
 def record(transactions: Transactions, entry: AuditEntry) -> None:
     """Write an entry in a separate transaction."""
@@ -30,6 +35,7 @@ def record(transactions: Transactions, entry: AuditEntry) -> None:
 def add(transactions: Transactions, now_ms: int, *entries: AuditEntry) -> None:
     """Write entries inside a transaction; erased people appear under a pseudonym."""
     shown_name = functools.cache(functools.partial(_name_or_pseudonym, transactions))
+    owner, token = acting_token.get() or (None, None)
 
     def to_row(entry: AuditEntry) -> dict[str, object]:
         detail = _hide_erased_names(transactions, entry.detail)
@@ -43,6 +49,7 @@ def add(transactions: Transactions, now_ms: int, *entries: AuditEntry) -> None:
             "detail": _truncate(detail and transactions.mask(detail), 255),
             "old_values": _encode(entry.before),
             "new_values": _encode(entry.after),
+            "token": token if shown_name(entry.actor) == owner else None,
         }
 
     for rows in batched(map(to_row, entries)):
@@ -81,8 +88,10 @@ def read(
     if user is not None:
         query = query.where((AuditTable.actor == user) | (AuditTable.subject == user))
     return [
-        msgspec.structs.replace(AuditEntry(*row), before=_decode(before), after=_decode(after))
-        for *row, before, after in fetch_rows(database, query)
+        msgspec.structs.replace(
+            AuditEntry(*row), before=_decode(before), after=_decode(after), token=token
+        )
+        for *row, before, after, token in fetch_rows(database, query)
     ]
 
 
@@ -90,6 +99,8 @@ def to_export_record(entry: AuditEntry) -> dict[str, Any]:
     values = msgspec.structs.asdict(entry)
     if entry.before is None and entry.after is None:
         del values["before"], values["after"]
+    if entry.token is None:
+        del values["token"]
     return {"at": iso_time(values.pop("at_ms")), "node": values.pop("node"), **values}
 
 
@@ -103,4 +114,5 @@ _ENTRY_COLUMNS = (
     AuditTable.node,
     AuditTable.old_values,
     AuditTable.new_values,
+    AuditTable.token,
 )

@@ -241,6 +241,7 @@ class AuditEntry(msgspec.Struct, frozen=True):
     node: str = ""  # "" for a CLI command
     before: dict[str, Any] | None = None  # previous values of the changed settings, keyed by path
     after: dict[str, Any] | None = None
+    token: str | None = None  # the store sets this; see `audit_log.acting_token`
 
 
 class Erasure(msgspec.Struct, frozen=True):

@@ -1,4 +1,4 @@
-"""Tables for accounts, logins, erasures and the audit log."""
+"""Tables for accounts, tokens, logins, erasures and the audit log."""
 
 from __future__ import annotations
 
@@ -37,6 +37,20 @@ class UserTable(Table):
     sso_subject = no_names(peewee.CharField(255, null=True))
 
 
+class ScopedTokenTable(Table):
+    """A token with scopes. Its secret is a signature, and is not stored."""
+
+    id = peewee.BigAutoField()
+    key = no_names(peewee.CharField(32, unique=True))  # the public id; SQLite reuses row ids
+    owner = peewee.ForeignKeyField(UserTable, on_delete="CASCADE")
+    password_version = peewee.BigIntegerField()  # the token ends when its owner's differs
+    name = no_names(peewee.CharField(64))
+    scopes = no_names(peewee.CharField(255))  # separated by spaces
+    created_at = peewee.BigIntegerField()
+    expires_at = peewee.BigIntegerField(null=True)
+    used_at = peewee.BigIntegerField(null=True)
+
+
 class LoginTable(Table):
     """The newest login of a user who is limited to one session."""
 
@@ -61,6 +75,7 @@ class AuditTable(Table):
     detail = free_text(peewee.CharField(255, null=True), may_be_name=True)
     old_values = free_text(peewee.TextField(null=True))  # changed settings, as JSON keyed by path
     new_values = free_text(peewee.TextField(null=True))
+    token = no_names(peewee.CharField(64, null=True))  # the name of the actor's scoped token
 
 
 class ErasureTable(Table):

@@ -28,3 +28,4 @@ class ReadLogTable(Table):
     kind = no_names(peewee.CharField(16))
     conversation = peewee.CharField(64, null=True, index=True)  # the customer's name
     detail = no_names(peewee.CharField(255, null=True))
+    token = no_names(peewee.CharField(64, null=True))  # the name of the agent's scoped token

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import msgspec
 
-from zmqchat.protocol.client_events import Number, Role
+from zmqchat.protocol.client_events import Number
 from zmqchat.store.notifications import bell, service_notifications
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
@@ -36,7 +36,7 @@ class NotificationsHandler(ApiHandler):
         """
         store = self.services.store
         items = await store.read(bell.list_items, self.viewer)
-        if self.caller.role is Role.ADMIN:
+        if self.caller.is_admin:
             items += await store.read(service_notifications.list_items, self.caller.user)
             items.sort(key=lambda item: (item.time, item.entry), reverse=True)
         await self.respond_large(items)

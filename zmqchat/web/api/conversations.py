@@ -13,6 +13,7 @@ from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
@@ -52,6 +53,7 @@ class OnlineHandler(ApiHandler):
             "node": str,
             "displayNames": DisplayNames,
         },
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """Return sorted names. The list starts after the name in `after`.
@@ -123,6 +125,7 @@ class ConversationsHandler(ApiHandler):
             "rulesVersion": str,
             "displayNames": DisplayNames,
         },
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """`list` selects the conversations, and `label` filters them by their current topic.
@@ -295,6 +298,7 @@ class ConversationCountHandler(ApiHandler):
             "filter": list[str],
         },
         response=int,
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """The arguments are those of `/api/conversations`, but `list` defaults to `waiting`."""
@@ -331,6 +335,7 @@ class WatermarksHandler(ApiHandler):
         only=Only.OWNER_OR_AGENT,
         response=ReadMarks,
         for_sites=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)

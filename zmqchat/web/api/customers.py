@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal, NamedTuple
 
 import msgspec
 
-from zmqchat.chat.sessions.permissions import check_is_agent
+from zmqchat.chat.sessions.permissions import Identity, check_is_agent, check_read_scope
 from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import (
@@ -32,6 +32,7 @@ from zmqchat.protocol.names import (
     name_key,
     parse_name,
 )
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, nonces
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import cases, closing, visitor_sign_in
@@ -73,6 +74,18 @@ class ProfileUpdate(msgspec.Struct):
     prove: bool = False  # asks for `addressProof`
     client_id: str | None = msgspec.field(default=None, name="clientId")  # only with `prove`
     fields: Annotated[Any, msgspec.Meta(extra_json_schema={"type": ["object", "null"]})] = None
+
+    def check_scopes(self, caller: Identity) -> None:
+        """These fields decide where e-mails and their links lead, or return a stored value."""
+        values = {
+            "email": self.email,
+            "said": self.unverified,
+            "token": self.token,
+            "visit": self.visit,
+            "ifEmail": self.if_email,
+            "ifDisplayName": self.if_display_name,
+        }
+        check_read_scope(caller, {field: value is not None for field, value in values.items()})
 
 
 class ProfileResponse(Details, frozen=True, omit_defaults=True, kw_only=True):
@@ -217,6 +230,7 @@ class CustomerHandler(ApiHandler):
         only=Only.AGENT,
         query={"record": Literal[0, 1]},
         response=ProfileResponse,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """Unknown details are omitted.
@@ -290,6 +304,7 @@ class CustomerHandler(ApiHandler):
         request=ProfileUpdate,
         response=ProfileUpdateResult,
         for_sites=True,
+        scope=Scope.SEND,
     )
     async def post(self, user: str) -> None:
         """Send any of the fields; the response has the customer's current e-mail address.
@@ -317,9 +332,13 @@ class CustomerHandler(ApiHandler):
         With `prove: true`, a customer who changes `email` gets an `addressProof`. So does a repeat
         with the same `clientId`, which must be random, for at least a day. The address of an
         e-mail conversation cannot be changed.
+
+        A token without the scope `read` can set only `fields` and `displayName`. Its response has
+        an empty `email`, and only the `fields` that it has sent.
         """
         name = await self.checked_conversation(user)
         update, services = self.parse_body(ProfileUpdate), self.services
+        update.check_scopes(self.caller)
         changes, ignored = self._validate(name, update)
         if "email" in changes and get_customer_channel(name) == EMAIL_CHANNEL:
             await self._check_same_address(name, changes.pop("email"))
@@ -334,6 +353,10 @@ class CustomerHandler(ApiHandler):
         if update.prove:  # before saving: a repeat that finds the address must also find its id
             proof = await self._make_proof(name, before, changes.get("email", ""), update.client_id)
         details, edits = await self._save(name, before, changes, edit)
+        if not self.caller.has_scope(Scope.READ):
+            sent = fields and {key: fields[key] for key in fields.keys() & update.fields}
+            self.respond(ProfileUpdateResult("", ignored, fields=sent))
+            return
         email = details.preferred_email if self._is_agent else email_for_customer(details, edits)
         is_unsubscribed = await _is_unsubscribed(services, name, email, edits, self._is_agent)
         self.respond(ProfileUpdateResult(email, ignored, is_unsubscribed, proof, fields))

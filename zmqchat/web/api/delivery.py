@@ -11,6 +11,7 @@ from zmqchat.protocol.channels import MAX_COPIES, ChannelOutlook, ReplyWindow, S
 from zmqchat.protocol.client_events import Number, Seq
 from zmqchat.protocol.delivery import DeliveryReport, MailOutlook
 from zmqchat.protocol.names import get_customer_channel
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import allowance
 from zmqchat.store.messages import delivery_states
@@ -63,6 +64,7 @@ class DeliveryHandler(ApiHandler):
         Right.AGENT,
         "Get the delivery states of a conversation's answers",
         response=DeliveryOverview,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """`states` has the newest 500 [delivery states](protocol.md#delivery-states), oldest first.

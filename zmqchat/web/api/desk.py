@@ -13,6 +13,7 @@ from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import case_entries, cases, repeats
 from zmqchat.store.cases import case_events as events
@@ -113,6 +114,7 @@ class CaseActsHandler(ApiHandler):
         "Take, assign, snooze, close or reopen a case",
         request=CaseActionRequest,
         response=CaseResult,
+        scope=Scope.ORGANISE,
     )
     async def post(self, user: str) -> None:
         """`act` is an action of [CASE](protocol.md#14-case), and `to` the new assignee.
@@ -184,6 +186,7 @@ class CaseEntriesHandler(ApiHandler):
         query={"after": Number},
         response=list[Entry],
         extra={"case": Case | None, "needsAnswer": bool, "readLogEnabled": bool},
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """`needsAnswer` is true while a question (not a mere thank-you) is open, even snoozed."""
@@ -204,6 +207,7 @@ class CaseEntriesHandler(ApiHandler):
         "Add an internal note",
         request=Note,
         response=CaseResult,
+        scope=Scope.DRAFT,
     )
     async def post(self, user: str) -> None:
         """A repeat with the same `clientId` returns the stored note.
@@ -250,6 +254,7 @@ class ScheduledAnswersHandler(ApiHandler):
         Right.AGENT,
         "List the next answers that agents have scheduled for a customer",
         response=list[scheduled_lists.ScheduledAnswer],
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
@@ -315,7 +320,13 @@ class Colleague(msgspec.Struct, rename="camel"):
 class TeamHandler(ApiHandler):
     """Team availability."""
 
-    @operation("/api/team", Right.AGENT, "List all agents and bots", response=list[Colleague])
+    @operation(
+        "/api/team",
+        Right.AGENT,
+        "List all agents and bots",
+        response=list[Colleague],
+        scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
+    )
     async def get(self) -> None:
         agents = await self.services.chat.availability.list_agents()
         get_presence = self.services.chat.availability.get_presence

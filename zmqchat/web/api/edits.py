@@ -9,6 +9,7 @@ import msgspec
 from zmqchat.chat.sessions.permissions import field_denied_error
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, EarlierText, Message
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.messages import earlier_texts
 from zmqchat.web.api.messages import SenderHandler
@@ -38,6 +39,7 @@ class MessageChangeHandler(SenderHandler):
         request=MessageChange,
         response=Message,
         for_sites=True,
+        scope=Scope.SEND,
     )
     async def post(self, user: str, seq: str) -> None:
         """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw).
@@ -82,6 +84,7 @@ class EarlierTextsHandler(ApiHandler):
         Right.AGENT,
         "List the earlier texts of a message, oldest first",
         response=list[EarlierText],
+        scope=Scope.READ,
     )
     async def get(self, user: str, seq: str) -> None:
         conversation, store = await self.checked_conversation(user), self.services.store

@@ -21,6 +21,7 @@ from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.channels import uses_messenger
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE, safe_file_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.records import StoredFile, Upload
@@ -132,6 +133,7 @@ class FileUploadHandler(ApiHandler):
         request=bytes,
         response=File,
         for_sites=True,
+        scope=Scope.SEND,
     )
     async def post(self, conversation: str) -> None:  # noqa: ARG002 - handled in `prepare`
         """The body is the file. Send the returned `id` [in a message](protocol.md#files)."""
@@ -239,6 +241,7 @@ class FileDownloadHandler(ApiHandler):
         response=bytes,
         statuses=(200, 206, 304),
         for_sites=True,
+        scope=Scope.READ,
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """Pictures are served inline, other files as attachments.

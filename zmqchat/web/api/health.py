@@ -8,6 +8,7 @@ import msgspec
 from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.limits.proxies import PROBLEMS_HEADER
 from zmqchat.web.monitoring.health_report import ServiceHealth
@@ -113,6 +114,7 @@ class ServicesHandler(ApiHandler):
         "Get the health of the mail server, webhooks and other outside services",
         response=list[ServiceHealth],
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """See [Outside services](../operators/monitoring.md#outside-services) for the states."""

@@ -9,6 +9,7 @@ from urllib.parse import quote
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, Message, Number
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.messages import conversations
 from zmqchat.web.auth.rights import Right
@@ -56,6 +57,7 @@ class HistoryHandler(ApiHandler):
         response=list[Message],
         extra={"hasMore": bool},
         for_sites=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """Return the newest messages, or those `before` or `after` a `seq`."""
@@ -86,6 +88,7 @@ class UserListHandler(ApiHandler):
         Right.AGENT,
         "List the customers who have written",
         response=list[str],
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """Return at most 10,000 names, newest first."""

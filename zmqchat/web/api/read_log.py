@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, read_log
 from zmqchat.store.db.paging import first_page
 from zmqchat.web.auth.rights import Right
@@ -23,6 +24,7 @@ class ReadLogHandler(ApiHandler):
         response=list[read_log.ReadLogEntry],
         extra={"hasMore": bool, "displayNames": DisplayNames, "enabled": bool, "days": int},
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """To get the next page, pass the last entry's `id` as `before`.

@@ -15,6 +15,7 @@ from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import parse_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, factors, imported_agents, profiles
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.jobs import restore_hold
@@ -101,7 +102,7 @@ class StaffHandler(ApiHandler):
     def _to_staff_account(
         self, account: AccountRecord, users_with_factor: set[str], uninvited: set[str]
     ) -> StaffAccount:
-        may_see_email = self.caller.role is Role.ADMIN or self.caller.is_auditor
+        may_see_email = self.caller.is_admin or self.caller.is_auditor
         return StaffAccount(
             account.name,
             account.display_name,
@@ -122,7 +123,11 @@ class AccountsHandler(StaffHandler):
     """Team accounts."""
 
     @operation(
-        "/api/team/accounts", Right.LEAD, "List all team accounts", response=list[StaffAccount]
+        "/api/team/accounts",
+        Right.LEAD,
+        "List all team accounts",
+        response=list[StaffAccount],
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
@@ -135,6 +140,7 @@ class AccountsHandler(StaffHandler):
         "Invite a colleague",
         request=Invitation,
         response=SignInLink,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """Append the returned `link` to `/sign-in#link=`, and send that URL to the colleague.
@@ -183,6 +189,7 @@ class AccountChangesHandler(StaffHandler):
         "Change, disable or enable an account",
         request=AccountChange,
         response=StaffAccount,
+        scope=Scope.ADMIN,
     )
     async def post(self, user: str) -> None:
         """Send only the fields to change."""
@@ -218,6 +225,7 @@ class AccountLinkHandler(StaffHandler):
         Right.ADMIN,
         "Create a new sign-in link, as for an invitation",
         response=SignInLink,
+        scope=Scope.ADMIN,
     )
     async def post(self, user: str) -> None:
         """The old password stops working, and the account's sessions are closed."""
@@ -232,6 +240,7 @@ class FactorResetHandler(StaffHandler):
         Right.ADMIN,
         "Remove a colleague's second factors and recovery codes",
         response=None,
+        scope=Scope.ADMIN,
     )
     async def post(self, user: str) -> None:
         """The account's sessions are closed. Its password stays valid."""

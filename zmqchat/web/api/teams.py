@@ -6,8 +6,8 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.i18n.catalogues import choose_text
-from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS, get_customer_site
+from zmqchat.protocol.scopes import Scope
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.accounts import teams
 from zmqchat.web.auth.rights import Right
@@ -63,7 +63,13 @@ def _team_list(directory: TeamDirectory) -> TeamList:
 class TeamsHandler(ApiHandler):
     """All teams."""
 
-    @operation("/api/teams", Right.AGENT, "List the teams and their members", response=TeamList)
+    @operation(
+        "/api/teams",
+        Right.AGENT,
+        "List the teams and their members",
+        response=TeamList,
+        scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
+    )
     async def get(self) -> None:
         """To create or change a team, use the settings section `team`."""
         await self.services.settings.reload()
@@ -80,6 +86,7 @@ class TeamMembersHandler(ApiHandler):
         request=MembershipChange,
         response=TeamList,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, team: str) -> None:
         """Leads can change only their own teams, and only admins can appoint or remove a lead."""
@@ -88,7 +95,7 @@ class TeamMembersHandler(ApiHandler):
         await services.settings.reload()
         if team not in services.teams.by_id:
             raise Refused(ErrorCode.NOT_FOUND, "no such team")
-        if self.caller.role is not Role.ADMIN:
+        if not self.caller.is_admin:
             self._check_lead(team, user, body)
         await services.store.write(
             teams.set_member, team, user, member=body.member, lead=body.lead, by=self.caller.user

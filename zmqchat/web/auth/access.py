@@ -17,6 +17,7 @@ from zmqchat.tasks import Tasks
 from zmqchat.web.auth.audit_trail import AuditTrail
 from zmqchat.web.auth.authentication import ClientAuthenticator, CustomerPolicy, OpenAuthenticator
 from zmqchat.web.auth.origins import FrameAncestors, Origins
+from zmqchat.web.auth.scoped_authentication import ScopedAuthenticator
 from zmqchat.web.auth.second_factor.challenges import SecondFactors
 from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import TokenAuthenticator
@@ -34,6 +35,7 @@ class AccessControl(NamedTuple):
     operators: Operators
     proxies: Proxies
     audit_trail: AuditTrail
+    scoped: ScopedAuthenticator | None = None  # None in open mode
 
 
 def make_access(
@@ -95,8 +97,9 @@ def make_access(
         frame_ancestors.update(_origins_by_site(settings.config))
 
     settings.on_change(apply_settings)
+    scoped = ScopedAuthenticator(authenticator, store, settings, clock.now_ms)
     return AccessControl(
-        authenticator, sign_ins, frame_ancestors, origins, operators, proxies, audit_trail
+        authenticator, sign_ins, frame_ancestors, origins, operators, proxies, audit_trail, scoped
     )
 
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Sequence
 
-from zmqchat.chat.sessions.permissions import Identity
+from zmqchat.chat.sessions.permissions import Identity, check_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.scopes import ADMIN_SCOPES, Scope
 
 
 class Right(enum.Enum):
@@ -25,13 +27,22 @@ class Right(enum.Enum):
     COMMAND = "an admin's identity, or a command token"  # the CLI sends command tokens
 
 
+def apply_scopes(identity: Identity, allowed: Sequence[Scope]) -> Identity:
+    """Return the identity for an operation with these scopes, or raise `Refused`."""
+    if identity.scopes is None:
+        return identity
+    check_scope(identity, *allowed)
+    has_admin_scope = bool(ADMIN_SCOPES.intersection(identity.scopes, allowed))
+    return identity._replace(is_admin_by_scope=identity.role is Role.BOT and has_admin_scope)
+
+
 def check_right(right: Right, identity: Identity | None, *, is_operator: bool) -> None:
     """Raise `Refused` unless an identity has the right that a route requires."""
     if right in (Right.ANYBODY, Right.OPTIONAL_AUTH) or (right is Right.OPERATOR and is_operator):
         return
     if identity is None:
         raise Refused(ErrorCode.UNAUTHENTICATED, f"requires {right.value}")
-    is_admin = identity.role is Role.ADMIN
+    is_admin = identity.is_admin
     granted = {
         Right.SIGNED_IN: True,
         Right.AGENT: identity.is_agent,

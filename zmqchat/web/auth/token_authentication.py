@@ -26,7 +26,7 @@ from collections.abc import Callable
 import msgspec
 from tornado.httputil import HTTPServerRequest, parse_cookie
 
-from zmqchat.chat.sessions.permissions import Identity
+from zmqchat.chat.sessions.permissions import Identity, check_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
@@ -42,7 +42,7 @@ from zmqchat.protocol.tokens import (
     UserToken,
 )
 from zmqchat.settings.live import LiveSettings
-from zmqchat.store.accounts import access_checks, report_tokens, sign_in_rules
+from zmqchat.store.accounts import access_checks, sign_in_rules
 from zmqchat.store.database import Store
 from zmqchat.store.db.open_timeout import with_open_timeout
 from zmqchat.store.db.records import AccountRecord, NodeRecord
@@ -117,19 +117,13 @@ class TokenAuthenticator:
             await self._check_sign_in_rules(token)
         return identity
 
-    async def identify_report(self, request: HTTPServerRequest) -> str | None:
-        """Return the name of a request's report token, if it has one; refuse a revoked one."""
+    def find_bearer_token(self, purpose: Purpose, request: HTTPServerRequest) -> UserToken | None:
+        """Return the request's bearer token, if it is a valid one for this purpose."""
         authorization = request.headers.get("Authorization", "")
-        if not authorization.lower().startswith(_BEARER):
-            return None
-        try:
-            token = self.read_token(Purpose.REPORT, authorization[len(_BEARER) :].strip())
-        except BadToken:
-            return None
-        if await self._store.read(report_tokens.find_id, token.sub) != token.jti:
-            text = "this report token was revoked or replaced"
-            raise AccountRefused(ErrorCode.UNAUTHENTICATED, token.sub, text)
-        return token.sub
+        if authorization.lower().startswith(_BEARER):
+            with contextlib.suppress(BadToken):
+                return self.read_token(purpose, authorization[len(_BEARER) :].strip())
+        return None
 
     async def _check_sign_in_rules(self, token: UserToken) -> None:
         """Apply `sign_in_rules` to a renewal token.
@@ -269,6 +263,7 @@ class TokenAuthenticator:
     # Issued tokens.
 
     def _make_claims(self, identity: Identity, lifetime_s: int, jti: str = "") -> UserToken:
+        check_scope(identity)  # the new token would lose the scopes
         now_s = self._now_ms() // 1000
         return UserToken(
             identity.user,
@@ -338,6 +333,7 @@ class TokenAuthenticator:
 
     def websocket_query(self, identity: Identity, user: str, node: NodeRecord | None) -> str:
         """Return a query string with a ticket. Callers get tickets only for their own name."""
+        check_scope(identity)  # sockets do not check scopes
         if identity.user != user:
             excerpt = user[:MAX_NAME_CHARS]
             raise Refused(ErrorCode.FORBIDDEN, f"{identity.user!r} cannot connect as {excerpt!r}")

@@ -26,15 +26,18 @@ from zmqchat.errors import ErrorCode, InvalidField, Limited, QueryTimeout, Refus
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.tokens import BadToken
 from zmqchat.store.accounts import read_log
+from zmqchat.store.db import audit_log
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.origins import ListedOrigin
-from zmqchat.web.auth.rights import Right, check_right
+from zmqchat.web.auth.rights import Right, apply_scopes, check_right
 from zmqchat.web.rest.operations import Operation
+from zmqchat.web.rest.redaction import without_texts
 from zmqchat.web.rest.services import Services
 from zmqchat.web.server.compression import compress_in_thread
 from zmqchat.web.server.http import EXPOSED_HEADERS, close_connection
@@ -131,7 +134,6 @@ class ApiHandler(ReadHandler):
         self.services = services
         self.identity: Identity | None = None  # the authenticated caller, if any
         self.listed_origin: ListedOrigin | None = None  # set if a site's own page is calling
-        self.is_report = False  # the caller has a report token, and no identity
         self._operation = (operations or {}).get(str(self.request.method))
 
     @property
@@ -196,17 +198,16 @@ class ApiHandler(ReadHandler):
         try:
             if self.listed_origin is None and self._is_command():
                 return
-            self.is_report = await self._has_report_token()
-            if self.is_report:
-                return
             self.identity = await self.identify()
             if self.listed_origin is not None and self.identity is not None:
                 self.listed_origin.check_identity(self.identity)
+            self._apply_scopes()
             check_right(self._right, self.identity, is_operator=is_operator)
             self._check_read_only()
         except Refused as refused:
             actor = refused.user if isinstance(refused, AccountRefused) else UNKNOWN_ACTOR
-            actor = actor if self.identity is None else self.identity.user
+            if self.identity is not None:
+                actor = self.identity.user or self.identity.token_name
             services.access.audit_trail.record_rejection(
                 "refused", self.request, refused.text, user=actor
             )
@@ -214,22 +215,20 @@ class ApiHandler(ReadHandler):
 
     async def identify(self) -> Identity | None:
         """Authenticate the request. A handler overrides this to accept other credentials."""
-        return await self.services.access.authenticator.identify(
+        access = self.services.access
+        if access.scoped is not None and (identity := await access.scoped.identify(self.request)):
+            return identity
+        return await access.authenticator.identify(
             self.request, trust_customers=self.defers_account_check
         )
 
-    async def _has_report_token(self) -> bool:
-        """Raises `Refused` if the token is revoked, or the operation is not for reports."""
-        sign_ins = self.services.access.sign_ins
-        if sign_ins is None:
-            return False
-        name = await sign_ins.authenticator.identify_report(self.request)
-        if name is None:
-            return False
-        if self._operation is None or not self._operation.for_reports:
-            text = "a report token reads only statistics without customers' names and texts"
-            raise AccountRefused(ErrorCode.FORBIDDEN, name, text)
-        return True
+    def _apply_scopes(self) -> None:
+        identity = self.identity
+        if identity is not None and identity.scopes is not None:
+            audit_log.acting_token.set((identity.user, identity.token_name))
+            self.identity = apply_scopes(
+                identity, self._operation.scopes if self._operation else ()
+            )
 
     def _check_read_only(self) -> None:
         """Refuse POST requests from auditors (read-only staff), unless the route is exempt."""
@@ -294,8 +293,9 @@ class ApiHandler(ReadHandler):
         caller, services = self.caller, self.services
         has_accounts = services.access.sign_ins is not None
         is_staff = has_accounts and caller.role in (Role.AGENT, Role.ADMIN)
-        if is_staff and services.config.read_log.enabled:
-            access = read_log.ReadAccess(caller.user, kind, conversation, detail)
+        token = caller.token_name if caller.user else ""  # a report token has no account
+        if (is_staff or token) and services.config.read_log.enabled:
+            access = read_log.ReadAccess(caller.user, kind, conversation, detail, token or None)
             await services.store.write(read_log.record, access)
 
     def parse_body(self, kind: type[Body]) -> Body:
@@ -309,15 +309,20 @@ class ApiHandler(ReadHandler):
             raise Refused(ErrorCode.BAD_JSON, f"request body: {error}") from None
 
     def is_operator(self) -> bool:
-        is_admin = self.identity is not None and self.identity.role is Role.ADMIN
+        is_admin = self.identity is not None and self.identity.is_admin
         return is_admin or self.services.access.operators.is_operator(self.request)
 
     def respond(self, data: object, **extra: object) -> None:
-        self.finish(_encode({"code": 1, "msg": "ok", "data": data, **extra}))
+        self.finish(self._encode_response(data, extra))
+
+    def _encode_response(self, data: object, extra: Mapping[str, object]) -> bytes:
+        if self.identity is not None and not self.identity.has_scope(Scope.READ):
+            data = without_texts(data)
+        return _encode({"code": 1, "msg": "ok", "data": data, **extra})
 
     async def respond_large(self, data: object, **extra: object) -> None:
         """Respond with potentially large data."""
-        text = _encode({"code": 1, "msg": "ok", "data": data, **extra})
+        text = self._encode_response(data, extra)
         if not self._is_agent:
             self.services.limiter.requests.charge_response(self.request, len(text))
         if (compressed := await compress_in_thread(text, self.request)) is not None:

@@ -63,6 +63,11 @@ class RelayHandler(TargetedHandler):
     async def _find_holder(self) -> NodeRecord | None:
         return await self.services.store.read(pinned_work.find_holder, self.work)
 
+    def _make_authorization(self) -> str:
+        if self.caller.scopes is not None:  # a renewal token has no scopes
+            return self.request.headers["Authorization"]
+        return f"Bearer {self.services.access.authenticator.renewal_token(self.caller)}"
+
     async def _relay_to(self, holder: NodeRecord | None, body: bytes) -> str:
         """Return why that failed, or "" if the request is for this node."""
         request, services = self.request, self.services
@@ -71,7 +76,7 @@ class RelayHandler(TargetedHandler):
         (response,) = await send_to_all(
             [holder],
             f"{request.path}?{request.query}",
-            {"Authorization": f"Bearer {services.access.authenticator.renewal_token(self.caller)}"},
+            {"Authorization": self._make_authorization()},
             body if request.method == "POST" else None,
             timeout_s=RELAY_TIMEOUT_S,
             tls=services.config.tls,

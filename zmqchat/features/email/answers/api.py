@@ -16,6 +16,7 @@ from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
 from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import is_blank, one_line
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.channels.routes import answer_key
 from zmqchat.store.db.visibility import Viewer, may_see
 from zmqchat.web.api import messages
@@ -58,7 +59,11 @@ class MailboxChoicesHandler(ApiHandler):
     """The mailboxes of an agent."""
 
     @operation(
-        "/api/mailboxes", Right.AGENT, "List the caller's mailboxes", response=list[MailboxChoice]
+        "/api/mailboxes",
+        Right.AGENT,
+        "List the caller's mailboxes",
+        response=list[MailboxChoice],
+        scope=(Scope.READ, Scope.SEND),
     )
     async def get(self) -> None:
         """These are the enabled mailboxes, without those of teams that are hidden from it."""
@@ -70,7 +75,12 @@ class NewMailHandler(messages.SenderHandler):
     """Writes to an e-mail address."""
 
     @operation(
-        "/api/mails", Right.AGENT, "Write a new e-mail", request=NewMail, response=NewMailResult
+        "/api/mails",
+        Right.AGENT,
+        "Write a new e-mail",
+        request=NewMail,
+        response=NewMailResult,
+        scope=Scope.SEND,
     )
     async def post(self) -> None:
         """It starts a conversation, or joins that of `to` if the mailbox has one per sender.

@@ -16,6 +16,7 @@ from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.protocol.cases import Case, ClosingReason, Entry, Status
 from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.cases.case_events import Close, Reopen
 from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.messages import conversations
@@ -63,6 +64,7 @@ class SenderRulesHandler(ApiHandler):
         "List a mailbox's sender rules",
         response=SenderRules,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self, mailbox_id: str) -> None:
         self._check_exists(mailbox_id)
@@ -76,6 +78,7 @@ class SenderRulesHandler(ApiHandler):
         request=SenderRuleChange,
         response=SenderRules,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, mailbox_id: str) -> None:
         """A rule applies to the `From` address of later mail. The most specific one wins."""

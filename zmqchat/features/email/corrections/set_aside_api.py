@@ -15,7 +15,7 @@ from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.features.email.intake.set_aside import SetAsideMail, SetAsideText
 from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter, SetAsideCounts
-from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
+from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import bounded_int, operation
@@ -229,7 +229,7 @@ class TakeMailHandler(_SetAsideHandler):
 
     async def _may_add_rule(self, entry: SetAsideMail) -> bool:
         """Only an admin overrides an admin's rule."""
-        if self.caller.role is Role.ADMIN:
+        if self.caller.is_admin:
             return True
         is_set_aside = sender_rules.is_set_aside_by_admin
         for one in filter(None, (entry.sender, entry.via)):

@@ -9,7 +9,8 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.intake import originals, queries
 from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.intake.records import MailText, ReceivedMail
-from zmqchat.protocol.client_events import MAX_NUMBER, Role
+from zmqchat.protocol.client_events import MAX_NUMBER
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.messages.files import CHUNK_BYTES
 from zmqchat.web.api.attachment import AttachmentHandler
@@ -37,7 +38,7 @@ class StoredMailHandler(AttachmentHandler):
     async def send_original(self, mail: queries.StoredMail, conversation: str | None) -> None:
         if not mail.has_original:
             raise Refused(ErrorCode.NOT_FOUND, "the original is not stored")
-        if mail.envelope.problem is not None and self.caller.role is not Role.ADMIN:
+        if mail.envelope.problem is not None and not self.caller.is_admin:
             raise Refused(ErrorCode.FORBIDDEN, "only admins can download a mail that was not read")
         name, size = f"mail-{mail.row.id}.eml", mail.envelope.original_bytes
         async for _ in originals.read(self.services.store, mail.row, size):
@@ -59,6 +60,7 @@ class ReceivedMailsHandler(StoredMailHandler):
         query={"before": bounded_int(MAX_NUMBER)},
         response=list[ReceivedMail],
         accounts_only=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
         """Returns the newest 100 that start before the seq `before`, oldest first.
@@ -80,6 +82,7 @@ class MailTextHandler(StoredMailHandler):
         "Get the complete text of an e-mail",
         response=MailText,
         accounts_only=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str, mail_id: str) -> None:
         name = await self.checked_conversation(user)
@@ -97,6 +100,7 @@ class MailDocumentHandler(StoredMailHandler):
         "Get the cleaned HTML of an e-mail",
         response=bytes,
         accounts_only=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str, mail_id: str) -> None:
         """A page without scripts, forms or remote content.
@@ -136,6 +140,7 @@ class MailOriginalHandler(StoredMailHandler):
         "Download the original of an e-mail",
         response=bytes,
         accounts_only=True,
+        scope=Scope.READ,
     )
     async def get(self, user: str, mail_id: str) -> None:
         """It is rebuilt without sign-in links. A mail with a `problem` is only for admins."""

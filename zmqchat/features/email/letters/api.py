@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from zmqchat import timeouts
+from zmqchat.chat.sessions.permissions import Identity, check_read_scope
 from zmqchat.errors import InvalidField
 from zmqchat.features.email.letters import holding
 from zmqchat.features.email.letters.checking import LetterCheck, NewLetter
 from zmqchat.features.email.letters.sender import Letters
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.server_events import Receipt
 from zmqchat.store.messages.scheduled import Schedule
 from zmqchat.web.api import messages
@@ -21,7 +23,14 @@ UNDO_MS = int(timeouts.scaled(10) * 1000)
 class LettersHandler(messages.SenderHandler):
     """Checks a letter, and schedules it."""
 
-    @operation("/api/letters", Right.AGENT, "Write an e-mail", request=NewLetter, response=Receipt)
+    @operation(
+        "/api/letters",
+        Right.AGENT,
+        "Write an e-mail",
+        request=NewLetter,
+        response=Receipt,
+        scope=Scope.SEND,
+    )
     async def post(self) -> None:
         """It is a scheduled message for ten seconds, or until `deliverAt`.
 
@@ -30,6 +39,7 @@ class LettersHandler(messages.SenderHandler):
         services = self.services
         body = self.parse_body(NewLetter)
         identity = self.sender_identity(body.sender)
+        _limit_to_own_words(identity, body)
         check = LetterCheck(self, body)
         draft = await check.make_draft(identity)
         if repeated := await services.store.read(holding.find_receipt, draft):
@@ -40,6 +50,21 @@ class LettersHandler(messages.SenderHandler):
         letter = await check.make_letter(draft)
         self.respond(await services.component(Letters).send(draft, letter, schedule))
         services.chat.scheduled.recheck.run_soon()
+
+
+def _limit_to_own_words(identity: Identity, body: NewLetter) -> None:
+    """Keep a token that cannot read from passing a customer's text on, even in a later reply."""
+    used_fields = {
+        "cc": bool(body.cc),
+        "bcc": bool(body.bcc),
+        "quote": bool(body.quote),
+        "forward": body.is_forward,
+        "replyTo": body.reply_to is not None,
+        "replyRoute": body.reply_route is not None,
+    }
+    check_read_scope(identity, used_fields)
+    if not identity.has_scope(Scope.READ):
+        body.quote = False
 
 
 def make_schedule(services: Services, body: NewLetter) -> Schedule:

@@ -12,6 +12,7 @@ from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.mailboxes import tokens
 from zmqchat.features.email.mailboxes.readers import MailboxReaders
 from zmqchat.features.email.mailboxes.round_trip import MailboxTestResult, RoundTrip
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -49,6 +50,7 @@ class MailboxTestHandler(ApiHandler):
         request=MailboxTestOptions,
         response=MailboxTestResult,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, mailbox_id: str) -> None:
         """Sends two e-mails to the mailbox and waits for them, which can take over a minute.
@@ -80,6 +82,7 @@ class MailboxTokenHandler(ApiHandler):
         "Create a mailbox's token for raw mail",
         response=MailboxToken,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, mailbox_id: str) -> None:
         """The token is shown only once, and replaces the previous one."""

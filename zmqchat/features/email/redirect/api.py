@@ -13,7 +13,6 @@ from zmqchat.features.email.answers.channel import MailboxChannel
 from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
 from zmqchat.features.email.reading.mail import MailAddress
 from zmqchat.features.email.redirect import file_copies, mail_copies, storing
-from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import clean_name
 from zmqchat.web.api import messages
 from zmqchat.web.auth.rights import Right
@@ -67,7 +66,7 @@ class RedirectMailHandler(messages.SenderHandler):
         address = MailboxChannel(services, mailbox).check_address(body.address)
         to = MailAddress(address, clean_name(store.mask(body.name)))
         by = (agent.user, agent.display_name)
-        is_admin = self.caller.role is Role.ADMIN
+        is_admin = self.caller.is_admin
         return storing.Redirection(source, to, body.always, mailbox, by, self.viewer, is_admin)
 
     async def _redirect(self, request: storing.Redirection) -> storing.Redirected:

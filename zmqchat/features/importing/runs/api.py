@@ -12,6 +12,7 @@ from zmqchat.features.importing.runs.launcher import ImportLauncher
 from zmqchat.features.importing.runs.state import ImportRun
 from zmqchat.features.importing.runs.uploads import MAX_UPLOAD_BYTES, PIECE_BYTES, ImportUpload
 from zmqchat.features.importing.sources.request import MAX_NAME_CHARS, ImportRequest
+from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -53,6 +54,7 @@ class ImportHandler(_LauncherHandler):
         "Get the progress or result of the latest import",
         response=ImportStatus,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         await self.relay_if_possible()
@@ -68,6 +70,7 @@ class ImportHandler(_LauncherHandler):
         request=ImportRequest,
         response=ImportRun,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """See [Import](../owners/import.md). To continue a run, repeat its request.
@@ -90,6 +93,7 @@ class ImportStopHandler(ApiHandler):
         "Stop the running import",
         response=ImportRun | None,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         self.respond(await self.services.store.write(state.request_stop))
@@ -104,6 +108,7 @@ class ImportClearHandler(_LauncherHandler):
         "Delete the latest import report and the uploads",
         response=None,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """The imported data remains."""
@@ -123,6 +128,7 @@ class ImportUploadsHandler(_LauncherHandler):
         request=NewImportUpload,
         response=ImportUpload,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """The file is deleted after its import, after a day, or when its node stops."""
@@ -145,6 +151,7 @@ class ImportPieceHandler(StreamedHandler, _LauncherHandler):
         request=bytes,
         response=ImportUpload,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, upload_id: str) -> None:
         """The body has at most `pieceBytes` bytes. A repeated piece is ignored."""

@@ -14,6 +14,7 @@ from zmqchat.features.messengers.interface.context import AccountProblem
 from zmqchat.features.messengers.interface.kinds import CheckOutcome, MessengerKind
 from zmqchat.features.messengers.interface.messenger import Messenger
 from zmqchat.protocol.names import is_blank, one_line
+from zmqchat.protocol.scopes import Scope
 from zmqchat.settings.editing import is_internal
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.jobs import restore_hold
@@ -107,6 +108,7 @@ class MessengersHandler(_AccountsHandler):
         "List the messenger accounts",
         response=MessengerAccounts,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """`isPublic` is false if `publicUrl` is local or lacks HTTPS.
@@ -127,6 +129,7 @@ class MessengersHandler(_AccountsHandler):
         request=NewMessenger,
         response=SavedMessenger,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """`values` has the `fields` of the kind. Generated secrets are returned only this once.
@@ -149,6 +152,7 @@ class MessengerChangeHandler(_AccountsHandler):
         request=MessengerChange,
         response=SavedMessenger,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, account_id: str) -> None:
         """What is omitted stays unchanged. An empty value keeps a secret, and resets an option.
@@ -168,6 +172,7 @@ class MessengerTestHandler(_AccountsHandler):
         "Test a messenger account",
         response=MessengerTestResult,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, account_id: str) -> None:
         """Writes to no customer. An account without a name gets its name at the messenger."""

@@ -16,6 +16,7 @@ from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import MAX_NAME_CHARS
+from zmqchat.protocol.scopes import ANY_SCOPE
 from zmqchat.protocol.tokens import Purpose, UserToken
 from zmqchat.store.accounts import devices
 from zmqchat.store.accounts.accounts import LINK_MINUTES
@@ -211,10 +212,13 @@ class MeHandler(AuthHandler):
         response=SignedIn,
         accounts_only=True,
         for_sites=True,
+        scope=ANY_SCOPE,
     )
     async def get(self) -> None:
         """A cookie that is more than six hours old is renewed."""
         authenticator, identity = self.sign_ins.authenticator, self.caller
+        if not identity.user:
+            raise Refused(ErrorCode.FORBIDDEN, "a report token has no account")
         cookie = authenticator.read_sign_in_cookie(self.request)
         self.renew_cookie(identity.sign_in, COOKIE_TTL_S)
         if cookie is not None and identity.is_agent:

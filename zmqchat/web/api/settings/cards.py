@@ -12,6 +12,7 @@ import msgspec
 
 from zmqchat.config.image import is_in_image
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.protocol.scopes import Scope
 from zmqchat.settings import editing
 from zmqchat.settings.parsing import parse_card_id
 from zmqchat.settings.sections import Card, SecretOrigin, SecretState, all_sections
@@ -109,6 +110,7 @@ class SettingsHandler(CardsHandler):
         "List the settings",
         response=SettingsCards,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """Returns the effective values, never secrets.
@@ -132,6 +134,7 @@ class SettingsCardHandler(CardsHandler):
         request=CardChange,
         response=SettingsCard,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, section: str, item: str) -> None:
         """Creates the site, mailbox, webhook, group chat or team if needed. `null` resets a value.
@@ -171,6 +174,7 @@ class SettingsDeleteHandler(CardsHandler):
         "Delete a site, mailbox, messenger, webhook, group chat or team, or reset a section",
         response=None,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, section: str, item: str) -> None:
         """Items defined in nodes.yaml, and sites with customers, cannot be deleted.
@@ -192,6 +196,7 @@ class SettingsSecretHandler(CardsHandler):
         request=SecretChange,
         response=ChangedSecret,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, section: str, item: str) -> None:
         """For a site or webhook, generates a new secret. For other cards, stores `value`.

@@ -7,6 +7,7 @@ import msgspec
 from zmqchat.errors import InvalidField
 from zmqchat.outbound.outbound import SendResult
 from zmqchat.protocol.customer_profile import clean_email, smtp_address
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.outbound.deliveries import WebhookDelivery
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
@@ -30,6 +31,7 @@ class MailTestHandler(ApiHandler):
         request=MailTest,
         response=SendResult,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         """Returns the reply of the mail server, or the `reason` why it was not contacted.
@@ -56,6 +58,7 @@ class WebhookTestHandler(ApiHandler):
         "Send a test event to a webhook",
         response=SendResult,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self, card_id: str) -> None:
         """Returns the start of the response, or the `reason` why the webhook was not contacted."""
@@ -72,6 +75,7 @@ class WebhookDeliveriesHandler(ApiHandler):
         "List the latest deliveries to a webhook",
         response=list[WebhookDelivery],
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self, card_id: str) -> None:
         """At most 50 attempts, newest first. `status` is null if there was no response."""

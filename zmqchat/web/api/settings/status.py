@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.settings import setup
 from zmqchat.store.settings.setup import SetupStatus
@@ -27,7 +28,12 @@ class SetupHandler(ApiHandler):
     """Setup status."""
 
     @operation(
-        "/api/setup", Right.AGENT, "Get the setup status", response=SetupStatus, accounts_only=True
+        "/api/setup",
+        Right.AGENT,
+        "Get the setup status",
+        response=SetupStatus,
+        accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self) -> None:
         """`isNew` is true until a site, opening hours or a conversation exists.
@@ -48,6 +54,7 @@ class FinishSetupHandler(ApiHandler):
         "Finish or skip the initial setup",
         response=SetupStatus,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def post(self) -> None:
         await self.services.store.write(setup.mark_finished)
