@@ -85,6 +85,7 @@ nav:
       - docs/developers/wordpress.md
       - docs/developers/javascript.md
       - docs/developers/rest-api.md
+      - docs/developers/tokens.md
       - docs/developers/webhooks.md
       - docs/developers/orders.md
       - docs/developers/client.md

@@ -59,7 +59,7 @@ from zmqchat.protocol import (
     web_push,
 )
 from zmqchat.settings import editing, parsing
-from zmqchat.store.accounts import devices, factors, passwords, pictures
+from zmqchat.store.accounts import api_tokens, devices, factors, passwords, pictures
 from zmqchat.store.cases import case_rules
 from zmqchat.store.messages import edits, list_filters
 from zmqchat.web.api import conversations, desk, messages
@@ -248,6 +248,7 @@ SECTIONS = {
         "password": f"{passwords.MIN_PASSWORD_CHARS} to {_chars(passwords.MAX_PASSWORD_CHARS)}",
         "e-mail address": _chars(customer_profile.MAX_EMAIL_CHARS),
         "second factors per team member": f"{factors.MAX_FACTORS}",
+        "tokens with scopes per account": f"{api_tokens.MAX_TOKENS}",
         "devices per team member": f"{devices.MAX_DEVICES}; a further one signs out an old one",
         "URL of a push subscription": _chars(web_push.MAX_ENDPOINT_CHARS),
         "address in the QR code for a phone": _chars(devices_api.MAX_ORIGIN_CHARS),

@@ -313,16 +313,15 @@ class ApiHandler(ReadHandler):
         return is_admin or self.services.access.operators.is_operator(self.request)
 
     def respond(self, data: object, **extra: object) -> None:
-        self.finish(self._encode_response(data, extra))
+        self.finish(_encode({"code": 1, "msg": "ok", "data": self._redact(data), **extra}))
 
-    def _encode_response(self, data: object, extra: Mapping[str, object]) -> bytes:
-        if self.identity is not None and not self.identity.has_scope(Scope.READ):
-            data = without_texts(data)
-        return _encode({"code": 1, "msg": "ok", "data": data, **extra})
+    def _redact(self, data: object) -> object:
+        may_read = self.identity is None or self.identity.has_scope(Scope.READ)
+        return data if may_read else without_texts(data)
 
     async def respond_large(self, data: object, **extra: object) -> None:
         """Respond with potentially large data."""
-        text = self._encode_response(data, extra)
+        text = _encode({"code": 1, "msg": "ok", "data": self._redact(data), **extra})
         if not self._is_agent:
             self.services.limiter.requests.charge_response(self.request, len(text))
         if (compressed := await compress_in_thread(text, self.request)) is not None:
@@ -355,7 +354,7 @@ class ApiHandler(ReadHandler):
             if isinstance(error, Limited):
                 self.set_header("Retry-After", str(math.ceil(error.retry_after_s)))
             self._field_and_reason = error.field, error.reason
-            self.refuse(error.code, error.text, error.data)
+            self.refuse(error.code, error.text, self._redact(error.data))
         elif isinstance(error, QueryTimeout):  # clients should not retry on another node
             self.refuse(ErrorCode.QUERY_TIMEOUT, ErrorCode.QUERY_TIMEOUT.text)
         elif isinstance(error, StoreUnavailable):
