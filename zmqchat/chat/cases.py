@@ -30,9 +30,10 @@ from zmqchat.protocol.cases import (
     Rating,
     Status,
 )
-from zmqchat.protocol.client_events import Rate
+from zmqchat.protocol.client_events import Rate, Role
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
+from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.store.cases import cases, duplicates, forwards, snooze
 from zmqchat.store.cases.case_events import (
     Action,
@@ -55,6 +56,12 @@ from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.tasks import Tasks
 
 MAX_SENT_VERSIONS = 10_000  # cache size; after an eviction, agents may receive a case twice
+
+
+def _name_with_token(agent: Identity) -> str:
+    """Return an author's name that shows the program in the thread, the bell and transcripts."""
+    suffix = f" (API: {agent.token_name[: MAX_NAME_CHARS // 2]})"
+    return agent.display_name[: MAX_NAME_CHARS - len(suffix)] + suffix
 
 
 class _CaseData(msgspec.Struct):
@@ -141,10 +148,19 @@ class Cases:
         mentioned: Mentioned | None = None,
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
-        author, viewer = (agent.user, agent.display_name), self._hub.get_viewer(agent)
+        by_program = agent.scopes is not None and agent.role is not Role.BOT
+        name = _name_with_token(agent) if by_program else agent.display_name
+        author, viewer = (agent.user, name), self._hub.get_viewer(agent)
         msg = self._store.mask(msg)
         change = await self._store.write(
-            cases.add_note, conversation, author, msg, client_id, viewer, mentioned=mentioned
+            cases.add_note,
+            conversation,
+            author,
+            msg,
+            client_id,
+            viewer,
+            mentioned=mentioned,
+            by_program=by_program,
         )
         self.publish(conversation, *change)
         return change

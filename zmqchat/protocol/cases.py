@@ -193,3 +193,4 @@ class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):
     reason: str | None = None  # a value of one of the enums whose names end in ``Reason``
     # The message before it; only in imported history, whose topics can overlap in time.
     after_seq: int | None = None
+    by_program: bool = False  # a note by the author's personal token, which ``agent`` also names

@@ -285,7 +285,8 @@ export function onCaseChange(change) {
   }
   listFeed.expect(conversation);
   reportErrors(directory?.reloadIfUnknown(change.case.team));
-  if (entry?.kind === "note" && entry.author === account?.user) mentions?.markViewed(conversation);
+  if (entry?.kind === "note" && entry.author === account?.user && !entry.byProgram)
+    mentions?.markViewed(conversation);
   // After a handover ("give") to this agent, the previous agent's last answer needs no warning.
   if (entry?.kind === "give" && team?.isMine(change.case)) answerGuard.reset(conversation);
   if (change.mentions) noteForm.showMentions(change.mentions);

@@ -126,8 +126,11 @@ def _unsnooze(case: CaseState, event: events.Unsnooze, _now_ms: int) -> Change:
 def _add_note(case: CaseState, event: events.AddNote, _now_ms: int) -> Change:
     author = event.by[0]
     readers = {None if case.is_done else case.assignee, *event.askers} - event.mentioned.keys()
-    notices = () if event.by_bot else steps.notify(readers, NotificationKind.NOTE, but=author)
-    entry = NewEntry(NOTE, event.by, msg=event.text, client_id=event.client_id)
+    is_quiet = event.by_bot or event.by_program
+    notices = () if is_quiet else steps.notify(readers, NotificationKind.NOTE, but=author)
+    entry = NewEntry(
+        NOTE, event.by, msg=event.text, client_id=event.client_id, by_program=event.by_program
+    )
     return Change(case, entry, notices + steps.mentions(event.mentioned, author))
 
 

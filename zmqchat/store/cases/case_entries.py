@@ -48,6 +48,7 @@ _ENTRY_ROW = (
     CaseEntryTable.team,
     fn.COALESCE(CaseEntryTable.reason, CaseEntryTable.added_reason),
     peewee.Case(None, [(_IS_IN_IMPORTED_HISTORY, CaseEntryTable.seq)]),
+    CaseEntryTable.by_program,
 )
 ADDED_REASONS = (
     RequeueReason.WITHDRAWN,
@@ -115,6 +116,7 @@ def list_addressed_to(
     later = CaseEntryTable.alias()
     own_later_entries = later.select().where(
         (later.author == agent)
+        & later.by_program.is_null()
         & (later.conversation == CaseEntryTable.conversation)
         & (later.id > CaseEntryTable.id)
     )
@@ -175,12 +177,15 @@ def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry)
         "client_id": new.client_id,
         "create_time": now_ms,
         "team": new.team,
+        "by_program": new.by_program or None,
         "added_reason" if reason in ADDED_REASONS else "reason": reason,
     }
     entry_id = insert_entry(database, values)
     topics.on_entry(database, row, kind)
     seq = row.last_seq if row.last_seq == row.imported_seq > 0 else None
-    return Entry(entry_id, kind, *new.by, new.to, new.msg, iso_time(now_ms), new.team, reason, seq)
+    return _entry_from_row(
+        entry_id, kind, *new.by, new.to, new.msg, now_ms, new.team, reason, seq, new.by_program
+    )
 
 
 def read_case(database: Database, conversation: str) -> Case:
@@ -211,5 +216,6 @@ def _select_entries(conversation: str, where: Any, limit: int) -> Any:
 
 
 def _entry_from_row(*row: Any) -> Entry:
-    row_id, kind, author, agent, to, msg, create_time, team, reason, seq = row
-    return Entry(row_id, kind, author, agent, to, msg, iso_time(create_time), team, reason, seq)
+    row_id, kind, author, agent, to, msg, create_time, team, reason, seq, by_program = row
+    time = iso_time(create_time)
+    return Entry(row_id, kind, author, agent, to, msg, time, team, reason, seq, bool(by_program))

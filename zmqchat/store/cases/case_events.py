@@ -257,6 +257,7 @@ class AddNote(Action, frozen=True):
     mentioned: Mentioned = {}
     askers: tuple[str, ...] = ()  # colleagues who mentioned the author, and have had no reply
     by_bot: bool = False  # a bot's note notifies only those it mentions
+    by_program: bool = False  # so does a personal token's, which is no reply to ``askers``
 
 
 # Matters that move to another conversation; see `references`.

@@ -111,6 +111,7 @@ class NewEntry(msgspec.Struct, frozen=True):
     reason: str | None = None
     client_id: str | None = None
     replaces: int | None = None  # the id of a rating that the customer has changed
+    by_program: bool = False
 
 
 class Change(msgspec.Struct, frozen=True, gc=False):

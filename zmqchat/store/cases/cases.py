@@ -195,6 +195,7 @@ def add_note(
     viewer: Viewer = UNRESTRICTED,
     *,
     mentioned: Mentioned | None = None,
+    by_program: bool = False,
 ) -> tuple[Case, Entry]:
     """Store an internal note. A retry with the same client id returns the existing note."""
     with transactions.write() as now_ms:
@@ -204,7 +205,7 @@ def add_note(
             return read_case(database, conversation), existing
         askers = bell.list_askers(database, row.id, agent[0])
         by_bot = _is_bot(database, agent[0])
-        note = AddNote(agent, msg, client_id, mentioned or {}, askers, by_bot)
+        note = AddNote(agent, msg, client_id, mentioned or {}, askers, by_bot, by_program)
         return with_entry(apply(transactions, now_ms, row, note))
 
 

@@ -50,6 +50,7 @@ class CaseEntryTable(Table):
     reason = no_names(peewee.CharField(16, null=True))  # set for automatic changes
     # Holds the reasons that version 0.3 does not know; in ``reason`` they would break its exports.
     added_reason = no_names(peewee.CharField(16, null=True))
+    by_program = peewee.BooleanField(null=True)  # true for a personal token's note, otherwise null
     # The sequence number of the last message before this entry; older nodes don't set it.
     seq = peewee.BigIntegerField(null=True)
 

@@ -116,6 +116,7 @@ def list_askers(database: Database, conversation_id: int, agent: str) -> tuple[s
         entry.conversation == conversation_id,
         entry.author == agent,
         entry.kind == NOTE,
+        entry.by_program.is_null(),
         fn.COALESCE(entry.reason, entry.added_reason).is_null(),
     )
     mentions = _select(entry.author).where(

@@ -53,6 +53,7 @@ class LetterContent(msgspec.Struct, frozen=True, rename="camel"):
     forward_seq: Seq | None = None
     forwarded_text: Text | None = None  # null until it is edited
     without_files: Annotated[tuple[FileId, ...], msgspec.Meta(max_length=MAX_ITEMS)] = ()
+    program: Annotated[str, msgspec.Meta(max_length=64)] = ""  # the token that began this draft
 
 
 decode_content = msgspec.json.Decoder(LetterContent).decode
@@ -71,6 +72,19 @@ def mask_content(content: LetterContent, mask: Callable[[str], str]) -> LetterCo
         msg=mask(content.msg),
         files=tuple(replace(one, name=mask(one.name)) for one in content.files),
         forwarded_text=content.forwarded_text and mask(content.forwarded_text),
+    )
+
+
+def from_program(content: LetterContent, program: str) -> LetterContent:
+    """Take only the words of a token's answer. The agent decides who gets them, and with what."""
+    return LetterContent(
+        kind="answer",
+        conversation=content.conversation,
+        msg=content.msg,
+        formatted=content.formatted,
+        generated=True,
+        quote=False,
+        program=program,
     )
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import NamedTuple
 
 from zmqchat.errors import ErrorCode, NotApplicable, Refused
@@ -13,6 +13,7 @@ from zmqchat.features.email.letters.rows import Row
 from zmqchat.features.email.letters.versions import LetterState
 from zmqchat.store.cases import cases, topics
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.transactions import Transactions
@@ -21,6 +22,7 @@ from zmqchat.store.messages import scheduled
 from zmqchat.store.models import ConversationTable
 
 MAX_DRAFTS = 100  # per author; Send and Undo work beyond it
+MAX_DRAFTS_FOR_TOKENS = 50  # leaves room for the author's own
 
 
 class Change(NamedTuple):
@@ -78,6 +80,27 @@ def save(transactions: Transactions, change: Change) -> Outcome:
             _check_count(database, change.author, MAX_DRAFTS)
         change = _limit_to_access(database, change)
         return Outcome(before, _put(transactions, now_ms, before, change, LetterState.DRAFT))
+
+
+def suggest(transactions: Transactions, change: Change, mailboxes: Collection[str]) -> Outcome:
+    """Add a token's draft to a conversation that one of these channels answers.
+
+    A token neither changes nor reads a stored letter: its owner may be about to send it.
+    """
+    database = transactions.database
+    conversation = _get_conversation(change) or ""
+    with transactions.serialized() as now_ms:
+        if stored := rows.lock(database, now_ms, change.author, change.id):
+            shown = stored if stored.content == change.content else stored._replace(content=None)
+            return Outcome(shown, shown)
+        if stopped := _stop_if_obsolete(transactions, now_ms, None, change):
+            return stopped
+        cases.lock(database, conversation, change.viewer)
+        current = routes.find_current(database, conversation)
+        if current is None or not current.is_active or current.route.channel not in mailboxes:
+            raise NotApplicable("not_email", "only e-mails have drafts; add a note instead")
+        _check_count(database, change.author, MAX_DRAFTS_FOR_TOKENS)
+        return Outcome(None, _put(transactions, now_ms, None, change, LetterState.DRAFT))
 
 
 def _check_count(database: Database, author: str, most: int) -> None:

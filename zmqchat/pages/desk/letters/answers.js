@@ -36,7 +36,9 @@ export function findAnswer(conversation, mayBeBlank) {
     remembered?.content.conversation === conversation && isEditable(remembered) ? remembered : null;
   if (last && (last.status !== "blank" || getSession(last.id).uploads.length > 0)) return last;
   const drafts = listAnswers(conversation).filter(isEditable);
-  return drafts.filter(({ id }) => !getSession(id).isPutAside).at(-1) ?? (mayBeBlank ? last : null);
+  const offered = drafts.filter(({ id }) => !getSession(id).isPutAside);
+  const own = offered.filter(({ content }) => !content.program);
+  return own.at(-1) ?? offered.at(-1) ?? (mayBeBlank ? last : null);
 }
 
 /** @param {Partial<Letter["content"]>} [fields] */

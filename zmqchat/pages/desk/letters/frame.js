@@ -14,6 +14,7 @@ import { describeRecipients } from "../mail/headers.js";
 import { getKeycaps } from "../shortcuts.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 import {
+  describeProgram,
   expand,
   focusLetter,
   fold,
@@ -138,6 +139,7 @@ export function showFrame(letter) {
   byId("note-mode", HTMLElement).hidden = isSeparate();
   part("discard").hidden = !isDraft(letter) || (letter?.status === "blank" && !isSeparate());
   setText(part("keys"), getKeycaps("Control+Enter").join("+"));
+  setText(part("program"), describeProgram(letter));
   // A refused "Send" has its own line.
   const error = letter?.status === "local" && !part("problem").textContent ? letter.error : null;
   const unsaved =

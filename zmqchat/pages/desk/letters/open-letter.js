@@ -7,6 +7,7 @@
 
 import { tabStorage } from "../../ui/browser/storage.js";
 import { byId, setText } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
 import { chat, closeConversation, navigation, noteForm, panes, render } from "../components.js";
 import { letterWanted } from "../state/signals.js";
 import { getSession } from "./sessions.js";
@@ -48,6 +49,12 @@ export function isSeparate() {
 /** @param {Letter} letter */
 export function isEditable(letter) {
   return (isDraft(letter) || letter.status === "undoing") && !getSession(letter.id).isPreparing;
+}
+
+/** @param {Letter | null} letter */
+export function describeProgram(letter) {
+  const { program, msg } = letter?.content ?? EMPTY;
+  return program && msg && t("letter.by_program", { name: program });
 }
 
 export function focusLetter() {

@@ -16,7 +16,7 @@ import { KeyedList } from "../../ui/keyed-list.js";
 import { Popover } from "../../ui/popover.js";
 import { chat, lists, render, renderers, roster } from "../components.js";
 import { joinParts } from "../conversation/channels.js";
-import { isEditable, openLetter } from "../letters/open-letter.js";
+import { describeProgram, isEditable, openLetter } from "../letters/open-letter.js";
 import { letterStore } from "../letters/state/desk-store.js";
 import { isDraft } from "../letters/state/store.js";
 import { describeColleagueDrafts } from "./colleague-drafts.js";
@@ -89,7 +89,7 @@ function updateRow(item, letter) {
     to || customer || t(kind === "forward" ? "letter.forward" : "new_mail.title"),
     subject || (conversation ? roster.summary(conversation).subject : t("email.no_subject")),
     words || joinParts(...files.map(({ name }) => name)),
-    describeExpiry(letter),
+    joinParts(describeProgram(letter), describeExpiry(letter)),
   ];
   for (const [index, line] of [...item.querySelectorAll(".draft > *")].entries()) {
     setText(/** @type {HTMLElement} */ (line), texts[index] ?? "");

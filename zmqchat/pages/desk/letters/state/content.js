@@ -27,6 +27,7 @@ export const EMPTY = {
   forwardSeq: /** @type {number | null} */ (null), // instead, a message of a sent one
   forwardedText: /** @type {string | null} */ (null), // null until it is edited
   withoutFiles: /** @type {string[]} */ ([]),
+  program: "", // the name of the token that began this draft
 };
 
 const TYPED_FIELDS = /** @type {const} */ (["to", "cc", "bcc", "subject", "forwardedText"]);
