@@ -40,6 +40,7 @@
  * @property {"opened" | "searched" | "exported"} kind
  * @property {string | null} conversation
  * @property {string | null} detail the search text or file name
+ * @property {string | null} [token] the name of the token that was used
  */
 
 import { showPendingChanges } from "./load-state.js";

@@ -14,6 +14,7 @@ import { account, credentials, enqueue } from "../shell/forms/api.js";
 import { DevicesCard } from "./devices.js";
 import { FactorsCard } from "./factors.js";
 import { makeSsoLinkCard } from "./sso-link.js";
+import { makeOwnTokensCard } from "./tokens.js";
 import { activateAppHeader, showAccount } from "../shell/app-header.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId, make, metaContent } from "../ui/dom.js";
@@ -60,6 +61,7 @@ function render() {
     new DevicesCard().element,
     ...(account.auditor ? [] : [alerts.element]),
     ...(account.sso || !sso.allowsPasswords ? [] : makeCredentialCards()),
+    makeOwnTokensCard(),
   );
   showProfile();
 }

@@ -127,9 +127,10 @@ function showPage() {
  * @param {ReadLogEntry} entry
  * @param {Map<string, string>} names the customers' display names
  */
-function makeEntry({ at: timestamp, agent, displayName, kind, conversation, detail }, names) {
+function makeEntry({ at: timestamp, agent, displayName, kind, conversation, detail, token }, names) {
   const customer = names.get(conversation ?? "") ?? conversation ?? "";
-  const values = { name: displayName, customer, detail: detail ?? "" };
+  const name = token ? `${displayName} (API: ${token})` : displayName;
+  const values = { name, customer, detail: detail ?? "" };
   const action = {
     opened: t("read_log.opened", values),
     searched: t("read_log.searched", values),
