@@ -40,6 +40,17 @@ test("an away reply neither replaces the preview nor marks the question as read"
   assert.equal(roster.summary("ann").deskReadSeq, 0);
 });
 
+test("a notice keeps the unread question in the row, and a template replaces it", () => {
+  const roster = new Roster();
+  const notice = { conversation: "ann", receiver: "ann", agent: "Shop", interim: true, createTime: "1" };
+  const read = () => [roster.summary("ann").preview.seq, roster.summary("ann").deskReadSeq];
+  roster.onMessage({ conversation: "ann", receiver: "desk", agent: null, seq: 1, createTime: "1" });
+  roster.onMessage({ ...notice, seq: 2, clientId: null });
+  assert.deepEqual(read(), [1, 0]);
+  roster.onMessage({ ...notice, seq: 3, clientId: "template:1" });
+  assert.deepEqual(read(), [3, 3]);
+});
+
 const iso = (ms) => new Date(ms).toISOString();
 const answer = { conversation: "ann", receiver: "ann", seq: 2, createTime: iso(2000) };
 

@@ -175,6 +175,12 @@ class Driver:
         receipt = self._run(send)
         return receipt.message and receipt.message.seq
 
+    def send_notice(self, customer: str, *, is_scheduled: bool) -> int:
+        request = Send("It has shipped.", BOT, customer, f"m{self.now_ms}", interim=True)
+        due_ms = self.now_ms + 1000 if is_scheduled else None
+        receipt = self._run(self._node.scheduled.send(request, self._identity(BOT), due_ms))
+        return self.release(BOT, self.now_ms) if is_scheduled else receipt.message.seq
+
     def hold_letter(self, author: str, customer: str, text: str, due_ms: int) -> None:
         letter = HeldLetter(kind="answer", route=ReplyRoute("mailbox-a", "a@b"))
         schedule = self._node.scheduled.make_schedule(due_ms, hold_if_answered=False)

@@ -245,6 +245,17 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             require(by != BOT or not record.wants_person, "a bot replaced a person", answer)
             self.note_answer(customer, answer)
 
+    @event(3, customer=customers, is_scheduled=seldom, fails=seldom, withdraw=seldom)
+    def bot_sends_notice(self, customer, is_scheduled, fails, withdraw):
+        seq = self.product.send_notice(customer, is_scheduled=is_scheduled)
+        notice = Message(seq, "answer", BOT, self.now_ms, self.now_ms)
+        notice.is_withdrawn = True  # it never stands
+        self.records[customer].messages.append(notice)
+        if fails:
+            self.product.fail_delivery(customer, seq)
+        elif withdraw:
+            self.product.edit(BOT, customer, seq, None)
+
     @event(
         6,
         when=lambda record: record.standing("answer"),

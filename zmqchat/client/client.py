@@ -77,6 +77,7 @@ class Options(TypedDict, total=False):
     buttons: Sequence[str]
     wants_person: bool
     generated: bool
+    interim: bool
 
 
 class Client:
@@ -210,6 +211,7 @@ class Client:
         buttons: Sequence[str] = (),
         wants_person: bool = False,
         generated: bool = False,
+        interim: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> Message | Receipt:
         """Send a message. Return the stored message, or a receipt if it was scheduled.
@@ -218,8 +220,8 @@ class Client:
         once. ``reply_to`` is the seq of a message to quote. With ``formatted``, an agent's or
         bot's text is read as a subset of Markdown; ``buttons`` are the labels to offer below it.
         With ``wants_person``, no bot can end the customer's wait. ``generated`` marks an agent's or
-        bot's text as machine-generated. Raise `Refused` with the node's error code, or
-        `Unanswered`.
+        bot's text as machine-generated. With ``interim``, a bot's message is a notice, which ends
+        no wait. Raise `Refused` with the node's error code, or `Unanswered`.
         """
         return await self._enqueue(
             text,
@@ -231,6 +233,7 @@ class Client:
             buttons=buttons,
             wants_person=wants_person,
             generated=generated,
+            interim=interim,
         )
 
     def send_soon(
@@ -245,6 +248,7 @@ class Client:
         buttons: Sequence[str] = (),
         wants_person: bool = False,
         generated: bool = False,
+        interim: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
@@ -263,14 +267,20 @@ class Client:
             buttons=buttons,
             wants_person=wants_person,
             generated=generated,
+            interim=interim,
         )
         outcome.add_done_callback(report_outcome)
 
     def send_and_forget(
-        self, text: str, *, to: str | None = None, **when: Unpack[DeliveryTime]
+        self,
+        text: str,
+        *,
+        to: str | None = None,
+        interim: bool = False,
+        **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message once, without waiting for the result or retrying."""
-        self._enqueue(text, to, None, schedule_fields(when))
+        self._enqueue(text, to, None, schedule_fields(when), interim=interim)
 
     async def edit(self, message: Message, text: str, *, formatted: bool | None = None) -> Message:
         """Replace the text of this user's message; raise `Refused` if it is too late to edit.
@@ -367,6 +377,7 @@ class Client:
         *,
         to: str | None = None,
         timeout: float = 60,  # noqa: ASYNC109 - the message's expiry
+        interim: bool = False,
     ) -> AsyncIterator[Receipt]:
         """Send a message if the block succeeds, and cancel it if the block raises.
 
@@ -374,7 +385,8 @@ class Client:
         message expires after ``timeout`` seconds without being sent.
         """
         client_id = new_client_id()
-        receipt = await self._enqueue(text, to, client_id, {"holdMs": round(timeout * 1000)})
+        hold_ms = round(timeout * 1000)
+        receipt = await self._enqueue(text, to, client_id, {"holdMs": hold_ms}, interim=interim)
         try:
             yield cast("Receipt", receipt)
         except BaseException:
@@ -419,6 +431,7 @@ class Client:
         buttons: Sequence[str] = (),
         wants_person: bool = False,
         generated: bool = False,
+        interim: bool = False,
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:
@@ -440,6 +453,7 @@ class Client:
             buttons=labels,
             wants_person=wants_person,
             generated=generated,
+            interim=interim,
         )
         return self._send_queue.put(to if sender == desk else sender, request, schedule)
 

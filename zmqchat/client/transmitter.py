@@ -81,5 +81,6 @@ class Transmitter:
             formatted=request.formatted,
             buttons=read_labels(ack.msg or request.msg, len(request.buttons)),
             wants_person=request.wants_person,
+            interim=ack.interim is True,
             generated=request.generated,
         )

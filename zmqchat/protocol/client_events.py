@@ -107,7 +107,7 @@ class Message(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaul
     formatted: bool = False  # whether ``msg`` is in the format of `formatted_text`
     buttons: tuple[str, ...] = ()  # their labels, which ``msg`` also lists; see `buttons`
     wants_person: bool = False  # the customer pressed "Talk to a person"
-    interim: bool = False  # a bot wrote it while the customer waited for a person: it is no answer
+    interim: bool = False  # neither a question nor an answer, such as a bot's notice
     generated: bool = False  # its author says that it began as machine-generated text
 
 
@@ -151,6 +151,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     wants_person: bool = False  # only for customers
     reply_route: Number | None = None  # of the `ChannelThread` that the agent saw; 0 for none
     generated: bool = False  # only for agents and bots
+    interim: bool = False  # only for bots: a notice, which answers nothing
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

@@ -173,6 +173,8 @@ def ack_frame(message: Message, client_id: str, *, duplicate: bool) -> bytes:
     data = Ack(client_id, message.id, message.seq, message.create_time, duplicate)
     if MASK in message.msg:
         data.msg = message.msg
+    if message.interim:
+        data.interim = True
     return text_frame(_encode(AckEnvelope(data)))
 
 

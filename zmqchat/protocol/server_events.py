@@ -20,6 +20,7 @@ class Ack(msgspec.Struct, rename="camel", gc=False):
     create_time: str
     duplicate: bool
     msg: str | msgspec.UnsetType = msgspec.UNSET  # the stored text, if it has a masked number
+    interim: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
 
 
 class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
@@ -67,6 +68,7 @@ class Receipt(msgspec.Struct, frozen=True, rename="camel"):
     due_at: str | None = None  # ISO 8601, if it is scheduled
     held_until: str | None = None  # ISO 8601; when a held message expires if not released
     duplicate: bool = False  # whether this client id had already been submitted
+    interim: bool | msgspec.UnsetType = msgspec.UNSET  # true for a notice that is not yet sent
 
 
 class LetterFields(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
@@ -113,6 +115,7 @@ class ScheduledMessage(msgspec.Struct, frozen=True, rename="camel"):
     letter: LetterFields | None = None
     generated: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
     customer_wrote_since: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
+    interim: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
 
 
 class PresenceChange(msgspec.Struct, rename="camel"):

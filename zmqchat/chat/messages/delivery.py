@@ -31,6 +31,7 @@ from zmqchat.protocol.client_frames import (
     text_frame,
 )
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
+from zmqchat.store.channels.templates import TEMPLATE_PREFIX
 from zmqchat.store.database import WRITE_TIMEOUT_S, Store
 from zmqchat.store.db.records import Draft, Outcome, Side, Stored
 from zmqchat.store.db.visibility import Viewer
@@ -206,6 +207,8 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         raise field_denied_error("generated", send.client_id)
     if send.wants_person and is_agent:
         raise Refused(ErrorCode.FORBIDDEN, "only customers can set `wantsPerson`", send.client_id)
+    if send.interim:
+        _check_notice(send, identity)
     return Draft(
         conversation=conversation,
         author=identity.user,
@@ -225,7 +228,17 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         wants_person=send.wants_person,
         reply_route=send.reply_route,
         generated=send.generated,
+        is_interim=send.interim,
     )
+
+
+def _check_notice(send: Send, identity: Identity) -> None:
+    """Refuse a notice that would be taken for an agent's template."""
+    if identity.role is not _BOT:
+        raise Refused(ErrorCode.FORBIDDEN, "only bots can set `interim`", send.client_id)
+    if (send.client_id or "").startswith(TEMPLATE_PREFIX):
+        text = f"with `interim`, the `clientId` must not start with {TEMPLATE_PREFIX!r}"
+        raise Refused(ErrorCode.BAD_EVENT, text, send.client_id)
 
 
 def write_denied_error(viewer: Viewer, client_id: str | None) -> Refused:

@@ -22,7 +22,7 @@
  * @property {boolean} [generated] whether `msg` began as a language model's draft
  * @property {string[]} [buttons] their labels; `msg` ends with an empty line and one line for each
  * @property {boolean} [wantsPerson] whether the customer pressed "Talk to a person"
- * @property {boolean} [interim] whether a bot wrote it while the customer waited for a person
+ * @property {boolean} [interim] whether it is neither a question nor an answer, such as a bot's notice
  * @property {number} [version] incremented by each edit; the highest one wins
  * @property {string} [editTime] ISO 8601
  * @property {boolean} [withdrawn]

@@ -38,6 +38,8 @@ RECENT_WAITS = 50  # if an older answer is withdrawn, the statistics are not cor
 RECENT_MESSAGES = 20
 LOST_STATES = (DeliveryState.FAILED, DeliveryState.UNKNOWN)  # such an answer does not stand
 
+ANSWERS_NOTHING = -1  # the ``after_seq`` of a scheduled notice
+
 _IS_BOT = UserTable.is_bot | (UserTable.role == Role.BOT)
 
 
@@ -212,6 +214,12 @@ def is_answer(customer: Any) -> Any:
     return is_by_desk & ~message.is_withdrawn & ~message.is_interim
 
 
+def is_notice(message: Any = MessageTable) -> Any:
+    """Match the interim messages of bots."""
+    bots = UserTable.select(UserTable.id).where(UserTable.name == message.author, _IS_BOT)
+    return message.is_interim & fn.EXISTS(bots)
+
+
 def has_failed() -> Any:
     """Match messages that a channel has given up on."""
     return _has_state(DeliveryState.FAILED)
@@ -347,9 +355,10 @@ def is_assigned_by_hand(*, by_assignee: bool) -> Any:
 
 
 def is_scheduled_answer() -> Any:
-    """Match the scheduled messages by the desk, except new e-mails and forwards."""
+    """Match the scheduled messages by the desk, except notices, new e-mails and forwards."""
     table = ScheduledMessageTable
     is_answer = table.letter.is_null() | table.after_seq.is_null(False)
+    is_answer &= fn.COALESCE(table.after_seq, 0) != ANSWERS_NOTHING
     return table.agent.is_null(False) & ~table.is_held & is_answer
 
 

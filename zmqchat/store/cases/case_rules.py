@@ -14,6 +14,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     an article helped (7)        done    no                              -
     an agent writes              -       no                              the agent, if none
     a bot writes                 -       no                              -
+      a notice                   -       -                               -
       a person is wanted (6)     -       -                               -
     an answer is withdrawn       (3)     again, if no later one stands   -
     an answer is not delivered   (3)     yes, if no later one stands     -

@@ -91,11 +91,13 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
         message.seq > head.last_seq - _RECENT_MESSAGES,
         message.author != head.customer,
     )
-    last = answers.select(message.is_interim & message.agent.is_null(False))
-    if last.order_by(message.seq.desc()).limit(1).scalar(database):  # a template asks for any reply
+    last = answers.select(message.seq, message.is_interim & message.agent.is_null(False))
+    last = last.where(~case_history.is_notice()).order_by(message.seq.desc()).limit(1)
+    last_seq, is_template = next(iter(fetch_rows(database, last)), (0, False))
+    if is_template:  # it asks for any reply
         return True
     if not head.is_done:
-        return _has_question_mark(database, answers.order_by(message.seq.desc()).limit(1))
+        return _has_question_mark(database, answers.where(message.seq >= last_seq))
     closings = entry.select(entry.reason, entry.seq).where(
         entry.conversation == head.id, entry.kind == str(CaseAction.DONE)
     )
@@ -148,6 +150,7 @@ def find_inactive(
         message.conversation == table.id,
         ~message.is_withdrawn,
         ~is_automatic,
+        ~case_history.is_notice(),
         (message.author != table.customer) | ~message.is_interim,
     )
     # In data of release 0.3, a customer whose only answer was withdrawn is not queued.

@@ -17,6 +17,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
+from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.topics import has_label, narrow_to_rare_label
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -191,13 +192,17 @@ def _make_heads(
 def _find_questions(
     database: Database, heads: list[ConversationHead]
 ) -> dict[str, client_events.Message]:
-    """Return, by conversation, the message before the last one, if the last is an away reply."""
+    """Return, by conversation, the message before the away replies and notices that end it."""
     names = [
-        head.conversation
-        for head in heads
-        if (message := head.last_message) and message.interim and message.agent is None
+        head.conversation for head in heads if (message := head.last_message) and message.interim
     ]
-    is_previous = MessageTable.seq == ConversationTable.last_seq - 1
+    earlier, table = MessageTable.alias(), ConversationTable
+    is_automatic = earlier.is_interim & earlier.agent.is_null() & (earlier.author != table.customer)
+    seqs = earlier.select(earlier.seq).where(
+        earlier.conversation == table.id, ~is_automatic, ~is_notice(earlier)
+    )
+    is_previous = MessageTable.seq == seqs.order_by(earlier.seq.desc()).limit(1)
+    is_previous &= MessageTable.seq + 0 < table.last_seq
     return {
         row.conversation: row.to_message()
         for batch in batched(names)

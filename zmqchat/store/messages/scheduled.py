@@ -23,6 +23,8 @@ from zmqchat.protocol.server_events import LetterFields, Receipt
 from zmqchat.store.accounts import nonces
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
+from zmqchat.store.cases.case_history import ANSWERS_NOTHING
+from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.records import Draft
@@ -36,6 +38,7 @@ _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 # JSON escapes the quotation marks of a text, so no subject can match.
 IS_LATER_LETTER = ScheduledMessageTable.letter.contains('"later":true')
 AWAITS_UNDO = ScheduledMessageTable.letter.is_null(False) & ~IS_LATER_LETTER
+IS_NOTICE = ScheduledMessageTable.after_seq == ANSWERS_NOTHING
 
 
 class DueMessage(NamedTuple):
@@ -85,8 +88,16 @@ def add(
         ):
             return find(database, draft)
         _check_not_retired(database, draft)
+        if draft.is_interim:
+            _check_all_nodes_new(database)
         schedule = Schedule(due_at, node, max_scheduled, is_held, hold_if_answered)
         return insert(transactions, now_ms, draft, schedule)
+
+
+def _check_all_nodes_new(database: Database) -> None:
+    # Upgrade from 0.6: its nodes would deliver a scheduled notice as an answer.
+    if outdated := nodes.list_outdated(database, nodes.FeatureLevel.RELEASE_0_7):
+        raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
 
 
 def insert(
@@ -104,8 +115,8 @@ def insert(
             raise Refused(ErrorCode.ERASED, repr(name))
     if draft.file is not None:
         files.check_unsent(database, draft.file, draft.conversation, draft.author)
-    is_answer = draft.by_desk and not is_held and (letter is None or letter.kind == "answer")
-    needs_seq = is_answer or draft.reply_to
+    is_reply = draft.by_desk and not is_held and (letter is None or letter.kind == "answer")
+    needs_seq = is_reply or draft.reply_to
     last_seq = conversations.last_seq(database, draft.conversation) if needs_seq else 0
     if problem := reply_problem(draft, last_seq):
         raise Refused(ErrorCode.BAD_EVENT, problem)
@@ -113,15 +124,19 @@ def insert(
     if not awaits_undo and _count_scheduled(database, draft.author) >= max_scheduled:
         raise Refused(ErrorCode.TOO_MANY_SCHEDULED, f"at most {max_scheduled}")
     row = {field: getattr(draft, field.name.removeprefix("is_")) for field in _DRAFT_COLUMNS}
-    if is_answer:
+    if draft.is_interim:
+        row[table.after_seq] = ANSWERS_NOTHING
+    elif is_reply:
         row[table.after_seq] = last_seq
         row[table.written_at] = now_ms
         row[table.hold_if_answered] = hold_if_answered
+    if is_reply:
         transactions.events.pin_route(draft, now_ms, due_at)
     if letter is not None:
         row[table.letter] = msgspec.json.encode(letter).decode()
     table.insert(row | {_due_at: due_at, _is_held: is_held, table.node: node}).execute(database)
-    return Receipt(str(draft.client_id), **time_field(due_at, is_held))
+    interim = draft.is_interim or msgspec.UNSET
+    return Receipt(str(draft.client_id), interim=interim, **time_field(due_at, is_held))
 
 
 def _count_scheduled(database: Database, author: str) -> int:
@@ -135,11 +150,12 @@ def find(database: Database, draft: Draft) -> Receipt | None:
     pending = _by_client_id(draft.author, draft.client_id) & ScheduledMessageTable.node.is_null(
         False
     )
-    query = ScheduledMessageTable.select(*SUMMARY_COLUMNS).where(pending)
-    for client_id, receiver, msg, file, due_at, is_held in fetch_rows(database, query):
+    query = ScheduledMessageTable.select(*SUMMARY_COLUMNS, IS_NOTICE).where(pending)
+    for client_id, receiver, msg, file, due_at, is_held, is_notice in fetch_rows(database, query):
         if (receiver, file) != (draft.receiver, draft.file) or not is_same_text(msg, draft.msg):
             raise Refused(ErrorCode.CLIENT_ID_REUSED, repr(client_id))
-        return Receipt(client_id, duplicate=True, **time_field(due_at, is_held))
+        interim = bool(is_notice) or msgspec.UNSET
+        return Receipt(client_id, duplicate=True, interim=interim, **time_field(due_at, is_held))
     return None
 
 
@@ -332,6 +348,7 @@ def _draft_from_row(
     is_generated: int,
 ) -> Draft:
     by_desk = agent is not None
+    is_notice = after_seq == ANSWERS_NOTHING
     conversation = receiver if by_desk else author
     parties = (conversation, author, by_desk, sender, receiver, agent)
     # A scheduled message does not assign the case, because its author may be offline by then.
@@ -342,7 +359,8 @@ def _draft_from_row(
         file=file,
         assigns_case=False,
         reply_to=reply_to,
-        after_seq=after_seq,
+        after_seq=None if is_notice else after_seq,
+        is_interim=is_notice,
         formatted=bool(is_formatted),
         button_count=button_count,
         generated=bool(is_generated),

@@ -13,7 +13,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.server_events import LetterFields, ScheduledMessage
 from zmqchat.store.cases import case_history
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.messages.scheduled import SUMMARY_COLUMNS, time_field
+from zmqchat.store.messages.scheduled import IS_NOTICE, SUMMARY_COLUMNS, time_field
 from zmqchat.store.models import (
     ConversationTable,
     MessageTable,
@@ -47,7 +47,7 @@ def list_by_author(
     table = ScheduledMessageTable
     details = (table.reply_to, table.is_formatted, table.button_count, table.hold_if_answered)
     query = table.select(*SUMMARY_COLUMNS, *details, table.letter, table.is_generated)
-    query = query.select_extend(_has_later_question())
+    query = query.select_extend(IS_NOTICE, _has_later_question())
     rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
     return [_to_message(row) for row in rows]
 
@@ -68,7 +68,7 @@ def _has_later_question() -> Any:
 
 
 def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
-    client_id, receiver, msg, file, due_at, is_held, *details, has_later_question = row
+    client_id, receiver, msg, file, due_at, is_held, *details, is_notice, has_later_question = row
     reply_to, is_formatted, button_count, hold_if_answered, letter, is_generated = details
     return ScheduledMessage(
         client_id,
@@ -81,7 +81,8 @@ def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
         answered_by_colleague=bool(is_held and hold_if_answered),
         letter=letter and msgspec.json.decode(letter, type=LetterFields),
         generated=bool(is_generated) or msgspec.UNSET,
-        customer_wrote_since=bool(has_later_question) or msgspec.UNSET,
+        customer_wrote_since=bool(has_later_question and not is_notice) or msgspec.UNSET,
+        interim=bool(is_notice) or msgspec.UNSET,
         **time_field(due_at, is_held),
     )
 

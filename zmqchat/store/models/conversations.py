@@ -108,7 +108,8 @@ class ScheduledMessageTable(Table):
     is_held = peewee.BooleanField()
     node = peewee.BigIntegerField(null=True)  # the responsible node; null once delivery has begun
     reply_to = peewee.BigIntegerField(null=True)
-    after_seq = peewee.BigIntegerField(null=True)  # the last seq when this was scheduled
+    # The last seq when this was scheduled, or `case_history.ANSWERS_NOTHING`.
+    after_seq = peewee.BigIntegerField(null=True)
     written_at = peewee.BigIntegerField(null=True)  # older nodes don't set it
     is_formatted = peewee.BooleanField(null=True)
     button_count = peewee.SmallIntegerField(default=0)

@@ -46,6 +46,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     formatted: bool = False  # only for agents and bots
     buttons: tuple[str, ...] = ()  # only for agents and bots
     generated: bool = False  # only for agents and bots
+    interim: bool = False  # only for bots: a notice, which answers nothing
     wants_person: bool = False  # only for customers
     hold_if_answered: bool = False  # hold a scheduled answer if a colleague answers first
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
@@ -126,6 +127,7 @@ class MessagesHandler(SenderHandler):
             body.wants_person,
             body.reply_route,
             body.generated,
+            body.interim,
         )
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),

@@ -138,6 +138,21 @@ async def test_a_programs_mail_gets_no_bot_and_no_reminder(tmp_path, mail_server
 
 
 @pytest.mark.long
+@pytest.mark.parametrize("is_scheduled", [False, True])
+async def test_a_notice_is_mailed_and_answers_nothing(tmp_path, mail_servers, is_scheduled):
+    async with open_shop(tmp_path, mail_servers) as shop:
+        await shop.question()
+        fields = {"clientId": "n", "delayMs": 3_600_000 if is_scheduled else None}
+        await shop.answer("It has shipped.", "faq", interim=True, replyTo=1, **fields)
+        await shop.call("/api/messages/scheduled/n", {"act": "deliver"}, "faq")
+        (notice,) = await inbox(shop.ann)
+        assert "It has shipped." in text_of(notice)
+        await shop.await_states("sent")
+        (row,) = await shop.call("/api/conversations?list=waiting")
+        assert row["question"]["seq"] == 1
+
+
+@pytest.mark.long
 async def test_a_bot_for_release_0_4_answers_a_person_with_its_copies(tmp_path, mail_servers):
     async with open_shop(tmp_path, mail_servers, conversation_per="sender") as shop:
         await write(shop, x_auto_response_suppress="OOF")

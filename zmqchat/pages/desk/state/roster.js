@@ -291,9 +291,9 @@ function isByDesk(message) {
   return message.receiver === message.conversation && !isAutomatic(message);
 }
 
-/** @param {Message} message whether it is an away reply or a greeting */
-function isAutomatic({ interim, agent, receiver, conversation }) {
-  return Boolean(interim) && agent === null && receiver === conversation;
+/** @param {Message} message whether it is an away reply, a greeting or a bot's notice */
+function isAutomatic({ interim, clientId, receiver, conversation }) {
+  return Boolean(interim) && !clientId?.startsWith("template:") && receiver === conversation;
 }
 
 /**

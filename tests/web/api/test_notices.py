@@ -1,0 +1,73 @@
+"""A bot's notice is delivered, and answers nothing."""
+
+import pytest
+
+from tests.support.accounts import error_of
+from tests.support.shop import Shop
+from tests.web.world import world
+from zmqchat.client import Client, Token
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.db import nodes
+from zmqchat.store.messages import scheduled_lists
+
+WAITING = "/api/conversations?list=waiting"
+NOTICE = {"receiver": "carl", "msg": "It has shipped.", "interim": True}
+
+
+async def with_question(here):
+    shop = Shop(here.node, here["faq"], here.everybody)
+    await shop.call("/api/messages", {"msg": "Please cancel my order!"}, "carl")
+    return shop
+
+
+async def test_no_way_of_sending_ends_the_wait(tmp_path, db):
+    async with world(tmp_path, {"database": db.url}) as here:
+        shop = await with_question(here)
+        (before,) = await shop.call(WAITING)
+        assert (await shop.call("/api/messages", NOTICE))["message"]["interim"]
+        token = Token(here["faq"].headers["Authorization"].removeprefix("Bearer "))
+        async with Client.connect(here.url, token) as bot:
+            assert (await bot.send("Now", to="carl", interim=True)).interim
+            async with bot.prepared("Held", to="carl", interim=True) as receipt:
+                assert receipt.interim is True
+            for _ in range(2):
+                receipt = await bot.send(
+                    "Later", to="carl", client_id="n", interim=True, delay=3600
+                )
+                assert receipt.interim is True
+            assert [one.interim for one in await bot.scheduled()] == [True]
+        assert await shop.store.read(scheduled_lists.list_answers, "carl") == []
+        db.run("UPDATE scheduled_message SET due_at = 1")
+        await here.node.jobs.run("deliver scheduled messages")
+        (row,) = await shop.call(WAITING)
+        assert (row["lastSeq"], row["deskReadSeq"]) == (5, 0)
+        assert (row["case"], row["question"]) == (before["case"], before["lastMessage"])
+
+
+async def test_refusals(tmp_path, monkeypatch):
+    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
+    async with world(tmp_path) as here:
+        shop = await with_question(here)
+        for who, fields, error in (
+            ("anna", {}, "forbidden"),
+            ("carl", {"receiver": None}, "forbidden"),
+            ("faq", {"clientId": "template:1"}, "bad_event"),
+            ("faq", {"delayMs": 3_600_000}, "old_nodes"),
+        ):
+            assert error_of(await shop.ask("/api/messages", NOTICE | fields, who))[1] == error
+        assert len(await shop.history("carl")) == 1
+
+
+@pytest.mark.parametrize(
+    ("answer", "act", "waits"),
+    [("Cancelled.", "done", False), ("Cancelled.", "snooze", False), ("Both?", "snooze", True)],
+)
+async def test_thanks_count_as_without_the_notice(tmp_path, answer, act, waits):
+    async with world(tmp_path) as here:
+        shop = await with_question(here)
+        await shop.call("/api/messages", {"receiver": "carl", "msg": answer}, "anna")
+        until = iso_time(shop.services.clock.now_ms() + 3_600_000) if act == "snooze" else None
+        await shop.call("/api/conversations/carl/case", {"act": act, "until": until}, "anna")
+        await shop.call("/api/messages", NOTICE)
+        await shop.call("/api/messages", {"msg": "Thank you!"}, "carl")
+        assert bool(await shop.call(WAITING)) == waits
