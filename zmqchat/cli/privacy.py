@@ -216,18 +216,18 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 
 @click.command()
 @with_config
+@click.option("--user", "name", callback=parse_account_name, metavar="NAME", help="Account name.")
 @click.option(
-    "--user",
-    "name",
-    required=True,
-    callback=parse_account_name,
-    metavar="NAME",
-    help="Account name.",
+    "--email",
+    metavar="ADDRESS",
+    help="Erase this address's e-mails, and the chats that verified it.",
 )
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
 @_linked_option
 @_yes_option
-def erase(config: Config, name: str, verify: bool, linked: bool, yes: bool) -> int:
+def erase(
+    config: Config, *, name: str | None, email: str | None, verify: bool, linked: bool, yes: bool
+) -> int:
     """Erase all of a user's data.
 
     Exits with 1 if any data remains. Other people's texts that name the user are only counted.
@@ -236,10 +236,21 @@ def erase(config: Config, name: str, verify: bool, linked: bool, yes: bool) -> i
     from zmqchat.features.installed import DATA
     from zmqchat.features.privacy import privacy, server_logs
 
+    if name is None and (email is None or linked):
+        raise click.UsageError("expected --user NAME, or only --email ADDRESS")
+    if verify and email is not None:
+        raise click.UsageError("--verify checks one user; omit --email")
     if verify and linked:
         raise click.UsageError("--verify checks one user; omit --linked")
     with open_database(config) as transactions:
-        names = [name] if verify else _choose_conversations(transactions, name, linked=linked)
+        names = [name] if name else []
+        if name and not verify:
+            names = _choose_conversations(transactions, name, linked=linked)
+        if email is not None:
+            names = _add_proven(transactions, names, email)
+        if not names:
+            click.echo("nothing to erase")
+            return SUCCESS
         persons = [privacy.identify(transactions, one) for one in names]
         if not verify:
             if not confirm_action(f"Permanently erase {_describe(names)}?", yes=yes):
@@ -253,6 +264,19 @@ def erase(config: Config, name: str, verify: bool, linked: bool, yes: bool) -> i
             for description in logs:
                 click.echo(f"  {description}", err=True)
     return exit_code
+
+
+def _add_proven(transactions: Transactions, names: list[str], email: str) -> list[str]:
+    """List an address's conversations on stderr; return the names that have data to erase."""
+    from zmqchat.features.privacy import ownership, privacy
+
+    found = ownership.find(transactions.database, names, ownership.parse_address(email))
+    for name in found.proven:
+        click.echo(f"included: {name}: owns the address", err=True)
+    for name in found.unproven:
+        click.echo(f"not included: {name}: not proven to be the same person", err=True)
+    stored = [name for name in names if any(privacy.count_remaining(transactions, name).values())]
+    return stored + found.proven
 
 
 def _report_remaining(transactions: Transactions, person: Person) -> int:

@@ -9,16 +9,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
-from collections.abc import AsyncGenerator, Generator, Iterator
+from collections.abc import AsyncGenerator, Generator, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused, StartError, StoreUnavailable
-from zmqchat.features.privacy import privacy
-from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts import accounts
+from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions, open_database
@@ -39,20 +37,38 @@ class ErasurePreview(msgspec.Struct, omit_defaults=True):
     messages: int
     files: int
     conversations: int = 1  # omitted if there is only one
+    # With `email`: the other conversations that are included, and those that are not.
+    proven: list[str] | msgspec.UnsetType = msgspec.UNSET
+    unproven: list[str] | msgspec.UnsetType = msgspec.UNSET
+
+
+class ErasureProgress(msgspec.Struct):
+    """Whether an erasure is complete."""
+
+    done: bool
+    unproven: list[str] | msgspec.UnsetType = msgspec.UNSET  # with `email`; they are not erased
 
 
 def check_is_customer(database: Database, name: str) -> None:
     """Refuse team members, bots and the desk's account."""
-    account = accounts.find(database, name)
-    if account is not None and account.role is not Role.CUSTOMER:
+    if not ownership.is_customer(database, name):
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is not a customer")
 
 
-def preview(database: Database, name: str) -> ErasurePreview:
+def preview(database: Database, name: str, address: str = "") -> ErasurePreview:
     check_is_customer(database, name)
+    if not address:
+        return _measure(database, [name])
+    proven, unproven = ownership.find(database, [name], address)
+    has_chat = ConversationTable.select().where(ConversationTable.customer == name).exists(database)
+    size = _measure(database, [name, *proven] if has_chat else proven)
+    return msgspec.structs.replace(size, proven=proven, unproven=unproven)
+
+
+def _measure(database: Database, customers: list[str]) -> ErasurePreview:
     messages = MessageTable.select().join(ConversationTable)
     files = FileTable.select().where(FileTable.message.is_null(False))
-    names = [name, *privacy.list_erased_with(database, name)]
+    names = set(customers).union(*(privacy.list_erased_with(database, one) for one in customers))
 
     def count(query: Any, column: Any) -> int:
         return sum(query.where(column.in_(one)).bind(database).count() for one in batched(names))
@@ -69,7 +85,7 @@ class CustomerRequests:
 
     def __init__(self, services: Services) -> None:
         self._services = services
-        self._erasures: dict[str, asyncio.Task[None]] = {}
+        self._erasures: dict[tuple[str, str], asyncio.Task[None]] = {}  # by name and address
         self._one_erasure = asyncio.Lock()
         # An export writes, and holds a connection between its chunks, so `SlowWorker` does not fit.
         self._one_export = asyncio.Lock()
@@ -98,27 +114,51 @@ class CustomerRequests:
                     chunk.clear()
         yield bytes(chunk)
 
-    async def erase(self, name: str, admin: str) -> bool:
+    async def erase_person(self, name: str, address: str, admin: str) -> ErasureProgress:
+        """Erase an account, if it exists, and the conversations that own an address."""
+        exports = self._services.store.exports
+        found = await exports.read(ownership.find, [name], address)
+        try:
+            is_done = await self.erase(name, admin, address, found.proven)
+        except Refused as refused:
+            if refused.code is not ErrorCode.NOT_FOUND:
+                raise
+            is_done = True
+        if is_done and found.proven:  # more may have arrived since the erasure began
+            remaining = await exports.read(ownership.find, [name], address)
+            is_done = not remaining.proven
+        return ErasureProgress(is_done, found.unproven)
+
+    async def erase(
+        self, name: str, admin: str, address: str = "", proven: Sequence[str] = ()
+    ) -> bool:
         """Start an erasure unless it is running, and return whether it ends within a moment."""
-        if (task := self._erasures.get(name)) is None:
-            task = self._erasures[name] = asyncio.create_task(self._erase_in_turn(name, admin))
+        key = (name, address)
+        if (task := self._erasures.get(key)) is None:
+            task = self._erasures[key] = asyncio.create_task(
+                self._erase_in_turn(key, proven, admin)
+            )
             task.add_done_callback(_log_failure)
         await asyncio.wait([task], timeout=ERASURE_WAIT_S)
         if not task.done():
             return False
-        if self._erasures.get(name) is task:  # a failure is kept until a request has reported it
-            del self._erasures[name]
+        if self._erasures.get(key) is task:  # a failure is kept until a request has reported it
+            del self._erasures[key]
         task.result()
         return True
 
-    async def _erase_in_turn(self, name: str, admin: str) -> None:
+    async def _erase_in_turn(self, key: tuple[str, str], proven: Sequence[str], admin: str) -> None:
+        name, _ = key
         async with self._one_erasure:
-            await asyncio.to_thread(self._erase, name, admin)
-        del self._erasures[name]
+            await asyncio.to_thread(self._erase, name, proven, admin)
+        del self._erasures[key]
 
-    def _erase(self, name: str, admin: str) -> None:
+    def _erase(self, name: str, proven: Sequence[str], admin: str) -> None:
         data, desk = self._services.component(FeatureData), self._services.config.support.account
         with self._open(name) as transactions:
+            for other in proven:
+                with contextlib.suppress(Refused):  # another request has erased it meanwhile
+                    privacy.erase(transactions, data, other, desk=desk, by=admin)
             if not transactions.erased_names.is_erased(transactions.database, name):
                 privacy.erase(transactions, data, name, desk=desk, by=admin)
 

@@ -7,10 +7,16 @@ from typing import Literal
 
 import msgspec
 
-from zmqchat.features.privacy import customer_requests
-from zmqchat.features.privacy.customer_requests import CustomerRequests, ErasurePreview
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.privacy import customer_requests, ownership
+from zmqchat.features.privacy.customer_requests import (
+    CustomerRequests,
+    ErasurePreview,
+    ErasureProgress,
+)
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
+from zmqchat.store.db import nodes
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
@@ -24,12 +30,7 @@ class ErasureRequest(msgspec.Struct):
     """The confirmation of an erasure, which cannot be undone."""
 
     confirm: Literal["erase"]
-
-
-class ErasureProgress(msgspec.Struct):
-    """Whether an erasure is complete."""
-
-    done: bool
+    email: str | None = None  # an address that the caller knows to be this person's
 
 
 class CustomerExportHandler(AttachmentHandler, CancellingHandler):
@@ -70,12 +71,15 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         "/api/customers/{user}/erasure",
         Right.ADMIN,
         "Count the messages and files that erasing a customer would delete",
+        query={"email": str},
         response=ErasurePreview,
         accounts_only=True,
     )
     async def get(self, user: str) -> None:
         name = await self.checked_conversation(user)
-        preview = self.services.store.exports.read(customer_requests.preview, name)
+        email = self.get_query_argument("email", None)
+        address = "" if email is None else ownership.parse_address(email)
+        preview = self.services.store.exports.read(customer_requests.preview, name, address)
         self.respond(await self.while_connected(preview))
 
     @operation(
@@ -91,11 +95,28 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
 
         If an e-mail address has threads, all its conversations are erased, in every mailbox.
 
+        With `email`, so are that address's e-mails, and the chats that have verified it. `user`
+        then need not exist. `unproven` lists the conversations that stay, because they are only
+        linked, or have the address without proof. Nodes before 0.7 ignore `email`.
+
         If `done` is false, the erasure continues in the background. Repeat the request until it is
         true; that also restarts an erasure that was interrupted.
         """
         name = await self.checked_conversation(user)
-        self.parse_body(ErasureRequest)
+        email = self.parse_body(ErasureRequest).email
+        address = "" if email is None else ownership.parse_address(email)
+        if address:
+            await self._check_all_nodes_new()
         await self.relay_or_take_over()
         requests = self.services.component(CustomerRequests)
-        self.respond(ErasureProgress(await requests.erase(name, self.caller.user)))
+        admin = self.caller.user
+        if address:
+            self.respond(await requests.erase_person(name, address, admin))
+        else:
+            self.respond(ErasureProgress(await requests.erase(name, admin)))
+
+    async def _check_all_nodes_new(self) -> None:
+        # Upgrade from 0.6: the request could be relayed to a node that ignores the address.
+        level = nodes.FeatureLevel.RELEASE_0_7
+        if outdated := await self.services.store.read(nodes.list_outdated, level):
+            raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
