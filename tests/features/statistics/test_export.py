@@ -50,6 +50,7 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
 
         period = dataclasses.replace(default, counting="team")
         figures = await store.read(export.read, period)
+        extended = await store.read(export.read, dataclasses.replace(period, with_incoming=True))
         await assert_lists_match(store, period, figures.overview.total)
         for by in "agent", "site":
             for row in await store.read(overview.read_groups, period, by):
@@ -64,7 +65,8 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
     assert {"answers": 2, "bad": 1}.items() <= rows["bot", "'=Robo"].items()
     assert rows["previous", "2026-12-05 – 2026-12-07 09:10"]["usual_wait"] is None
     assert rows["hour", "Saturday 00:00"]["conversations_with_question"] == 3
-    assert rows["day", "2026-12-12"]["incoming_conversations"] == 3
+    assert list(rows["day", "2026-12-12"])[-1] == "conversations_with_question"
+    assert to_rows(extended)["day", "2026-12-12"]["incoming_conversations"] == 3
     assert to_rows(figures, "de")["Tag", "2026-12-14"]["Beantwortete Unterhaltungen"] == 1
 
 
@@ -122,8 +124,8 @@ async def test_the_export_respects_teams_and_the_per_agent_switch(tmp_path):
         assert await read_answers("lea", "total") == ["1"]
         await configure(here, "desk/-", agent_statistics=False)
         assert await read_answers("root", "agent") == []
-        for path in "/api/numbers?counting=team", "/api/numbers/overview?counting=people":
-            response = await request(here, "root", path)
+        for path in "?counting=team", "/overview?counting=people", "/overview?incoming=1":
+            response = await request(here, "root", f"/api/numbers{path}")
             assert response.code == 400
             assert b"counting" in response.body
 
@@ -138,5 +140,7 @@ async def test_a_comparison_counts_questions_that_outlasted_its_cutoff(db):
         await store_draft(store, draft("too-late", "?"))
         period = make_period("2026-12-07", "2026-12-07", "UTC", ms("2026-12-14") + 10 * MINUTE_MS)
         period = dataclasses.replace(period, counting="team", lag_days=7)
+        assert (await store.read(overview.read, period)).busy_hours[0][0].conversations == 0
+        period.with_incoming = True
         total = (await store.read(overview.read, period)).total
         assert (total.incoming, total.conversations) == (2, 0)

@@ -50,6 +50,7 @@ _FILTERS: dict[str, Any] = {
     "agent": str,
     "channel": str,
 }
+_COUNTING: dict[str, Any] = {"counting": Counting, "incoming": Literal[0, 1]}
 
 
 class _ReportHandler(CancellingHandler):
@@ -112,9 +113,11 @@ class _ReportHandler(CancellingHandler):
         zone = self._parse_zone()
         scope = self._parse_scope()
         lag_days = self.int_argument("lag", 1, _LONGEST_LAG_DAYS) or 0
-        return Period(
-            days, zone, now_ms, scope, open_times, rules, self._parse_counting(), lag_days
-        )
+        counting = self._parse_counting()
+        incoming = bool(self.int_argument("incoming", 0, 1))
+        if incoming and counting != "team":
+            raise InvalidField("incoming", "expected together with counting=team")
+        return Period(days, zone, now_ms, scope, open_times, rules, counting, lag_days, incoming)
 
     def _parse_counting(self) -> Counting:
         counting: Counting = self._parse_choice("counting", get_args(Counting))
@@ -174,7 +177,7 @@ class NumbersHandler(_ReportHandler):
             **_FILTERS,
             "separator": Literal[",", ";", "tab"],
             "format": Literal["json", "csv"],
-            "counting": Counting,
+            **_COUNTING,
             "language": str,
         },
         response=report.StatisticsReport,
@@ -272,7 +275,7 @@ class OverviewHandler(_ReportHandler):
         query={
             **_FILTERS,
             "step": bounded_int(MAX_DAYS),
-            "counting": Counting,
+            **_COUNTING,
             "lag": bounded_int(_LONGEST_LAG_DAYS),
         },
         response=overview.Overview,
@@ -285,6 +288,7 @@ class OverviewHandler(_ReportHandler):
 
         `counting=team` counts [as the page does](../owners/statistics.md#figures-for-programs),
         here and in `/api/numbers/groups` and `/api/numbers/conversations`. The default is `all`.
+        The page adds `incoming=1`, which fills in `incoming` and completes the busy hours.
         For comparisons, `lag` counts only up to the current time of day, that many days ago.
         """
         period, step = self._parse_period(), self.int_argument("step", 1, MAX_DAYS) or 1
@@ -298,7 +302,7 @@ class GroupsHandler(_ReportHandler):
         "/api/numbers/groups",
         Right.LEAD,
         "Get the main figures by label, agent, team, site or channel",
-        query={**_FILTERS, "by": Grouping, "counting": Counting},
+        query={**_FILTERS, "by": Grouping, **_COUNTING},
         response=list[overview.Summary],
         for_reports=True,
     )
@@ -330,7 +334,7 @@ class ListingHandler(_ReportHandler):
             "limit": bounded_int(MAX_LISTED),
             "lag": bounded_int(_LONGEST_LAG_DAYS),
             "assignee": str,
-            "counting": Counting,
+            **_COUNTING,
         },
         response=listing.ConversationListing,
     )

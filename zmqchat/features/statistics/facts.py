@@ -105,6 +105,7 @@ class Period:
     deadlines: DeadlineRules
     counting: Counting = "all"
     lag_days: int = 0  # count only up to this time of day, that many days ago
+    with_incoming: bool = False  # also completes the busy hours; needs the counting "team"
     _hours: dict[int, tuple[int, int]] = dataclasses.field(default_factory=dict)
 
     def counts(self, fact: Fact, by: Grouping | None = None) -> bool:
@@ -117,6 +118,8 @@ class Period:
         return not fact.has_bot or by == "agent" or self.scope.agent is not None
 
     def is_in_busy_hours(self, fact: Fact) -> bool:
+        if not (fact.is_timed or self.with_incoming):
+            return False
         is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
         return fact.kind in QUESTIONS and (is_asked_here or self.counting == "all")
 
@@ -171,16 +174,19 @@ def read(
 def read_outlasting(
     database: Database, period: Period, by: Grouping | None = None
 ) -> Iterator[Fact]:
-    """Yield the waits that began in a period but outlasted it, or its cutoff."""
-    end_ms = min(period.days.boundaries[-1], round(period.cutoff_ms()) + 1)
-    if period.counting == "all" or not period.days.boundaries[0] < end_ms <= period.now_ms:
+    """Yield the waits that began in a period but outlasted it."""
+    end_ms = period.days.boundaries[-1]
+    if period.with_incoming:  # a question before the cutoff counts, whenever it was answered
+        end_ms = min(end_ms, round(period.cutoff_ms()) + 1)
+        period = dataclasses.replace(period, lag_days=0)
+    if period.counting == "all" or not period.days.boundaries[0] < end_ms <= period.cutoff_ms():
         return
     count = min(_LOOKAHEAD_DAYS, (period.now_ms - end_ms) // sources.DAY_MS + 2)
     first = datetime.datetime.fromtimestamp(end_ms // 1000, period.zone).date()
     days = sources.days_between(first, first + datetime.timedelta(count - 1), period.zone)
-    later = dataclasses.replace(period, days=days, lag_days=0)
+    later = dataclasses.replace(period, days=days)
     for fact in read(database, later, QUESTIONS, by, end_ms):
-        if period.days.boundaries[0] <= fact.since < end_ms <= fact.at:
+        if period.is_in_busy_hours(fact) and fact.since < end_ms <= fact.at:
             yield fact
 
 

@@ -37,7 +37,7 @@ class Summary(msgspec.Struct, rename="camel"):
     answers: int  # without those to imported questions, which have no target
     within_target: int  # the answers that came within their channel's target
     is_bot: bool = False  # a bot's row by agent, or the total if the filter selects a bot
-    incoming: int | None = None  # conversations in which a wait began; null for a group
+    incoming: int | None = None  # conversations in which a wait began; needs `incoming=1`
 
 
 class BusyHour(msgspec.Struct, rename="camel"):
@@ -109,8 +109,9 @@ class _Tally:
 class _PeriodTally(_Tally):
     """Also counts the conversations that came in, whenever and however their waits ended."""
 
-    def __init__(self) -> None:
+    def __init__(self, period: Period) -> None:
         super().__init__()
+        self._with_incoming = period.with_incoming
         self._incoming = array.array("q")
 
     def add_question(self, fact: Fact) -> None:
@@ -118,7 +119,7 @@ class _PeriodTally(_Tally):
 
     def summarize(self, key: str, name: str) -> Summary:
         summary = super().summarize(key, name)
-        summary.incoming = len(set(self._incoming))
+        summary.incoming = len(set(self._incoming)) if self._with_incoming else None
         return summary
 
 
@@ -128,14 +129,13 @@ class DayTallies:
     def __init__(self, period: Period, step: int) -> None:
         self._dates = period.days.dates()
         self._starts = period.days.boundaries[:-1:step]
-        self._tallies = [_PeriodTally() for _ in self._starts]
-        self._counting = period.counting
+        self._tallies = [_PeriodTally(period) for _ in self._starts]
 
     def add(self, measured: _MeasuredFact) -> None:
         self._get_tally(measured.fact.at).add(measured)
 
     def add_question(self, fact: Fact) -> None:
-        self._get_tally(fact.since if self._counting == "team" else fact.at).add_question(fact)
+        self._get_tally(fact.since).add_question(fact)
 
     def _get_tally(self, ms: int) -> _PeriodTally:
         return self._tallies[bisect.bisect_right(self._starts, ms) - 1]
@@ -183,7 +183,7 @@ def read(
 ) -> Overview:
     """Return the overview. ``groups`` and ``weeks`` count the same facts, without another read."""
     groups = groups or {}
-    total, days, has_sites = _PeriodTally(), DayTallies(period, step), False
+    total, days, has_sites = _PeriodTally(period), DayTallies(period, step), False
     by_time: list[_PeriodTally | DayTallies] = [total, days, weeks] if weeks else [total, days]
     tallies: list[_Tally | DayTallies | GroupTallies] = [*by_time, *groups.values()]
     # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
@@ -192,8 +192,9 @@ def read(
 
     def add_question(fact: Fact) -> None:
         asked[period.hour_of_week(fact.since)].add(fact.conversation)
-        for tally in by_time:
-            tally.add_question(fact)
+        if period.with_incoming:
+            for tally in by_time:
+                tally.add_question(fact)
 
     for fact in facts.read(database, period, by="label" if "label" in groups else None):
         if period.is_in_busy_hours(fact):

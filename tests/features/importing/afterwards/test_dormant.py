@@ -142,6 +142,10 @@ async def test_the_page_counts_imported_questions_and_their_answers_untimed(db):
         period = make_period("2027-03-26", "2027-03-27", "UTC", shop.now_ms + MINUTE_MS)
         assert (await shop.store.read(overview.read, period)).total.conversations == 0
         period.counting = "team"
+        plain = await shop.store.read(overview.read, period)
+        assert (plain.total.incoming, plain.total.conversations) == (None, 2)
+        assert not any(hour.conversations for day in plain.busy_hours for hour in day)
+        period.with_incoming = True
         total = (await shop.store.read(overview.read, period)).total
         assert (total.incoming, total.conversations) == (2, 2)
         assert (total.answers, total.within_target, total.usual_wait_ms) == (0, 0, None)
