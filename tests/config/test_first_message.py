@@ -97,3 +97,9 @@ def test_lists_as_people_enter_them(path, typed, entries):
 def test_invalid_entries(path, value, error):
     with pytest.raises(InvalidSetting, match=error):
         parse(path, value)
+
+
+def test_the_problem_names_the_invalid_entry():
+    with pytest.raises(InvalidSetting) as raised:
+        parse("senders", ["a.example, PayPal; b.example"])
+    assert raised.value.problems[0].entry == "PayPal"

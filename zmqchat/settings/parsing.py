@@ -23,7 +23,7 @@ from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.key_specs import KeySpec
 from zmqchat.config.opening_hours import normalize_hours
 from zmqchat.config.sections.teams import with_implied_shared_limit
-from zmqchat.config.values import find_errors, normalize
+from zmqchat.config.values import find_errors, format_value, is_valid, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import is_blank, one_line
 from zmqchat.settings.pasted_lists import split_senders, split_words
@@ -58,6 +58,7 @@ class SettingProblem(msgspec.Struct, frozen=True):
     path: str
     reason: str
     message: str
+    entry: str | msgspec.UnsetType = msgspec.UNSET  # the first invalid word or sender
 
 
 class InvalidSetting(Refused):
@@ -122,10 +123,18 @@ def check_value(card_id: CardId, path: str, value: object) -> SettingProblem | N
     if any(isinstance(item, str) and len(item) > limit for item in items):
         return make_problem(card_id, path, "too_long", f"expected at most {limit} characters")
     if (error := next(find_errors(value, key, path), None)) is not None:
-        return SettingProblem(path, "invalid", f"{card_id.label}: {error}")
+        return SettingProblem(path, "invalid", f"{card_id.label}: {error}", _name_entry(items, key))
     if value_format in _ADDRESS_FORMATS and not all(map(_has_valid_host, filter(None, items))):
         return make_problem(card_id, path, "invalid", "invalid host name")
     return None
+
+
+def _name_entry(items: list[Any], key: KeySpec) -> str | msgspec.UnsetType:
+    """Return the first invalid entry of a pasted list, which the form cannot find by itself."""
+    spec = key.item_spec
+    if spec is None or spec.value_format not in _SPLITTERS:
+        return msgspec.UNSET
+    return next((format_value(item) for item in items if not is_valid(item, spec)), msgspec.UNSET)
 
 
 def _has_valid_host(address: str) -> bool:

@@ -53,6 +53,8 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     page.get_by_label("Choose a language").select_option(label="French")
     click(page, "Add language")
     expect(page.get_by_text("/pricing or /sale/, and the language is French")).to_be_visible()
+    enter(page, "Words in the first message", "devis, ???, facture")
+    expect(field(page, "Words in the first message")).to_contain_text("“???” is not valid.")
     enter(page, "Words in the first message", "devis, bon de commande")
     is_saved(page, "Words in the first message")
     expect(page.get_by_text("“devis” or “bon de commande”; or if the page")).to_be_visible()

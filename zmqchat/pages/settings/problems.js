@@ -20,13 +20,15 @@ export function describeProblem(error, explanations = {}) {
   const problem = error instanceof Refused ? error.data?.problems?.[0] : undefined;
   if (problem === undefined) return describeError(error);
   const key = DAYS.includes(problem.path) ? "shifts" : (SAME_TEXTS[problem.path] ?? problem.path);
-  return (
+  const text =
     explanations[problem.reason] ??
     (problem.reason === "invalid" ? translateIfKnown(`invalid.${problem.path}`) : null) ??
     translateIfKnown(`invalid.${problem.reason}.${key}`) ??
     translateIfKnown(`invalid.${problem.reason === "invalid" ? key : problem.reason}`) ??
-    (currentLanguage() === DEFAULT_LANGUAGE ? String(problem.message) : t("refused.bad_argument"))
-  );
+    (currentLanguage() === DEFAULT_LANGUAGE ? String(problem.message) : t("refused.bad_argument"));
+  if (!problem.entry) return text;
+  const invalidEntry = t("invalid.entry", { entry: problem.entry });
+  return `${invalidEntry} ${text}`;
 }
 
 /**
