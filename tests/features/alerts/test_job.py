@@ -87,6 +87,18 @@ async def test_only_an_agent_ends_an_alert_by_taking_the_case(db):
         assert await shop.after(1) == {}
 
 
+async def test_a_handover_pushes_one_customer_and_then_a_summary(db):
+    async with alert_shop(db) as shop:
+        await shop.write("zoe", "yan", "max")
+        for seconds in 1, 700, 3600:
+            await shop.after(seconds)
+        plan = [assignment.Assignment(case, "ben") for case in await shop.store.read(waiting_cases)]
+        await shop.store.write(assignment.assign, plan, None, ("anna", "Anna"))
+        assert await shop.after(1) == {"push ben": "max"}
+        assert await shop.after(1) == {}
+        assert await shop.after(65) == {"push ben": "summary 3"}
+
+
 async def test_agents_who_are_off_duty_are_skipped(db):
     async with alert_shop(db) as shop:
         await shop.store.write(bots.renew, "faq", None)

@@ -53,8 +53,8 @@ def _reassign(case: CaseState, event: events.Reassign, now_ms: int) -> Change:
     entry = NewEntry(kind, event.by, event.to, reason=event.reason)
     # A notification would put a snoozed case into the desk's queue. Its reminder comes later.
     agents = [] if waits.is_snoozed(case) else [event.to]
-    is_quiet = case.waiting_since is None
-    notices = steps.notify(agents, NotificationKind.ASSIGNED, but=event.by[0], is_quiet=is_quiet)
+    # The regular alert follows, and reports many customers in one push.
+    notices = steps.notify(agents, NotificationKind.ASSIGNED, but=event.by[0], is_quiet=True)
     return Change(replace(case, assignee=event.to), entry, notices)
 
 
