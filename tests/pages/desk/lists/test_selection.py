@@ -92,6 +92,25 @@ def test_assign_counts_finished_conversations_and_live_chats(windows, start_clus
     expect(page.locator("#waiting-count")).to_have_text("3")
 
 
+def test_assign_reports_an_ended_snooze_which_undo_restores(windows, start_cluster):
+    staff = start_cluster()
+    mails = store_mails(staff, 2)
+    page = staff.desk(windows, staff.hire("Anna")).page
+    row(page, mails[0]).press("Space")
+    page.keyboard.press("Alt+z")
+    page.keyboard.type("tomorrow")
+    page.keyboard.press("Enter")
+    expect(page.locator("#bulk-bar")).to_be_hidden()
+    page.locator("#all-tab").click()
+    page.locator(f'#all-panel [data-name="{mails[0]}"]').click(modifiers=["Control"])
+    press(page, "Select all 2")
+    page.keyboard.press("Alt+y")
+    result = "2 conversations assigned. 1 is no longer snoozed."
+    expect(page.locator("#case-result")).to_have_text(result)
+    undo(page, 2)
+    expect(page.locator("#waiting-count")).to_have_text("1")
+
+
 def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 8)

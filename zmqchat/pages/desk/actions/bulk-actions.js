@@ -175,6 +175,7 @@ async function submit(action, resultText) {
   const result = await applyToRows(rows, action).finally(() => bar.removeAttribute("aria-busy"));
   for (const { name } of result.unfinished) picked.delete(name); // they stay selected
   deselect(picked);
+  if (action.act === "give") remarks.push(describeCount("bulk.unsnoozed", countUnsnoozed(rows)));
   report(resultText, result, result.undos, remarks);
 }
 
@@ -193,6 +194,12 @@ function findApplicable({ act, until }) {
     describeCount("bulk.live_skipped", omitted.filter((name) => !picked.has(name)).length),
   ];
   return { rows, remarks };
+}
+
+/** @param {[string, import("./bulk-requests.js").Summary][]} rows as they were when selected */
+function countUnsnoozed(rows) {
+  const snoozed = rows.filter(([, row]) => row.case?.snoozed);
+  return snoozed.filter(([name]) => !roster.summary(name).case?.snoozed).length;
 }
 
 /**
