@@ -102,9 +102,7 @@ def on_entry(
         return
     for agent, kind, team, is_quiet in notices:
         if _receives_notifications(database, agent):
-            # Automatic assignments need no push, since the agent gets the regular alert anyway.
-            is_automatic = kind is NotificationKind.ASSIGNED and not entry.author
-            targets = [] if is_automatic or is_quiet else _push_targets(database, now_ms, agent)
+            targets = [] if is_quiet else _push_targets(database, now_ms, agent)
             notification = Notification(agent, kind, conversation_id, entry.id, text=team)
             notifications.add(database, now_ms, notification, targets)
 
