@@ -109,3 +109,36 @@ def test_report_tokens_are_no_accounts(run: Run, name: str) -> None:
     assert json.loads(run("token", "list", "--reports", "--json").out) == []
     noted = json.loads(run("audit", "--user", name, "--json").out)
     assert [one["action"] for one in noted] == ["token_revoked", "token_made", "token_made"]
+
+
+def list_tokens(run: Run):
+    return json.loads(run("token", "list", "--all", "--json").out)
+
+
+def test_scoped_tokens_are_added_and_name_the_others(run: Run) -> None:
+    first = run("token", "create", "shop", "--scope=send", "--scope=erase")
+    assert len(first.err) == 1
+    assert first.out.strip().encode() not in Path("chat.db").read_bytes()
+    assert run("token", "create", "shop").err[1].startswith("Revoked: shop (send, erase)")
+    added = run("token", "create", "shop", "--scope=read", "--days=2")
+    unscoped, scoped = list_tokens(run)
+    assert added.err[1:] == [f"Still valid: shop (all of a bot's rights), id {unscoped['id']}"]
+    assert scoped["expiresAt"] - scoped["createdAt"] == 2 * 86_400_000
+    assert scoped["id"] in run("token", "list", "--all").out
+    assert run("token", "revoke", "shop", "--id", unscoped["id"]).code == SUCCESS
+    assert list_tokens(run) == [scoped]
+    assert run("token", "revoke", "shop").code == SUCCESS
+    assert run("user", "enable", "shop").code == SUCCESS
+    assert list_tokens(run) == []
+
+
+def test_personal_tokens_are_revoked_by_name_or_owner(run: Run) -> None:
+    assert run("user", "add", "anna").code == SUCCESS
+    for name in ("laptop", "laptop", "phone"):
+        assert run("token", "create", name, "--user=anna", "--scope=read").code == SUCCESS
+    for options in (["--user=anna"], ["--days=1"], ["--reports", "--scope=read"], ["--scope=all"]):
+        assert run("token", "create", "other", *options).code == USAGE
+    assert run("token", "revoke", "laptop", "--id=0").code == USAGE
+    for name, remaining in (("laptop", ["phone"]), ("anna", [])):
+        assert run("token", "revoke", name).code == SUCCESS
+        assert [one["name"] for one in list_tokens(run)] == remaining

@@ -72,6 +72,8 @@ def _audit_row(record: dict[str, Any]) -> list[str]:
     if record.get("before") or record.get("after"):
         before, after = (msgspec.json.encode(record.get(key)) for key in ("before", "after"))
         row[-1] += f": {before.decode()} -> {after.decode()}"
+    if "token" in record:
+        row[-1] = f"{row[-1]} (with the token {record['token']})".lstrip()
     return row
 
 

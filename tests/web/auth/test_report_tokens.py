@@ -14,11 +14,12 @@ from zmqchat.config.sections.teams import Routing, TeamConfig
 from zmqchat.features.installed import ROUTES
 from zmqchat.features.statistics.facts import Grouping
 from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import report_tokens
 from zmqchat.web.auth.rights import Right
 
-FOR_REPORTS = [one for one in ROUTES.operations if one.for_reports]
+FOR_REPORTS = [one for one in ROUTES.operations if one.scopes == (Scope.REPORTS,)]
 MARKER = "zqxmarker"
 
 
@@ -43,7 +44,7 @@ async def test_every_operation_and_the_socket(tmp_path):
         for operation in ROUTES.operations:
             url = here.url + sample_path(operation, "weekly")
             body = [0] if operation.method == "POST" else None
-            expected = 200 if operation.for_reports else 403
+            expected = 200 if operation in FOR_REPORTS else 403
             if operation.right is Right.ANYBODY:
                 expected = (await ask(url, ANONYMOUS, body)).code
             assert (await ask(url, report, body)).code == expected, operation.id

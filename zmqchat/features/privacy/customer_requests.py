@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import logging
 from collections.abc import AsyncGenerator, Generator, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -94,9 +95,12 @@ class CustomerRequests:
         """Yield the customer's data as JSON Lines."""
         loop, chunks = asyncio.get_running_loop(), self._read_chunks(name, admin)
         thread = ThreadPoolExecutor(1, "export")  # a connection belongs to one thread
+        context = contextvars.copy_context()  # for `audit_log.acting_token`
         await self._one_export.acquire()
         try:
-            while chunk := await loop.run_in_executor(thread, next, chunks, b""):
+            while chunk := await loop.run_in_executor(
+                thread, context.run, lambda: next(chunks, b"")
+            ):
                 yield chunk
         finally:
             # After a cancellation, the thread may still be reading a chunk.

@@ -14,6 +14,7 @@ from zmqchat.features.privacy.customer_requests import (
     ErasurePreview,
     ErasureProgress,
 )
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import nodes
@@ -42,6 +43,7 @@ class CustomerExportHandler(AttachmentHandler, CancellingHandler):
         "Download all data about a customer",
         response=bytes,
         accounts_only=True,
+        scope=Scope.ADMIN,
     )
     async def get(self, user: str) -> None:
         """The JSON Lines of `zmqchat export --user`. The audit log records the export."""
@@ -74,6 +76,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         query={"email": str},
         response=ErasurePreview,
         accounts_only=True,
+        scope=Scope.ERASE,
     )
     async def get(self, user: str) -> None:
         name = await self.checked_conversation(user)
@@ -89,6 +92,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         request=ErasureRequest,
         response=ErasureProgress,
         accounts_only=True,
+        scope=Scope.ERASE,
     )
     async def post(self, user: str) -> None:
         """Deletes what `zmqchat erase` deletes; team members and bots are refused.

@@ -17,10 +17,10 @@ from zmqchat.features.statistics.csv_format import CSV_FORMATS, CsvFormat, encod
 from zmqchat.features.statistics.export_table import ExportTable
 from zmqchat.features.statistics.facts import Counting, Grouping, Period
 from zmqchat.features.statistics.sources import DayRange, ReportScope, days_between
-from zmqchat.protocol.client_events import MAX_NUMBER, Role
+from zmqchat.protocol.client_events import MAX_NUMBER
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.queue.order import QueueEntry
 from zmqchat.store.queue.reader import QueueContext
 from zmqchat.web.auth.rights import Right
@@ -55,10 +55,6 @@ _COUNTING: dict[str, Any] = {"counting": Counting, "incoming": Literal[0, 1]}
 
 class _ReportHandler(CancellingHandler):
     """Parses the filters that all reports share."""
-
-    @property
-    def viewer(self) -> Viewer:
-        return UNRESTRICTED if self.is_report else super().viewer
 
     async def _read_report(
         self,
@@ -143,7 +139,7 @@ class _ReportHandler(CancellingHandler):
 
     def _parse_teams(self) -> frozenset[str] | None:
         """Return the teams to report on, or None for all conversations."""
-        may_see_all = self.is_report or self.caller.role is Role.ADMIN or self.caller.is_auditor
+        may_see_all = self.caller.is_admin or self.caller.is_auditor
         team = self.get_query_argument("team", "")
         if not team:
             return None if may_see_all else self.viewer.led_teams
@@ -181,7 +177,7 @@ class NumbersHandler(_ReportHandler):
             "language": str,
         },
         response=report.StatisticsReport,
-        for_reports=True,
+        scope=Scope.REPORTS,
     )
     async def get(self) -> None:
         """The default period is the last seven days in UTC.
@@ -233,8 +229,7 @@ class NumbersHandler(_ReportHandler):
 
     async def _send_file(self, content: bytes, days: DayRange, variant: CsvFormat) -> None:
         name = f"numbers-{days.first}-{days.last}.csv"
-        if not self.is_report:  # the read log is about staff
-            await self.log_read(ReadKind.EXPORTED, detail=name)
+        await self.log_read(ReadKind.EXPORTED, detail=name)
         self.set_header("Content-Type", f"text/csv; charset={variant.charset}")
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
         self.finish(content)
@@ -249,7 +244,7 @@ class QueueFiguresHandler(_ReportHandler):
         "Count the waiting and overdue conversations, by channel and assignee",
         query={"counting": Counting},
         response=current.QueueFigures,
-        for_reports=True,
+        scope=Scope.REPORTS,
     )
     async def get(self) -> None:
         """Counts the conversations that the caller may see, like `/api/workload`.
@@ -279,7 +274,7 @@ class OverviewHandler(_ReportHandler):
             "lag": bounded_int(_LONGEST_LAG_DAYS),
         },
         response=overview.Overview,
-        for_reports=True,
+        scope=Scope.REPORTS,
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. Weekdays and hours are those of `zone`.
@@ -304,7 +299,7 @@ class GroupsHandler(_ReportHandler):
         "Get the main figures by label, agent, team, site or channel",
         query={**_FILTERS, "by": Grouping, **_COUNTING},
         response=list[overview.Summary],
-        for_reports=True,
+        scope=Scope.REPORTS,
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. The default of `by` is `label`.
@@ -398,6 +393,7 @@ class RatingsHandler(_ReportHandler):
         "List ratings, bad ones first",
         query={**_FILTERS, "offset": int, "limit": bounded_int(MAX_RATINGS)},
         response=ratings.RatingPage,
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. `offset` skips that many ratings."""

@@ -9,12 +9,13 @@ import enum
 
 import msgspec
 
-from zmqchat.chat.sessions.permissions import Identity
+from zmqchat.chat.sessions.permissions import Identity, check_read_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Route
 from zmqchat.protocol.client_events import Number, Send, Seq
 from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.messages import scheduled_lists
@@ -95,6 +96,7 @@ class MessagesHandler(SenderHandler):
         request=NewMessage,
         response=Receipt,
         for_sites=True,
+        scope=Scope.SEND,
     )
     async def post(self) -> None:
         """[The protocol](protocol.md) describes scheduling, retries and limits."""
@@ -108,6 +110,10 @@ class MessagesHandler(SenderHandler):
             raise
 
     async def _send(self, body: NewMessage, identity: Identity) -> Receipt:
+        check_read_scope(
+            identity,
+            {"replyTo": body.reply_to is not None, "replyRoute": body.reply_route is not None},
+        )
         sender, receiver = body.sender, body.receiver
         if receiver is None:
             if identity.is_agent:
@@ -166,6 +172,7 @@ class ScheduledMessagesHandler(SenderHandler):
         response=list[ScheduledMessage],
         extra={"hasMore": bool},
         for_sites=True,
+        scope=Scope.READ,
     )
     async def get(self) -> None:
         """The list is sorted by `clientId`, and starts after the id in `after`."""
@@ -188,6 +195,7 @@ class ScheduledMessageActsHandler(SenderHandler):
         request=ScheduledMessageAct,
         response=Receipt,
         for_sites=True,
+        scope=Scope.SEND,
     )
     async def post(self, client_id: str) -> None:
         """`act` is `deliver` or `cancel`.

@@ -56,7 +56,6 @@ class Operation(NamedTuple):
     accounts_only: bool
     deprecated: bool
     for_sites: bool
-    for_reports: bool
     scopes: tuple[Scope, ...]  # a scoped token needs one of them
 
 
@@ -79,7 +78,6 @@ def operation(
     accounts_only: bool = False,
     deprecated: bool = False,
     for_sites: bool = False,
-    for_reports: bool = False,
     scope: Scope | tuple[Scope, ...] = (),
 ) -> Callable[[Method], Method]:
     """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
@@ -89,8 +87,10 @@ def operation(
     ``deprecated`` one keeps working, and its docstring names the replacement.
 
     ``for_sites`` lets the pages of a listed website call it, as that site's customer. Such an
-    operation must not set a cookie. ``for_reports`` admits report tokens, which have no identity.
-    Such an operation must only read, and return no customer's name or text.
+    operation must not set a cookie.
+
+    A token with scopes needs ``scope``, or one of several; by default it is refused. No scope but
+    ``admin`` may yield a credential, and only that and ``read`` may reveal a customer's text.
 
     ``request`` is the type of the request body and ``response`` the type of ``data``; `bytes`
     stands for a body that is not JSON. ``extra`` gives the types of any response fields other than
@@ -125,7 +125,6 @@ def operation(
             accounts_only=accounts_only,
             deprecated=deprecated,
             for_sites=for_sites,
-            for_reports=for_reports,
             scopes=scope if isinstance(scope, tuple) else (scope,),
         )
         return method
