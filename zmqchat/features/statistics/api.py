@@ -177,6 +177,7 @@ class NumbersHandler(_ReportHandler):
             "language": str,
         },
         response=report.StatisticsReport,
+        produces="text/csv",
         scope=Scope.REPORTS,
     )
     async def get(self) -> None:
