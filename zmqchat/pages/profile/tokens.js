@@ -38,7 +38,7 @@ export class TokensCard {
    */
   constructor(path, intro) {
     this.element = formCard(t("tokens.title"), hint(intro), this.#list, this.#errorLabel);
-    this.element.id = "tokens";
+    this.element.id = "api-tokens";
     this.element.tabIndex = -1;
     this.tokens = keepLoaded(
       () => nullIfNotFound(request(path)), // Upgrade from 0.6: its nodes lack the route

@@ -3,6 +3,7 @@
 import re
 
 import pytest
+import requests
 from playwright.sync_api import expect
 
 from tests.support.browser import letters
@@ -12,6 +13,7 @@ from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import disable_timeouts
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
+from tests.support.scoped_tokens import make_token
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
@@ -59,6 +61,42 @@ def attach(page, name):
 def read(mail):
     names = [part.get_filename() for part in mail.iter_attachments()]
     return mail.get_body(("plain",)).get_content(), names
+
+
+def test_a_programs_draft_is_named_and_yields_to_the_agents(windows, staff, mailbox, mail_servers):
+    def post(path, body):
+        headers = {"Authorization": f"Bearer {token}"}
+        requests.post(
+            staff.urls[0] + path, json=body, headers=headers, timeout=60
+        ).raise_for_status()
+
+    user, olga = staff.hire("Anna"), mail_servers.account("olga")
+    token = make_token(
+        f"sqlite:///{staff.cluster.database}", "laptop", "draft", user=user, cluster="test"
+    )
+    desk = staff.desk(windows, user)
+    page, label = desk.page, desk.page.locator("#letter-program")
+    desk.open_tab("All")
+    name = open_mail(desk, mailbox, olga, "Spindles")
+    with page.expect_response("**/api/drafts/*"):
+        desk.box.fill("My own words")
+    content = {"kind": "answer", "conversation": name, "msg": "It is in stock."}
+    post("/api/drafts/suggested", {"version": "a.1", "content": content})
+    post(f"/api/conversations/{name}/entries", {"msg": "Three are left"})
+    expect(desk.log).to_contain_text("Anna (API: laptop)")
+    page.reload()
+    expect(page.locator("#drafts-count")).to_have_text("2")
+    expect(desk.box).to_have_value("My own words")
+    expect(label).to_be_hidden()
+
+    page.locator("#drafts-open").click()
+    page.get_by_role("button", name="Drafted by the program").click()
+    expect(desk.box).to_have_value("It is in stock.")
+    expect(page.locator("#letter-customer")).to_have_text(olga.address)
+    desk.box.press("!")
+    expect(label).to_contain_text("laptop")
+    desk.hold_letter()
+    expect(label).to_be_hidden()
 
 
 def test_an_answer_survives_a_reload_and_undo(desk, mailbox, mail_servers):
