@@ -40,6 +40,7 @@ nav:
       - docs/agents/customers.md
       - docs/agents/push.md
       - docs/agents/second-factor.md
+      - docs/agents/assistant.md
   - Owners:
       - docs/owners/questions.md
       - docs/owners/first-start.md

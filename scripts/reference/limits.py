@@ -162,6 +162,7 @@ SECTIONS = {
         "files in a letter": f"{letter_size.MAX_FILES}",
         "their size together": _size(replies_by_mail.MAX_FILE_BYTES),
         "drafts of letters per agent": f"{drafting.MAX_DRAFTS}",
+        "drafts at which a token can add no more": f"{drafting.MAX_DRAFTS_FOR_TOKENS}",
         "text or forwarded text of a draft": _chars(letter_content.MAX_TEXT_CHARS),
         "its subject, or one recipient": _chars(letter_content.MAX_LINE_CHARS),
         "items in each of its lists": f"{letter_content.MAX_ITEMS:,}",

@@ -123,6 +123,7 @@
  * @property {string} [reason] the cause of an automatic change, or a subtype such as "snoozed"
  * @property {string} msg
  * @property {string} createTime
+ * @property {boolean} [byProgram] whether the author's personal token wrote this note
  * @property {number} [afterSeq] the message before it; only in imported history
  *
  * @typedef {object} CaseChange `data` of CASE.
