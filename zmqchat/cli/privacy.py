@@ -218,7 +218,7 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 
 @click.command()
 @with_config
-@click.option("--user", "name", callback=parse_account_name, metavar="NAME", help="Account name.")
+@click.option("--user", "name", callback=_parse_optional_name, metavar="NAME", help="Account name.")
 @click.option(
     "--email",
     metavar="ADDRESS",
