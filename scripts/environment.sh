@@ -61,6 +61,16 @@ npm_install() {
         cp "$1/package-lock.json" "$target/installed"
 }
 
+# pip_install FOLDER: install the folder's requirements.txt into its own venv inside .venv.
+pip_install() {
+    local target=$PROJECT/.venv/${1##*/}
+    cmp -s "$1/requirements.txt" "$target/installed" && return
+    "$VENV/bin/python" -m venv --clear --without-pip "$target" &&
+        "$VENV/bin/python" -m pip --python "$target/bin/python" install --quiet --no-compile \
+            --disable-pip-version-check --requirement "$1/requirements.txt" &&
+        cp "$1/requirements.txt" "$target/installed"
+}
+
 # run_module MODULE [ARGUMENT...]: run a Python module in .venv, with the extra that it needs.
 run_module() {
     case $1 in

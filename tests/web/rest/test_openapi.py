@@ -15,6 +15,7 @@ from openapi_spec_validator import validate
 import zmqchat
 from scripts.reference import openapi, rest
 from tests.support.accounts import ask, connected
+from tests.support.refusals import is_declared
 from tests.web.example_requests import EXAMPLES, sample_path
 from tests.web.one_node import one_node
 from tests.web.world import world
@@ -52,6 +53,7 @@ def test_generated_types_accept_the_manuals_requests(tmp_path):
     requests = re.findall(r"curl .*?(/api/\S+).* -d '(\{.*\})'", manual)
     assert {"/api/identity", "/api/messages"} <= {url for url, _ in requests}
     requests.append(("/api/messages", '{"msg": "Hi", "route": {"team": "sales"}}'))  # nested
+    requests.append(("/api/settings/alerts/-", '{"changes": {"team.after_s": 60}}'))
     lines = ['import type { operations } from "./api.js";']
     for url, body in requests:
         request = f'operations["{find_operation("POST", url).id}"]["requestBody"]'
@@ -63,6 +65,25 @@ def test_generated_types_accept_the_manuals_requests(tmp_path):
     ):
         result = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
         assert result.returncode == 0, result.stdout + result.stderr
+
+
+@pytest.mark.parametrize(
+    "change", [{"error": "new"}, {"new": 1}, {"data": {"new": 1}}, {"data": {"problems": ["x"]}}]
+)
+def test_undeclared_refusals_are_noticed(change):
+    refusal = {"code": 0, "msg": "not found", "data": None, "error": "not_found"}
+    assert is_declared(refusal)
+    assert not is_declared(refusal | change)
+
+
+async def test_csv_and_redirects_are_declared(tmp_path):
+    paths = json.loads(openapi.FILE.read_text())["paths"]
+    async with world(tmp_path) as here:
+        for url in ("/api/numbers?format=csv", "/api/mail/stop", "/api/mail/stop-alerts"):
+            response = await ask(here.url + url, here["root"])
+            declared = paths[url.partition("?")[0]]["get"]["responses"][str(response.code)]
+            media_type = response.headers.get("Content-Type", "").partition(";")[0]
+            assert media_type in declared.get("content", [""]), url
 
 
 def test_schema_names_are_unique():
