@@ -11,7 +11,9 @@ import pytest
 
 from tests.cli.runner import CommandResult, Run
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
+from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.tokens import BadToken, Purpose, Tokens, UserToken
+from zmqchat.store.accounts import accounts
 from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
 
@@ -133,7 +135,8 @@ def test_scoped_tokens_are_added_and_name_the_others(run: Run) -> None:
 
 
 def test_personal_tokens_are_revoked_by_name_or_owner(run: Run) -> None:
-    assert run("user", "add", "anna").code == SUCCESS
+    with open_database("sqlite:///chat.db", may_create=True) as transactions:
+        accounts.add_user(transactions, "anna", role=Role.AGENT, password=None)
     for name in ("laptop", "laptop", "phone"):
         assert run("token", "create", name, "--user=anna", "--scope=read").code == SUCCESS
     for options in (["--user=anna"], ["--days=1"], ["--reports", "--scope=read"], ["--scope=all"]):

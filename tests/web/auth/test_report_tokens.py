@@ -111,6 +111,7 @@ def list_queries(operation):
         "counting": ["all"],
         "language": ["de"],
         "lag": [1],
+        "incoming": [1],
     }
     options = [{name: value} for name in operation.query for value in values[name]]
     forms = [one for one in options if one.keys() & {"format", "by"}]

@@ -8,6 +8,7 @@ from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
 from tests.features.email.reading.mails import GIF, LINK, file, has_signature, mail, multipart, part
 from tests.store.stores import TempSqlite
 from tests.support.accounts import connected
+from tests.support.scoped_tokens import scoped
 from tests.web.teams import call, configure, request
 from zmqchat.errors import StoreUnavailable
 from zmqchat.features.email.intake import intake, storing
@@ -143,6 +144,8 @@ async def test_bad_mail_becomes_a_placeholder_that_only_admins_download(tmp_path
         path = f"/api/conversations/{await shop.customer(ANN)}/mails/{mails[0]['id']}/original"
         assert (await request(shop.here, "anna", path)).code == 403
         assert (await request(shop.here, "root", path)).body == raw
+        shop.people["laptop"] = await scoped(shop.node, "laptop", "read", user="root")
+        assert b"requires the scope admin" in (await shop.ask(path, who="laptop")).body
 
 
 async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_path):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
+from zmqchat.chat.sessions.permissions import check_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.intake import originals, queries
 from zmqchat.features.email.intake.intake import Intake
@@ -38,8 +39,11 @@ class StoredMailHandler(AttachmentHandler):
     async def send_original(self, mail: queries.StoredMail, conversation: str | None) -> None:
         if not mail.has_original:
             raise Refused(ErrorCode.NOT_FOUND, "the original is not stored")
-        if mail.envelope.problem is not None and not self.caller.is_admin:
-            raise Refused(ErrorCode.FORBIDDEN, "only admins can download a mail that was not read")
+        if mail.envelope.problem is not None:  # it may still have valid sign-in links
+            if not self.caller.is_admin:
+                text = "only admins can download a mail that was not read"
+                raise Refused(ErrorCode.FORBIDDEN, text)
+            check_scope(self.caller, Scope.ADMIN)
         name, size = f"mail-{mail.row.id}.eml", mail.envelope.original_bytes
         async for _ in originals.read(self.services.store, mail.row, size):
             pass  # if one of its files is lost, refuse before the response has begun
