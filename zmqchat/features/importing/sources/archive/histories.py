@@ -71,6 +71,9 @@ def _read_conversation(index: RecordIndex, name: str) -> records.Conversation:
 def _is_postponed(index: RecordIndex, case: records.Conversation, last: records.Message) -> bool:
     """Whether only a scheduled answer or a snooze, which are not imported, ended the wait."""
     name = case.conversation
+    if last.interim:  # such as a notice, which ends no snooze
+        counted = (one for one in index.read(MESSAGES, name) if not one.interim)
+        last = max(counted, key=lambda one: one.seq, default=last)
     if last.author == name and index.count(datasets.SCHEDULED, name):
         return True
     is_snoozed = False
