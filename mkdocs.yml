@@ -86,6 +86,7 @@ nav:
       - docs/developers/wordpress.md
       - docs/developers/javascript.md
       - docs/developers/rest-api.md
+      - docs/developers/examples.md
       - docs/developers/tokens.md
       - docs/developers/webhooks.md
       - docs/developers/orders.md

@@ -5,8 +5,9 @@ import asyncio
 import pytest
 import yaml
 from click.testing import CliRunner
+from msgspec.structs import replace
 
-from tests.features.email.intake.shop import ANN, SALES, open_shop
+from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
 from tests.support.accounts import error_of
 from tests.support.client import eventually
 from zmqchat.cli.privacy import erase
@@ -17,11 +18,11 @@ pytestmark = pytest.mark.long
 REQUEST = {"confirm": "erase", "email": ANN.title()}
 
 
-async def fill(shop):
-    """Give Ann a chat and two threads. Return a visitor who typed her address, and a stranger."""
+async def fill(shop, sales=SALES):
+    """Give Ann a chat and two e-mails. Return a visitor who typed her address, and a stranger."""
     await shop.chat(ANN.title(), is_verified=True)
     await shop.receive(From=ANN)
-    await shop.receive(From=ANN, mailbox=SALES, Subject="A stove")
+    await shop.receive(From=ANN, mailbox=sales, Subject="A stove")
     await shop.receive(From=f"{ANN}.au")
     typist = shop.here["ben"].user
     await shop.call("/api/messages", {"msg": "Hello"}, "ben")
@@ -35,8 +36,9 @@ async def list_names(shop):
 
 @pytest.mark.parametrize("start", ["chat", "thread", "unknown"])
 async def test_request(tmp_path, db, start):
-    async with open_shop(tmp_path, database=db.url) as shop:
-        typist, stranger = await fill(shop)
+    sales = replace(SALES, conversation_per="thread")
+    async with open_shop(tmp_path, (SUPPORT, sales), database=db.url) as shop:
+        typist, stranger = await fill(shop, sales)
         names = {"chat": shop.here["ann"].user, "thread": await shop.customer()}
         path = f"/api/customers/{names.get(start, 'shop:42')}/erasure"
         preview = await shop.call(f"{path}?email={ANN}")
@@ -54,7 +56,10 @@ async def test_command(tmp_path):
         config = {"nodes": [{"name": "n1", "http": "127.0.0.1:0"}], "database": shop.here.database}
         (tmp_path / "nodes.yaml").write_text(yaml.safe_dump(config))
         args = ["--config", str(tmp_path / "nodes.yaml"), "--email", ANN, "--yes"]
-        for more, text in (([], "no data remains"), (["--user", "shop:42"], "nothing to erase")):
+        for more, text in (
+            ([], "no other data remains"),
+            (["--user", "shop:42"], "nothing to erase"),
+        ):
             result = await asyncio.to_thread(CliRunner().invoke, erase, args + more)
             assert text in result.output, result
             assert f"not included: {typist}" in result.output

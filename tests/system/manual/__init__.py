@@ -1,0 +1,1 @@
+"""Runs the recipes and example programs of the manual."""

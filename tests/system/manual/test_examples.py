@@ -1,0 +1,138 @@
+"""Runs docs/triage.py, warehouse.py and staff.py, each with the scopes in its docstring."""
+
+import asyncio
+import contextlib
+import re
+import sqlite3
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.accounts import ANONYMOUS, ask
+from tests.support.client import eventually, until
+from tests.support.ports import free_ports
+from tests.support.processes import Process
+from tests.support.scoped_tokens import scoped
+from tests.support.shop import Shop
+from tests.web.one_node import GENEROUS
+from tests.web.world import world
+from zmqchat.config import Webhook
+from zmqchat.config.sections.teams import TeamConfig
+
+pytestmark = pytest.mark.long
+
+DOCS = Path(__file__).parents[3] / "docs"
+SECRET = "w" * 32
+
+
+class ExampleShop(Shop):
+    """A node, and an example program with its token."""
+
+    def __init__(self, here, folder, program, port, token):
+        super().__init__(here.node, here["root"], here.everybody)
+        self.folder, self.program, self.port = folder, program, port
+        self.env = {"ZMQCHAT_URL": here.url, "ZMQCHAT_TOKEN": token, "WEBHOOK_SECRET": SECRET}
+
+    def start(self, *args):
+        argv = [sys.executable, "-B", str(self.program), *args]
+        return Process(self.folder / f"{args[0]}.log", argv, env=self.env, cwd=self.folder)
+
+    async def run(self, *args, exit_code=0):
+        with self.start(*args) as process:
+            assert await asyncio.to_thread(process.wait) == exit_code, process.output
+        return process.output
+
+    async def write(self, who, text):
+        return (await self.call("/api/messages", {"msg": text}, who))["message"]["conversation"]
+
+    async def act(self, customer, act):
+        await self.call(f"/api/conversations/{customer}/case", {"act": act}, "anna")
+
+    async def cases(self):
+        return {row["conversation"]: row["case"] for row in await self.call("/api/conversations")}
+
+
+@contextlib.asynccontextmanager
+async def open_shop(folder, name, *events):
+    (port,) = free_ports(1)
+    secret_file = folder / "webhook.secret"
+    secret_file.write_text(SECRET)
+    settings = {"limits": GENEROUS, "teams": [TeamConfig("billing", "Billing")]}
+    if events:
+        options = {"secret_file": str(secret_file), "events": list(events), "internal": True}
+        settings["webhooks"] = [Webhook(url=f"http://127.0.0.1:{port}", **options)]
+    program = DOCS / f"{name}.py"
+    async with world(folder, settings) as here:
+        bot = await scoped(here.node, name, *re.findall(r"--scope (\w+)", program.read_text()))
+        token = bot.headers["Authorization"].removeprefix("Bearer ")
+        yield ExampleShop(here, folder, program, str(port), token)
+
+
+async def wait_for_events(process, count):
+    await until(
+        "the events", lambda: process.output.count('" 204') >= count, lambda: process.output
+    )
+
+
+async def test_triage_of_late_events_changes_only_the_unattended_case(tmp_path):
+    async with open_shop(tmp_path, "triage", "message") as shop:
+        await shop.act(await shop.write("ann", "A chargeback!"), "done")
+        await shop.act(await shop.write("ben", "A chargeback!"), "take")
+        for _ in range(2):
+            await shop.write("carl", "A Chargeback!")
+        before = await shop.cases()
+        with shop.start(shop.port) as triage:
+            await wait_for_events(triage, 4)
+            assert (await ask(f"http://127.0.0.1:{shop.port}", ANONYMOUS, {"a": 1})).code == 401
+        after = await shop.cases()
+        case = after.pop("carl")
+        assert (case["team"], case["urgent"], len(case["labels"])) == ("billing", True, 1)
+        assert case["waitingSince"] == before.pop("carl")["waitingSince"]
+        assert after == before
+        entries = await shop.call("/api/conversations/carl/entries")
+        assert [entry["kind"] for entry in entries] == ["give", "urgent"]
+
+
+async def test_warehouse_learns_of_messages_withdrawals_and_erasures(tmp_path):
+    def count(text=""):
+        with contextlib.closing(sqlite3.connect(tmp_path / "warehouse.db")) as database:
+            return sum(
+                text in row[0] for row in database.execute("SELECT transcript FROM conversation")
+            )
+
+    async with open_shop(tmp_path, "warehouse", "edited", "customer") as shop:
+        await shop.write("carl", "My PIN")
+        for number in range(100):  # beyond one page
+            await shop.call("/api/messages", {"receiver": f"shop:{number}", "msg": "Hi"}, "faq")
+        await shop.run("sync")
+        assert (count(), count("My PIN")) == (101, 1)
+        with shop.start("listen", shop.port) as listener:
+            await shop.call("/api/conversations/carl/messages/1", {"act": "withdraw"}, "carl")
+            await wait_for_events(listener, 1)
+        assert (count(), count("My PIN")) == (101, 0)
+        ann = await shop.write("ann", "My tent")
+        await shop.run("sync")
+        assert count("My tent") == 1
+        assert (await shop.cases())[ann]["waitingSince"]
+        path = f"/api/customers/{ann}/erasure"
+        await eventually(lambda: shop.call(path, {"confirm": "erase"}), {"done": True})
+        await shop.run("prune")
+        assert (count(), count("My tent")) == (101, 0)
+
+
+async def test_a_successor_gets_the_waiting_customer(tmp_path):
+    async with open_shop(tmp_path, "staff") as shop:
+        await shop.act(await shop.write("carl", "Hello?"), "take")
+        since = (await shop.cases())["carl"]["waitingSince"]
+        join = ("join", "cara", "Cara Diaz", "cara@example.com", "billing")
+        assert "/sign-in#link=" in await shop.run(*join)
+        await shop.run(*join)
+        assert "cara" in str((await shop.call("/api/teams"))["teams"])
+        for _ in range(2):
+            await shop.run("leave", "anna", "cara")
+        case = (await shop.cases())["carl"]
+        assert (case["assignee"], case["waitingSince"]) == ("cara", since)
+        assert (await shop.ask("/api/conversations", who="anna")).code in (401, 403)
+        assert "disabled cara" in await shop.run("leave", "cara", "mistyped", exit_code=1)
+        assert "already exists" in await shop.run(*join, exit_code=1)
