@@ -73,7 +73,7 @@ def _is_postponed(index: RecordIndex, case: records.Conversation, last: records.
     name = case.conversation
     if last.interim:  # such as a notice, which ends no snooze
         counted = (one for one in index.read(MESSAGES, name) if not one.interim)
-        last = max(counted, key=lambda one: one.seq, default=last)
+        last = max(counted, key=lambda one: one.create_time, default=last)
     if last.author == name and index.count(datasets.SCHEDULED, name):
         return True
     is_snoozed = False
