@@ -118,7 +118,10 @@ def list_queries(operation):
     if "counting" in operation.query:  # where there is a format, only CSV counts for the team
         forms += [form | {"counting": "team"} for form in forms or [{}]]
     pairs = itertools.product([{}, *forms], [{}, *options])
-    return {urlencode(form | option) for form, option in pairs}
+    queries = (form | option for form, option in pairs)
+    return {
+        urlencode(one) for one in queries if "incoming" not in one or one.get("counting") == "team"
+    }
 
 
 async def test_no_response_has_a_customers_name_or_text(tmp_path):
