@@ -42,7 +42,13 @@ test("an away reply neither replaces the preview nor marks the question as read"
 
 test("a notice keeps the unread question in the row, and a template replaces it", () => {
   const roster = new Roster();
-  const notice = { conversation: "ann", receiver: "ann", agent: "Shop", interim: true, createTime: "1" };
+  const notice = {
+    conversation: "ann",
+    receiver: "ann",
+    agent: "Shop",
+    interim: true,
+    createTime: "1",
+  };
   const read = () => [roster.summary("ann").preview.seq, roster.summary("ann").deskReadSeq];
   roster.onMessage({ conversation: "ann", receiver: "desk", agent: null, seq: 1, createTime: "1" });
   roster.onMessage({ ...notice, seq: 2, clientId: null });
