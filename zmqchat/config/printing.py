@@ -26,7 +26,7 @@ from zmqchat.config.sections.messengers import MessengerConfig
 from zmqchat.config.sections.outbound import Mail, Webhook
 from zmqchat.config.sections.sites import Site
 from zmqchat.config.sections.support import Support
-from zmqchat.config.sections.teams import Routing
+from zmqchat.config.sections.teams import Routing, TeamConfig
 from zmqchat.protocol.file_types import NEW_FILE_TYPES
 
 _WIDTH = 96  # maximum comment width, in columns
@@ -148,6 +148,7 @@ _NEW_KEYS: dict[type, set[str]] = {
         "offer_articles",
     },
     Support: {"show_agents"},
+    TeamConfig: {"words", "senders"},
     Webhook: {"paused", "teams"},
     Mail: {"name", "colour", "internal", "oauth_url", "graph_url"},
     MailboxConfig: {"conversation_per", "aliases", "away_reply", "signature", "sent_folder"},
