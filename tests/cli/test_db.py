@@ -14,11 +14,11 @@ from types import SimpleNamespace
 import pytest
 
 from tests.cli.runner import NODES, CommandResult, Run
-from tests.store.stores import TempSqlite
+from tests.store.stores import TempMysql, TempSqlite
 from tests.support.databases import Server
 from zmqchat.cli import privacy, progress
 from zmqchat.cli.common import ERROR, SUCCESS
-from zmqchat.store.db.dialects import mysql
+from zmqchat.store.db.dialects import dialect_from_url, mysql
 
 PENDING = "missing or outdated; run zmqchat db migrate"
 
@@ -183,3 +183,28 @@ def test_db_status_reports_invalid_file(run: Run, tmp_path: Path, content: str |
     answer = run("db", "status")
     assert (answer.code, answer.out, len(answer.err)) == (ERROR, "", 1)
     assert str(file) in answer.err[0]
+
+
+def test_db_compact_shrinks_tables_on_database_server(
+    run: Run, tmp_path: Path, server: Server, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    place = TempMysql(server)
+    (tmp_path / "nodes.yaml").write_text(f"database: {place.url}\n{NODES}")
+    assert "cannot compact file_chunk" in run("db", "compact").err[0]
+    run("db", "migrate")
+    columns = "id, `key`, conversation, uploader, name, type, created_at"
+    place.run(f"INSERT INTO file ({columns}) VALUES (1, 'k', 'ann', 'ann', '', '', 1)")
+    chunks = ", ".join(f"(1, {number}, REPEAT('x', 250000))" for number in range(40))
+    place.run(f"INSERT INTO file_chunk (file_id, number, data) VALUES {chunks}")
+    place.run("DELETE FROM file_chunk WHERE number > 0")
+    (table,) = server.folder.glob(f"**/{place.name}/file_chunk.ibd")
+    size = table.stat().st_size
+    node = dialect_from_url(place.url).database(for_writing=True)
+    with node.connection_context(), monkeypatch.context() as patch:
+        patch.setattr(mysql, "DISCONNECT_TIMEOUT_S", 0)
+        assert "stop all nodes" in run("db", "compact").err[0]
+    compacted = run("db", "compact")
+    assert (compacted.code, compacted.err) == (SUCCESS, [])
+    assert "reclaimed 0.0 MB" not in compacted.out
+    assert table.stat().st_size < size / 10
+    assert place.run("SELECT LENGTH(data) FROM file_chunk") == [(250_000,)]

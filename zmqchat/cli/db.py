@@ -45,9 +45,10 @@ def db_migrate(config: Config) -> None:
 @db_commands.command("compact")
 @with_config
 def db_compact(config: Config) -> None:
-    """Shrink an SQLite database file after a purge.
+    """Return the space of deleted or moved data to the disk.
 
-    All nodes must be stopped.
+    All nodes must be stopped. On MariaDB and MySQL, this rebuilds the tables of files and e-mail
+    originals.
     """
     from zmqchat.store.db.dialects import dialect_from_url
 

@@ -108,6 +108,7 @@ _CONTENTION_CODES = (
     | {1040, 1203, 1226}  # a further connection was refused
 )
 _ACCESS_DENIED = 1045
+_COMPACTED_TABLES = ("file_chunk", "mail_chunk")
 
 
 class MysqlDialect:
@@ -244,13 +245,24 @@ class MysqlDialect:
         return f"{text}; {hint} ZMQCHAT_DB_PASSWORD"
 
     def unused_bytes(self, database: Database) -> int:  # noqa: ARG002 - Dialect API
-        """Return 0: `compact` is not supported."""
+        """Return 0: the server frees deleted rows later, in the background."""
         return 0
 
     def compact(self) -> int:
-        raise StartError(
-            f"database {self.location}: only SQLite can be compacted; use OPTIMIZE TABLE instead"
-        )
+        """Rebuild the tables of files and originals; the result is the server's estimate.
+
+        All nodes must be stopped, since Galera blocks every write during a rebuild.
+        """
+        with self.exclusive() as database:
+            return sum(self._rebuild(database, table) for table in _COMPACTED_TABLES)
+
+    def _rebuild(self, database: Database, table: str) -> int:
+        size = _table_bytes(database, table)
+        # The statement reports a failure, such as a full disk, only in its rows.
+        for *_, level, text in database.execute_sql(f"OPTIMIZE TABLE {table}").fetchall():
+            if level.lower() == "error":
+                raise StartError(f"database {self.location}: cannot compact {table}: {text}")
+        return max(0, size - _table_bytes(database, table))
 
     def error_kind(self, error: Exception) -> ErrorKind:
         code = error_code(error)
@@ -268,6 +280,15 @@ class MysqlDialect:
         # The driver has no error code for a timeout while reading.
         read_timed_out = isinstance(getattr(error, "orig", error).__context__, TimeoutError)
         return read_timed_out or error_code(error) in _TIMEOUT_CODES
+
+
+def _table_bytes(database: Database, table: str) -> int:
+    database.execute_sql(f"ANALYZE TABLE {table}").fetchall()  # refreshes the cached sizes
+    query = (
+        "SELECT data_length + index_length + data_free FROM information_schema.tables"
+        " WHERE table_schema = DATABASE() AND table_name = %s"
+    )
+    return sum(int(size) for (size,) in database.execute_sql(query, (table,)))
 
 
 def _unsafe_settings(variables: Mapping[str, str]) -> Iterator[str]:
