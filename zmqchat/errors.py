@@ -51,6 +51,9 @@ class ErrorCode(enum.StrEnum):
     DISK_FULL = "disk_full", 413, False, "the server has no disk space for files"
     FILE_TYPE = "file_type", 415, False, "this file type is not allowed"
     NO_FILE = "no_file", 422, False, "no such unsent file in this conversation"
+    # Not 5xx, since clients and proxies would then avoid a node that works.
+    FILE_UNAVAILABLE = "file_unavailable", 424, True, "the file store is unavailable"
+    FILE_LOST = "file_lost", 424, False, "a file is missing or damaged in the file store"
     CLIENT_ID_REUSED = "client_id_reused", 409, False, "this client id was used for another message"
     NAME_IN_USE = "name_in_use", 409, False, "this name is in use"
     LAST_ADMIN = "last_admin", 409, False, "this is the last admin with a password"
@@ -185,6 +188,14 @@ class NotApplicable(Refused):
 
     def __init__(self, reason: str, detail: str, *, field: str | None = None) -> None:
         super().__init__(ErrorCode.BAD_ARGUMENT, detail, field=field, reason=reason)
+
+
+class UnreadableFile(Refused):
+    """A file exists, but the file store does not return its content."""
+
+    @property
+    def is_lost(self) -> bool:
+        return self.code is ErrorCode.FILE_LOST
 
 
 class Limited(Refused):

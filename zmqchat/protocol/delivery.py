@@ -32,6 +32,8 @@ class FailureReason(enum.StrEnum):
     TOO_MANY = "too_many"  # the limit for this recipient is reached
     TOO_LARGE = "too_large"
     FILE_TYPE = "file_type"  # the channel does not take such files
+    FILE_UNAVAILABLE = "file_unavailable"  # the file store does not work
+    FILE_LOST = "file_lost"  # its file is missing or damaged in the file store
     WINDOW_CLOSED = "window_closed"  # the customer's last message is too old
     QUOTA_USED = "quota_used"  # the customer must write again first
     BLOCKED = "blocked"  # the customer has blocked the shop

@@ -8,13 +8,13 @@ import logging
 import secrets
 from collections.abc import Callable, Sequence
 
-from zmqchat.errors import StoreUnavailable
+from zmqchat.errors import StoreUnavailable, UnreadableFile
 from zmqchat.outbound.channels.channel import Channel, EditingChannel, Handover, HandoverResult
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Gate
 from zmqchat.outbound.results import ObsoleteError, Verdict
 from zmqchat.outbound.sender import POLL_INTERVAL_S, SenderContext
-from zmqchat.protocol.delivery import DeliveryState
+from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.outbound import channel_answers
@@ -119,6 +119,9 @@ class ChannelTransport:
             result = await self.channel.send(Handover(answers, backlog.events[0].at_ms, begin))
         except StoreUnavailable:  # without a claim nothing has left, even if the claim was stored
             result = HandoverResult(DeliveryState.UNKNOWN if has_claimed else DeliveryState.QUEUED)
+        except UnreadableFile as error:  # files are read before the claim
+            state = DeliveryState.FAILED if error.is_lost else DeliveryState.QUEUED
+            result = HandoverResult(state, FailureReason(error.code), is_outage=False)
         await self._finish(answers, result, token, has_claimed=has_claimed)
         return result
 

@@ -18,6 +18,8 @@ const REASONS = Object.freeze({
   channel_off: "delivery.channel_off",
   too_many: "delivery.too_many",
   too_large: "delivery.too_large",
+  file_unavailable: "refused.file_unavailable",
+  file_lost: "refused.file_lost",
 });
 
 /** @type {Readonly<Record<string, Key>>} */
