@@ -65,7 +65,7 @@ RANKS = {package: rank for rank, packages in enumerate(LAYERS) for package in pa
 # Within these packages, each folder or module may import only those before it.
 ORDERS = {
     "store": (
-        *("models", "migrations", "db", "accounts", "notifications", "cases", "writer"),
+        *("models", "migrations", "db", "objects", "accounts", "notifications", "cases", "writer"),
         *("messages", "channels", "person", "declarations", "database", "jobs", "settings"),
         *("queue", "outbound"),
     ),
@@ -302,6 +302,7 @@ def test_the_client_needs_no_server() -> None:
 @pytest.mark.long
 def test_a_node_loads_large_libraries_only_when_it_needs_them() -> None:
     late = {"acme", "aiohttp", "babel", "imaplib", "requests", "rich", "segno", "webauthn"}
+    late.add("obstore")
     code = "import sys, zmqchat.node_process; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True)
     assert not late.intersection(loaded.split())

@@ -34,6 +34,8 @@ from zmqchat.store.cases import cases
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
 from zmqchat.store.db.records import NodeRecord
+from zmqchat.store.objects.bucket import open_bucket
+from zmqchat.store.objects.pointers import admit_node
 from zmqchat.store.outbound.event_queue import claim_all_answers
 from zmqchat.timeouts import scaled
 from zmqchat.web.certificates.renewal import AcmeCertificate
@@ -108,6 +110,7 @@ async def running(
         try:
             if is_unlisted:
                 await store.write(nodes.mark_unlisted, record, config.join.forget_after_s)
+            await store.write(admit_node, record, config.files.store)
             await secret_check.after_registering(sources.cipher.fingerprints)
             bus = await stack.enter_async_context(_open_bus(store, config, node, record))
             epoch = await store.follow(record.number, claim_all_answers)
@@ -224,6 +227,7 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
 
     If the server is down, retry until the ``stopping`` event is set; without an event, fail.
     """
+    bucket = await asyncio.to_thread(open_bucket, config)
     is_waiting = False
     while True:
         try:
@@ -234,6 +238,7 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
                 asyncio.get_running_loop(),
                 file_quota=get_chosen_file_limit(config.limits),
                 reserved_bytes=config.limits.free_disk_bytes,
+                bucket=bucket,
             )
         except DatabaseDown as error:
             if stopping is None or stopping.is_set():

@@ -18,6 +18,7 @@ from zmqchat.config import text_file
 from zmqchat.config.key_specs import leaf_keys
 from zmqchat.config.scalars import Document, parse_variable
 from zmqchat.config.schema import Config
+from zmqchat.config.sections.data import STORE_VARIABLES
 from zmqchat.config.sections.outbound import PROXY_PASSWORD_VARIABLE
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import describe_os_error
@@ -44,6 +45,7 @@ SECRET_VARIABLES = (
     PROXY_PASSWORD_VARIABLE,
     HEARTBEAT_VARIABLE,
     RECOVERY_KEY_VARIABLE,
+    *STORE_VARIABLES,
 )
 SECRET_FILE_VARIABLES = tuple(name + FILE_SUFFIX for name in SECRET_VARIABLES)
 # An invalid value in these is always an error: 0.3 read them too, or they supply mesh keys.

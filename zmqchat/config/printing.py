@@ -155,7 +155,7 @@ _NEW_KEYS: dict[type, set[str]] = {
     MessengerConfig: {"away_reply"},
     Routing: {"max_chats", "max_others", "shared_limit"},
     Limits: {"sender_bytes_per_week", "file_limit_in_channels", "mail_file_bytes"},
-    Files: {"other_types"},
+    Files: {"other_types", "store", "store_region", "store_internal", "move_after_days"},
     Alerts: {"problems", "internal_heartbeat"},
     DeskConfig: {"targets"},
 }
@@ -173,7 +173,7 @@ def shared_hashes(config: Config) -> dict[str, str]:
         limits = msgspec.structs.replace(limits, mail_file_bytes=None)
     files = config.files
     if files.other_types is False and set(files.types) == set(Files().types):
-        files = Files(files.types)
+        files = msgspec.structs.replace(files, other_types=None)
     released = msgspec.structs.replace(config, routing=routing, limits=limits, files=files)
     shared = _normalize_for_hash(_redact(released))
     # Released nodes hash "auto" like the default of 0.2.

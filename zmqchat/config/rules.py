@@ -14,6 +14,7 @@ from zmqchat.config.formats import (
     parse_network,
 )
 from zmqchat.config.schema import Config
+from zmqchat.config.sections.data import parse_bucket_address
 from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
 from zmqchat.config.sections.messengers import MAX_MESSENGERS
 from zmqchat.config.sections.network import Forwarder, Node
@@ -191,6 +192,12 @@ def _check_file_limits(config: Config) -> Iterator[str]:
         )
 
 
+def _check_file_store(config: Config) -> Iterator[str]:
+    address = parse_bucket_address(config.files.store or "")
+    if address and not (address.is_secure or address.is_loopback or config.files.store_internal):
+        yield "files.store: must use https:// unless files.store_internal is true"
+
+
 def _check_proxies(config: Config) -> Iterator[str]:
     for index, text in enumerate(config.trusted_proxies):
         if (network := parse_network(text)) is not None and network.prefixlen == 0:
@@ -283,6 +290,7 @@ _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
     _check_acme,
     _check_https_urls,
     _check_file_limits,
+    _check_file_store,
     _check_proxies,
     _check_webhooks,
     _check_group_chats,

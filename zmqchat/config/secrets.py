@@ -13,6 +13,7 @@ from __future__ import annotations
 import functools
 import hashlib
 import os
+import re
 import secrets
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -29,6 +30,7 @@ from zmqchat.config.environment import (
 )
 from zmqchat.config.formats import MESH_KEY
 from zmqchat.config.schema import Config
+from zmqchat.config.sections.data import STORE_VARIABLES
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.config.sections.messengers import parse_secrets
 from zmqchat.config.sections.network import Mesh
@@ -189,9 +191,29 @@ def read_messenger_secrets(config: Config) -> dict[str, bytes]:
     return contents
 
 
+def read_store_credentials(environ: Mapping[str, str] = os.environ) -> tuple[str, str]:
+    """Read the access key of ``files.store``: its id and its secret. Raises `ConfigError`."""
+    key_id, secret = (_read_credential(name, environ) for name in STORE_VARIABLES)
+    return key_id, secret
+
+
+def _read_credential(name: str, environ: Mapping[str, str]) -> str:
+    value = (read_secret_variable(name, environ) or "").strip()
+    if not value:
+        raise ConfigError(f"{name}: missing; required when files.store is set")
+    if not re.fullmatch(r"[ -~]{1,1024}", value):
+        raise ConfigError(f"{name}: expected one line of up to 1,024 ASCII characters")
+    return value
+
+
 def check_secrets(config: Config) -> None:
     """Check that all secrets can be read; raise one `ConfigError` that lists all errors."""
-    _read_all(read_cluster_secret, read_previous_secret, lambda: check_secret_files(config))
+    _read_all(
+        read_cluster_secret,
+        read_previous_secret,
+        lambda: config.files.store and read_store_credentials(),
+        lambda: check_secret_files(config),
+    )
 
 
 def check_secret_files(config: Config) -> None:

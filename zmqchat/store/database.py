@@ -12,7 +12,7 @@ import functools
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Concatenate, ParamSpec, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 import msgspec
 import peewee
@@ -54,6 +54,9 @@ from zmqchat.store.writer.routing import Router
 from zmqchat.store.writer.writer import Writer
 from zmqchat.timeouts import scaled
 
+if TYPE_CHECKING:
+    from zmqchat.store.objects.bucket import Bucket
+
 MAX_QUEUED_JOBS = 20_000
 MAX_QUEUED_BYTES = 32 * 1024 * 1024
 CLOSE_DEADLINE_S = 4.0  # well within the ten seconds after which supervisors kill a process
@@ -82,6 +85,7 @@ class Store:
         clock: Callable[[], int] | None = None,
         file_quota: int | None = sys.maxsize,
         reserved_bytes: int = 0,
+        bucket: Bucket | None = None,
         receivers: Sequence[Receiver] = (),
         max_queued_jobs: int = MAX_QUEUED_JOBS,
         max_queued_bytes: int = MAX_QUEUED_BYTES,
@@ -99,6 +103,7 @@ class Store:
         self.exports = SlowWorker("exports", self._threads)
         self.searches = SlowWorker("searches", self._threads)
         self.is_server = isinstance(self._database, peewee.MySQLDatabase)
+        self.bucket = bucket  # that of ``files.store``
         self._chunk_lock = asyncio.Lock()
         self.file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
         self._statements = dialect.statements

@@ -36,6 +36,12 @@ api_bind_addr = "127.0.0.1:{port}"
 @contextlib.contextmanager
 def s3_bucket(folder: Path) -> Iterator[tuple[str, dict[str, str]]]:
     """Yield a target, and the variables with its credentials."""
+    with s3_server(folder) as (_, target, credentials):
+        yield target, credentials
+
+
+@contextlib.contextmanager
+def s3_server(folder: Path) -> Iterator[tuple[Process, str, dict[str, str]]]:
     (port, rpc_port), file = free_ports(2), folder / "garage.toml"
     key, secret = f"GK{secrets.token_hex(12)}", secrets.token_hex(32)
     folder.mkdir()
@@ -61,7 +67,7 @@ def s3_bucket(folder: Path) -> Iterator[tuple[str, dict[str, str]]]:
         run("bucket create shop")
         run(f"bucket allow --read --write --key {key} shop")
         credentials = {"AWS_ACCESS_KEY_ID": key, "AWS_SECRET_ACCESS_KEY": secret}
-        yield f"s3:http://127.0.0.1:{port}/shop/chat", credentials
+        yield server, f"s3:http://127.0.0.1:{port}/shop/chat", credentials
         server.kill()
 
 

@@ -2,16 +2,62 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any
+import re
+from typing import Annotated, Any, NamedTuple
 
 import msgspec
 from msgspec import Meta
 
 from zmqchat.config.formats import (
     FILE_TYPE,
+    Address,
+    ValueFormat,
+    parse_address,
 )
 from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE
+
+STORE_VARIABLES = ("ZMQCHAT_FILES_ACCESS_KEY_ID", "ZMQCHAT_FILES_SECRET_ACCESS_KEY")
+MAX_STORE_CHARS = 180
+_BUCKET_ADDRESS = re.compile(r"s3:(https?://([^/@\s]+))/(\w[\w.-]*)((?:/\w[\w.-]*)*)", re.ASCII)
+
+
+class BucketAddress(NamedTuple):
+    """The parts of ``files.store``."""
+
+    endpoint: str
+    host: str
+    bucket: str
+    prefix: str
+
+    @property
+    def is_secure(self) -> bool:
+        return self.endpoint.startswith("https:")
+
+    @property
+    def is_loopback(self) -> bool:
+        return Address(self.host, 0).is_loopback
+
+
+def parse_bucket_address(text: str) -> BucketAddress | None:
+    if len(text) > MAX_STORE_CHARS or not (match := _BUCKET_ADDRESS.fullmatch(text)):
+        return None
+    endpoint, authority, bucket, prefix = match.groups()
+    server = parse_address(authority) or parse_address(f"{authority}:443")
+    if server is None or server.is_wildcard or not server.port:
+        return None
+    return BucketAddress(endpoint, server.host, bucket, prefix.lstrip("/"))
+
+
+_STORE = ValueFormat(
+    f"s3:https://HOST/BUCKET[/PREFIX], without credentials, up to {MAX_STORE_CHARS} characters",
+    lambda text: parse_bucket_address(text) is not None,
+    secret=True,
+    normalize=lambda text: text.strip().rstrip("/"),
+)
+_REGION = ValueFormat(
+    "a region such as eu-central-1", lambda text: bool(re.fullmatch(r"[\w-]{1,64}", text, re.ASCII))
+)
 
 
 class Files(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -30,6 +76,21 @@ class Files(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " and imports. They are only offered as downloads. If unset, they are accepted unless"
         " you have removed a type in the browser, or set `types` in the file.",
     ] = None
+    store: Annotated[
+        str | None,
+        _STORE,
+        "S3-compatible bucket to which the contents of sent files are moved, encrypted. Its"
+        f" credentials are in the variables {' and '.join(STORE_VARIABLES)}.",
+    ] = None
+    store_region: Annotated[str, _REGION, "Region of the bucket."] = "us-east-1"
+    store_internal: Annotated[
+        bool,
+        "The bucket is in a private network: allow http://, and do not use `outgoing_proxy`. A"
+        " loopback address does not need this.",
+    ] = False
+    move_after_days: Annotated[
+        int, Meta(ge=0, le=36_500), "Days until a sent file is moved to the bucket."
+    ] = 7
 
     def with_other_types(self) -> list[str]:
         """Return the allowed types for every sender but a customer in the chat."""

@@ -7,6 +7,7 @@ import sqlite3
 
 import msgspec
 
+from zmqchat.store.db.migrate import MOVED_FILES
 from zmqchat.store.db.transactions import ProgressCallback
 
 PROGRESS_INTERVAL_ROWS = 1000
@@ -52,7 +53,9 @@ def read_manifest(connection: sqlite3.Connection) -> Manifest:
     if "backup" in names:
         if (row := connection.execute("SELECT contents FROM backup").fetchone()) is None:
             raise sqlite3.DatabaseError("it was not written to its end")
-        return msgspec.json.decode(row[0], type=Manifest)
+        manifest = msgspec.json.decode(row[0], type=Manifest)
+        manifest.tables.pop(MOVED_FILES, None)
+        return manifest
     if not names >= {"schema_migration", "conversation", "message"}:
         raise sqlite3.DatabaseError("it lacks zmqchat's tables")
     counts = connection.execute(
@@ -69,6 +72,10 @@ def clear_manifest(connection: sqlite3.Connection) -> None:
 
 
 def write_manifest(connection: sqlite3.Connection, manifest: Manifest) -> None:
+    if (MOVED_FILES,) in connection.execute("SELECT name FROM schema_migration").fetchall():
+        # Release 0.6 verifies a backup without reading the mark, but reports a missing table.
+        tables = {MOVED_FILES: TableChecksum(0, ""), **manifest.tables}
+        manifest = msgspec.structs.replace(manifest, tables=tables)
     clear_manifest(connection)
     connection.execute("INSERT INTO backup VALUES (?)", (msgspec.json.encode(manifest).decode(),))
 

@@ -42,6 +42,8 @@ _TABLE_FROM = {
 TABLES = tuple(_TABLE_FROM.values())
 # Listed as a migration in the first table, this mark stops every release. Old ones print it.
 _HALF_RESTORED = "9999_half_restored_run_the_restore_again"
+# This one stops only the releases that would take a file in a bucket for an empty one.
+MOVED_FILES = "9998_files_in_a_bucket_need_zmqchat_0_7"
 
 
 class HalfRestoredError(StartError):
@@ -61,6 +63,18 @@ def mark_half_restored(server: Database) -> None:
 
 def mark_restored(server: Database) -> None:
     server.execute_sql("DELETE FROM schema_migration WHERE name = %s", (_HALF_RESTORED,))
+
+
+def has_moved_files_mark(database: Database) -> bool:
+    return (MOVED_FILES,) in database.execute_sql("SELECT name FROM schema_migration").fetchall()
+
+
+def mark_moved_files(database: Database, *, has_moved: bool) -> None:
+    if has_moved == has_moved_files_mark(database):
+        return
+    insert = "INSERT INTO schema_migration (name, applied) VALUES (?, CURRENT_TIMESTAMP)"
+    statement = insert if has_moved else "DELETE FROM schema_migration WHERE name = ?"
+    database.execute_sql(statement.replace("?", database.param), (MOVED_FILES,))
 
 
 def is_half_restored(database: Database) -> bool:
@@ -112,7 +126,7 @@ def _pending_and_unknown(database: Database, scripts: Path) -> tuple[list[Migrat
         for (name,) in database.execute_sql(f"SELECT name FROM {table}")  # nosec B608 # noqa: S608 - one of TABLES
     }
     pending = [script for script in known if script.name not in applied]
-    return pending, sorted(applied - {script.name for script in known})
+    return pending, sorted(applied - {script.name for script in known} - {MOVED_FILES})
 
 
 def _run(dialect: Dialect, database: Database, scripts: Path, *, for_restore: bool) -> list[str]:

@@ -58,6 +58,8 @@ _DISCARDED = {
     "bytes": None,
     "message": None,
     "created_at": 0,
+    "object": None,
+    "secret": None,  # nosec B105 - a column
 }
 
 

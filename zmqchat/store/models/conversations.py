@@ -137,6 +137,22 @@ class FileTable(Table):
     bytes = peewee.BigIntegerField(null=True)  # null until the upload is complete
     created_at = peewee.BigIntegerField()
     message = peewee.BigIntegerField(null=True, index=True)
+    # The pointer of a file that was moved to the bucket; see `zmqchat.store.objects.steps`.
+    object = no_names(peewee.CharField(32, null=True))
+    secret = no_names(peewee.CharField(64, null=True))
+
+    class Meta:
+        indexes = ((("object", "id"), False),)
+
+
+class FileObjectTable(Table):
+    """An object that a mover has begun to write. Its row stays until the object is pruned."""
+
+    id = peewee.BigAutoField()
+    name = no_names(peewee.CharField(32, unique=True))
+    bytes = peewee.BigIntegerField()
+    created_at = peewee.BigIntegerField()
+    unused_since = peewee.BigIntegerField(null=True)
 
 
 class FileChunkTable(Table):

@@ -1,0 +1,1 @@
+"""File contents in the bucket of ``files.store``: their format, the client, and the pointers."""
