@@ -39,6 +39,7 @@ from tests.compat.releases import NO_HISTORY
 from tests.store.fixtures import db, make_db, reused_mysql, unmigrated_db
 from tests.support import mail_servers as mail
 from tests.support import mysql
+from tests.support.buckets import garage, garage_server
 from tests.support.cluster_processes import shared_pids
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
 from tests.support.jobs import repeated_jobs
@@ -52,6 +53,8 @@ from zmqchat.web.monitoring import disk_space
 # Fixtures for all folders.
 __all__ = [
     "db",
+    "garage",
+    "garage_server",
     "make_db",
     "model_dir",
     "repeated_jobs",
@@ -67,7 +70,7 @@ T = TypeVar("T")
 # detects calls from the wrong thread but makes tests a third slower.
 THREADED = {"store", "mesh"}
 # Fixtures that are slow, or need what only `scripts/test --long` installs.
-LONG_FIXTURES = {"browser", "model_dir", "provider", "shared_mail_servers"}
+LONG_FIXTURES = {"browser", "garage_server", "model_dir", "provider", "shared_mail_servers"}
 # Features for outside services. Their async tests, most of which start a node, are long.
 LONG_FEATURES = re.compile(
     r"tests/features/(alerts|api_channel|assist|email|importing|messengers|orders"

@@ -11,7 +11,7 @@ import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from typing import Any, Generic, TypeVar
 
-from zmqchat.errors import StoreUnavailable
+from zmqchat.errors import StartError, StoreUnavailable
 
 log = logging.getLogger(__name__)
 
@@ -214,6 +214,9 @@ class PeriodicTask:
         while True:
             try:
                 await self.run(lambda: report(self.name, None))
+            except StartError as error:  # no bug: its text says what the operator must fix
+                log.warning("cannot %s, will retry in %d s: %s", self.name, RESTART_AFTER_S, error)
+                report(self.name, error)
             except Exception as error:
                 log.exception("cannot %s, will retry in %d s", self.name, RESTART_AFTER_S)
                 report(self.name, error)

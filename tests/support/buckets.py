@@ -16,6 +16,7 @@ import pytest
 from tests.support.backups.targets import GARAGE, s3_server
 from zmqchat.config import Config
 from zmqchat.config.sections.data import STORE_VARIABLES, Files
+from zmqchat.features.file_store.mover import Mover
 from zmqchat.store.database import Store
 from zmqchat.store.objects.bucket import Bucket, open_bucket
 from zmqchat.store.objects.pointers import Direction, set_direction
@@ -49,8 +50,6 @@ class Garage:
 
     async def move(self, database_url: str, direction: Direction = Direction.BUCKET) -> None:
         """Move all sent files, as a node would. Running nodes must have this bucket."""
-        from zmqchat.features.file_store.mover import Mover
-
         store = Store.open(database_url, asyncio.get_running_loop())
         try:
             await store.write(set_direction, direction)

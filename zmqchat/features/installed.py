@@ -34,6 +34,7 @@ NAMES = (
     "statistics",
     "privacy",
     "export",
+    "file_store",
     "backup",
     "importing",
 )

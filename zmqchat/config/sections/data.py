@@ -18,7 +18,7 @@ from zmqchat.config.key_specs import EDITABLE
 from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE
 
 STORE_VARIABLES = ("ZMQCHAT_FILES_ACCESS_KEY_ID", "ZMQCHAT_FILES_SECRET_ACCESS_KEY")
-MAX_STORE_CHARS = 180
+MAX_STORE_CHARS = 180  # the database records the address in a short column
 _BUCKET_ADDRESS = re.compile(r"s3:(https?://([^/@\s]+))/(\w[\w.-]*)((?:/\w[\w.-]*)*)", re.ASCII)
 
 

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 
 from peewee import fn
 
-from zmqchat.errors import StoreUnavailable
+from zmqchat.errors import StartError, StoreUnavailable
 from zmqchat.protocol.names import one_line
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health_causes import (
@@ -190,8 +190,9 @@ class HealthRecorder:
         """Record a run of a background job. Of consecutive successes, only the first counts."""
         if error is not None:
             self._working_jobs.discard(name)
-            # The error's message may quote a customer, so it is left to the log.
-            self.begin(ServiceKind.JOB, name).failed(type(error).__name__)
+            # An unexpected error's message may quote a customer, so it is left to the log.
+            cause = str(error) if isinstance(error, StartError) else type(error).__name__
+            self.begin(ServiceKind.JOB, name).failed(cause)
         elif name not in self._working_jobs:
             self._working_jobs.add(name)
             self.begin(ServiceKind.JOB, name).succeeded()

@@ -36,7 +36,7 @@ _OBJECT_NAME = re.compile(r"[0-9a-f]{32}")
 # The library's texts have many lines, and quote the response. The first match names the cause.
 _CAUSES = {
     "NoSuchBucket": "the bucket does not exist",
-    "AuthorizationHeaderMalformed|[Rr]edirect": "wrong region; check the host and files.store_region",
+    "AuthorizationHeaderMalformed|[Rr]edirect": "wrong host or files.store_region",
     "RequestTimeTooSkewed": "this machine's clock is wrong",
     "[Qq]uota|StorageFull": "the bucket is full",
     "403 Forbidden|401 Unauthorized": (
@@ -126,7 +126,7 @@ class Bucket:
 
     @contextlib.contextmanager
     def _translating(self, name: str | None = None) -> Iterator[None]:
-        from obstore.exceptions import BaseError
+        from obstore.exceptions import BaseError  # noqa: PLC0415 - an extra
 
         try:
             yield

@@ -30,8 +30,8 @@ def make_client(
 ) -> S3Store:
     key_id, secret = read_store_credentials(environ)
     try:
-        from obstore.exceptions import BaseError
-        from obstore.store import S3Store
+        from obstore.exceptions import BaseError  # noqa: PLC0415 - an extra
+        from obstore.store import S3Store  # noqa: PLC0415 - an extra
     except ImportError:
         raise ConfigError("files.store: needs an extra: pip install 'zmqchat[s3]'") from None
 

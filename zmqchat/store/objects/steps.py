@@ -10,7 +10,7 @@ in bucket    yes      none                                `insert_chunk`
 
 **A file always has all its chunks, or points to an object that was read back.** This must hold
 without a lease, since a frozen mover may resume at any time. Each step therefore locks the
-direction and the file's row, and raises `OvertakenError` unless both are as its mover last saw them.
+direction and the file's row, and raises `OvertakenError` unless both are as its mover saw them.
 """
 
 from __future__ import annotations

@@ -1,0 +1,1 @@
+"""Moves the contents of sent files to the bucket of ``files.store``, and back."""
