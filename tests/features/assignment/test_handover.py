@@ -1,20 +1,23 @@
 """Handing over all of an agent's work, and what follows if she is disabled without that."""
 
+from tests.support.accounts import ask, data_of
+from tests.support.scoped_tokens import scoped
 from tests.support.waits import StoredWait, store_waits
 from tests.web.teams import call, request, two_teams
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import abandoned, case_entries
+from zmqchat.store.models.channels import ChannelAddressTable
 
 PATH = "/api/workload/share-out"
 ALL_OF_ANNA = {"assignee": "anna", "scope": "open"}
 
 
-async def give_anna(here, teams):
+async def give_anna(here, teams, name="u{}"):
     services = here.node.services
     since = services.clock.now_ms() - 60_000
     waits = [
-        StoredWait(f"u{number}", since, since, team=team, assignee="anna")
+        StoredWait(name.format(number), since, since, team=team, assignee="anna")
         for number, team in enumerate(teams)
     ]
     await services.store.write(store_waits, waits)
@@ -48,6 +51,7 @@ async def test_only_the_assignee_of_open_cases_changes(tmp_path, db):
         body = ALL_OF_ANNA | {"to": ["lea", "sam"]}
         plan = await call(here, "root", PATH, body | {"dryRun": True})
         assert (plan["shares"], plan["scheduled"]) == ({"lea": 30, "sam": 30}, 1)
+        assert plan["scheduledIn"] == [{"conversation": "u3", "name": "u3", "subject": ""}]
         assert await read_cases(here, names) == before
         assert await call(here, "root", PATH, body) == plan
         assert (await call(here, "root", PATH, body))["shares"] == {}
@@ -64,6 +68,31 @@ async def test_only_the_assignee_of_open_cases_changes(tmp_path, db):
         assert "authorDisabled" not in (await call(here, "root", scheduled))[0]
         await call(here, "root", "/api/team/accounts/anna", {"disabled": True})
         assert (await call(here, "root", scheduled))[0]["authorDisabled"]
+
+
+def store_threads(transactions, names, contacts):
+    with transactions.write() as now_ms:
+        for name, contact in zip(names, contacts, strict=True):
+            thread = {"customer": name, "thread": name, "address": f"{contact}@acme.example"}
+            row = {"channel": "mailbox-support", "is_verified": True, "created_at": now_ms}
+            ChannelAddressTable.insert(row | thread).execute(transactions.database)
+
+
+async def test_a_contact_stays_with_one_agent_if_the_teams_allow_it(tmp_path):
+    async with two_teams(tmp_path) as here:
+        teams = [None, None, None, None, "sales", "sales", "support", None]
+        names = await give_anna(here, teams, "v-email-{:016x}")
+        await here.node.services.store.write(store_threads, names, "aaabbccd")
+        await call(here, "root", PATH, ALL_OF_ANNA | {"to": ["lea", "sam"]})
+        assignees = [case.assignee for case in await read_cases(here, names)]
+        assert assignees == ["sam", "sam", "sam", "lea", "lea", "lea", "sam", "lea"]
+
+
+async def test_a_token_that_cannot_read_gets_no_names_or_subjects(tmp_path):
+    async with two_teams(tmp_path) as here:
+        token = await scoped(here.node, "rota", "organise", user="root")
+        plan = data_of(await ask(here.node.record.url + PATH, token, ALL_OF_ANNA))
+        assert "scheduledIn" not in plan
 
 
 async def test_recipients_and_teams(tmp_path):

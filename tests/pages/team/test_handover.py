@@ -7,6 +7,7 @@ from tests.pages.desk.lists.backlog import store_mails
 from tests.pages.team.rows import choose
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import PHONE
+from tests.support.browser.search import SearchBox
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -41,3 +42,22 @@ def test_from_the_desk_and_at_disable_on_a_phone(windows, start_cluster):
     expect(dialog).to_contain_text("6 conversations")
     dialog.get_by_role("button", name="Disable").click()
     expect(page.locator("#bell-count")).to_have_text("6")
+
+
+def test_the_palette_leads_to_snoozed_work_and_its_scheduled_answer(windows, start_cluster):
+    staff = start_cluster()
+    fay = windows.peers.customer(staff.urls[0], "Fay", "hello").user
+    tom = staff.peer(windows, staff.hire("Tom"))
+    tom.say("One moment", to=fay)
+    later = {"receiver": fay, "msg": "Shipped.", "delayMs": 86_400_000, "holdIfAnswered": True}
+    tom.request("/api/messages", later)
+    tom.request(f"/api/conversations/{fay}/case", {"act": "snooze", "seen": tom.user})
+    page = staff.desk(windows, staff.hire("Lea", role=Role.ADMIN)).page
+    search = SearchBox(page)
+    search.wait_for_hit("hand over tom", "Tom")
+    search.open_first("holiday")
+    page.get_by_role("button", name="Hand over conversations…").click()
+    with page.context.expect_page() as opened:
+        page.get_by_role("dialog").get_by_role("link", name="Fay").click()
+    hint = "Only Tom can cancel. If you answer first, it is not sent."
+    expect(opened.value.locator("#colleagues-scheduled")).to_contain_text(hint)

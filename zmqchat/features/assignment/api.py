@@ -28,6 +28,7 @@ class AgentWorkload(CaseCounts):
     name: str
     state: str  # "here" (available), "away" (but connected) or "gone" (offline)
     picture: str | None  # a URL
+    snoozed: int  # not included in `open`
 
 
 class DeskWorkload(msgspec.Struct):
@@ -48,13 +49,15 @@ class ShareOutRequest(msgspec.Struct, rename="camel", forbid_unknown_fields=True
     to: Annotated[list[str], msgspec.Meta(max_length=MAX_RECIPIENTS)] | None = None
 
 
-class ShareOutResult(msgspec.Struct):
+class ShareOutResult(msgspec.Struct, rename="camel"):
     """How the customers were distributed."""
 
     shares: dict[str, int]  # by account
     skipped: int  # cases that changed in the meantime, or whose team has no available member
     # With the scope "open": the assignee's scheduled messages, which stay theirs.
     scheduled: int | msgspec.UnsetType = msgspec.UNSET
+    # With the scope "open": the conversations of the next 50 of them. A token needs `read`.
+    scheduled_in: list[open_work.ScheduledConversation] | msgspec.UnsetType = msgspec.UNSET
     # With the scope "open": whether the caller sees, and so hands over, only some teams' cases.
     restricted: bool | msgspec.UnsetType = msgspec.UNSET
 
@@ -70,13 +73,14 @@ class WorkloadHandler(ApiHandler):
         scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
     )
     async def get(self) -> None:
-        """Counts only conversations that the caller may see, and omits snoozed ones."""
+        """Counts only conversations that the caller may see. `open` omits snoozed ones."""
         store, get_presence = self.services.store, self.services.chat.availability.get_presence
         staff = await store.read(accounts.list_agents)
         pictures = {agent.name: agent.picture_url for agent in staff if agent.role is not Role.BOT}
         counts = await store.read(workload.read, pictures, self.viewer)  # None: unassigned
         other_assignees = sorted(user for user in counts if user and user not in pictures)
         names = await store.read(accounts.display_names, [*pictures, *other_assignees])
+        snoozed = await store.read(workload.count_snoozed, [*filter(None, counts)], self.viewer)
 
         def make_row(user: str) -> AgentWorkload:
             return AgentWorkload(
@@ -84,6 +88,7 @@ class WorkloadHandler(ApiHandler):
                 name=names.get(user, user),
                 state=get_presence(user),
                 picture=pictures.get(user),
+                snoozed=snoozed.get(user, 0),
                 **msgspec.structs.asdict(counts[user]),
             )
 
@@ -109,6 +114,7 @@ class ShareOutHandler(ApiHandler):
         """Conversations keep their teams, snoozes and deadlines, and go to members of their teams.
 
         With the scope `open`, one whose team has no member in `to` goes to any account in `to`.
+        Those of one e-mail address then stay together, if their teams allow it.
         The limits in `routing` do not apply.
         """
         body = self.parse_body(ShareOutRequest)
@@ -121,10 +127,14 @@ class ShareOutHandler(ApiHandler):
             return
         if assignee is None:
             raise InvalidField("assignee", 'expected an account, since the scope is "open"')
-        scheduled = await self.services.store.read(open_work.count_scheduled, assignee, self.viewer)
+        store = self.services.store
+        scheduled = await store.read(open_work.count_scheduled, assignee, self.viewer)
+        scheduled_in = await store.read(open_work.list_scheduled, assignee, self.viewer)
         recipients = await assigner.hand_over(self.caller, assignee, to, dry_run=body.dry_run)
         result = _count_shares(recipients)
         result.scheduled = scheduled
+        if self.caller.has_scope(Scope.READ):
+            result.scheduled_in = scheduled_in
         result.restricted = self.viewer.restricted
         self.respond(result)
 

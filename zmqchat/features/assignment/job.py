@@ -15,7 +15,7 @@ from zmqchat.features.assignment.candidates import AssignmentCandidates
 from zmqchat.features.assignment.capacity import AgentLoad
 from zmqchat.features.assignment.former_agents import FormerAgents
 from zmqchat.features.assignment.queries import Assignment
-from zmqchat.features.assignment.rules import Staffing, decide, distribute
+from zmqchat.features.assignment.rules import Staffing, decide, distribute, distribute_by_contact
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.cases import abandoned
 from zmqchat.store.cases.case_events import Give
@@ -81,7 +81,7 @@ class Assigner:
     async def hand_over(
         self, team_lead: Identity, assignee: str, to: Set[str] | None = None, *, dry_run: bool
     ) -> list[str | None]:
-        """Like `distribute`, but divide all open cases equally.
+        """Like `distribute`, but divide all open cases, and keep each contact's together.
 
         A case whose team has no member among ``to`` goes to any of them.
         """
@@ -95,7 +95,7 @@ class Assigner:
 
         staffing = Staffing(await self._read_loads(set(), to), members, set(), {})
         cases = [case for case in work.cases if case.conversation not in work.sources]
-        plan = list(distribute(cases, staffing, {}))
+        plan = list(distribute_by_contact(cases, staffing))
         new_assignees = await self._reassign(plan, action.by, dry_run=dry_run)
         if not dry_run:
             for conversation in sorted(work.related & new_assignees.keys()):

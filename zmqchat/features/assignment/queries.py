@@ -51,7 +51,7 @@ class WaitingCase(NamedTuple):
     is_held: bool = False
     past_assignees: Sequence[str] = ()  # earlier assignees during the current wait, in order
     is_live: bool = False  # the customer is in the chat now
-    contact: str = ""  # the address, if this is an unassigned e-mail thread
+    contact: str = ""  # the address, if this e-mail thread is unassigned or being handed over
     contact_agent: str | None = None  # who has another open thread of it, in the same team
 
 

@@ -15,6 +15,7 @@ A case's ``version`` is the time of its last change.
 
 from __future__ import annotations
 
+import collections
 import functools
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set
 from typing import NamedTuple
@@ -89,15 +90,47 @@ def distribute(
     queue: Iterable[WaitingCase], staffing: Staffing, waiting_counts: Mapping[str | None, int]
 ) -> Iterator[Assignment]:
     """Give each case to the agent with the fewest waiting cases, then the fewest open cases."""
+    return _distribute_groups(([case] for case in queue), staffing, waiting_counts)
+
+
+def distribute_by_contact(cases: Iterable[WaitingCase], staffing: Staffing) -> Iterator[Assignment]:
+    """Give all of a contact's cases to one agent, unless no agent is in all of their teams."""
+    groups = []
+    for group in _group(cases, lambda case: case.contact or case.conversation):
+        can_stay_together = _common_agents(group, staffing.loads, staffing)
+        groups += [group] if can_stay_together else _group(group, lambda case: case.team)
+    return _distribute_groups(sorted(groups, key=len, reverse=True), staffing, {})
+
+
+def _group(
+    cases: Iterable[WaitingCase], key: Callable[[WaitingCase], str | None]
+) -> list[list[WaitingCase]]:
+    groups = collections.defaultdict(list)
+    for case in cases:
+        groups[key(case)].append(case)
+    return list(groups.values())
+
+
+def _distribute_groups(
+    groups: Iterable[list[WaitingCase]], staffing: Staffing, counts: Mapping[str | None, int]
+) -> Iterator[Assignment]:
     least_busy_first = sorted(staffing.loads, key=lambda agent: staffing.loads[agent].open)
-    loads = {agent: waiting_counts.get(agent, 0) for agent in least_busy_first}
-    choices = [(case, _eligible_agents(case, loads, staffing)) for case in queue]
+    loads = {agent: counts.get(agent, 0) for agent in least_busy_first}
+    choices = [(group, _common_agents(group, loads, staffing)) for group in groups]
     # Cases that few agents can take come first, so that the remaining cases can balance the load.
-    for case, agents in sorted(choices, key=lambda choice: len(choice[1])):
+    for group, agents in sorted(choices, key=lambda choice: len(choice[1])):
         if agents:
             chosen = min(agents, key=loads.__getitem__)
-            loads[chosen] += 1
-            yield Assignment(case, chosen)
+            loads[chosen] += len(group)
+            yield from (Assignment(case, chosen) for case in group)
+
+
+def _common_agents(
+    cases: Iterable[WaitingCase], agents: Iterable[str], staffing: Staffing
+) -> list[str]:
+    for case in cases:
+        agents = _eligible_agents(case, agents, staffing)
+    return list(agents)
 
 
 def _eligible_agents(case: WaitingCase, agents: Iterable[str], staffing: Staffing) -> list[str]:

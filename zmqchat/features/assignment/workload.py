@@ -42,3 +42,10 @@ def read(
         for name, total, waiting, oldest in fetch_rows(database, query.where(where)):
             counts[name] = CaseCounts(total, waiting, None if oldest is None else iso_time(oldest))
     return counts
+
+
+def count_snoozed(database: Database, agents: Collection[str], viewer: Viewer) -> dict[str, int]:
+    table = ConversationTable
+    query = table.select(table.assignee, fn.COUNT(table.id)).group_by(table.assignee)
+    is_theirs = table.assignee.in_(list(agents)) & (table.is_done == 0)
+    return dict(fetch_rows(database, query.where(is_theirs, IS_SNOOZED, visible(viewer))))

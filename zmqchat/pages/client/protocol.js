@@ -192,6 +192,7 @@
  * @property {string | null} picture URL
  * @property {"here" | "away" | "gone"} state available, away or offline, respectively
  * @property {number} open
+ * @property {number} [snoozed]
  * @property {number} waiting
  * @property {string | null} waitingSince
  *

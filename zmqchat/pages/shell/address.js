@@ -20,6 +20,11 @@ export function deskLink(conversation) {
   return `${deskPath(conversation)}?back`;
 }
 
+/** @param {string} agent whose conversations to hand over */
+export function handoverLink(agent) {
+  return `/numbers#hand-over=${encodeURIComponent(agent)}`;
+}
+
 /**
  * @param {string} path
  * @returns {string | null} the conversation's name; null for any other path

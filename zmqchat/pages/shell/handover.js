@@ -21,6 +21,7 @@ import { openDialog } from "../ui/dialog.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { whileSaving } from "../ui/readiness.js";
+import { deskPath } from "./address.js";
 import { staffName } from "./staff-name.js";
 
 const REQUEST = Object.freeze({ path: "/api/workload/share-out", timeoutMs: 60_000 });
@@ -41,6 +42,7 @@ class HandoverDialog {
   #list = make("div", "recipients");
   #fieldset = make("fieldset", "", make("legend", "", t("handover.who")), this.#list);
   #effects = make("p");
+  #scheduled = make("ul");
   #problem = make("p", "problem");
   #confirm = make("button");
   /** @type {(ReturnType<typeof makeCheckbox> & {agent: Agent})[]} */
@@ -70,6 +72,7 @@ class HandoverDialog {
       this.#onlyWaiting.label,
       this.#fieldset,
       this.#effects,
+      this.#scheduled,
       this.#problem,
       make("div", "answers", cancel, this.#confirm),
     );
@@ -142,6 +145,7 @@ class HandoverDialog {
     this.#fieldset.hidden = total === 0;
     setText(this.#summary, describeTotal(this.#choice.scope, total));
     setText(this.#effects, this.#listEffects(plan).join("\n"));
+    this.#scheduled.replaceChildren(...(plan.scheduledIn ?? []).map(makeLink));
     for (const { agent, text } of this.#recipients) {
       const name = staffName(agent.name);
       const count = shares.get(agent.user);
@@ -154,11 +158,14 @@ class HandoverDialog {
     const { name, disableQuestion } = this.#options;
     const scheduledText = disableQuestion ? "handover.not_sent" : "handover.still_sent";
     const effects = [];
-    if (scheduled) effects.push(t(scheduledText, { name, count: scheduled }));
     if (restricted) effects.push(t("handover.restricted"));
-    if (skipped === 0) return effects;
-    if (this.#choice.to.length > 0) effects.push(t("distribute.skipped", { count: skipped }));
-    else if (disableQuestion) effects.push(t("handover.unassigned"));
+    if (skipped > 0) {
+      if (this.#choice.to.length > 0) effects.push(t("distribute.skipped", { count: skipped }));
+      else if (disableQuestion) effects.push(t("handover.unassigned"));
+    }
+    if (!scheduled) return effects;
+    effects.push(t(scheduledText, { name, count: scheduled }));
+    if (!disableQuestion) effects.push(t("schedule.only_author", { name }));
     return effects;
   }
 
@@ -219,6 +226,15 @@ function describeTotal(scope, count) {
 function describeState({ state }) {
   if (state === "gone") return t("now.offline");
   return t(state === "here" ? "away.off" : "away.on");
+}
+
+/** @param {ApiSchemas["ScheduledConversation"]} scheduled */
+function makeLink({ conversation, name, subject }) {
+  const link = make("a", "", make("bdi", "", name));
+  if (subject) link.append(" · ", make("bdi", "", subject));
+  link.href = deskPath(conversation);
+  link.target = "_blank"; // keeps the dialog's choice
+  return make("li", "", link);
 }
 
 /** @param {string} title */

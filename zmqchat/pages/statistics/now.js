@@ -172,14 +172,14 @@ function makeRow({ user, name, picture }) {
  * @param {Row} workload
  */
 function updateRow(row, workload) {
-  const { user, name, state, open, waiting } = workload;
+  const { user, name, state, open, waiting, snoozed } = workload;
   const overdue = overdueCounts.get(user) ?? 0;
   const [button] = [...row.querySelectorAll("button")].slice(-1);
   setText(row.querySelectorAll("td")[0], user && t(STATE_TEXTS[state]));
   updateCounts(row, { open, waiting, overdue }, { assignee: user });
   setText(row.querySelectorAll("bdi")[0], name);
   setText(button, t(user ? "handover.open" : "distribute.open"));
-  button.hidden = isReadOnly || (user ? open : waiting) === 0;
+  button.hidden = isReadOnly || !(user ? open || snoozed : waiting);
 }
 
 /** The desk links here from a colleague's list. */

@@ -37,6 +37,7 @@ class ScheduledAnswer(msgspec.Struct, rename="camel"):
     formatted: bool
     client_id: str
     author_disabled: bool | msgspec.UnsetType = msgspec.UNSET  # if so, it will not be sent
+    hold_if_answered: bool | msgspec.UnsetType = msgspec.UNSET  # a colleague's answer stops it
 
 
 def list_by_author(
@@ -96,6 +97,7 @@ def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
     ).where(
         table.receiver == customer, case_history.is_scheduled_answer(), table.node.is_null(False)
     )
+    query = query.select_extend(table.hold_if_answered)
     rows = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
     return [
         ScheduledAnswer(
@@ -106,8 +108,9 @@ def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
             bool(formatted),
             client_id,
             bool(disabled) or msgspec.UNSET,
+            bool(yields) or msgspec.UNSET,
         )
-        for author, agent, msg, due, formatted, client_id, disabled in rows
+        for author, agent, msg, due, formatted, client_id, disabled, yields in rows
     ]
 
 

@@ -2,6 +2,7 @@
 
 import { hasLeadAccess } from "../../net/account.js";
 import { describeError } from "../../net/failures.js";
+import { handoverLink } from "../../shell/address.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { Menu, makeMenuItem } from "../../ui/menu.js";
@@ -109,5 +110,5 @@ function renderHandoverLink() {
   const link = byId("hand-over", HTMLAnchorElement);
   const { assignee } = lists.filter;
   link.hidden = !(assignee && account && hasLeadAccess(account) && !account.auditor);
-  if (assignee) link.href = `/numbers#hand-over=${encodeURIComponent(assignee)}`;
+  if (assignee) link.href = handoverLink(assignee);
 }

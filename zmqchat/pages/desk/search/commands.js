@@ -24,6 +24,7 @@
  * @typedef {Omit<Command, "group">} Row
  */
 
+import { handoverLink } from "../../shell/address.js";
 import { staffName } from "../../shell/staff-name.js";
 import { names } from "../../chat/session.js";
 import { hasLeadAccess } from "../../net/account.js";
@@ -177,6 +178,14 @@ const GO = [
   { text: "replies.edit", icon: "replies", run: () => replies.edit(), when: () => !isReadOnly },
   { text: "stats.title", icon: "chart", run: () => location.assign("/numbers"), when: isLead },
   {
+    text: "handover.open",
+    icon: "group",
+    detail: () => t("handover.occasions"),
+    run: () => location.assign("/numbers"),
+    when: () => isLead() && !isReadOnly,
+    variants: listHandovers,
+  },
+  {
     text: "settings.open",
     icon: "settings",
     run: () => location.assign("/settings"),
@@ -317,6 +326,19 @@ function listSettingsPages() {
     icon: "settings",
     detail: () => t("settings.open"),
     run: () => location.assign(`/settings/${page}`),
+  }));
+}
+
+/** @returns {Command[]} */
+function listHandovers() {
+  return (team?.others ?? []).map(({ user, displayName }) => ({
+    group: "go",
+    text: "handover.open",
+    argument: staffName(displayName),
+    id: user,
+    icon: "person",
+    detail: () => staffName(displayName),
+    run: () => location.assign(handoverLink(user)),
   }));
 }
 

@@ -2,7 +2,7 @@
  * Loads colleagues' answers that have not left yet. Its key is the open conversation.
  *
  * @typedef {{author: string, agent: string, msg: string, dueAt: string,
- *   clientId: string, formatted?: boolean, authorDisabled?: boolean}} ScheduledAnswer
+ *   clientId: string, formatted?: boolean, authorDisabled?: boolean, holdIfAnswered?: boolean}} ScheduledAnswer
  */
 
 import { api } from "../../chat/session.js";

@@ -70,5 +70,12 @@ function makeRow(answer) {
   const text = make("bdi", "", plainText(answer));
   text.title = plainText(answer, true);
   const title = make("strong", "", t("people.preview", { name: agent, text: due }));
-  return make("li", "", make("span", "quote", title, text));
+  const hint = answer.authorDisabled ? "" : make("small", "", describeStopping(answer));
+  return make("li", "", make("span", "quote", title, text, hint));
+}
+
+/** @param {ScheduledAnswer} answer */
+function describeStopping({ agent, holdIfAnswered }) {
+  const byAuthor = t("schedule.only_author", { name: agent });
+  return holdIfAnswered ? `${byAuthor} ${t("schedule.answer_first")}` : byAuthor;
 }
