@@ -137,5 +137,6 @@ async def test_imported_mail_waits_beside_newer_threads(tmp_path, mailboxes):
             assert report.added.messages == added
         [history] = (await shop.call(f"/api/conversations/{tent}/person"))["threads"]
         assert history["case"]["waitingSince"]
+        assert history["subject"] == "My order"
         await shop.intake.receive(HELP, mbox.question(2, "Still?", 1))
         assert await shop.texts(history["conversation"]) == ["My order\n\nOld?", "Still?"]

@@ -9,7 +9,7 @@ import msgspec
 
 from zmqchat.protocol.cases import Case
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.channels import contacts
+from zmqchat.store.channels import contacts, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.visibility import IS_LISTED, Viewer, visible
@@ -48,12 +48,23 @@ def list_others(
     states = {one.conversation: one for one in conversations.get_states(database, shown)}
     threads = [
         ContactThread(
-            name, one.subject, one.via, state.last_seq, iso_time(state.updated_at_ms), state.case
+            name,
+            one.subject or _read_last_subject(database, name),
+            one.via,
+            state.last_seq,
+            iso_time(state.updated_at_ms),
+            state.case,
         )
         for name in shown
         if (state := states.get(name)) and (one := headings.get(name))
     ]
     return threads, len(rows) > MAX_THREADS
+
+
+def _read_last_subject(database: Database, customer: str) -> str:
+    """An imported history has all of a contact's mails, and so no subject of its own."""
+    current = routes.find_current(database, customer)
+    return current.route.subject if current else ""
 
 
 def _read_visible(
