@@ -13,6 +13,7 @@ WORDS = ("refund", "jacket", "tent", "invoice", "miller", "退款", "3.5")
 NAMES = ("ann miller", "tom miller", "ann berg", "zoe tentmaker")
 DOMAINS = ("@acme.example", "@acme.example.org", "@eu.acme.example", "@not-acme.example")
 ADDRESSES = tuple(user + domain for user in ("ab", "x.ab") for domain in DOMAINS)
+ADDRESS_PARTS = ("acme", "@acme", "acme.example", "eu", "ab")
 # Few, so that many rows share one. Ids from before 2020 have another form.
 TIMES = tuple(EPOCH_MS + month * 30 * 86_400_000 for month in range(-4, 20, 2) if month)
 
@@ -72,6 +73,8 @@ class Conversation:
         if (since or until) and not texts:
             return False
         own = re.findall(r"\w+", f"{self.name} {self.address}")
+        own += re.findall(r"acme\.example", self.address)
+        words = [word.lstrip("@") for word in words]
         if all(any(one.startswith(word) for one in own) for word in words):
             return True
         if all(word in self.subject for word in words):

@@ -41,6 +41,8 @@ async def test_an_address_is_exact_and_marked_unless_proven(tmp_path):
             marks = {one["conversation"]: one["unverified"] for one in await find(here, q=q)}
             assert marks == {"typed": True, "site": False}
         assert len(await find(here, q='"ab@acme.example"')) == 3
+        for q in ("acme hello", "@acme hello", "hello acme.example", "ab hello"):
+            assert len(await find(here, q=q)) == 3
         for limit, is_exact in ((1, False), (2, True)):
             page = await call(here, "root", PATH, {"q": "@acme.example", "limit": limit})
             assert (page["next"] is None) == is_exact

@@ -5,7 +5,7 @@ import random
 import pytest
 
 from tests.features.search import plain_filter
-from tests.features.search.plain_filter import ADDRESSES, DOMAINS, TIMES, WORDS
+from tests.features.search.plain_filter import ADDRESS_PARTS, ADDRESSES, DOMAINS, TIMES, WORDS
 from tests.features.search.searching import index, index_customers
 from tests.web.teams import call, two_teams
 from zmqchat.features.search import candidates, messages, scope, sources
@@ -35,8 +35,9 @@ LIMITS = (
 
 def choose_query(chance):
     since, until = sorted(chance.sample(TIMES, 2))
+    words = (*WORDS, "ann", "berg", "order", *chance.sample(ADDRESS_PARTS, 3))
     return {
-        "words": chance.sample((*WORDS, "ann", "berg", "order"), chance.choice((0, 1, 1, 2, 2, 3))),
+        "words": chance.sample(words, chance.choice((0, 1, 1, 2, 2, 3))),
         "address": chance.choice(("", "", "", chance.choice(DOMAINS), chance.choice(ADDRESSES))),
         "filters": chance.sample(FILTERS, chance.choice((0, 0, 1, 2))),
         "since": chance.choice((None, None, since)),

@@ -1,5 +1,7 @@
 """The desk on a phone: one pane at a time, operated by its buttons."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -27,7 +29,7 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     is_accessible(page)
     page.get_by_role("menuitem", name="Saved replies").click()
     expect(page.locator("#replies")).to_be_visible()
-    desk.selected.click()
+    desk.log.click(position={"x": 2, "y": 2})
     expect(page.locator("#replies")).to_be_hidden()
     expect(desk.box).to_have_value("")
 
@@ -40,7 +42,7 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     for text in ("Urgent", "waiting", "With Ben"):
         expect(page.locator(".case-status").get_by_text(text)).to_be_in_viewport()
 
-    desk.act("About this customer")
+    desk.selected.click()
     customer.say("A long list\n" * 40)
     page.locator("#customer").get_by_role("button", name="1 new message").click()
     expect(page.locator("#newest")).to_be_empty()
@@ -80,6 +82,7 @@ def test_phone_shows_one_pane_at_a_time(staff, windows):
     expect(desk.page.locator("#outlook")).to_be_in_viewport()
     fits(desk.page)
     back.click()
+    expect(desk.page).not_to_have_url(re.compile("/desk/c/"))
     expect(desk.person("Oskar")).to_be_focused()
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "false")
 

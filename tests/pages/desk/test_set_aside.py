@@ -151,6 +151,8 @@ def test_a_shop_without_a_mailbox_requests_nothing(windows, start_cluster):
     page = staff.desk(windows, staff.hire("Ben"), prepare=record).page
     page.keyboard.press("Control+K")
     page.keyboard.type("aside")
-    expect(page.locator("#palette-results-status")).to_have_text("No results")
+    expect(page.locator("#palette-results-status")).to_have_text(
+        "No results. Try fewer or shorter words."
+    )
     expect(page.locator("#set-aside-open")).to_be_hidden()
     assert not [url for url in urls if "/api/set-aside" in url or "/api/mail" in url]

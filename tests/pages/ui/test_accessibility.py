@@ -125,7 +125,7 @@ def test_transient_desk_states_are_accessible(
 
     desk.page.unroute("**/api/search*")
     search.find("nobody ever said this")
-    expect(search.status).to_have_text("No results")
+    expect(search.status).to_have_text("No results. Try fewer or shorter words.")
     search.field.press("Escape")
     desk.page.get_by_role("button", name="Settings").click()
     desk.page.get_by_role("checkbox", name="Desktop notifications").click()

@@ -48,16 +48,18 @@ def by_address(database: Database, scope: Scope, address: str) -> Scope:
 
 def by_name(database: Database, scope: Scope, word: str, *, is_whole: bool = False) -> Scope:
     """Match the beginning of a word in the customer's name, handle or address."""
-    # After a whole word, allow a hyphen, comma or full stop, which all sort before "0".
-    end = word + ("0" if is_whole else MAX_CHAR)
+    # After a whole word, allow a hyphen, comma or full stop, which all sort before "0", or an "@".
+    whole = [(word, word + "0"), (word + "@", word + "@" + MAX_CHAR)]
+    ranges = whole if is_whole else [(word, word + MAX_CHAR)]
     conditions, candidates = [], []
     for source, customer in (
         (NAME_SOURCE, UserTable.name),
         (EMAIL_SOURCE, CustomerDetailsTable.customer),
     ):
         own = source.model.select().where(customer == ConversationTable.customer)
-        conditions.append(has_row(own.where(source.has_word(word, end))))
-        candidates.append(_select_by_word(source, customer, word, end))
+        has_word = _any_of([source.has_word(start, end) for start, end in ranges])
+        conditions.append(has_row(own.where(has_word)))
+        candidates += [_select_by_word(source, customer, start, end) for start, end in ranges]
     return scope.narrow(database, _any_of(conditions), candidates)
 
 

@@ -47,6 +47,9 @@ export class Panes {
       if (desk.dataset.pane === "customer") this.#show("chat");
       else this.#switchTo("customer", buttons.close);
     });
+    byId("chat-title", HTMLElement).addEventListener("click", () => {
+      if (this.#isPhone && this.#conversation !== null) this.#switchTo("customer", buttons.close);
+    });
     buttons.close.addEventListener("click", () => this.#switchTo("chat", byId("case-more", HTMLButtonElement)));
     // Repeat the count of unseen messages in the customer panel, which hides the thread on phones.
     const [newest, unseen] = ["newest", "customer-unseen"].map((id) => byId(id, HTMLElement));
@@ -60,7 +63,7 @@ export class Panes {
     const restore = () => {
       this.fragment = location.hash;
       // A link or a bookmark has changed only the fragment.
-      if (history.state === null) history.replaceState({ conversation: this.#conversation, pane: "list" }, "");
+      if (history.state === null) this.#saveState({ conversation: this.#conversation, pane: "list" }, false);
       const { pane, conversation, setAside = null } = history.state;
       this.#desk.dataset.pane = pane;
       onRestore(conversation);
@@ -99,13 +102,15 @@ export class Panes {
   }
 
   /**
-   * @param {{conversation: string | null} | null} state
+   * @param {{conversation: string | null, pane: Pane} | null} state
    * @param {boolean} isNew
    */
   #saveState(state, isNew) {
     this.#conversation = state?.conversation ?? null;
+    // The URL names only a conversation that is on the screen, since it may become a bookmark.
+    const shown = this.#isPhone && state?.pane === "list" ? null : this.#conversation;
     try {
-      history[isNew ? "pushState" : "replaceState"](state, "", deskPath(this.#conversation) + this.fragment);
+      history[isNew ? "pushState" : "replaceState"](state, "", deskPath(shown) + this.fragment);
     } catch (error) {
       if (!(error instanceof DOMException)) throw error; // Safari rate-limits history updates
     }

@@ -51,3 +51,20 @@ def test_filters_combine_and_survive_a_reload(windows, staff):
     page.get_by_role("button", name="Personal settings").click()
     desk.set_status("Away")
     expect(page.locator("#away")).to_have_text("Away")
+
+
+def test_a_phone_filters_the_queue_and_the_count_of_colleagues(windows, start_cluster):
+    staff = start_cluster()
+    ben = staff.peer(windows, staff.hire("Ben"))
+    label = ben.request("/api/labels", {"name": "Returns"})
+    users = [windows.peers.customer(staff.urls[0], name, "hi").user for name in "ABCD"]
+    for user in users[:3]:
+        ben.request(f"/api/conversations/{user}/case", {"act": "take"})
+    for user in users[1:]:
+        ben.request(f"/api/conversations/{user}/labels", {"add": [label["id"]]})
+    windows.context = {"viewport": PHONE}
+    desk = staff.desk(windows, staff.hire("Anna"))
+    queue = desk.page.locator("#waiting-panel")
+    expect(queue).to_contain_text("3 more wait for colleagues")
+    desk.filter_by("Label", "Returns")
+    expect(queue).to_contain_text("2 more wait for colleagues")

@@ -33,14 +33,16 @@ def test_a_query_follows_the_history_and_reaches_no_request_url(windows, staff):
     desk, search = DeskPage(page), SearchBox(page)
     expect(search.names).to_have_text(["Dan", "Bob", "Ann"])
 
-    search.wait_for_hit("@acme.example refund", "Dan")
+    for company in ("acme", "@acme", "acme.example", "@acme.example"):
+        search.wait_for_hit(f"{company} refund", "Dan")
+        expect(search.selected).to_contain_text("Show all in the list")
     search.field.press("Enter")
     expect(search.names).to_have_text(["Dan", "Ann"])
     expect(search.total).to_contain_text("2 found at")
     expect(search.rows.first).to_be_focused()
     expect(search.rows.first).to_contain_text("Not verified")
     desk.filter_by("Date", "Last month")
-    expect(page.get_by_role("tabpanel")).to_have_text("No results")
+    expect(page.get_by_role("tabpanel")).to_have_text("No results. Try fewer or shorter words.")
     page.reload()
     expect(page.locator("#filter-text")).to_have_text("Last month")
     page.go_back()
@@ -51,8 +53,12 @@ def test_a_query_follows_the_history_and_reaches_no_request_url(windows, staff):
     desk.select("Ann")
     page.evaluate("location.hash = 'list=all&q=@acme.example'")
     expect(search.names).to_have_count(3)
+    assert "/desk#" in page.url
     page.go_back()
     expect(desk.bubble("a refund")).to_be_visible()
+    page.go_back()
+    expect(search.names).to_have_text(["Dan", "Ann"])
+    assert "/desk#" in page.url
     assert [url for url in urls if "refund" in url or "acme" in url] == []
 
 

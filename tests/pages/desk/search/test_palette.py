@@ -64,7 +64,7 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     is_accessible(page)
     search.wait_for_hit("assign gre", "Assign to Greta")
     search.find("greta")
-    expect(search.status).to_have_text("No results")
+    expect(search.status).to_have_text("No results. Try fewer or shorter words.")
     search.wait_for_hit("label ret", "Add label: Returns")
     search.field.press("Enter")
     expect(search.field).to_be_hidden()
@@ -94,7 +94,7 @@ def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staf
     for text in ("Settings", "Statistics", "Mark as done", "Write a note"):
         expect(search.hit(text)).to_have_count(0)
     search.find("opening hours")
-    expect(search.status).to_have_text("No results")
+    expect(search.status).to_have_text("No results. Try fewer or shorter words.")
     search.find("")
     search.hit("Set yourself away").click()
     expect(page.locator("#away")).to_have_text("Away")

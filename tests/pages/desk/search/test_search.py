@@ -178,7 +178,7 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     windows.expect_outage()
     search = SearchBox(desk.page)
     search.find("nobody ever said this")
-    expect(search.status).to_have_text("No results")
+    expect(search.status).to_have_text("No results. Try fewer or shorter words.")
     search.find("a")
     expect(search.status).to_have_text("Type at least two letters to search messages and notes.")
 
@@ -187,7 +187,7 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     expect(search.status).to_have_text("Not loaded: Search results · Still trying…")
     desk.page.unroute("**/api/search*")
     search.result.get_by_role("button", name="Try again").click()
-    expect(search.status).to_have_text("No results")
+    expect(search.status).to_have_text("No results. Try fewer or shorter words.")
 
     asked: list[str] = []
     for status, error, text in (

@@ -215,14 +215,12 @@ export class Lists {
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.#findWaiting();
     this.#followNext(waiting);
-    const unloaded = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting);
-    const allUnloaded = this.#countUnloaded(QUEUE, [...waiting, ...others]) ?? 0;
-    this.unloadedCount = unloaded ?? 0;
+    this.unloadedCount = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting) ?? 0;
     if (team) {
       const myQueue = makeQuery("waiting", { assignee: team.user });
       this.myUnloadedCount = this.#countUnloaded(myQueue, this.myWaiting) ?? 0;
     }
-    const reservedCount = others.length + Math.max(0, allUnloaded - (unloaded ?? allUnloaded));
+    const reservedCount = this.#countReserved(waiting, others);
     const count = this.#showsReserved ? 0 : reservedCount;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
     setText(this.#reservedToggle, t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs"));
@@ -281,7 +279,8 @@ export class Lists {
     const { page } = found.matches;
     this.#accountsByList.all = shown;
     this.#nextQueries.all = undefined;
-    const footer = byName.size === 0 && page?.next === null ? t("search.nothing") : "";
+    const emptyText = t(page?.words ? "search.try_less" : "search.nothing");
+    const footer = byName.size === 0 && page?.next === null ? emptyText : "";
     const olderLabel = page?.next ? t("search.older") : "";
     const moreLabel = hasMore ? t("people.more") : olderLabel;
     this.#lists.all.reset(); // matches keep their order, and a withdrawn one must not linger
@@ -337,6 +336,20 @@ export class Lists {
       if (unloaded !== undefined) total = known.length + unloaded;
     }
     return total === undefined ? `${formatCount(this.#accountsByList[list].length)}+` : formatCount(total);
+  }
+
+  /**
+   * Count the customers within the filter who wait for colleagues.
+   * @param {string[]} waiting
+   * @param {string[]} others
+   */
+  #countReserved(waiting, others) {
+    const { filter } = switchTab(this.query, "waiting");
+    const isListed = (/** @type {string} */ name) => matchesFilter(filter, name, this.#getCase(name));
+    const [free, reserved] = [waiting.filter(isListed), others.filter(isListed)];
+    const allUnloaded = this.#countUnloaded(makeQuery("waiting", filter), [...free, ...reserved]) ?? 0;
+    const freeUnloaded = this.#countUnloaded(makeQuery("waiting", filter, this.#unreserved), free) ?? allUnloaded;
+    return reserved.length + Math.max(0, allUnloaded - freeUnloaded);
   }
 
   /**

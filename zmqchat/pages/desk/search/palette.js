@@ -163,7 +163,7 @@ export class Palette {
   async #fetchPreview(q) {
     const { api, requests, openSetAside } = this.sources;
     const [page, setAside] = await Promise.all([
-      isScoped(q) ? requests.findConversations({ q, limit: GROUP_ROWS }) : requests.findTexts(q),
+      isScoped(q) ? requests.findConversations({ q, limit: GROUP_ROWS }) : requests.suggest(q, GROUP_ROWS),
       openSetAside && nullIfNotFound(fetchEntries(api, q)),
     ]);
     return { ...page, setAside };
@@ -208,7 +208,7 @@ export class Palette {
   #showStatus(count) {
     const { isPending, error, page, all } = this.matches;
     const status = byId("palette-results-status", HTMLElement);
-    const exact = count > 0 ? t("search.found", { count }) : t("search.nothing");
+    const exact = count > 0 ? t("search.found", { count }) : t("search.try_less");
     const total = page?.next || all.length > count ? t("search.found_so_far", { count }) : exact;
     const isSent = isSpecific(this.#query);
     setText(status, isSent ? describeSearch(this.matches, total) : this.#query && t("search.too_vague"));

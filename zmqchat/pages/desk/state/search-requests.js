@@ -61,6 +61,20 @@ export class SearchRequests {
   }
 
   /**
+   * Find texts for the palette. If they are too few to lead to the list, add the list's matches,
+   * since only its search reads "acme refund" as part of an address and a text.
+   * @param {string} q
+   * @param {number} limit
+   */
+  async suggest(q, limit) {
+    const page = await this.#findTexts(q);
+    if (page.matches.length > 1 || !/\s/.test(q)) return page;
+    const { matches, next } = await this.findConversations({ q, limit });
+    const others = matches.filter((one) => one.conversation !== page.matches[0]?.conversation);
+    return { ...page, matches: [...page.matches, ...others], next: page.next ?? next };
+  }
+
+  /**
    * Upgrade from 0.6: its nodes search only for words.
    * @param {SearchArguments} search
    */
@@ -68,7 +82,7 @@ export class SearchRequests {
     if (filters.length > 0 || since || until || conversation) {
       throw new Refused("this node cannot narrow a search", "old_nodes");
     }
-    return this.findTexts(q, before);
+    return this.#findTexts(q, before);
   }
 
   /**
@@ -77,7 +91,7 @@ export class SearchRequests {
    * @param {string} [before]
    * @returns {Promise<MatchPage>}
    */
-  async findTexts(q, before) {
+  async #findTexts(q, before) {
     const search = { q, before, limit: TEXT_PAGE_SIZE, named: TEXT_PAGE_SIZE };
     const response = await nullIfNotFound(this.#api.search("/api/search", search));
     const page = { matches: [], next: null, complete: true, words: q, time: serverNow() };
