@@ -77,10 +77,15 @@ def db_deduplicate(config: Config) -> None:
 
     Originals can still be downloaded in full. Nodes can keep running.
     """
+    import asyncio
+
     from zmqchat.features.email.intake.repacking import repack_all
+    from zmqchat.store.messages.file_reader import FileReader
+    from zmqchat.store.messages.moved_chunks import make_command_fetch
 
     with open_database(config) as transactions, Progress() as progress:
-        count = repack_all(transactions, progress)
+        files = FileReader.blocking(transactions.reader, make_command_fetch(config))
+        count = asyncio.run(repack_all(transactions, files, progress))
     click.echo(f"checked {format_count(count, 'e-mail original')}; zmqchat db status shows sizes")
 
 

@@ -6,7 +6,7 @@ import contextlib
 import itertools
 import os
 import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
 
@@ -129,9 +129,8 @@ def _export_all(config: Config, output: Path | None) -> None:
     from zmqchat.store.db import audit_log
     from zmqchat.store.db.records import AuditEntry
     from zmqchat.store.db.transactions import OPERATOR
-
-    async def read(function: Callable[..., object], *args: object) -> object:
-        return function(transactions.database, *args)
+    from zmqchat.store.messages.file_reader import FileReader
+    from zmqchat.store.messages.moved_chunks import make_command_fetch
 
     async def send(data: bytes) -> None:
         target.write(data)
@@ -140,7 +139,8 @@ def _export_all(config: Config, output: Path | None) -> None:
     with open_database(config) as transactions, _open_output(output) as target:
         merged = read_settings(transactions, config)
         audit_log.record(transactions, AuditEntry(AUDIT_ACTION, OPERATOR))
-        counts = asyncio.run(ArchiveWriter(read, send, transactions.now_ms()).write(DATA, merged))
+        files = FileReader.blocking(transactions.database, make_command_fetch(config))
+        counts = asyncio.run(ArchiveWriter(files, send, transactions.now_ms()).write(DATA, merged))
     if output is not None:
         datasets = ("accounts", "conversations", "messages", "files")
         summary = ", ".join(format_count(counts[name], name) for name in datasets)
@@ -151,13 +151,15 @@ def _export_all(config: Config, output: Path | None) -> None:
 def _export_user(config: Config, name: str, output: Path | None, *, linked: bool, yes: bool) -> int:
     from zmqchat.features.installed import DATA
     from zmqchat.features.privacy import privacy
+    from zmqchat.store.messages.moved_chunks import make_command_fetch
 
     with open_database(config) as transactions:
         names = _choose_conversations(transactions, name, linked=linked)
         with contextlib.redirect_stdout(sys.stderr):  # stdout may be the export
             if len(names) > 1 and not confirm_action(f"Export {_describe(names)}?", yes=yes):
                 return ERROR
-        exports = [privacy.export(transactions, DATA, one) for one in names]
+        fetch = make_command_fetch(config)
+        exports = [privacy.export(transactions, DATA, one, fetch=fetch) for one in names]
         with _open_output(output) as target:
             _write_lines(itertools.chain(*exports), target)
     return SUCCESS

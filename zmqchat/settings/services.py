@@ -157,6 +157,9 @@ def list_services(merged: MergedSettings, devices: Iterable[Device] = ()) -> lis
         else service
         for service in services
     ]
+    if merged.config.files.store:
+        file_store = ServiceId(ServiceKind.FILE_STORE)
+        services.append(Service(file_store, "file store", needs_node=True))
     for list_own in find_declared("settings", "list_services"):
         services += list_own(merged)
     return services + _list_push_services(devices)

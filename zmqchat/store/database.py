@@ -50,6 +50,8 @@ from zmqchat.store.db.threads import DatabaseThreadPool
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.write_counters import WriteCounters
 from zmqchat.store.messages import files, scheduled_claims
+from zmqchat.store.messages.file_reader import FileReader
+from zmqchat.store.messages.moved_chunks import ChunkFetcher
 from zmqchat.store.writer.routing import Router
 from zmqchat.store.writer.writer import Writer
 from zmqchat.timeouts import scaled
@@ -133,6 +135,7 @@ class Store:
         self._writer.find_open_thread = functools.partial(find_open_time, self._writer.database)
         self._on_close: list[Callable[[], None]] = []
         self.health = HealthRecorder(self.write)
+        self.moved_chunks = ChunkFetcher(bucket, self.health, self.read)
 
     @classmethod
     def open(cls, url: str, loop: asyncio.AbstractEventLoop, **options: Any) -> Store:
@@ -407,6 +410,10 @@ class Store:
         Returns infinity if no message is scheduled.
         """
         return await self.read(scheduled_claims.seconds_until_due, node, self.clock)
+
+    def open_files(self, worker: SlowWorker | None = None) -> FileReader:
+        """Return a reader for one request. With a ``worker``, its queries run there."""
+        return FileReader((worker or self).read, self.moved_chunks.fetch)
 
     async def add_chunk(self, upload: Upload, number: int, data: bytes) -> None:
         await self.write_chunk(files.add_chunk, upload, number, data, self.file_limits)

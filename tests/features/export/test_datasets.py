@@ -40,6 +40,8 @@ async def test_datasets_and_transcript(db):
         transcript, last_seq = await store.read(transcripts.read, "u1", 0, internal=True)
         assert transcript.entries[-1].msg == "a regular"
         messages, _ = await store.read(transcripts.read_page, transcript, 1, last_seq)
-        contents = await store.read(transcripts.read_files, messages, small.bytes)
+        contents = await transcripts.read_files(store.open_files(), messages, small.bytes)
         assert contents == {small.id: CHUNK * 2}
-        assert list(await store.read(transcripts.read_files, messages, large.bytes)) == [large.id]
+        assert list(await transcripts.read_files(store.open_files(), messages, large.bytes)) == [
+            large.id
+        ]

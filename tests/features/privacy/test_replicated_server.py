@@ -96,7 +96,7 @@ async def test_withdrawn_file_is_unreadable_at_once_and_deleted_by_cleanup_or_er
             file = await send_large_file(store, "ann")
             await store.write(edits.change, "ann", seq, "ann", None)
             assert await store.read(files.find, "ann", file.id) is None
-            assert await store.read(files.read_range, file.id, 0, 1) is None
+            assert await store.open_files().read_range(file.id, 0, 1) is None
             await store.write(finish)
             assert count(db, "file") == count(db, "file_chunk") == 0
 

@@ -24,6 +24,8 @@ SUBJECT = "service"
 _ALERT_RETRIES = "alerts are retried for 15 minutes"
 # By `ServiceKind`.
 _ADVICE = {
+    "file_store": "run zmqchat files check",
+    "moved_files": 'see "Recover a lost bucket" in docs/operators/backup.md',
     "mail": "check the mail server, then send a test at /settings/mail; e-mails to customers are"
     f" retried for a day, {_ALERT_RETRIES}",
     "webhook": "check the receiving program, then send a test at /settings/webhooks; events are"

@@ -66,8 +66,12 @@ def find_missing_content(connection: sqlite3.Connection) -> Iterator[BackupProbl
 
 
 def _list_incomplete_files(connection: sqlite3.Connection) -> list[tuple[int, str, str, int, int]]:
-    has_files = "file_chunk" in list_tables(connection)  # the oldest schemas have none
-    return connection.execute(_INCOMPLETE_FILES_SQL).fetchall() if has_files else []
+    if "file_chunk" not in list_tables(connection):  # the oldest schemas have no files
+        return []
+    columns = {name for _, name, *_ in connection.execute("PRAGMA table_info(file)")}
+    # A moved file needs no chunks, and its row has the only key to its object.
+    unmoved = "AND object IS NULL" if "object" in columns else ""
+    return connection.execute(_INCOMPLETE_FILES_SQL + unmoved).fetchall()
 
 
 def repair(connection: sqlite3.Connection, kinds: Collection[str]) -> None:

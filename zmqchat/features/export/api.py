@@ -100,6 +100,6 @@ class ExportHandler(AttachmentHandler):
             return
         await store.write(audit_log.record, AuditEntry(AUDIT_ACTION, self.caller.user))
         await self.log_read(ReadKind.EXPORTED, detail=name)
-        writer = ArchiveWriter(store.exports.read, self.send, now_ms)
+        writer = ArchiveWriter(store.open_files(store.exports), self.send, now_ms)
         with self.streaming():
             await writer.write(self.services.component(FeatureData), self.services.settings.merged)

@@ -8,7 +8,7 @@ import time
 import zipfile
 from collections.abc import AsyncIterator, Awaitable, Callable
 from pathlib import PurePath
-from typing import IO, Any
+from typing import IO
 
 import msgspec
 
@@ -19,7 +19,7 @@ from zmqchat.settings import transfer
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.store.db.records import StoredFile
 from zmqchat.store.declarations import ComputedDataset, Dataset, FeatureData, Record, in_order
-from zmqchat.store.messages import files
+from zmqchat.store.messages.file_reader import FileReader
 
 FORMAT_VERSION = 1
 AUDIT_ACTION = "export_all"
@@ -42,16 +42,17 @@ class _Pipe(io.BytesIO):
 
 
 class ArchiveWriter:
-    """Writes one archive. ``read`` works like `Store.read`; ``send`` receives the output."""
+    """Writes one archive. ``files`` also runs the queries; ``send`` receives the output."""
 
     def __init__(
         self,
-        read: Callable[..., Awaitable[Any]],
+        files: FileReader,
         send: Callable[[bytes], Awaitable[None]],
         now_ms: int,
     ) -> None:
-        self._read = read
+        self._read = files.query
         self._send = send
+        self._files = files
         self._now_ms = now_ms
         self._pipe = _Pipe()
         self._zip = zipfile.ZipFile(self._pipe, "w")
@@ -108,13 +109,12 @@ class ArchiveWriter:
         return incomplete
 
     async def _add_file(self, stored: StoredFile) -> int:
-        size = chunk_number = 0
+        size = 0
         extension = PurePath(stored.file.name).suffix  # the full name may not be a valid path
         with self._open(f"files/{stored.file.id}{extension}") as member:
-            while chunk := await self._read(files.read_chunk, stored, chunk_number):
+            async for chunk in self._files.read_chunks(stored):
                 await self._append(member, chunk)
                 size += len(chunk)
-                chunk_number += 1
         return size
 
     async def _add(self, path: str, data: bytes) -> None:

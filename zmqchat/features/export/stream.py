@@ -19,6 +19,7 @@ class TranscriptStream:
 
     def __init__(self, store: Store, transcript: Transcript, last_seq: int) -> None:
         self._worker = store.exports
+        self._files = store.open_files(store.exports)
         self._transcript = transcript
         self._last_seq = last_seq
 
@@ -28,12 +29,13 @@ class TranscriptStream:
             yield await self._worker.compute(document.to_text, page)
 
     async def html(self, document: TranscriptDocument) -> AsyncIterator[bytes]:
-        yield document.html_head()
+        head = document.html_head()  # waits, so that an unreadable file can still be reported
         room = MAX_EMBEDDED_BYTES
         async for page in self._pages():
-            contents = await self._worker.read(transcripts.read_files, page.messages, room)
+            contents = await transcripts.read_files(self._files, page.messages, room)
             room -= sum(map(len, contents.values()))
-            yield await self._worker.compute(document.to_html, page, contents)
+            yield head + await self._worker.compute(document.to_html, page, contents)
+            head = b""
         yield HTML_END
 
     async def json(self) -> AsyncIterator[bytes]:

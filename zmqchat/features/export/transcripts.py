@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterable
 from typing import NamedTuple
 
@@ -15,7 +14,8 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
-from zmqchat.store.messages import conversations, customer_profile, earlier_texts, files
+from zmqchat.store.messages import conversations, customer_profile, earlier_texts
+from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable
 
 PAGE_MESSAGES = 50  # each may have 64 KiB, and as much again for each earlier text
@@ -76,16 +76,15 @@ def read_page(
     return TranscriptPage([row.to_message() for row in rows], earlier)
 
 
-def read_files(database: Database, messages: Iterable[Message], max_bytes: int) -> dict[str, bytes]:
+async def read_files(
+    files: FileReader, messages: Iterable[Message], max_bytes: int
+) -> dict[str, bytes]:
     """Return the attached files by id, skipping deleted ones, up to ``max_bytes`` in total."""
     contents = {}
     for conversation, file in ((one.conversation, one.file) for one in messages if one.file):
-        stored = files.find(database, conversation, file.id)
-        if stored is None or file.bytes > max_bytes:
+        if file.bytes > max_bytes:
             continue
-        chunks = (files.read_chunk(database, stored, number) or b"" for number in itertools.count())
-        content = b"".join(itertools.takewhile(bool, chunks))
-        if len(content) == file.bytes:
+        if (content := await files.read_whole(conversation, file.id)) is not None:
             contents[file.id] = content
             max_bytes -= file.bytes
     return contents

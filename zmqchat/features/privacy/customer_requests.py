@@ -22,6 +22,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions, open_database
 from zmqchat.store.declarations import FeatureData
+from zmqchat.store.messages.files import FetchChunk
 from zmqchat.store.models import ConversationTable, FileTable, MessageTable
 from zmqchat.timeouts import scaled
 from zmqchat.web.rest.services import Services
@@ -93,7 +94,8 @@ class CustomerRequests:
 
     async def export(self, name: str, admin: str) -> AsyncGenerator[bytes]:
         """Yield the customer's data as JSON Lines."""
-        loop, chunks = asyncio.get_running_loop(), self._read_chunks(name, admin)
+        fetch = self._services.store.moved_chunks.make_thread_fetch()
+        loop, chunks = asyncio.get_running_loop(), self._read_chunks(name, admin, fetch)
         thread = ThreadPoolExecutor(1, "export")  # a connection belongs to one thread
         context = contextvars.copy_context()  # for `audit_log.acting_token`
         await self._one_export.acquire()
@@ -108,10 +110,10 @@ class CustomerRequests:
             closed.add_done_callback(lambda _: self._one_export.release())
             thread.shutdown(wait=False)
 
-    def _read_chunks(self, name: str, admin: str) -> Generator[bytes]:
+    def _read_chunks(self, name: str, admin: str, fetch: FetchChunk) -> Generator[bytes]:
         data, chunk = self._services.component(FeatureData), bytearray()
         with self._open(name) as transactions:
-            for record in privacy.export(transactions, data, name, by=admin):
+            for record in privacy.export(transactions, data, name, by=admin, fetch=fetch):
                 chunk += msgspec.json.encode(record) + b"\n"
                 if len(chunk) >= CHUNK_BYTES:
                     yield bytes(chunk)

@@ -138,6 +138,9 @@ OLD_SCHEDULED_MESSAGES = PurgeRule(
 # -- files ------------------------------------------------------------------------------------
 
 
+_FILE_PART = "file part"  # such a record needs `complete_file_part`
+
+
 def _export_files(database: Database, name: str) -> Iterator[Record]:
     """Yield each file, then its content in parts, so that its size does not affect memory use."""
     foreign = _find_ids(database, name, range(1, foreign_mail.find_last_seq(database, name) + 1))
@@ -160,10 +163,18 @@ def _export_files(database: Database, name: str) -> Iterator[Record]:
             continue  # it is about another customer, or an agent has not sent it
         stored, number = StoredFile(row.id, row.to_file()), 0
         while chunk := files.read_chunk(database, stored, number):
-            content = base64.b64encode(chunk).decode()
-            part = {"kind": "file part", "file": row.key, "number": number, "base64": content}
+            part = {"kind": _FILE_PART, "file": row.key, "number": number, "base64": chunk}
             yield foreign_mail.mark(part, is_third_party=is_third_party)
             number += 1
+
+
+def complete_file_part(record: Record, fetch: files.FetchChunk) -> Record:
+    """Fetch and encode the content of a file's part. Other records stay as they are."""
+    if record["kind"] != _FILE_PART:
+        return record
+    chunk = record["base64"]
+    data = fetch(chunk) if isinstance(chunk, files.MovedChunk) else chunk
+    return record | {"base64": base64.b64encode(data).decode()}
 
 
 def _find_ids(database: Database, name: str, seqs: Iterable[int]) -> set[int]:

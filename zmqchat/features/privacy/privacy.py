@@ -23,7 +23,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.privacy import channel_data
 from zmqchat.features.privacy.core_data import PERSONAL_DATA, REFERENCES
 from zmqchat.features.privacy.log_data import AUDIT, READ_LOG_ENTRY
-from zmqchat.features.privacy.message_data import MESSAGE
+from zmqchat.features.privacy.message_data import MESSAGE, complete_file_part
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
@@ -52,7 +52,12 @@ _REPORT_ORDER = (
 
 
 def export(
-    transactions: Transactions, data: FeatureData, name: str, *, by: str = OPERATOR
+    transactions: Transactions,
+    data: FeatureData,
+    name: str,
+    *,
+    by: str = OPERATOR,
+    fetch: files.FetchChunk = files.refuse_moved,
 ) -> Iterator[Record]:
     """Yield all data about a person, and record the export in the audit log.
 
@@ -63,7 +68,7 @@ def export(
     if first is None:
         raise _not_found_error(transactions, name)
     audit_log.record(transactions, AuditEntry("export", by, subject=name))
-    return itertools.chain([first], records)
+    return (complete_file_part(one, fetch) for one in itertools.chain([first], records))
 
 
 def _iter_records(transactions: Transactions, data: FeatureData, name: str) -> Iterator[Record]:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Appearance
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, Refused, UnreadableFile
 from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.event_sender import Backlog, Outcome
 from zmqchat.outbound.gate import Gate
@@ -53,7 +53,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.health import clean_cause
 from zmqchat.store.jobs import restore_hold
-from zmqchat.store.messages import conversations, customer_profile, delivery_states, files
+from zmqchat.store.messages import conversations, customer_profile, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
 from zmqchat.store.outbound import answer_mails, event_queue
 from zmqchat.store.outbound.event_queue import MAX_AGE_MS, QueuedEvent
@@ -260,7 +260,14 @@ class Mailer:
         if origin.refuses(details.preferred_email):
             await self._record(unread, DeliveryState.FAILED, FailureReason.REFUSED)
             return await self._drop(customer, "the e-mail address is the shop's own")
-        return await self._submit(backlog, origin, unread)
+        try:
+            return await self._submit(backlog, origin, unread)
+        except UnreadableFile as error:
+            if error.is_lost:
+                await self._record(unread, DeliveryState.FAILED, FailureReason.FILE_LOST)
+                return await self._drop(customer, error.text)
+            await self._record(unread, DeliveryState.QUEUED, FailureReason.FILE_UNAVAILABLE)
+            return Verdict.DEFERRED  # a failure would count towards `MAX_TRIES_WITH_FILES`
 
     async def _submit(
         self, backlog: Backlog, origin: MailOrigin, unread: list[webhooks.Event]
@@ -352,7 +359,7 @@ class Mailer:
         attachments = {}
         for answer in answers:
             if (file := answer.file) is not None and file.bytes <= room:
-                content = await self._store.read(files.read_whole, answer.conversation, file.id)
+                content = await self._store.open_files().read_whole(answer.conversation, file.id)
                 if content is not None:
                     attachments[file.id], room = content, room - file.bytes
         return attachments

@@ -72,7 +72,7 @@ export function makeDataPage() {
   );
   const download = Object.assign(link(t("data.export_link"), "/api/export"), { download: "" });
   const exportCard = formCard(t("data.export"), hint(t("data.export_hint")), row(download));
-  const storage = makeHealthCard(["disk", "file_store", "backup"], t("health.storage"));
+  const storage = makeHealthCard(["disk", "file_store", "moved_files", "backup"], t("health.storage"));
   return { cards: [retention, collection, storage], aside: make("div", "form-stack", staff, exportCard) };
 }
 

@@ -38,6 +38,7 @@ const KINDS = {
   job: ["health.job", "/ops"],
   disk: ["health.disk", "/settings/data"],
   file_store: ["health.file_store", "/settings/data"],
+  moved_files: ["health.file_store", "/settings/data"],
   backup: ["health.backup", "/settings/data"],
 };
 /** @type {Record<string, import("../ui/i18n.js").Key>} for problems that no page can solve */

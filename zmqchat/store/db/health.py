@@ -58,6 +58,8 @@ class ServiceKind(enum.StrEnum):
     DATABASE_MEMBERS = "database_members"  # see `members`
     NODE_DISK = "node_disk"  # the name of a node that uses a database server
     BACKUP = "backup"  # see `backup_health`
+    FILE_STORE = "file_store"  # the bucket of ``files.store``
+    MOVED_FILES = "moved_files"  # the name of a node that has found an object missing or damaged
     HEARTBEAT = "heartbeat"  # the outside monitor
     MACHINE = "machine"  # the name of its node; see `machines`
 
@@ -71,6 +73,7 @@ INTERNAL_KINDS = (
     ServiceKind.DISK,
     ServiceKind.DATABASE_MEMBERS,
     ServiceKind.NODE_DISK,
+    ServiceKind.MOVED_FILES,
     ServiceKind.HEARTBEAT,
     ServiceKind.SENDER_CHECK,
 )

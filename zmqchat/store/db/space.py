@@ -24,7 +24,8 @@ class DatabaseSpace(msgspec.Struct, frozen=True):
 def measure(dialect: Dialect) -> DatabaseSpace:
     database = dialect.database(for_writing=False, no_timeout=True)
     with as_start_error(dialect), database.connection_context():
-        files = int(FileTable.select(fn.SUM(FileTable.bytes)).scalar(database) or 0)
+        unmoved = FileTable.select(fn.SUM(FileTable.bytes)).where(FileTable.object.is_null())
+        files = int(unmoved.scalar(database) or 0)
         if isinstance(database, peewee.MySQLDatabase):
             return _measure_server(database, files)
         length = fn.SUM(fn.LENGTH(MailChunkTable.data)).coerce(False)

@@ -17,12 +17,12 @@ import logging
 import secrets
 import time
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, NoReturn
 
-from peewee import Case, fn
+from peewee import JOIN, Case, fn
 
 from zmqchat.config.sections.limits import DEFAULT_CONVERSATION_BYTES
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, Refused, UnreadableFile
 from zmqchat.protocol import client_events
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
@@ -41,6 +41,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 from zmqchat.store.models.letters import LetterTable
+from zmqchat.store.objects.sealing import Pointer
 
 log = logging.getLogger(__name__)
 
@@ -61,6 +62,17 @@ _DISCARDED = {
     "object": None,
     "secret": None,  # nosec B105 - a column
 }
+
+
+class MovedChunk(NamedTuple):
+    """A chunk that must be fetched from the file store; see `FileReader`."""
+
+    key: str  # of its file
+    pointer: Pointer
+    number: int
+
+
+FetchChunk = Callable[[MovedChunk], bytes]
 
 
 class FileLimits(NamedTuple):
@@ -373,27 +385,37 @@ def find(database: Database, conversation: str, file_id: str) -> StoredFile | No
     return StoredFile(rows[0].id, rows[0].to_file()) if rows else None
 
 
-def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | None:
-    """Read a file chunk. Return None past the last chunk, or if the file was deleted."""
-    query = FileChunkTable.select(FileChunkTable.data).join(FileTable)
-    query = query.where(_matches(file.row, file.file.id) & (FileChunkTable.number == number))
-    data = query.bind(database).scalar()
-    return None if data is None else bytes(data)
+def read_chunk(database: Database, file: StoredFile, number: int) -> bytes | MovedChunk | None:
+    return find_chunk(database, file.file.id, number)
 
 
-def read_range(database: Database, key: str, start: int, size: int) -> bytes | None:
-    """Read a part of a file whose chunks have the standard size; None if it was deleted."""
-    table, (first, skipped) = FileChunkTable, divmod(start, CHUNK_BYTES)
-    query = table.select(table.number, table.data).join(FileTable).where(FileTable.key == key)
-    query = query.where(table.number.between(first, (start + size - 1) // CHUNK_BYTES))
-    data = b"".join(chunk for _, chunk in sorted(fetch_rows(database, query)))
-    return data[skipped : skipped + size] if len(data) >= skipped + size else None
+def find_chunk(database: Database, key: str, number: int) -> bytes | MovedChunk | None:
+    """Return a chunk or its place; None past the last chunk, or if the file was deleted.
+
+    This must be one statement: between two, a move could remove both the chunk and the pointer.
+    """
+    is_chunk = (FileChunkTable.file == FileTable.id) & (FileChunkTable.number == number)
+    query = FileTable.select(
+        FileChunkTable.data, FileTable.object, FileTable.secret, FileTable.bytes
+    )
+    query = query.join(FileChunkTable, JOIN.LEFT_OUTER, on=is_chunk).where(FileTable.key == key)
+    for data, name, secret, size in fetch_rows(database, query):
+        if data is not None:
+            return bytes(data)
+        if name is not None and number * CHUNK_BYTES < size:
+            return MovedChunk(key, Pointer(name, secret, size), number)
+    return None
+
+
+def refuse_moved(chunk: MovedChunk) -> NoReturn:
+    """The `FetchChunk` of a caller that has no bucket."""
+    raise UnreadableFile(ErrorCode.FILE_UNAVAILABLE, f"reading file {chunk.key} needs files.store")
 
 
 def read_whole(
     database: Database, conversation: str, file_id: str, known: Sequence[bytes] = ()
 ) -> bytes | None:
-    """Read a file into memory. Return None if it was deleted, even in part.
+    """Read a file that was not moved, such as an unsent one; None if any of it was deleted.
 
     If it equals one of the ``known`` contents, return that instead of a second copy.
     """
@@ -415,5 +437,7 @@ def read_whole(
 def _read_chunks(database: Database, stored: StoredFile) -> Iterator[bytes]:
     number = 0
     while chunk := read_chunk(database, stored, number):
+        if isinstance(chunk, MovedChunk):
+            refuse_moved(chunk)
         yield chunk
         number += 1

@@ -15,6 +15,8 @@ from zmqchat.web.server.http import close_connection, restart_answer_timeout
 class AttachmentHandler(ApiHandler):
     """Base class of handlers that respond with a generated file."""
 
+    _has_begun = False
+
     def set_attachment(self, name: str, media_type: str) -> None:
         self.set_header("Content-Type", media_type)
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
@@ -26,6 +28,7 @@ class AttachmentHandler(ApiHandler):
         Flushing also prevents HTML exports from being stored in the cache of compressed pages.
         """
         restart_answer_timeout(self)
+        self._has_begun = True
         self.write(data)
         await self.flush()
 
@@ -37,5 +40,6 @@ class AttachmentHandler(ApiHandler):
         except StreamClosedError:
             pass
         except Exception:
-            close_connection(self)
+            if self._has_begun:
+                close_connection(self)
             raise

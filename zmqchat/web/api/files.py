@@ -17,7 +17,7 @@ from tornado.web import stream_request_body
 
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config.sections.limits import get_mail_file_limit
-from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable, UnreadableFile
 from zmqchat.protocol.channels import uses_messenger
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE, safe_file_name
@@ -211,7 +211,10 @@ class PlaybackLinkHandler(ApiHandler):
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """The link needs no other credentials. It works for ten minutes, while you have access."""
-        file = (await _find_file(self, conversation, file_id)).file
+        stored, store = await _find_file(self, conversation, file_id), self.services.store
+        if self.services.config.files.store:  # a player cannot show why its own request failed
+            await store.open_files().read_chunk(stored, 0)
+        file = stored.file
         await self.log_read(ReadKind.EXPORTED, conversation, file.name)
         path = f"{UPLOADS_PATH}{quote(conversation, safe='')}/{file.id}"
         if (sign_ins := self.services.access.sign_ins) is not None:
@@ -280,11 +283,16 @@ class FileDownloadHandler(ApiHandler):
 
     async def _send(self, stored: StoredFile, part: range) -> None:
         """Send the bytes at the offsets ``part``, reading only the chunks that hold them."""
-        store, size = self.services.store, files.CHUNK_BYTES
+        reader, size = self.services.store.open_files(), files.CHUNK_BYTES
         with contextlib.suppress(StreamClosedError):
             for start in range(part.start - part.start % size, part.stop, size):
-                chunk = await store.read(files.read_chunk, stored, start // size)
-                if chunk is None:  # deleted meanwhile
+                try:
+                    chunk = await reader.read_chunk(stored, start // size)
+                except UnreadableFile:
+                    if start <= part.start:  # the response has not begun
+                        raise
+                    chunk = None
+                if chunk is None:  # deleted or unreadable meanwhile
                     close_connection(self)
                     break
                 self.write(chunk[max(part.start - start, 0) : part.stop - start])

@@ -111,6 +111,9 @@ class HealthMonitor:
         self._reuse_until = 0.0  # monotonic time
         self._tokens = outbound.AccessTokens(settings.file_config, settings)
         self._polled_since: dict[tuple[object, ...], int] = {}  # by service and settings
+        if settings.config.files.store:
+            self.add_probe(ServiceKind.FILE_STORE, lambda _: store.moved_chunks.probe())
+            self.add_conditions(self._read_lost_files)
         settings.on_change(self._on_settings)
         self._on_settings()
 
@@ -131,6 +134,10 @@ class HealthMonitor:
     def add_conditions(self, read_problems: Callable[[], Awaitable[dict[ServiceId, str]]]) -> None:
         """Like `add_condition`, for those that need a query."""
         self._condition_readers.append(read_problems)
+
+    async def _read_lost_files(self) -> dict[ServiceId, str]:
+        service = ServiceId(ServiceKind.MOVED_FILES, self._store.transactions.node)
+        return {service: await self._store.moved_chunks.describe_losses()}
 
     def _on_settings(self) -> None:
         cipher = self._settings.sources.cipher

@@ -207,6 +207,7 @@ _INTERNAL_NAMES: dict[str, str] = {
     ServiceKind.DISK: DISK_NAME,
     ServiceKind.NODE_DISK: DISK_NAME + " on {}",
     ServiceKind.DATABASE_MEMBERS: MEMBERS_NAME,
+    ServiceKind.MOVED_FILES: "moved files read by {}",
     ServiceKind.HEARTBEAT: "heartbeat URL",
     ServiceKind.SENDER_CHECK: "sender check {}",
 }

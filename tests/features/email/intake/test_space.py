@@ -22,7 +22,9 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import purge
 from zmqchat.store.db import space
 from zmqchat.store.db.dialects import dialect_from_url
+from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import edits, files
+from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.web.uploads.received_file import QUOTA_USED, get_sender_quota
 
 pytestmark = pytest.mark.long
@@ -109,7 +111,9 @@ async def test_old_originals_are_packed_later_and_purged_with_files(tmp_path, db
             patch.setattr(repacking.packing, "pack", lambda *_: iter(()))  # as 0.4 stored it
             await shop.intake.receive(SUPPORT, mail(SCAN))
         assert (original_bytes(db), await download_last(shop)) == (len(original), original)
-        assert await shop.store.write(repacking.repack_all, print) == 1
+        with open_database(db.url) as transactions:
+            reader = FileReader.blocking(transactions.reader)
+            assert await repacking.repack_all(transactions, reader, print) == 1
         assert original_bytes(db) < 3000
         assert await download_last(shop) == original
 

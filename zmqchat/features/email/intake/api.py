@@ -45,12 +45,12 @@ class StoredMailHandler(AttachmentHandler):
                 raise Refused(ErrorCode.FORBIDDEN, text)
             check_scope(self.caller, Scope.ADMIN)
         name, size = f"mail-{mail.row.id}.eml", mail.envelope.original_bytes
-        async for _ in originals.read(self.services.store, mail.row, size):
+        async for _ in originals.read(self.services.store.open_files(), mail.row, size):
             pass  # if one of its files is lost, refuse before the response has begun
         await self.log_read(ReadKind.EXPORTED, conversation, name)
         self.set_attachment(name, "message/rfc822")
         with self.streaming():
-            async for chunk in originals.read(self.services.store, mail.row, size):
+            async for chunk in originals.read(self.services.store.open_files(), mail.row, size):
                 await self.send(chunk)
 
 
@@ -127,7 +127,7 @@ class MailDocumentHandler(StoredMailHandler):
         store, parser = self.services.store, self.services.component(Intake).parser
         mask_cards = store.transactions.masks_card_numbers
         async with self.services.component(DocumentLock):
-            chunks = originals.read(store, mail.row, mail.envelope.original_bytes)
+            chunks = originals.read(store.open_files(), mail.row, mail.envelope.original_bytes)
             raw = b"".join([chunk async for chunk in chunks])
             try:
                 return await parser.make_document(raw, mask_cards=mask_cards) or b""

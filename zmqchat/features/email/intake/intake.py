@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from zmqchat.config.sections.mailboxes import MailboxConfig
-from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable, UnreadableFile
 from zmqchat.features.email.answers import imported
 from zmqchat.features.email.answers.own_addresses import get_own_addresses
 from zmqchat.features.email.intake import (
@@ -117,8 +117,10 @@ class Intake:
         prepared = await self._prepare(arrival, placement)
         committed = await self._commit(prepared._replace(original=row))
         if size:
-            with contextlib.suppress(StoreUnavailable):  # the original then only stays larger
-                await store.write(repacking.repack, row)
+            # After a failure, the original only stays larger.
+            with contextlib.suppress(StoreUnavailable, UnreadableFile):
+                chunks = await repacking.pack(store.open_files(), row)
+                await store.write(repacking.replace_chunks, row, chunks)
         return committed.customer
 
     async def _parse(self, raw: bytes, size: int = 0) -> Mail:
@@ -140,7 +142,7 @@ class Intake:
         """Parse a stored mail. Without its original, only its text and some headers are known."""
         envelope = aside.envelope
         if aside.has_original:
-            chunks = originals.read(self._store, aside.row, envelope.original_bytes)
+            chunks = originals.read(self._store.open_files(), aside.row, envelope.original_bytes)
             raw = b"".join([chunk async for chunk in chunks])
             return replace(await self._parse(raw), original=raw)
         return Mail(

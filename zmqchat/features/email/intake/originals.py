@@ -7,7 +7,6 @@ A packed chunk refers to the files of its own mail, which are never deleted with
 from __future__ import annotations
 
 import asyncio
-import functools
 import secrets
 from collections.abc import AsyncIterator, Iterator, Sequence
 from typing import Any, NamedTuple
@@ -22,6 +21,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.dialects.sqlite import bulk_mode
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import files
+from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.messages.files import CHUNK_BYTES, UNSENT_RETENTION_MS
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable
@@ -110,26 +110,28 @@ def _add_chunk(transactions: Transactions, row: MailRow, number: int, data: byte
         insert.on_conflict_ignore().execute(database)
 
 
-async def read(store: Store, row: MailRow, size: int) -> AsyncIterator[bytes]:
-    """Yield the chunks of an original; raise `Refused` if one was deleted."""
+async def read(reader: FileReader, row: MailRow, size: int) -> AsyncIterator[bytes]:
+    """Yield the chunks of an original; raise `Refused` if one was deleted or is unreadable."""
     for start in range(0, size, CHUNK_BYTES):
-        yield await store.read(read_chunk, row, start // CHUNK_BYTES)
+        stored_number, data = await reader.query(_read_chunk, row, start // CHUNK_BYTES)
+        yield data if stored_number >= 0 else await _unpack(reader, data)
 
 
-def read_chunk(database: Database, row: MailRow, number: int) -> bytes:
+def _read_chunk(database: Database, row: MailRow, number: int) -> tuple[int, bytes]:
     query = MailChunkTable.select(MailChunkTable.number, MailChunkTable.data)
     query = query.join(IncomingMailTable).where(row.where, is_chunk(number))
     for stored_number, data in fetch_rows(database, query):
-        if stored_number >= 0:
-            return bytes(data)
-        return packing.unpack(data, functools.partial(_read_file, database))
+        return stored_number, bytes(data)
     raise deleted_error()
 
 
-def _read_file(database: Database, key: str, start: int, size: int) -> bytes:
-    if (data := files.read_range(database, key, start, size)) is None:
-        raise deleted_error()
-    return data
+async def _unpack(reader: FileReader, packed: bytes) -> bytes:
+    contents = {}
+    for place in packing.list_file_ranges(packed):
+        if (content := await reader.read_range(*place)) is None:
+            raise deleted_error()
+        contents[place] = content
+    return await asyncio.to_thread(packing.unpack, packed, lambda *place: contents[place])
 
 
 def list_deletions(where: Any) -> Iterator[RowChange]:

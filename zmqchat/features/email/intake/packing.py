@@ -75,6 +75,12 @@ def unpack(packed: bytes, read_file: Callable[[str, int, int], bytes]) -> bytes:
     return b"".join(map(restore, _decode(packed)))
 
 
+def list_file_ranges(packed: bytes) -> list[tuple[str, int, int]]:
+    """Return the arguments with which `unpack` calls ``read_file``."""
+    ranges = (piece for piece in _decode(packed) if isinstance(piece, _FileRange))
+    return [(one.key, one.start, one.size) for one in ranges]
+
+
 def _encode_lines(data: bytes) -> bytes:
     return base64.encodebytes(data).replace(b"\n", b"\r\n")
 

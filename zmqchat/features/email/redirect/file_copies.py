@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, Refused, UnreadableFile
 from zmqchat.protocol.client_events import File
 from zmqchat.store.channels.incoming import describe_missing_file
 from zmqchat.store.database import Store
@@ -21,7 +21,16 @@ from zmqchat.store.models import FileTable
 
 async def prepare(store: Store, source: str, parts: Sequence[str | File]) -> list[str | File]:
     """Return the parts, with a copy for each file."""
-    return [one if isinstance(one, str) else await _copy(store, source, one) for one in parts]
+    prepared: list[str | File] = []
+    try:
+        for one in parts:
+            copy = one if isinstance(one, str) else await _copy(store, source, one)
+            prepared.append(copy)
+    except UnreadableFile:  # each further attempt would leave more copies
+        keys = [one.id for one in prepared if isinstance(one, File)]
+        await store.write(files.delete_unused, source, keys)
+        raise
+    return prepared
 
 
 async def _copy(store: Store, source: str, file: File) -> str | File:
@@ -30,7 +39,7 @@ async def _copy(store: Store, source: str, file: File) -> str | File:
     upload = await store.write(files.begin_upload, secrets.token_hex(16), source)
     copy, number, size = replace(file, id=upload.id), 0, 0
     try:
-        while chunk := await store.read(files.read_chunk, stored, number):
+        async for chunk in store.open_files().read_chunks(stored):
             await store.add_chunk(upload, number, chunk)
             number, size = number + 1, size + len(chunk)
         if size == file.bytes:

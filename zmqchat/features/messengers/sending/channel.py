@@ -22,7 +22,6 @@ from zmqchat.protocol.channels import ChannelStatus
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.store.db.health import ServiceId, ServiceKind
-from zmqchat.store.messages import files
 from zmqchat.store.outbound.channel_answers import QueuedAnswer
 
 GATHER_MS = 2000
@@ -98,7 +97,7 @@ class MessengerChannel:
         )
         if part.file is None:
             return part
-        if (content := await self._store.read(files.read_whole, customer, part.file.id)) is None:
+        if (content := await self._store.open_files().read_whole(customer, part.file.id)) is None:
             return HandoverResult(DeliveryState.FAILED, FailureReason.UNAVAILABLE)
         file = part.file._replace(content=content)
         upload = self.messenger.upload(file)

@@ -15,6 +15,7 @@ from zmqchat.features.installed import DATA
 from zmqchat.protocol.customer_profile import Details
 from zmqchat.settings.merging import read_settings
 from zmqchat.store.db.transactions import open_database
+from zmqchat.store.messages.file_reader import FileReader
 
 TIME = "2019-03-01T09:30:00Z"
 MANIFEST = {"formatVersion": 1}
@@ -63,15 +64,13 @@ def import_archive(db, path, *, dry_run=False, **keys):
 
 
 async def export_archive(db, path):
-    async def read(function, *args):
-        return function(transactions.database, *args)
-
     async def send(data):
         file.write(data)
 
     with open_database(db.url) as transactions, path.open("wb") as file:
         settings = read_settings(transactions, make_config())
-        await ArchiveWriter(read, send, transactions.now_ms()).write(DATA, settings)
+        files = FileReader.blocking(transactions.database)
+        await ArchiveWriter(files, send, transactions.now_ms()).write(DATA, settings)
     return path
 
 
