@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 
 ROOT = Path(__file__).parents[1]
-USER_EXTRAS = ("compile", "mysql", "suggest")
+USER_EXTRAS = ("compile", "mysql", "s3", "suggest")
 
 
 def read_requirements() -> list[str]:

@@ -40,6 +40,7 @@ idle node seldom wakes.
 
 Each webhook, mail server, mailbox and messenger adds a task `read events for …` (0.5 s). HTTPS adds
 `check the certificate` (1 h), and automatic certificates add `renew the certificate` (2 s).
+`files.store` adds `move files` (10 s, on one node at a time) and `mark unused objects` (6 h).
 """
 
 

@@ -8,7 +8,7 @@ from importlib.metadata import Distribution, PackageNotFoundError, distribution
 from click import ClickException
 from packaging.requirements import Requirement
 
-EXTRAS = ("mysql", "suggest")  # the others are for development
+EXTRAS = ("mysql", "s3", "suggest")  # the others are for development
 # These packages name their licence only in a file.
 UNDECLARED_LICENCES = {"IMAPClient": "BSD-3-Clause", "peewee": "MIT"}
 HEADER = """\
