@@ -19,7 +19,7 @@ SECTIONS = {
         "confirm-restore",
         "confirm-new-db",
     ),
-    "Data": ("db", "import", "replies", "export", "erase", "purge"),
+    "Data": ("db", "files", "import", "replies", "export", "erase", "purge"),
     "Diagnose": ("doctor", "trace", "mail", "bundle", "help"),
 }
 

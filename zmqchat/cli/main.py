@@ -35,6 +35,7 @@ from zmqchat.cli.diagnosis.bundle import bundle
 from zmqchat.cli.diagnosis.doctor import doctor
 from zmqchat.cli.diagnosis.ops import ops_commands
 from zmqchat.cli.diagnosis.trace import trace
+from zmqchat.cli.files import files_commands
 from zmqchat.cli.help import SectionedGroup, help_command
 from zmqchat.cli.importing import import_commands
 from zmqchat.cli.mail import mail_commands
@@ -123,6 +124,7 @@ for command in (
     replies_commands,
     import_commands,
     db_commands,
+    files_commands,
     certificate_commands,
     user_commands,
     token_commands,

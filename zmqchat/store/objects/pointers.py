@@ -142,7 +142,7 @@ def _node_value(node: NodeRecord, address: str) -> str:
 # -- unused objects -----------------------------------------------------------------------------
 
 
-def _is_unused() -> Any:
+def is_unused() -> Any:
     return ~fn.EXISTS(
         FileTable.select(FileTable.id).where(FileTable.object == FileObjectTable.name)
     )
@@ -150,7 +150,7 @@ def _is_unused() -> Any:
 
 def mark_unused(transactions: Transactions) -> int:
     """Record the time for the objects whose files were deleted; return how many."""
-    is_new = FileObjectTable.unused_since.is_null() & _is_unused()
+    is_new = FileObjectTable.unused_since.is_null() & is_unused()
     change = bulk.RowChange(FileObjectTable, is_new, {"unused_since": transactions.now_ms()})
     return change.apply_gradually(transactions)
 
@@ -158,7 +158,7 @@ def mark_unused(transactions: Transactions) -> int:
 def claim_unused(transactions: Transactions, name: str) -> bool:
     """Return whether an object may be deleted. If so, no file will ever point to it."""
     database = transactions.database
-    where = (FileObjectTable.name == name) & _is_unused()
+    where = (FileObjectTable.name == name) & is_unused()
     with transactions.write():
         lock_state(database)
         FileObjectTable.update(unused_since=CLAIMED).where(where).execute(database)
