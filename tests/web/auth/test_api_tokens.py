@@ -189,3 +189,13 @@ async def test_the_logs_name_the_token_until_its_owner_is_erased(tmp_path):
             await listed(here, path="/api/read-log"),
         )
         assert "laptop" not in str(remaining)
+
+
+async def test_the_team_has_only_bots_that_handle_cases(tmp_path):
+    async with world(tmp_path) as here:
+        programs = {"warehouse": "read", "shop": "send", "triage": "organise", "faq": "read"}
+        for name, scope in programs.items():
+            await scoped(here.node, name, scope)
+        for path in ("/api/team", ACCOUNTS):
+            names = {one["user"] for one in await listed(here, path=path)}
+            assert programs.keys() - names == {"warehouse"}  # faq also has a token without scopes

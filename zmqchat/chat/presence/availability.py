@@ -16,7 +16,7 @@ from collections.abc import Callable, Sequence, Set
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.protocol.client_frames import team_frame
 from zmqchat.settings.teams import TeamDirectory
-from zmqchat.store.accounts import absence, accounts
+from zmqchat.store.accounts import absence, bots
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.tasks import Batcher, PeriodicTask, jittered
@@ -103,7 +103,7 @@ class AgentAvailability:
 
     async def _read_agents(self) -> list[AccountRecord]:
         await asyncio.sleep(self._pause_s)
-        return await self._store.read(accounts.list_agents)
+        return await self._store.read(bots.list_team)
 
     async def _load_away_status(self) -> None:
         connected_before = self._connected

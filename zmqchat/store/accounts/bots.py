@@ -11,6 +11,7 @@ import hashlib
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import parse_name
+from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, report_tokens, scoped_tokens
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
@@ -69,6 +70,28 @@ def has_unscoped_token(database: Database, bot: AccountRecord) -> bool:
     """That token is not stored: each password version has one, unless it is marked as unissued."""
     unissued_version = int(key_values.get(database, _unissued_key(bot)) or 0)
     return not bot.disabled and bot.password_version != unissued_version
+
+
+def handles_cases(database: Database, bot: AccountRecord) -> bool:
+    """Whether one of a bot's tokens can answer or assign a conversation."""
+    return has_unscoped_token(database, bot) or any(
+        scope in (Scope.SEND, Scope.ORGANISE)
+        for token in scoped_tokens.read(database, bot.name)
+        for scope in token.scopes or ()
+    )
+
+
+def list_team(database: Database, *, disabled: bool = False) -> list[AccountRecord]:
+    """Like `accounts.list_agents`, but without programs such as a warehouse."""
+    staff = accounts.list_agents(database, disabled=disabled)
+    return [account for account in staff if not _works_in_background(database, account)]
+
+
+def _works_in_background(database: Database, account: AccountRecord) -> bool:
+    if account.role is not Role.BOT or handles_cases(database, account):
+        return False
+    # Without a token, the account would be in no list at all.
+    return bool(scoped_tokens.read(database, account.name))
 
 
 def revoke_unscoped_token(database: Database, now_ms: int, bot: AccountRecord) -> None:

@@ -16,7 +16,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import check_email
 from zmqchat.protocol.names import parse_name
 from zmqchat.protocol.scopes import Scope
-from zmqchat.store.accounts import accounts, factors, imported_agents, profiles
+from zmqchat.store.accounts import accounts, bots, factors, imported_agents, profiles
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
@@ -131,7 +131,7 @@ class AccountsHandler(StaffHandler):
     )
     async def get(self) -> None:
         """`presence` is `here`, `away` or `gone`. Team leads do not see e-mail addresses."""
-        members = await self.services.store.read(accounts.list_agents, disabled=True)
+        members = await self.services.store.read(bots.list_team, disabled=True)
         await self.respond_large(await self.describe(members))
 
     @operation(
