@@ -3,9 +3,10 @@
 from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 from tests.features.alerts.shop import alert_shop, to_agents, to_team
-from tests.store.stores import TempSqlite
+from tests.store.stores import TempSqlite, draft, send
 from tests.support.waiting import waiting_cases
 from zmqchat.features.alerts import content, unattended
 from zmqchat.features.alerts.job import MANY_AGENTS
@@ -14,7 +15,8 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy, purge
 from zmqchat.protocol.cases import AssignmentReason, CaseAction
 from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts import accounts, bots, teams
+from zmqchat.protocol.scopes import Scope
+from zmqchat.store.accounts import accounts, api_tokens, bots, teams
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.notifications import alert_preferences, looking
 
@@ -49,6 +51,34 @@ async def test_a_bot_that_takes_a_case_suspends_its_alert_for_two_minutes(db):
         await shop.act("zoe", CaseAction.TAKE, "faq")
         assert await shop.after(119) == {}
         assert await shop.after(61) == to_agents("push", "zoe")
+
+
+@pytest.mark.parametrize(("scope", "waits"), [(Scope.READ, False), (Scope.SEND, True)])
+async def test_an_alert_waits_only_for_a_bot_that_can_act(db, scope, waits):
+    async with alert_shop(db) as shop:
+        await shop.store.write(api_tokens.create, api_tokens.NewApiToken("program", (scope,)))
+        await shop.settings.reload()
+        await shop.write("zoe")
+        if waits:
+            assert await shop.after(2) == {}
+        assert await shop.after(1) == to_agents("push", "zoe")
+
+
+async def test_a_notice_neither_repeats_nor_restarts_an_alert(db):
+    notice = replace(draft("zoe", "It has shipped.", agent="orders"), is_interim=True)
+    async with alert_shop(db) as shop:
+        await shop.store.write(bots.renew, "orders", None)
+        await shop.write("zoe")
+        assert await shop.after(3) == to_agents("push", "zoe")
+        shop.now_ms += 1000
+        await send(shop.store, notice)
+        assert await shop.after(70) == {}
+        await shop.act("zoe", CaseAction.TAKE, "anna")
+        shop.now_ms += 1000
+        await send(shop.store, notice)
+        assert await shop.after(700) == {}
+        await shop.write("zoe")
+        assert await shop.after(3) == {"push anna": "zoe"}
 
 
 async def test_alert_starts_when_nobody_responsible_is_looking(db):

@@ -12,7 +12,7 @@ from zmqchat.features.alerts.decisions import AlertDecision, Destination
 from zmqchat.features.alerts.rules import Roster, decide, next_deadline_ms, wrote_while_closed
 from zmqchat.protocol.client_events import Role
 from zmqchat.settings.live import LiveSettings
-from zmqchat.store.accounts import accounts, devices, sso_sessions
+from zmqchat.store.accounts import accounts, bots, devices, sso_sessions
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer, visible
@@ -150,7 +150,7 @@ class Alerter:
         # Read this before reading the cases, so that the commit can detect a concurrent decision.
         previous_ms = decisions.last_decision_ms(database)
         viewing_desk = looking.list_agents(database, now_ms)
-        roster = self._build_roster(contacts, reachable, viewing_desk)
+        roster = self._build_roster(database, contacts, reachable, viewing_desk)
         if only_live:
             cases = unattended.read_queued(database, context, context.here)
         else:
@@ -193,7 +193,11 @@ class Alerter:
         return at_ms
 
     def _build_roster(
-        self, contacts: Sequence[AgentContact], reachable: set[Destination], viewing_desk: set[str]
+        self,
+        database: Database,
+        contacts: Sequence[AgentContact],
+        reachable: set[Destination],
+        viewing_desk: set[str],
     ) -> Roster:
         teams = self._settings.teams
         return Roster(
@@ -202,7 +206,11 @@ class Alerter:
             viewing_desk=viewing_desk,
             reachable=reachable,
             members={team: teams.members(team) for team in teams.by_id},
-            has_bots=any(
-                member.active and member.role is Role.BOT for member in teams.staff.values()
-            ),
+            has_bots=self._has_bots(database),
         )
+
+    def _has_bots(self, database: Database) -> bool:
+        staff = self._settings.teams.staff
+        names = (name for name, one in staff.items() if one.active and one.role is Role.BOT)
+        found = (accounts.find(database, name) for name in names)
+        return any(bots.handles_cases(database, bot) for bot in found if bot is not None)

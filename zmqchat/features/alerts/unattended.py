@@ -11,6 +11,7 @@ from peewee import JOIN, SQL, Case, fn
 from zmqchat.protocol.cases import AssignmentReason, CaseAction, ReferenceReason
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -97,7 +98,7 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     table, message = ConversationTable, MessageTable
     waiting = _is_waiting(now_ms) & where
     latest = (message.conversation == table.id) & (message.seq == table.last_seq)
-    columns = (table.customer, table.team, table.assignee, table.waiting_since, message.create_time)
+    columns = (table.customer, table.team, table.assignee, table.waiting_since, _last_message_ms())
     rows = _join_waiting(database, waiting, message, latest, *columns, _resumed_ms())
     if not rows:
         return []
@@ -147,6 +148,16 @@ def list_alerted(database: Database, now_ms: int, where: Any) -> list[str]:
     )
     query = table.select(table.customer).where(_is_waiting(now_ms), where, fn.EXISTS(steps))
     return [name for (name,) in database.execute(query.order_by(table.waiting_since)).fetchall()]
+
+
+def _last_message_ms() -> Any:
+    """Select the time of the joined last message. A bot's notice is no reason for an alert."""
+    message = MessageTable.alias()
+    others = message.select(message.create_time).where(
+        message.conversation == ConversationTable.id, ~is_notice(message)
+    )
+    last_other = others.order_by(message.seq.desc()).limit(1)
+    return Case(None, [(MessageTable.is_interim, last_other)], MessageTable.create_time)
 
 
 def _resumed_ms() -> Any:
@@ -203,5 +214,6 @@ def _read_steps(
 
 def _next_message_ms(database: Database, conversation: int, after_ms: int) -> int:
     later = (MessageTable.conversation == conversation) & (MessageTable.create_time > after_ms)
+    later &= ~is_notice()
     query = MessageTable.select(MessageTable.create_time).where(later).order_by(MessageTable.seq)
     return int(query.limit(1).bind(database).scalar() or after_ms)
