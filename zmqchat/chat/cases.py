@@ -33,7 +33,7 @@ from zmqchat.protocol.cases import (
 from zmqchat.protocol.client_events import Rate, Role
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
-from zmqchat.protocol.names import MAX_NAME_CHARS
+from zmqchat.protocol.names import MAX_NAME_CHARS, mark_hidden_text
 from zmqchat.store.cases import cases, duplicates, forwards, snooze
 from zmqchat.store.cases.case_events import (
     Action,
@@ -151,7 +151,7 @@ class Cases:
         by_program = agent.scopes is not None and agent.role is not Role.BOT
         name = _name_with_token(agent) if by_program else agent.display_name
         author, viewer = (agent.user, name), self._hub.get_viewer(agent)
-        msg = self._store.mask(msg)
+        msg = self._store.mask(mark_hidden_text(msg) if by_program else msg)
         change = await self._store.write(
             cases.add_note,
             conversation,

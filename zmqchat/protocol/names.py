@@ -21,6 +21,11 @@ _CHANNEL_CUSTOMER = re.compile(rf"{VISITOR_PREFIX}([a-z]+)-[0-9a-f]{{16}}(?:@[^:
 _BIDI_CONTROL = re.compile("[\u202a-\u202e\u2066-\u2069]")
 # Control characters that are not white space, and halves of surrogate pairs.
 _CONTROL = re.compile(r"[\x00-\x08\x0e-\x1b\x7f-\x84\x86-\x9f\ud800-\udfff]")
+# Tags and supplementary variation selectors, or more zero-width characters than any script needs.
+_HIDDEN_TEXT = re.compile(
+    r"[\U000e0000-\U000e0fff]+"
+    r"|[\xad\u034f\u061c\u180b-\u180f\u200b-\u200f\u2060-\u206f\ufe00-\ufe0f\ufeff]{3,}"
+)
 
 _INVISIBLE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Zs", "Zl", "Zp", "Mn", "Mc", "Me"})
 _BLANKS = frozenset("\u115f\u1160\u2800\u3164\uffa0")  # letters and a symbol that look like spaces
@@ -102,6 +107,11 @@ def one_line(text: str) -> str:
 def without_controls(text: str) -> str:
     """Like `one_line`, but line breaks and other white space stay."""
     return _BIDI_CONTROL.sub("", _CONTROL.sub("", text))
+
+
+def mark_hidden_text(text: str) -> str:
+    """Replace invisible characters that can carry a second text past a reviewer with U+FFFD."""
+    return _HIDDEN_TEXT.sub("\ufffd", without_controls(text))
 
 
 def clean_name(text: str) -> str:

@@ -1,6 +1,7 @@
 """The drafts and notes that a program writes with an agent's personal token."""
 
 import json
+from unittest.mock import patch
 
 import msgspec
 
@@ -8,6 +9,7 @@ from tests.features.email.intake.shop import EVE, SALES, open_shop
 from tests.support.scoped_tokens import scoped
 from zmqchat.features.email.letters import drafting
 from zmqchat.features.email.letters.content import LetterContent
+from zmqchat.features.email.letters.sender import Letters
 from zmqchat.store.cases import case_entries, topics
 from zmqchat.store.notifications import bell
 
@@ -41,6 +43,32 @@ async def test_a_token_adds_only_words_and_touches_no_stored_draft(tmp_path, db)
             response = await shop.ask(f"/api/drafts/own/{action}", answer(name, "a.3"), "program")
             assert response.code == 403
         assert (await shop.call("/api/drafts", who="anna"))["letters"] == [own, saved]
+
+
+async def test_colleagues_learn_of_a_draft_when_its_owner_edits_it(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        name = await prepare(shop)
+        letters = shop.node.services.component(Letters)
+        with patch.object(letters, "announce", wraps=letters.announce) as announce:
+            await shop.call("/api/drafts/new", answer(name), "program")
+            assert (await shop.call("/api/drafts"))["colleagues"] == []
+            announce.assert_not_called()
+            for version in ("a.2", "a.3"):
+                await shop.call("/api/drafts/new", answer(name, version, program="laptop"), "anna")
+            announce.assert_called_once_with(name)
+        assert [one["user"] for one in (await shop.call("/api/drafts"))["colleagues"]] == ["anna"]
+
+
+async def test_hidden_text_does_not_pass_the_review(tmp_path):
+    tags = "".join(chr(0xE0000 + ord(character)) for character in "12 Mill Lane")
+    ordinary = "\u2764\ufe0f\u200d\U0001f525 \u0645\u06cc\u200c\u0631\u0648\u0645\n\tBye"
+    msg = f"Hi{tags} Ann\u200b\u200c\u200b\u200b {ordinary}"
+    async with open_shop(tmp_path) as shop:
+        name = await prepare(shop)
+        draft = await shop.call("/api/drafts/new", answer(name, msg=msg), "program")
+        await shop.call(f"/api/conversations/{name}/entries", {"msg": msg}, "program")
+        (note,) = await shop.call(f"/api/conversations/{name}/entries")
+        assert draft["content"]["msg"] == note["msg"] == f"Hi\ufffd Ann\ufffd {ordinary}"
 
 
 async def test_refused_drafts(tmp_path, monkeypatch):

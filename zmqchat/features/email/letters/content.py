@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from zmqchat.features.email.letters.records import HeldLetter
 from zmqchat.protocol.client_events import Number, Seq
+from zmqchat.protocol.names import mark_hidden_text
 from zmqchat.store.db.records import Draft
 
 MAX_TEXT_CHARS = 200_000
@@ -80,7 +81,7 @@ def from_program(content: LetterContent, program: str) -> LetterContent:
     return LetterContent(
         kind="answer",
         conversation=content.conversation,
-        msg=content.msg,
+        msg=mark_hidden_text(content.msg),
         formatted=content.formatted,
         generated=True,
         quote=False,

@@ -63,7 +63,7 @@ class Outcome(NamedTuple):
 
 
 def _list_drafted_in(row: Row | None) -> set[str]:
-    if row is None or row.state is not LetterState.DRAFT or row.content is None:
+    if row is None or row.state is not LetterState.DRAFT or row.content is None or row.is_hidden:
         return set()
     return {str(row.content.conversation)} if row.content.kind == "answer" else set()
 
@@ -100,7 +100,8 @@ def suggest(transactions: Transactions, change: Change, mailboxes: Collection[st
         if current is None or not current.is_active or current.route.channel not in mailboxes:
             raise NotApplicable("not_email", "only e-mails have drafts; add a note instead")
         _check_count(database, change.author, MAX_DRAFTS_FOR_TOKENS)
-        return Outcome(None, _put(transactions, now_ms, None, change, LetterState.DRAFT))
+        hidden = change._replace(agent="")  # until its owner edits it, nobody is answering
+        return Outcome(None, _put(transactions, now_ms, None, hidden, LetterState.DRAFT))
 
 
 def _check_count(database: Database, author: str, most: int) -> None:
@@ -234,6 +235,14 @@ def _put(
     transactions: Transactions, now_ms: int, before: Row | None, change: Change, state: LetterState
 ) -> Row:
     started_at = before.started_at if before else now_ms
-    row = Row(change.id, state, change.version, change.content, started_at, now_ms)
+    row = Row(
+        change.id,
+        state,
+        change.version,
+        change.content,
+        started_at,
+        now_ms,
+        is_hidden=not change.agent,
+    )
     rows.put(transactions.database, change.author, change.agent, row)
     return row

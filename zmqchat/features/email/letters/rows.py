@@ -41,6 +41,7 @@ class Row(NamedTuple):
     updated_at: int
     due_at: int | None = None
     is_later: bool = False
+    is_hidden: bool = False  # colleagues are not told of this draft
 
 
 class ColleagueDraft(DraftAuthor, frozen=True):
@@ -94,7 +95,7 @@ def count_drafts(database: Database, author: str) -> int:
 
 def _read(database: Database, where: Any) -> list[Row]:
     table = LetterTable
-    columns = (table.client_id, table.state, table.version, table.content)
+    columns = (table.client_id, table.state, table.version, table.content, table.agent)
     times = (table.started_at, table.updated_at, ScheduledMessageTable.due_at)
     query = table.select(*columns, *times, scheduled.IS_LATER_LETTER, _has_left())
     query = query.join(ScheduledMessageTable, JOIN.LEFT_OUTER, on=_is_same(ScheduledMessageTable))
@@ -106,9 +107,12 @@ def _to_row(*columns: Any) -> Row:
 
     They change without the record if a hold expires, or while an older release runs.
     """
-    client_id, state, version, text, started_at, updated_at, due_at, is_later, has_left = columns
+    client_id, state, version, text, agent, started_at, updated_at, *delivery = columns
+    due_at, is_later, has_left = delivery
     content = decode_content(text) if text else None
-    row = Row(client_id, LetterState(state), version, content, started_at, updated_at)
+    row = Row(
+        client_id, LetterState(state), version, content, started_at, updated_at, is_hidden=not agent
+    )
     if row.state not in OPEN_STATES:
         return row
     if has_left:
