@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import shutil
 import sys
 import tempfile
@@ -46,19 +48,25 @@ accept_option = click.option(
     help="MariaDB and MySQL: start from a copy of this backup (- for stdin), so that tools such as"
     " restic can deduplicate the two. The new backup is still complete.",
 )
-def backup(config: Config, path: str, base: BinaryIO | None) -> None:
+@click.option(
+    "--without-moved-files",
+    is_flag=True,
+    help="Do not fetch the contents that are in files.store. A restore then needs the bucket.",
+)
+def backup(config: Config, path: str, base: BinaryIO | None, without_moved_files: bool) -> None:
     """Back up the database to FILE.
 
     The backup is consistent, and nodes can keep running. If FILE is -, it is built in TMPDIR and
     written to stdout.
     """
+    save = functools.partial(_save, config, base, is_complete=not without_moved_files)
     if path != "-":
-        click.echo(f"{Path(path)}: {_describe_backup(_save(config, Path(path), base))}")
+        click.echo(f"{Path(path)}: {_describe_backup(save(Path(path)))}")
         return
     if sys.stdout.isatty():
         raise click.UsageError("refusing to write a backup to a terminal; redirect the output")
     with tempfile.TemporaryDirectory(prefix="zmqchat-") as folder:
-        manifest = _save(config, file := Path(folder) / "backup", base)
+        manifest = save(file := Path(folder) / "backup")
         content = file.open("rb")
     with content:  # it is already deleted, in case the pipeline is killed
         shutil.copyfileobj(content, sys.stdout.buffer)
@@ -66,16 +74,21 @@ def backup(config: Config, path: str, base: BinaryIO | None) -> None:
     click.echo(f"stdout: {_describe_backup(manifest)}", err=True)
 
 
-def _save(config: Config, file: Path, base: BinaryIO | None) -> Manifest:
+def _save(config: Config, base: BinaryIO | None, file: Path, *, is_complete: bool) -> Manifest:
     from zmqchat.features.backup.backup import save
+    from zmqchat.features.backup.moved_files import fetch_contents
 
     def write_base(target: Path) -> None:
         if base is not None:
             with rights_for(target), target.open("wb") as output:
                 shutil.copyfileobj(base, output)
 
+    def complete(copy: Path) -> None:
+        if is_complete:
+            fetch_contents(config, copy, progress)
+
     with Progress() as progress:
-        return save(config.database, file, progress, write_base=write_base)
+        return save(config.database, file, progress, write_base=write_base, complete=complete)
 
 
 @click.command()
@@ -101,9 +114,20 @@ def verify(path: Path) -> int:
         return ERROR
     if manifest.is_plain:
         click.echo("OK: the database is consistent; it has no checksums to compare")
+    elif moved_count := _count_moved_files(path):
+        moved = format_count(moved_count, "moved file")
+        click.echo(f"OK: the backup is intact; it needs the bucket for {moved}")
     else:
         click.echo("OK: the backup is complete and intact")
     return SUCCESS
+
+
+def _count_moved_files(path: Path) -> int:
+    from zmqchat.features.backup.moved_files import MovedFiles
+
+    with contextlib.closing(MovedFiles()) as moved:
+        moved.load_backup(path)
+        return len(moved)
 
 
 def _warn_without_wal(path: Path, manifest: Manifest) -> None:
@@ -153,6 +177,7 @@ def restore_file(
     temp_folder: Path | None = None,
 ) -> int:
     """Verify a file, ask, and restore it. Exits if the operator declines."""
+    from zmqchat.cli.server.bucket_check import warn_of_missing_objects
     from zmqchat.features.backup.backup import restore as restore_backup
     from zmqchat.features.backup.secret import describe_wrong_secret
     from zmqchat.features.backup.verification import inspect_backup
@@ -175,6 +200,7 @@ def restore_file(
         _require_accepted(path, problems, accept)
         if warning := describe_wrong_secret(copy):
             _warn(warning)
+        warn_of_missing_objects(config, copy)
         location = _confirm_replacement(config, manifest, yes=yes)
         summary = f"{location}: restored the backup {_describe_backup(manifest)}"
         return sorted({problem.kind for problem in problems if problem.kind})

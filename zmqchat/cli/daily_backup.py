@@ -30,6 +30,9 @@ snapshot_option = click.option(
     "--snapshot", metavar="ID", help="Use this backup instead of the newest verified one."
 )
 offsite_option = click.option("--offsite", is_flag=True, help="Read the off-site backups.")
+read_all_option = click.option(
+    "--read-all", is_flag=True, help="Also read every object, and replace the damaged ones."
+)
 
 
 @click.group(invoke_without_command=True)
@@ -80,6 +83,27 @@ def extract(config: Config, path: Path, snapshot: str | None, offsite: bool) -> 
     folder = _require_folder(config)
     with open_repository(config, folder, offsite=offsite) as repository:
         extract_snapshot(repository, folder, snapshot, path)
+
+
+@daily_backup.command("restore-files")
+@with_config
+@read_all_option
+def restore_files(config: Config, read_all: bool) -> None:
+    """Write the moved files that the bucket lacks, from off-site.
+
+    files.store may name a new, empty bucket. Nodes can keep running.
+    """
+    from zmqchat.cli.daily_snapshots import open_repository
+    from zmqchat.cli.server import backups
+    from zmqchat.cli.server.restic import contents, objects
+
+    folder = _require_folder(config)
+    with (
+        open_repository(config, folder, offsite=True) as offsite,
+        backups.locked(folder),
+        contents.staging_folder(folder) as staging,
+    ):
+        objects.restore_files(config, offsite, staging, read_all=read_all)
 
 
 def _require_folder(config: Config) -> Path:

@@ -7,10 +7,14 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.diagnosis.checks import Finding, ok_finding, warning_finding
+from zmqchat.cli.diagnosis.checks import Finding, Verdict, ok_finding, warning_finding
 from zmqchat.cli.server.backups import LOCAL_STAMP, OFFSITE_STAMP
 from zmqchat.cli.server.layout import BACKUP_TIMER
+from zmqchat.config import Config
+from zmqchat.config.environment import OFFSITE_VARIABLE
+from zmqchat.errors import ZmqchatError
 
 _ADVICE = (
     "make one now: zmqchat server backup; check the nightly ones:"
@@ -33,6 +37,38 @@ def check_backups(folder: Path) -> Iterator[Finding]:
         switch = "" if folder / LOCAL_STAMP in files else "zmqchat server backup switch, then "
         advice = f"run {switch}zmqchat server backup offsite TARGET"
         yield warning_finding("backups", "zmqchat has copied none off this machine", advice)
+
+
+def check_moved_files(config: Config) -> Iterator[Finding]:
+    """Warn if the bucket has the only copy. Other checks report a server's failing target."""
+    from peewee import fn
+
+    from zmqchat.store.db import backup_health, health
+    from zmqchat.store.models import FileTable, fetch_rows
+    from zmqchat.store.objects.pointers import IS_MOVED
+
+    if not config.files.store or _has_recent_offsite_copy(config.daily_backup_folder):
+        return
+    query = FileTable.select(fn.COUNT(FileTable.id), fn.SUM(FileTable.bytes)).where(IS_MOVED)
+    try:
+        with open_database(config) as transactions:
+            if any(one == backup_health.OFFSITE for one, _ in health.read(transactions.database)):
+                return
+            ((count, size),) = fetch_rows(transactions.database, query)
+    except ZmqchatError:
+        return  # the check of the database reports it
+    yield warning_finding(
+        "backups",
+        "moved files are not being copied off-site, and local backups leave them out; losing the"
+        f" bucket can lose {format_count(count, 'file')} ({int(size or 0) / 1e6:,.1f} MB) so far",
+        f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE}",
+    )
+
+
+def _has_recent_offsite_copy(folder: str | None) -> bool:
+    if folder is None or not os.access(stamp := Path(folder, OFFSITE_STAMP), os.F_OK):
+        return False
+    return _check_age("", [stamp]).verdict is Verdict.OK
 
 
 def _check_age(name: str, files: list[Path]) -> Finding:

@@ -13,7 +13,7 @@ from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load
 from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file, is_unconfigured_image
 from zmqchat.cli.diagnosis import checks
-from zmqchat.cli.diagnosis.backup_checks import check_backups
+from zmqchat.cli.diagnosis.backup_checks import check_backups, check_moved_files
 from zmqchat.cli.diagnosis.checks import (
     Finding,
     Verdict,
@@ -85,6 +85,7 @@ def run_checks(file: Path | None) -> list[Finding]:
     server = ServerLayout()
     if file.resolve() == server.config.resolve():
         findings += check_backups(server.backups)
+    findings += check_moved_files(cfg)
     services = check_services(cfg)
     findings += list(_check_nodes(cfg, findings, services))
     findings += services.values()

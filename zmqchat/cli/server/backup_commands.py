@@ -7,8 +7,8 @@ from pathlib import Path
 import click
 
 from zmqchat.cli.backup import accept_option
-from zmqchat.cli.common import ERROR, SUCCESS, confirm_action
-from zmqchat.cli.daily_backup import offsite_option, snapshot_option
+from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, load_config
+from zmqchat.cli.daily_backup import offsite_option, read_all_option, snapshot_option
 from zmqchat.cli.server import backups, checks
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import plan_ownership, require_root_owned
@@ -166,6 +166,21 @@ def backup_extract(layout: ServerLayout, path: Path, snapshot: str | None, offsi
     """Write a backup to FILE, for zmqchat verify or restore."""
     repository = _own_repository(layout, offsite=offsite)
     extract_snapshot(repository, layout.backups, snapshot, path)
+
+
+@server_backup.command("restore-files")
+@read_all_option
+@with_layout
+def backup_restore_files(layout: ServerLayout, read_all: bool) -> None:
+    """Write the moved files that the bucket lacks, from off-site.
+
+    files.store may name a new, empty bucket. Nodes can keep running.
+    """
+    from zmqchat.cli.server.restic.objects import restore_files
+
+    offsite = _own_repository(layout, offsite=True)
+    with backups.locked(layout.backups), contents.staging_folder(layout.backups) as staging:
+        restore_files(load_config(layout.config), offsite, staging, read_all=read_all)
 
 
 @click.command("recover")

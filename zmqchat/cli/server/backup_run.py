@@ -14,9 +14,11 @@ import peewee
 
 from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
+from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import contents
 from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
+from zmqchat.features.backup.moved_files import MovedFiles
 from zmqchat.store.db import backup_health, backup_identity
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.db.health_causes import Cause
@@ -44,13 +46,14 @@ class BackupRun:
         self._suffix = suffix
         self._identity: backup_identity.DatabaseIdentity | None = None  # until it can be read
         self._message_count = 0
+        self._moved = MovedFiles()  # those of the new copy
         self._errors: dict[ServiceId, list[str]] = {}
         self._is_consistent = False
         self._was_interrupted = False
 
     def run(self) -> None:
         """Raise `StartError` unless every step succeeds."""
-        with self._step(self._place), backups.locked(self._folder):
+        with contextlib.closing(self._moved), self._step(self._place), backups.locked(self._folder):
             try:
                 self._check_identity()
             except VanishedDatabaseError:
@@ -60,6 +63,8 @@ class BackupRun:
             self._was_interrupted = (self._folder / contents.STAGING_FOLDER).exists()
             with contents.staging_folder(self._folder) as staging:
                 self._back_up(staging)
+            if self._moved:
+                check_bucket(self._config, self._moved, self._folder)
         self._record()
         if errors := dict.fromkeys(text for texts in self._errors.values() for text in texts):
             raise StartError("\n".join(errors))
@@ -121,7 +126,9 @@ class BackupRun:
                 f" restoring it needs {' '.join(kinds)}"
             )
             click.echo(f"error: {problems[0].text}", err=True)  # names a customer: not for alerts
-        self._is_consistent = not problems
+        with self._step(self._place):
+            self._moved.load_backup(file)
+            self._is_consistent = not problems
         return file
 
     def _back_up(self, staging: Path) -> None:
@@ -131,7 +138,12 @@ class BackupRun:
         file = backups.new_backup_path(self._folder, self._suffix)
         copy.rename(file if self._is_consistent else f"{file}.unverified")
         if self._is_consistent:
-            click.echo(f"{file}: the backup is complete and intact")
+            click.echo(f"{file}: {self._describe_success(has_objects=False)}")
+
+    def _describe_success(self, *, has_objects: bool) -> str:
+        if self._moved and not has_objects:
+            return "the backup is intact, and leaves out the moved files"
+        return "the backup is complete and intact"
 
 
 def _summarize(errors: list[str]) -> Cause | None:

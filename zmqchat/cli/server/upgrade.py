@@ -109,7 +109,7 @@ class ServerUpgrade:
             if account := find_controlling_account(self._layout.data):
                 self._back_up_as(account, draft)
             else:
-                run_release(self.old, "backup", "--config", self._layout.config, draft)
+                run_release(self.old, *self._backup_arguments(), draft)
                 run_release(self.old, "verify", draft)
             draft.rename(file)
         except (ProgramError, OSError) as error:
@@ -119,6 +119,12 @@ class ServerUpgrade:
         finally:
             draft.unlink(missing_ok=True)
         click.echo(f"made and verified {file}")
+
+    def _backup_arguments(self) -> list[str | Path]:
+        arguments: list[str | Path] = ["backup", "--config", self._layout.config]
+        if self._layout.load_config().files.store:  # a release with this key has the option too
+            arguments.append("--without-moved-files")
+        return arguments
 
     def _back_up_as(self, account: pwd.struct_passwd, file: Path) -> None:
         """Release 0.4 would open the account's files with root's rights."""
@@ -133,7 +139,7 @@ class ServerUpgrade:
             tempfile.TemporaryDirectory(prefix="upgrade-", dir=self._layout.data) as folder,
         ):
             backup = Path(folder, "backup")
-            run_old("backup", "--config", self._layout.config, backup)
+            run_old(*self._backup_arguments(), backup)
             run_old("verify", backup)
             with backup.open("rb") as source:
                 shutil.copyfileobj(source, target)

@@ -64,11 +64,13 @@ def save(
     report: ProgressCallback = ignore_progress,
     *,
     write_base: Callable[[Path], object] | None = None,
+    complete: Callable[[Path], object] | None = None,
 ) -> Manifest:
     """Write a backup to a temporary file, then rename it to ``file``. Blocking.
 
-    ``write_base`` writes the previous backup to a path; see `server_snapshot`. Raises `StartError`
-    if the file exists, or the database cannot be read.
+    ``write_base`` writes the previous backup to a path; see `server_snapshot`. ``complete`` adds
+    the contents of moved files to the copy; see `moved_files`. Raises `StartError` if the file
+    exists, or the database cannot be read.
     """
     if file.exists():
         raise StartError(f"{file} already exists; refusing to overwrite it")
@@ -87,6 +89,8 @@ def save(
                 if write_base is not None:
                     prepare_base(temp_file, write_base, report)
                 copy_from_server(dialect, temp_file, report)
+            if complete is not None:
+                complete(temp_file)
             manifest = _add_manifest(temp_file, dialect, made_at, report)
             with rights_for(file):
                 temp_file.rename(file)

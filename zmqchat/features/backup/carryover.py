@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterable, Iterator
 import msgspec
 import peewee
 
-from zmqchat.features.backup import channels, imports, letters, revocations
+from zmqchat.features.backup import channels, imports, letters, moved_files, revocations
 from zmqchat.features.backup.table_copy import BATCH_ROWS, Row, read_used_ids, reserve_ids
 from zmqchat.store.db import backup_health, health
 from zmqchat.store.db.dialects.base import Database
@@ -45,6 +45,7 @@ _READERS: dict[str, Callable[[Database], Iterable[Row]]] = {
     "deleted_keys": channels.read_keys_of_deleted_messages,
     "erased_addresses": imports.read_erased_addresses,
     "ended_drafts": letters.read_ended_drafts,
+    "objects": moved_files.read_known_objects,
 }
 
 
@@ -84,6 +85,7 @@ def apply(
     channels.add_keys(transactions, read("deleted_keys"))
     imports.add_erased_addresses(transactions, read("erased_addresses"))
     letters.end_drafts(transactions, read("ended_drafts"))
+    moved_files.add_known_objects(transactions, read("objects"))
     return erased
 
 

@@ -76,7 +76,7 @@ class ServerRecovery:
             self._restore_database,
         )
         yield ServerChange(f"continue the daily backups to {self._source}", self._continue_backups)
-        yield ServerChange("start the chat", self._start)
+        yield ServerChange("start the chat", self._finish)
 
     def recover_config(self, snapshot: ResticSnapshot) -> None:
         """Restore only the configuration, which has the password for a new database server."""
@@ -118,10 +118,41 @@ class ServerRecovery:
 
     def _continue_backups(self) -> None:
         use_key(self._layout, self._source.key)
+        offsite = self._find_offsite()
+        use_target(self._layout, offsite.target if offsite else None)
+
+    def _find_offsite(self) -> ResticRepository | None:
         folder = self._source.target.folder
-        is_local = folder is not None and folder.is_relative_to(self._layout.backups)
-        target = ResticSettings.require(self._layout).offsite if is_local else self._source.target
-        use_target(self._layout, target)
+        if folder is None or not folder.is_relative_to(self._layout.backups):
+            return self._source
+        target = ResticSettings.require(self._layout).offsite
+        return ResticRepository(self._layout, self._source.key, target) if target else None
+
+    def _finish(self) -> None:
+        """Start the chat first, since filling a bucket can take hours. Either may fail alone."""
+        errors = []
+        for step in (self._start, self._restore_files):
+            try:
+                step()
+            except StartError as error:
+                errors.append(str(error))
+        if errors:
+            raise StartError("\n".join(errors))
+
+    def _restore_files(self) -> None:
+        from zmqchat.cli.server.restic.objects import restore_files
+
+        config, offsite = self._layout.load_config(), self._find_offsite()
+        if not config.files.store or offsite is None:
+            return
+        try:
+            restore_files(config, offsite, self._staging)
+        except (ZmqchatError, OSError) as error:
+            raise StartError(
+                f"{error}\nThe database is restored, but moved files are missing. Correct this, or"
+                " set files.store to a new bucket and restart the nodes. Then run: zmqchat server"
+                " backup restore-files, and zmqchat confirm-restore"
+            ) from error
 
     def _start(self) -> None:
         config = self._layout.load_config()

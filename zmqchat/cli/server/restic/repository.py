@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import functools
 import os
+import re
 import secrets
 import shutil
 import subprocess  # a fixed program, without a shell  # nosec B404
+import tempfile
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
+from typing import IO
 
 import click
 import msgspec
@@ -30,13 +33,17 @@ LOCAL_FOLDER = "restic"
 TIMEOUT_HOURS = 8
 LOCK_WAIT_HOURS = 2  # restic gives up the lock of a dead machine after 30 minutes
 CONTACT_S = 15.0  # how long a person waits while restic retries its first request
+CHECK_DAYS = 28  # a sampled check reads one of this many parts per day
 FOLDER_ADVICE = "check the path, and that its disk is mounted"
 _TAG = "zmqchat"  # other snapshots in a repository are never listed or deleted
+_OBJECTS_TAG = "zmqchat-objects"  # instead of the tag above, so no release lets them expire
+_BATCH_TAG = "batch="
+# A file in `restic find --long`: mode, user, group, size, date, time and path.
+_OBJECT_LINE = re.compile(r"-\S+ +\d+ +\d+ +(?P<size>\d+) \S+ \S+ /(?P<batch>\w+)/(?P<name>\S+)")
 _VERIFIED_TAG = "verified"
 _DATABASE_TAG = "database="
 _MESSAGES_TAG = "messages="
 _LONGEST_LOCK_RETRY_S = 60
-_CHECK_DAYS = 28  # a remote repository is downloaded in this many parts, one per day
 _DAY_S = 24 * 3600
 _ERROR_LINES = 4
 # Since 0.18, restic repeats this for 15 minutes, even after a wrong secret or for a new bucket.
@@ -142,13 +149,32 @@ class ResticRepository:
         output = self._run("backup", *options, ".", cwd=folder)
         return msgspec.json.decode(output.splitlines()[-1], type=StoredSnapshot)
 
-    def verify(self, snapshot_id: str, stamp: Path) -> None:
+    def store_objects(self, batch: Path) -> None:
+        """Store a folder of objects, whose name no other batch has."""
+        tags = f"--tag={_OBJECTS_TAG},{_BATCH_TAG}{batch.name}"
+        self._run("backup", "--force", tags, batch.name, cwd=batch.parent)
+
+    def list_objects(self) -> Iterator[tuple[str, int, str]]:
+        """Yield each object's name, size and batch. There may be millions."""
+        with tempfile.TemporaryFile("w+", errors="replace", dir=self._layout.backups) as lines:
+            self._run("find", "--long", "--no-lock", f"--tag={_OBJECTS_TAG}", "*", stdout=lines)
+            lines.seek(0)
+            for match in filter(None, map(_OBJECT_LINE.match, lines)):
+                yield match["name"], int(match["size"]), match["batch"]
+
+    def download_objects(self, batch: Path) -> None:
+        """Write the folder that `store_objects` has stored under this name."""
+        tags = f"--tag={_OBJECTS_TAG},{_BATCH_TAG}{batch.name}"
+        self._run("restore", "--no-lock", "latest", tags, f"--target={batch.parent}")
+
+    def verify(self, snapshot_id: str, stamp: Path, *, has_objects: bool = False) -> None:
         """Check the repository; then mark a snapshot as verified, and touch ``stamp``."""
         option = "--read-data"
-        if not self.target.folder and stamp.exists():
+        # Reading years of objects at once could exceed the timeout every night.
+        if has_objects or (not self.target.folder and stamp.exists()):
             # Only a success advances to another part: later snapshots reuse damaged data.
-            day = int(stamp.stat().st_mtime / _DAY_S)
-            option = f"--read-data-subset={day % _CHECK_DAYS + 1}/{_CHECK_DAYS}"
+            day = int(stamp.stat().st_mtime / _DAY_S) if stamp.exists() else 0
+            option = f"--read-data-subset={day % CHECK_DAYS + 1}/{CHECK_DAYS}"
         self._run("check", option)  # with a lock: another machine's pruning would look like damage
         self._run("tag", f"--add={_VERIFIED_TAG}", snapshot_id)
         stamp.touch()
@@ -173,8 +199,8 @@ class ResticRepository:
         folder.mkdir(mode=0o700)
         self._run("restore", "--no-lock", snapshot.id, f"--target={folder}", *options)
 
-    def _run(self, *arguments: str, cwd: Path | None = None) -> str:
-        result = self._execute_when_unlocked(arguments, cwd)
+    def _run(self, *arguments: str, cwd: Path | None = None, stdout: IO[str] | None = None) -> str:
+        result = self._execute_when_unlocked(arguments, cwd, stdout)
         if not result.returncode:
             return result.stdout
         if "wrong password" in result.stderr:
@@ -186,13 +212,13 @@ class ResticRepository:
         raise ProgramError(f"restic {arguments[0]} failed for {self}: {cause}")
 
     def _execute_when_unlocked(
-        self, arguments: Sequence[str], cwd: Path | None
+        self, arguments: Sequence[str], cwd: Path | None, stdout: IO[str] | None
     ) -> subprocess.CompletedProcess[str]:
         """Wait for other machines. Only restic 0.16 and later can do that themselves."""
         deadline = time.monotonic() + LOCK_WAIT_HOURS * 3600
         retries = 0
         while True:
-            result = self._execute(arguments, cwd)
+            result = self._execute(arguments, cwd, stdout)
             is_locked = result.returncode and "already locked" in result.stderr
             if not is_locked or time.monotonic() >= deadline:
                 return result
@@ -205,7 +231,7 @@ class ResticRepository:
             retries += 1
 
     def _execute(
-        self, arguments: Sequence[str], cwd: Path | None
+        self, arguments: Sequence[str], cwd: Path | None, stdout: IO[str] | None = None
     ) -> subprocess.CompletedProcess[str]:
         if self.target.folder and (account := find_controlling_account(self.target.folder)):
             raise StartError(f"the account {account.pw_name} can change {self}; give it to root")
@@ -216,7 +242,7 @@ class ResticRepository:
                 cwd=cwd,
                 env=self._variables(),
                 stdin=subprocess.DEVNULL,
-                stdout=subprocess.PIPE,
+                stdout=stdout or subprocess.PIPE,
                 stderr=subprocess.PIPE,
                 errors="replace",
                 close_fds=False,  # restic holds the backup folder's lock if it outlives us
@@ -228,7 +254,7 @@ class ResticRepository:
                 output, errors = self._wait(process, arguments[0])
             finally:
                 process.kill()
-        return subprocess.CompletedProcess(command, process.returncode, output, errors)
+        return subprocess.CompletedProcess(command, process.returncode, output or "", errors)
 
     def _wait(self, process: subprocess.Popen[str], action: str) -> tuple[str, str]:
         """Return restic's output. Give up early on a target that fails, but not on a slow one."""

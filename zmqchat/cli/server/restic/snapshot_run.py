@@ -11,6 +11,7 @@ from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_run import BackupRun, VanishedDatabaseError
 from zmqchat.cli.server.restic import contents, pieces
+from zmqchat.cli.server.restic.objects import ObjectTransfer
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot, make_tags
 from zmqchat.errors import StartError
 from zmqchat.store.db.health import ServiceId
@@ -69,7 +70,7 @@ class SnapshotRun(BackupRun):
             with self._step(place):
                 self._prune(offsite, snapshots)
             if is_staged and is_held is not None:
-                self._store(offsite, staging, backups.OFFSITE_STAMP)
+                self._store(offsite, staging, backups.OFFSITE_STAMP, has_objects=bool(self._moved))
             if not (is_staged and self._is_consistent):
                 raise StartError("there was no verified backup to copy off-site")
 
@@ -90,7 +91,9 @@ class SnapshotRun(BackupRun):
             repository.prune(expired, backups.room_bytes(folder, self._config) if folder else None)
         return sum(snapshot.is_verified for snapshot in snapshots)
 
-    def _store(self, repository: ResticRepository, staging: Path, stamp: str) -> None:
+    def _store(
+        self, repository: ResticRepository, staging: Path, stamp: str, *, has_objects: bool = False
+    ) -> None:
         folder, size = repository.target.folder, pieces.total_bytes(staging / contents.BACKUP_FILE)
         if folder and backups.room_bytes(folder, self._config) < size:
             needed_bytes = repository.store(staging, dry_run=True).data_added
@@ -98,10 +101,12 @@ class SnapshotRun(BackupRun):
         database_id = self._identity.id if self._identity else ""
         stored = repository.store(staging, make_tags(database_id, self._message_count))
         self._on_stored()
+        if has_objects:  # after the database, since the first copy may take several nights
+            ObjectTransfer(self._config, self._moved, repository, staging).fill_repository()
         if self._is_consistent:
-            repository.verify(stored.snapshot_id, self._folder / stamp)
+            repository.verify(stored.snapshot_id, self._folder / stamp, has_objects=has_objects)
             added = f"{stored.data_added / 1e6:,.1f} MB added"
-            click.echo(f"{repository}: the backup is complete and intact; {added}")
+            click.echo(f"{repository}: {self._describe_success(has_objects=has_objects)}; {added}")
 
 
 def _write_previous(repository: ResticRepository, file: Path) -> None:

@@ -1,0 +1,169 @@
+"""Backup files and `zmqchat daily-backup` with files in a bucket."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import shutil
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.cli.runner import NODES
+from tests.support.backups.cheap_keys import create_cheap_repository
+from tests.support.backups.files import add_files, read_hashes
+from tests.support.template_database import copy_template
+from zmqchat.cli.common import ERROR, SUCCESS, load_config
+from zmqchat.cli.diagnosis.backup_checks import check_moved_files
+from zmqchat.cli.server.bucket_check import check_bucket
+from zmqchat.cli.server.restic import objects
+from zmqchat.cli.server.restic.repository import CHECK_DAYS
+from zmqchat.cli.server.restic.settings import new_recovery_key
+from zmqchat.errors import StartError
+from zmqchat.features.backup.moved_files import MovedFiles
+from zmqchat.store.db.migrate import has_moved_files_mark
+from zmqchat.store.db.transactions import open_database
+from zmqchat.store.models.conversations import FileObjectTable, FileTable
+from zmqchat.store.objects.sealing import CHUNK_BYTES
+
+RESTIC = shutil.which("restic")
+URL = "sqlite:///zmqchat.db"
+ONCE = ("daily-backup", "--once")
+pytestmark = [pytest.mark.long, pytest.mark.usefixtures("run")]  # for its working directory
+
+
+def configure(**settings):
+    settings |= {"daily_backup_folder": "daily", "limits": {"free_disk_bytes": 0}}
+    Path("nodes.yaml").write_text(NODES + yaml.safe_dump(settings))
+
+
+def succeed(run, *arguments):
+    result = run(*arguments)
+    assert result.code == SUCCESS, result.err
+    return "\n".join([result.out, *result.err])
+
+
+def is_marked(url):
+    with open_database(url) as transactions:
+        return has_moved_files_mark(transactions.database)
+
+
+def damage_object(garage):
+    name, size = min(garage.bucket.list_objects())
+    garage.bucket.upload(name, bytes(size))
+    return name
+
+
+@pytest.fixture
+def hashes(garage):
+    """Those of three moved files."""
+    configure(files=garage.files)
+    copy_template(Path("zmqchat.db"))
+    added = add_files(URL, [1, CHUNK_BYTES, CHUNK_BYTES + 1])
+    asyncio.run(garage.move(URL))
+    return added
+
+
+@pytest.fixture
+def offsite(monkeypatch, tmp_path):
+    if not RESTIC:
+        pytest.skip("needs restic")
+    create_cheap_repository(RESTIC, tmp_path / "disk", key := new_recovery_key())
+    shutil.copytree("disk", "daily/restic")
+    monkeypatch.setenv("ZMQCHAT_RECOVERY_KEY", key)
+    monkeypatch.setenv("ZMQCHAT_OFFSITE_TARGET", str(tmp_path / "disk"))
+    monkeypatch.setattr(objects, "BATCH_OBJECTS", 2)
+
+
+def test_a_backup_file_restores_without_the_bucket(run, hashes):
+    succeed(run, "backup", "complete")
+    assert "complete and intact" in succeed(run, "verify", "complete")
+    configure()
+    assert "warning" not in succeed(run, "restore", "complete")
+    assert read_hashes(URL) == hashes
+    assert not is_marked(URL)
+
+
+@pytest.mark.usefixtures("hashes")
+def test_no_backup_file_lacks_a_file_silently(run, garage):
+    name = damage_object(garage)
+    assert f"{name} is damaged" in run("backup", "copy").err[0]
+    configure()
+    assert "files.store: missing" in run("backup", "copy").err[0]
+    assert not list(Path().glob("copy*"))
+    succeed(run, "backup", "--without-moved-files", "copy")
+    assert "needs the bucket for 3 moved files" in succeed(run, "verify", "copy")
+
+
+def test_restore_reports_missing_objects_and_retains_keys_and_later_objects(run, hashes, garage):
+    succeed(run, "backup", "--without-moved-files", "small")
+    add_files(URL, [5])
+    asyncio.run(garage.move(URL))
+    configure(files=garage.another().files)
+    output = succeed(run, "restore", "small", "--accept", "missing-content")
+    assert "lacks 3 of 3 moved files" in output
+    assert all(key in output for key in hashes)
+    assert read_hashes(URL, garage.bucket) == hashes
+    with open_database(URL) as transactions:
+        assert FileObjectTable.select().bind(transactions.database).count() == 4
+
+
+def test_moved_files_follow_to_mariadb_and_back(run, hashes, garage, server):
+    succeed(run, "backup", "--without-moved-files", "small")
+    configure(files=garage.files, database=(url := server.fresh()))
+    succeed(run, "restore", "small")
+    assert read_hashes(url, garage.bucket) == hashes
+    assert is_marked(url)
+    succeed(run, "backup", "complete")
+    configure()
+    succeed(run, "restore", "complete")
+    assert read_hashes(URL) == hashes
+
+
+@pytest.mark.usefixtures("hashes")
+def test_sampled_check_finds_damage_and_then_reports_it_every_night(garage, tmp_path):
+    name, failures = damage_object(garage), []
+    with contextlib.closing(MovedFiles()) as moved, open_database(URL) as transactions:
+        moved.load_database(transactions.database)
+        for night in range(CHECK_DAYS + 1):
+            try:
+                check_bucket(garage.config, moved, tmp_path)
+            except StartError:
+                failures.append(night)
+    assert failures == list(range(int(name, 16) % CHECK_DAYS, CHECK_DAYS + 1))
+
+
+@pytest.mark.usefixtures("hashes")
+def test_doctor_names_the_risk_and_a_lost_bucket_still_gets_a_local_backup(run, garage):
+    assert "can lose 3 files (0.5 MB)" in run("doctor").out
+    configure(files=garage.another().files)
+    result = run(*ONCE)
+    assert result.code == ERROR
+    assert "leaves out the moved files" in result.out
+    assert "lacks 3 of 3" in result.err[-1]
+
+
+@pytest.mark.usefixtures("hashes", "offsite")
+def test_a_backup_is_not_verified_while_the_target_lacks_an_object(run, garage):
+    name = damage_object(garage)
+    assert "the off-site target lacks 1 of 3" in "".join(run(*ONCE).err)
+    assert "not verified" in succeed(run, "daily-backup", "list", "--offsite")
+    assert "lacks 1 of 3" in run("daily-backup", "restore-files", "--read-all").err[-1]
+
+    with open_database(URL) as transactions, transactions.write():
+        FileTable.delete().where(FileTable.object == name).execute(transactions.database)
+    assert "0 of 2 added" in succeed(run, *ONCE)
+    assert not list(check_moved_files(load_config(Path("nodes.yaml"))))
+
+
+@pytest.mark.usefixtures("offsite")
+def test_a_new_bucket_also_gets_the_files_that_moved_after_the_backup(run, hashes, garage):
+    hashes |= add_files(URL, [CHUNK_BYTES + 7])
+    assert "3 of 3 added" in succeed(run, *ONCE)
+    asyncio.run(garage.move(URL))
+    configure(files=(new := garage.another()).files)
+    assert "4 of 4 added" in succeed(run, "daily-backup", "restore-files")
+    damage_object(new)
+    assert "1 of 4 added" in succeed(run, "daily-backup", "restore-files", "--read-all")
+    assert read_hashes(URL, new.bucket) == hashes

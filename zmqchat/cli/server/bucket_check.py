@@ -1,0 +1,53 @@
+"""Reports the moved files that the bucket has lost: every night, and before a restore."""
+
+from __future__ import annotations
+
+import contextlib
+import itertools
+from pathlib import Path
+
+import click
+
+from zmqchat.cli.counts import format_count
+from zmqchat.cli.server.layout import read_file, write_file
+from zmqchat.cli.server.restic.repository import CHECK_DAYS
+from zmqchat.config import Config
+from zmqchat.errors import StartError, ZmqchatError
+from zmqchat.features.backup.moved_files import MovedFiles, require_bucket
+
+MAX_LISTED_FILES = 10
+PART_FILE = "next-bucket-part"
+_ADVICE = 'see "Recover a lost bucket" in docs/operators/backup.md'
+
+
+def check_bucket(config: Config, moved: MovedFiles, folder: Path) -> None:
+    """Look for every object, and read a part. A damaged part is read again the next time."""
+    bucket = require_bucket(config)
+    moved.compare_bucket(bucket)
+    text = read_file(folder / PART_FILE)
+    part = int(text) % CHECK_DAYS if text.isdecimal() else 0
+    if moved.read_objects(bucket, part, CHECK_DAYS):
+        write_file(folder / PART_FILE, str(part + 1))
+    require_complete(moved, bucket.address, _ADVICE)
+
+
+def warn_of_missing_objects(config: Config, backup: Path) -> None:
+    """Only warn: the chat must be able to return before its bucket does."""
+    with contextlib.closing(MovedFiles()) as moved:
+        try:
+            moved.load_backup(backup)
+            if moved:
+                bucket = require_bucket(config)
+                moved.compare_bucket(bucket)
+                require_complete(moved, bucket.address, _ADVICE)
+        except ZmqchatError as error:
+            click.echo(f"warning: the backup needs its bucket: {error}", err=True)
+
+
+def require_complete(moved: MovedFiles, place: str, advice: str) -> None:
+    """Print the first missing files. The error names no customer, since alerts quote it."""
+    if count := moved.count_missing(place):
+        for file in itertools.islice(moved.list_missing(place), MAX_LISTED_FILES):
+            click.echo(f"missing or damaged: {file}", err=True)
+        total = format_count(len(moved), "moved file")
+        raise StartError(f"{place} lacks {count:,} of {total}; {advice}")

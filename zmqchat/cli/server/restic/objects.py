@@ -1,0 +1,197 @@
+"""Copies the objects of moved files from the bucket to the off-site repository, and back.
+
+Each snapshot holds one *batch* of objects, and never expires. Only the repository knows what it
+has, so a changed target, a second machine and an interrupted run need no bookkeeping. Objects
+remain sealed: their keys expire with the backups of the database.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import itertools
+import secrets
+import shutil
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+
+import click
+
+from zmqchat.cli.common import open_database
+from zmqchat.cli.counts import format_count
+from zmqchat.cli.server import backups
+from zmqchat.cli.server.bucket_check import require_complete
+from zmqchat.cli.server.programs import ProgramError
+from zmqchat.cli.server.restic import contents
+from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
+from zmqchat.config import Config
+from zmqchat.features.backup import moved_files
+from zmqchat.features.backup.moved_files import MovedFile, MovedFiles
+from zmqchat.features.backup.source_file import open_read_only
+from zmqchat.store.objects import sealing
+
+BATCH_BYTES = 500_000_000  # exceeded by at most one object
+BATCH_OBJECTS = 10_000
+_OFFSITE = "the off-site target"
+
+
+def restore_files(
+    config: Config, offsite: ResticRepository, staging: Path, *, read_all: bool = False
+) -> None:
+    """Give the configured bucket every object that the database points to."""
+    with contextlib.closing(MovedFiles()) as moved:
+        with open_database(config) as transactions:
+            moved.load_database(transactions.database)
+        if moved:
+            ObjectTransfer(config, moved, offsite, staging).fill_bucket(read_all=read_all)
+        else:
+            click.echo("the database has no moved files")
+
+
+class ObjectTransfer:
+    """Objects pass through ``staging``, and are checked there with their keys.
+
+    A lost object stops no other one. It is reported at the end, with `StartError`.
+    """
+
+    def __init__(
+        self, config: Config, moved: MovedFiles, offsite: ResticRepository, staging: Path
+    ) -> None:
+        self._config = config
+        self._moved = moved
+        self._offsite = offsite
+        self._staging = staging
+        self._bucket = moved_files.require_bucket(config)
+
+    def fill_repository(self) -> None:
+        self._moved.compare(_OFFSITE, self._offsite.list_objects())
+        count = self._moved.count_missing(_OFFSITE)
+        for files in _split(self._moved.list_missing(_OFFSITE)):
+            with self._scratch(_OFFSITE) as folder:
+                self._store_batch(files, folder / secrets.token_hex(8))
+        advice = "the bucket has lost them too, so the backup is not verified"
+        require_complete(self._moved, _OFFSITE, advice)
+        self._print_result(str(self._offsite), count)
+
+    def _store_batch(self, files: list[MovedFile], batch: Path) -> None:
+        batch.mkdir()
+        size = sum(file.pointer.object_bytes for file in files)
+        backups.require_room(batch, self._config, size)
+        intact = [file for file in files if self._download(file.pointer, batch)]
+        if not intact:
+            return
+        if folder := self._offsite.target.folder:
+            backups.require_room(folder, self._config, size)
+        self._offsite.store_objects(batch)
+        for file in intact:
+            self._moved.mark_present(_OFFSITE, file)
+
+    def _download(self, pointer: sealing.Pointer, batch: Path) -> bool:
+        path = batch / pointer.name
+        with path.open("xb") as target, contextlib.suppress(sealing.ObjectLostError):
+            self._bucket.download(pointer.name, target)
+        if not _is_intact(pointer, path):
+            path.unlink()
+        return path.exists()
+
+    def fill_bucket(self, *, read_all: bool) -> None:
+        moved, address = self._moved, self._bucket.address
+        moved.compare_bucket(self._bucket)
+        if read_all:
+            moved.read_objects(self._bucket)
+        if count := moved.count_missing(address):
+            click.echo(f"restoring {format_count(count, 'moved file')} from {self._offsite}")
+            self._restore_batches()
+        if moved.count_missing(address):
+            self._restore_from_databases()
+        require_complete(moved, address, f"they cannot be read from {self._offsite} either")
+        self._print_result(address, count)
+
+    def _restore_batches(self) -> None:
+        self._moved.compare(_OFFSITE, self._offsite.list_objects())
+        missing = self._moved.list_missing(self._bucket.address, _OFFSITE)
+        find_batch = functools.partial(self._moved.find_batch, _OFFSITE)
+        for batch, files in itertools.groupby(missing, find_batch):
+            if batch is not None:
+                with self._scratch(self._bucket.address) as folder:
+                    self._restore_batch(files, folder / batch)
+
+    def _restore_batch(self, files: Iterable[MovedFile], batch: Path) -> None:
+        with _tolerating_damage():
+            self._offsite.download_objects(batch)
+        for file in files:
+            self._upload(file, batch / file.pointer.name)
+
+    def _restore_from_databases(self) -> None:
+        """A file that has moved since the last backup is still in that backup's database."""
+        for snapshot in self._offsite.list_snapshots():
+            if self._moved.count_missing(self._bucket.address):
+                with self._scratch(self._bucket.address) as folder, _tolerating_damage():
+                    self._restore_from_database(snapshot, folder / "snapshot")
+
+    def _restore_from_database(self, snapshot: ResticSnapshot, folder: Path) -> None:
+        self._offsite.download(snapshot, folder)
+        with open_read_only(folder / contents.BACKUP_FILE) as backup:
+            for file in self._moved.list_missing(self._bucket.address):
+                if moved_files.has_content(backup, file):
+                    _seal(file.pointer, moved_files.read_content(backup, file), folder / "object")
+                    self._upload(file, folder / "object")
+
+    def _upload(self, file: MovedFile, path: Path) -> None:
+        if _is_intact(file.pointer, path):
+            self._bucket.upload(file.pointer.name, path)
+            self._moved.mark_present(self._bucket.address, file)
+
+    @contextlib.contextmanager
+    def _scratch(self, place: str) -> Iterator[Path]:
+        """Yield an empty folder for one step of filling ``place``, and report the progress."""
+        folder = self._staging / "objects"
+        folder.mkdir(mode=0o700, parents=True)
+        try:
+            yield folder
+        finally:
+            shutil.rmtree(folder, ignore_errors=True)
+        if count := self._moved.count_missing(place):
+            click.echo(f"{format_count(count, 'moved file')} left to copy", err=True)
+
+    def _print_result(self, place: str, added: int) -> None:
+        click.echo(f"{place}: has every moved file; {added:,} of {len(self._moved):,} added")
+
+
+@contextlib.contextmanager
+def _tolerating_damage() -> Iterator[None]:
+    """One damaged part fails restic, which may have written the others."""
+    try:
+        yield
+    except ProgramError as error:
+        click.echo(f"warning: {error}", err=True)
+
+
+def _split(files: Iterable[MovedFile]) -> Iterator[list[MovedFile]]:
+    batch: list[MovedFile] = []
+    size = 0
+    for file in files:
+        batch.append(file)
+        size += file.pointer.object_bytes
+        if size >= BATCH_BYTES or len(batch) >= BATCH_OBJECTS:
+            yield batch
+            batch, size = [], 0
+    if batch:
+        yield batch
+
+
+def _seal(pointer: sealing.Pointer, chunks: Iterable[bytes], path: Path) -> None:
+    """A file never changes, so this reuses its nonces only to write the same object again."""
+    with path.open("wb") as target:
+        for number, chunk in enumerate(chunks):
+            target.write(sealing.seal(pointer, number, chunk))
+
+
+def _is_intact(pointer: sealing.Pointer, path: Path) -> bool:
+    try:
+        with path.open("rb") as source:
+            for number in range(pointer.chunk_count):
+                sealing.unseal(pointer, number, source.read(sealing.SEALED_BYTES))
+            return not source.read(1)
+    except (FileNotFoundError, sealing.ObjectDamagedError):
+        return False
