@@ -6,7 +6,7 @@ ARG COMPILE=1
 COPY . /src
 ENV PIP_CONSTRAINT=/src/constraints.txt
 RUN pip install --upgrade "/src[compile,mysql]" && \
-    ZMQCHAT_COMPILE=$COMPILE pip wheel --no-build-isolation --wheel-dir /wheels "/src[mysql]"
+    ZMQCHAT_COMPILE=$COMPILE pip wheel --no-build-isolation --wheel-dir /wheels "/src[mysql,s3]"
 
 FROM python:3.11-slim
 # For encrypted and off-site backups.
@@ -15,7 +15,7 @@ RUN apt-get -qq update && apt-get -qq install --no-install-recommends restic ope
 # Podman's cache overlooks changes in a mount. Without this, an upgrade would keep the old code.
 COPY --from=build /wheels/zmqchat-*.whl /usr/src/
 RUN --mount=type=bind,from=build,source=/wheels,target=/wheels \
-    pip install --no-cache-dir --no-index --find-links /wheels "zmqchat[mysql]" && \
+    pip install --no-cache-dir --no-index --find-links /wheels "zmqchat[mysql,s3]" && \
     useradd --uid 10001 --create-home --home-dir /var/lib/zmqchat zmqchat
 USER zmqchat
 WORKDIR /var/lib/zmqchat

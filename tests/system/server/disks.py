@@ -41,7 +41,8 @@ def _dependencies(source: Path) -> Path:
     constraints = source / "constraints.txt"
     parser = configparser.ConfigParser()
     parser.read(source / "setup.cfg")
-    needed = parser["options"]["install_requires"] + parser["options.extras_require"]["mysql"]
+    extras = parser["options.extras_require"]  # older releases have no s3
+    needed = parser["options"]["install_requires"] + extras["mysql"] + extras.get("s3", "")
     wheel = (*PIP, "wheel", "--constraint", constraints, "setuptools", *needed.strip().splitlines())
     key = needed + constraints.read_text()
     return _cached("wheels", key, lambda folder: _run(*wheel, "--wheel-dir", folder))
