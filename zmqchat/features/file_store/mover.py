@@ -39,12 +39,19 @@ class Mover:
         self._unready_nodes: list[str] = []
 
     async def run(self) -> None:
-        """Make one pass over the files. A lost object is raised last, so the others still move."""
+        """Make one pass over the files."""
         if await self._store.read(restore_hold.is_held):
             return
         await self._store.write(pointers.remove_stale_mark)
-        direction = (await self._store.read(pointers.read_state)).direction
+        state = await self._store.read(pointers.read_state)
         self._is_bucket_checked = False
+        await self._move_all(state.direction)
+        has_changed = state.address not in ("", self._bucket.address)
+        if has_changed and await self._may_move(Direction.BUCKET):
+            await self._check_bucket()  # even if no file is due, as after a recovery
+
+    async def _move_all(self, direction: Direction) -> None:
+        """A lost object is raised last, so that the other files still move."""
         lost: ObjectLostError | None = None
         async with contextlib.aclosing(self._list_files(direction)) as files:
             async for file in files:
