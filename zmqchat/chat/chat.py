@@ -417,4 +417,6 @@ def _configure_store(store: Store, settings: LiveSettings) -> None:
     store.per_sender_channels = {
         one.channel for one in mailboxes if one.conversation_per == "sender"
     }
+    if config.auth.mode != "open":
+        store.site_names = {site.name for site in config.auth.sites}
     store.transactions.masks_card_numbers = config.masking.card_numbers

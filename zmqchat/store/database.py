@@ -22,6 +22,7 @@ from zmqchat.config.targets import DeadlineRules
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.cases.closing import find_thanks
+from zmqchat.store.channels import notices
 from zmqchat.store.channels.allowance import find_bot_obstacle, refuses_bots
 from zmqchat.store.channels.threads import find_open_time
 from zmqchat.store.db import migrate, nodes
@@ -112,6 +113,7 @@ class Store:
         self.search_statements = dialect.search
         self.has_channels = False  # a mailbox or a messenger; set it before `messengers`
         self.per_sender_channels: set[str] = set()  # of the mailboxes without threads
+        self.site_names: set[str] | None = None  # None in open mode, where any name can connect
         self._messengers: Mapping[str, Capabilities] = {}
         self.deadline_rules = DeadlineRules(Config(nodes=[]))  # replaced when settings are loaded
         events = Events(dialect.statements, receivers)
@@ -133,6 +135,9 @@ class Store:
         )
         self.transactions.find_open_thread = find_open_time
         self._writer.find_open_thread = functools.partial(find_open_time, self._writer.database)
+        self._writer.find_receiver_problem = functools.partial(
+            self.find_receiver_problem, self._writer.database
+        )
         self._on_close: list[Callable[[], None]] = []
         self.health = HealthRecorder(self.write)
         self.moved_chunks = ChunkFetcher(bucket, self.health, self.read)
@@ -298,6 +303,11 @@ class Store:
         if reason is None:
             return None
         return BotObstacle(reason, refuses_bots(database, customer, self.per_sender_channels))
+
+    def find_receiver_problem(self, database: Database, name: str) -> str | None:
+        """Return why no customer could read a notice to this name."""
+        sites = self.site_names
+        return None if sites is None else notices.find_receiver_problem(database, name, sites)
 
     def mask(self, text: str) -> str:
         """Return a person's text as it may be stored or sent on; `append` does this by itself."""

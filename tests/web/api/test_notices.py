@@ -5,7 +5,7 @@ import pytest
 from tests.support.accounts import error_of
 from tests.support.shop import Shop
 from tests.web.world import world
-from zmqchat.client import Client, Token
+from zmqchat.client import Client, Refused, Token
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db import nodes
 from zmqchat.store.messages import scheduled_lists
@@ -42,6 +42,32 @@ async def test_no_way_of_sending_ends_the_wait(tmp_path, db):
         (row,) = await shop.call(WAITING)
         assert (row["lastSeq"], row["deskReadSeq"]) == (5, 0)
         assert (row["case"], row["question"]) == (before["case"], before["lastMessage"])
+
+
+async def test_the_receiver_must_be_a_possible_customer(tmp_path, db):
+    async with world(tmp_path, {"database": db.url}) as here:
+        shop = Shop(here.node, here["faq"], here.everybody)
+        token = Token(here["faq"].headers["Authorization"].removeprefix("Bearer "))
+        async with Client.connect(here.url, token) as bot:
+            for name, cause in (
+                ("zoe@example.com", "expected SITE:ID"),
+                ("42", "expected SITE:ID"),
+                ("shop:", "expected SITE:ID"),
+                ("v-email-0123456789abcdef", "is unknown"),
+                ("shpo:42", "unknown site 'shpo'"),
+                ("anna", "not a customer"),
+            ):
+                for when in ({}, {"delayMs": 3_600_000}, {"holdMs": 3_600_000}):
+                    response = await shop.ask("/api/messages", NOTICE | {"receiver": name} | when)
+                    assert error_of(response) == (404, "not_found")
+                with pytest.raises(Refused, match=cause):
+                    await bot.send("Now", to=name, interim=True)
+            assert await bot.scheduled() == []
+        assert await shop.call("/api/conversations") == []
+        await shop.call("/api/messages", {"receiver": "42", "msg": "An answer takes any name."})
+        for name in ("shop:42", "carl", here["ann"].user, "42"):
+            await shop.call("/api/messages", NOTICE | {"receiver": name, "delayMs": 3_600_000})
+            await shop.call("/api/messages", NOTICE | {"receiver": name})
 
 
 async def test_refusals(tmp_path, monkeypatch):

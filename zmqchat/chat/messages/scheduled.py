@@ -21,7 +21,7 @@ from zmqchat.chat.messages.delivery import Delivery, make_draft, write_denied_er
 from zmqchat.chat.sessions.event_filter import may_access
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config import Limits
-from zmqchat.errors import Refused, StoreUnavailable
+from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.server_events import Receipt
@@ -102,6 +102,8 @@ class MessageScheduler:
         await self._check_access(identity, draft.conversation, client_id)
         pending = None
         if due_at is not None:
+            if draft.is_interim:
+                await self._check_receiver(draft.conversation, client_id)
             limits = self._limits.agent if identity.is_agent else self._limits.customer
             pending = await self._store.write(
                 scheduled.add,
@@ -155,6 +157,11 @@ class MessageScheduler:
             may_write = is_new_mail or await may_access(self._store, viewer, conversation)
             if viewer.auditor or not may_write:
                 raise write_denied_error(viewer, client_id)
+
+    async def _check_receiver(self, name: str, client_id: str) -> None:
+        """Refuse a notice now that the store would refuse when it is due."""
+        if problem := await self._store.read(self._store.find_receiver_problem, name):
+            raise Refused(ErrorCode.NOT_FOUND, problem, client_id)
 
     async def recover(self) -> None:
         """Prepare the first delivery. Every node restarts after a restore or lost commits."""

@@ -52,6 +52,7 @@ class Batch:
     ``router``, if set, selects the teams of new conversations. ``find_thanks``, if set, selects
     the cases that stay closed or snoozed because the customer only said thanks.
     ``find_bot_obstacle``, if set, returns why a customer's messenger takes no automatic message.
+    ``find_receiver_problem``, if set, returns why a notice cannot start a conversation.
     """
 
     def __init__(
@@ -64,6 +65,7 @@ class Batch:
         find_thanks: ThanksFinder | None = None,
         find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None,
         find_open_thread: OpenThreadFinder | None = None,
+        find_receiver_problem: Callable[[str], str | None] | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -76,6 +78,7 @@ class Batch:
         self._find_thanks = find_thanks
         self._find_bot_obstacle = find_bot_obstacle
         self._find_open_thread = find_open_thread
+        self._find_receiver_problem = find_receiver_problem
         # Each job is paired with its index in ``results``.
         self._pending: list[tuple[int, MessageJob]] = []
         # Drafts with the same key as an earlier draft in this batch.
@@ -110,8 +113,11 @@ class Batch:
         self._resolve_existing(cursor, statements, heads.by_customer)
         self._claim_files(cursor, statements)
         self._refuse_outdated(heads.by_customer)
+        has_new_customers = not customers <= heads.by_customer.keys()
+        if has_new_customers:
+            self._refuse_misaddressed(heads.by_customer)
         self._refuse_bots(cursor, statements, now_ms)
-        if not customers <= heads.by_customer.keys():
+        if has_new_customers:
             self._create_conversations(cursor, statements, heads)
         self._apply(cursor, statements, heads, now_ms)
         for index, job, key in self._batch_duplicates:
@@ -272,6 +278,18 @@ class Batch:
                 self._refuse(index, job.draft, ErrorCode.UNREAD, "")
             elif problem := reply_problem(job.draft, head.last_seq if head else 0):
                 self._refuse(index, job.draft, ErrorCode.BAD_EVENT, problem)
+        self._drop_resolved()
+
+    def _refuse_misaddressed(self, heads: dict[str, HeadRow]) -> None:
+        """Refuse notices that would create a conversation that no customer can open."""
+        if self._find_receiver_problem is None:
+            return
+        for index, job in self._pending:
+            draft = job.draft
+            if not draft.is_interim or draft.agent is None or draft.conversation in heads:
+                continue
+            if problem := self._find_receiver_problem(draft.conversation):
+                self._refuse(index, draft, ErrorCode.NOT_FOUND, problem)
         self._drop_resolved()
 
     def _refuse_bots(self, cursor: Cursor, statements: Statements, now_ms: int) -> None:

@@ -106,6 +106,7 @@ class Writer:
         self.find_open_thread: OpenThreadFinder | None = None
         self.find_thanks: ThanksFinder | None = None
         self.find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None
+        self.find_receiver_problem: Callable[[str], str | None] | None = None
         self._now_ms = 0
         self._ids_lock = threading.Lock()
         self._queue = JobQueue(max_jobs, max_bytes)
@@ -258,6 +259,7 @@ class Writer:
             self.find_thanks,
             self.find_bot_obstacle,
             self.find_open_thread,
+            self.find_receiver_problem,
         )
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
