@@ -33,12 +33,12 @@ CHUNK_BYTES = 256 * 1024
 ERASURE_WAIT_S = scaled(2.0)  # shorter than the time after which pages try another node
 
 
-class ErasurePreview(msgspec.Struct, omit_defaults=True):
+class ErasurePreview(msgspec.Struct):
     """The size of a customer's conversations; an e-mail contact can have many."""
 
     messages: int
     files: int
-    conversations: int = 1  # omitted if there is only one
+    conversations: int | msgspec.UnsetType = msgspec.UNSET  # without `email`, omitted if it is 1
     # With `email`: the other conversations that are included, and those that are not.
     proven: list[str] | msgspec.UnsetType = msgspec.UNSET
     unproven: list[str] | msgspec.UnsetType = msgspec.UNSET
@@ -60,7 +60,8 @@ def check_is_customer(database: Database, name: str) -> None:
 def preview(database: Database, name: str, address: str = "") -> ErasurePreview:
     check_is_customer(database, name)
     if not address:
-        return _measure(database, [name])
+        size = _measure(database, [name])
+        return ErasurePreview(size.messages, size.files) if size.conversations == 1 else size
     proven, unproven = ownership.find(database, [name], address)
     has_chat = ConversationTable.select().where(ConversationTable.customer == name).exists(database)
     size = _measure(database, [name, *proven] if has_chat else proven)

@@ -79,6 +79,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         scope=Scope.ERASE,
     )
     async def get(self, user: str) -> None:
+        """Without `email`, `conversations` is omitted if it is 1."""
         name = await self.checked_conversation(user)
         email = self.get_query_argument("email", None)
         address = "" if email is None else ownership.parse_address(email)
