@@ -23,6 +23,7 @@ pytestmark = pytest.mark.long
 
 MANUAL = Path(__file__).parents[3] / "docs/developers"
 WAITING = "/api/conversations?list=waiting"
+ZOE = "zoe@example.com"
 # A part of each recipe, and of its output.
 KEEP_WAITING = {
     "/api/me\n": '"role":"bot"',
@@ -34,7 +35,7 @@ KEEP_WAITING = {
     "invoice.pdf": '"kind":"file"',
     "getHistoryChat": "Where is my order?",
     "/transcript": "Where is my order?",
-    "email=": '"unproven":[]',
+    "email=": '"conversations":1,"proven":[],"unproven":[]',
     "/export": "",
 }
 
@@ -63,7 +64,7 @@ async def test_only_the_answer_ends_a_wait_in_the_rest_guide(tmp_path):
             "PATH": os.environ["PATH"],
             "chat": here.url,
             "auth": f"Authorization: {headers[scope]}",
-            "jwt": vouched(exp=int(time.time()) + 300)["token"],
+            "jwt": vouched(exp=int(time.time()) + 300, email=ZOE, email_verified=True)["token"],
         }
         argv = ["sh", "-ec", code.replace("https://chat.example.com", here.url)]
         options = {"env": env, "cwd": tmp_path, "text": True, "timeout": PATIENCE_S}
@@ -72,6 +73,8 @@ async def test_only_the_answer_ends_a_wait_in_the_rest_guide(tmp_path):
     async with world(tmp_path) as here:
         shop = Shop(here.node, here["root"])
         await run("/api/identity")
+        preview = await shop.call(f"/api/customers/unused/erasure?email={ZOE}")
+        assert preview["proven"] == ["shop:42"]
         (asked,) = await shop.call(WAITING)
         for part, expected in KEEP_WAITING.items():
             output = await run(part)
