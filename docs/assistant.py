@@ -93,11 +93,17 @@ def describe_row(row: Json, names: dict[str, str]) -> Json:
     }
 
 
+def describe_sender(message: Json) -> str:
+    if message["sender"] == message["conversation"]:
+        return "customer"
+    return "notice" if message.get("interim") else "team"
+
+
 def describe_message(message: Json, offset: int = 0) -> Json:
     end = offset + TEXT_CHARS
     return {
         "seq": message["seq"],
-        "from": "customer" if message["sender"] == message["conversation"] else "team",
+        "from": describe_sender(message),
         "time": message["createTime"],
         "text": message["msg"][offset:end],
         "next": end if len(message["msg"]) > end else None,
@@ -134,7 +140,8 @@ async def list_conversations(
 async def search(query: Annotated[str, Field(min_length=1)], cursor: Cursor = "") -> Json:
     """Find conversations by words, an e-mail address or an @domain, newest match first.
 
-    `unverified` marks a visitor who only typed that address, and may be another person.
+    `unverified` means that the address is not proven: for example, a visitor only typed it, or no
+    e-mail has passed a sender check, which some mailboxes lack. It may be another person's.
     """
     body = {"q": query, "limit": PAGE_SIZE, "rows": 0} | ({"before": cursor} if cursor else {})
     page = (await request("/api/conversation-search", body))["data"]
@@ -150,6 +157,7 @@ async def search(query: Annotated[str, Field(min_length=1)], cursor: Cursor = ""
 async def read_conversation(conversation: Conversation, cursor: Position = 0) -> Json:
     """Read the latest messages, in order. The next page has earlier ones.
 
+    `from` is `customer`, `team` or `notice`. A notice, such as an away reply, answers nothing.
     If a message has its own `next`, `read_message` returns more of its text.
     """
     page = await fetch_history(conversation, cursor, PAGE_SIZE)

@@ -14,13 +14,24 @@ from desk_api import RefusalError, call
 
 
 def join(user: str, name: str, email: str, teams: list[str]) -> None:
+    check_teams(teams)
     accounts = {account["user"]: account for account in call("team", "accounts")["data"]}
     if user not in accounts:
         invite(user, name, email)
     elif accounts[user]["disabled"] or accounts[user]["email"].lower() != email.lower():
         sys.exit(f"{user} already exists, and is disabled or has another address")
+    else:
+        print(user, "already has an account")
     for team in teams:
         call("teams", team, "members", body={"user": user, "member": True})
+        print(user, "is a member of", team)
+
+
+def check_teams(teams: list[str]) -> None:
+    known = [team["id"] for team in call("teams")["data"]["teams"]]
+    for team in teams:
+        if team not in known:
+            sys.exit(f"unknown team {team!r}; existing teams: {', '.join(known) or 'none'}")
 
 
 def invite(user: str, name: str, email: str) -> None:

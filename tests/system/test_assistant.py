@@ -106,6 +106,11 @@ async def test_it_leaves_drafts_until_its_token_is_revoked(tmp_path):
         assert note["author"].endswith("(API: laptop)")
         assert len((await call(client, "list_conversations"))["conversations"]) == 2
 
+        await shop.call("/api/messages", {"receiver": chat, "msg": "Sent", "interim": True}, "faq")
+        await shop.call("/api/messages", {"receiver": chat, "msg": "Today"}, "anna")
+        messages = (await call(client, "read_conversation", conversation=chat))["messages"]
+        assert [one["from"] for one in messages] == ["customer", "notice", "team"]
+
         discard = {"version": "desk.1", "replaces": [letter["version"]]}
         await shop.call(f"/api/drafts/{letter['id']}/discard", discard, "anna")
         assert "discarded" in await refusal(client, "leave_draft", conversation=mail, text="Today")

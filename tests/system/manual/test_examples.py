@@ -126,8 +126,10 @@ async def test_a_successor_gets_the_waiting_customer(tmp_path):
         await shop.act(await shop.write("carl", "Hello?"), "take")
         since = (await shop.cases())["carl"]["waitingSince"]
         join = ("join", "cara", "Cara Diaz", "cara@example.com", "billing")
+        assert "unknown team 'biling'" in await shop.run(*join, "biling", exit_code=1)
+        assert "cara" not in {one["user"] for one in await shop.call("/api/team/accounts")}
         assert "/sign-in#link=" in await shop.run(*join)
-        await shop.run(*join)
+        assert "already has an account\ncara is a member of billing" in await shop.run(*join)
         assert "cara" in str((await shop.call("/api/teams"))["teams"])
         for _ in range(2):
             await shop.run("leave", "anna", "cara")
