@@ -46,6 +46,7 @@ _CAUSES = {
     "InvalidCertificate": "its certificate is invalid; for a private authority, set SSL_CERT_FILE",
     "Tunnel|ProxyAuth": "the proxy refused the connection; check outgoing_proxy",
     "TimedOut|timed out": "timeout",
+    "NotPartial": "it does not support range requests; expected status 206",
     "ConnectionRefused": "connection refused",
     "dns error|failed to lookup": "cannot resolve the host name",
 }
