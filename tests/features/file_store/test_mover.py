@@ -36,7 +36,7 @@ from zmqchat.store.objects.sealing import (
 
 
 class CrashError(Exception):
-    pass
+    """Ends a move right after a commit."""
 
 
 async def crash_after(step, store, direction=Direction.BUCKET):

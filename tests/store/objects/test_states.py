@@ -30,6 +30,8 @@ LIMITS = files.FileLimits(None, 0, lambda _: None)
 
 
 class State(NamedTuple):
+    """One file, and the records about its objects."""
+
     direction: Direction
     exists: bool
     pointer: str | None
@@ -60,6 +62,8 @@ def list_steps(state):
 
 
 class Explorer:
+    """A breadth-first search, which resets the database before each step."""
+
     def __init__(self, transactions):
         self.transactions = transactions
         self.database = transactions.database
