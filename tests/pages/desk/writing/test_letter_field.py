@@ -77,7 +77,7 @@ def test_a_programs_draft_is_named_and_yields_to_the_agents(windows, staff, mail
     desk = staff.desk(windows, user)
     page, label = desk.page, desk.page.locator("#letter-program")
     desk.open_tab("All")
-    name = open_mail(desk, mailbox, olga, "Spindles")
+    name = open_mail(desk, mailbox, olga, "Heddles")
     with page.expect_response("**/api/drafts/*"):
         desk.box.fill("My own words")
     content = {"kind": "answer", "conversation": name, "msg": "It is in stock."}
