@@ -347,8 +347,8 @@ def test_pictures_are_loaded_and_decoded_lazily(windows: Windows, urls: list[str
     assert customer.page.evaluate("window.open_urls.size") < 15
 
 
-def test_an_expired_file_is_explained(windows, staff):
-    windows.expected_error = re.compile("status of 404")
+def test_an_unavailable_or_expired_file_is_explained(windows, staff):
+    windows.expected_error = re.compile("status of 4[02]4")
     customer = windows.customer(staff.urls[0])
     page = customer.page
     expect(customer.box).to_be_visible()
@@ -361,8 +361,14 @@ def test_an_expired_file_is_explained(windows, staff):
     expect(page.locator("#tray li")).to_have_count(2)
     customer.box.press("Enter")
     expect(page.locator(".message[data-state=stored]")).to_have_count(2)
-    for table in ("file_chunk", "file"):  # as retention does
-        staff.execute(f"DELETE FROM {table}")
+    staff.execute("UPDATE file SET object = id, secret = id")  # moved, and out of reach
+    staff.execute("DELETE FROM file_chunk")
+    page.reload()
+    page.locator(".file button").click()
+    for attachment in (".picture", ".file"):
+        expect(page.locator(attachment)).to_contain_text("the file storage is unavailable")
+
+    staff.execute("DELETE FROM file")  # as retention does
     page.reload()
     expect(page.locator(".picture")).to_have_text("This file has expired or was deleted.")
     page.locator(".file button").click()
