@@ -115,6 +115,7 @@ nav:
       - docs/operators/monitoring.md
       - docs/operators/troubleshooting.md
       - docs/operators/backup.md
+      - docs/operators/object-store.md
       - docs/operators/restore-problems.md
       - docs/operators/upgrading.md
       - docs/operators/secrets.md
