@@ -41,7 +41,7 @@ _CAUSES = {
     "[Qq]uota|StorageFull": "the bucket is full",
     "403 Forbidden|401 Unauthorized": (
         f"access denied; check {' and '.join(STORE_VARIABLES)}, and that the key may read, write"
-        " and list"
+        " and list a bucket of this name"
     ),
     "InvalidCertificate": "its certificate is invalid; for a private authority, set SSL_CERT_FILE",
     "Tunnel|ProxyAuth": "the proxy refused the connection; check outgoing_proxy",
