@@ -21,16 +21,16 @@ from zmqchat.cli.server.restic import objects
 from zmqchat.cli.server.restic.repository import CHECK_DAYS
 from zmqchat.cli.server.restic.settings import new_recovery_key
 from zmqchat.errors import StartError
-from zmqchat.features.backup.moved_files import MovedFiles
 from zmqchat.store.db.migrate import has_moved_files_mark
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.models.conversations import FileObjectTable, FileTable
+from zmqchat.store.objects.comparison import MovedFiles
 from zmqchat.store.objects.sealing import CHUNK_BYTES
 
 RESTIC = shutil.which("restic")
 URL = "sqlite:///zmqchat.db"
 ONCE = ("daily-backup", "--once")
-pytestmark = [pytest.mark.long, pytest.mark.usefixtures("run")]  # for its working directory
+pytestmark = pytest.mark.long
 
 
 def configure(**settings):
@@ -56,7 +56,7 @@ def damage_object(garage):
 
 
 @pytest.fixture
-def hashes(garage):
+def hashes(run, garage):  # noqa: ARG001 - run changes the working directory
     """Those of three moved files."""
     configure(files=garage.files)
     copy_template(Path("zmqchat.db"))
@@ -70,7 +70,7 @@ def offsite(monkeypatch, tmp_path):
     if not RESTIC:
         pytest.skip("needs restic")
     create_cheap_repository(RESTIC, tmp_path / "disk", key := new_recovery_key())
-    shutil.copytree("disk", "daily/restic")
+    shutil.copytree(tmp_path / "disk", tmp_path / "daily/restic")
     monkeypatch.setenv("ZMQCHAT_RECOVERY_KEY", key)
     monkeypatch.setenv("ZMQCHAT_OFFSITE_TARGET", str(tmp_path / "disk"))
     monkeypatch.setattr(objects, "BATCH_OBJECTS", 2)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import functools
 import shutil
 import sys
@@ -123,11 +122,9 @@ def verify(path: Path) -> int:
 
 
 def _count_moved_files(path: Path) -> int:
-    from zmqchat.features.backup.moved_files import MovedFiles
+    from zmqchat.features.backup.moved_files import read_pointers
 
-    with contextlib.closing(MovedFiles()) as moved:
-        moved.load_backup(path)
-        return len(moved)
+    return sum(1 for _ in read_pointers(path))
 
 
 def _warn_without_wal(path: Path, manifest: Manifest) -> None:

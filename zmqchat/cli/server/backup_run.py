@@ -18,10 +18,10 @@ from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import contents
 from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
-from zmqchat.features.backup.moved_files import MovedFiles
 from zmqchat.store.db import backup_health, backup_identity
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.db.health_causes import Cause
+from zmqchat.store.objects.comparison import MovedFiles
 
 _FAILURES = (ZmqchatError, OSError, sqlite3.Error, peewee.PeeweeException, msgspec.DecodeError)
 
@@ -106,6 +106,7 @@ class BackupRun:
     ) -> Path:
         """A copy of an inconsistent database is an error, but is stored: it can be restored."""
         from zmqchat.features.backup.backup import save
+        from zmqchat.features.backup.moved_files import read_pointers
         from zmqchat.features.backup.verification import inspect_backup
 
         backups.require_room(self._folder, self._config, backups.estimate_bytes(self._config))
@@ -127,7 +128,7 @@ class BackupRun:
             )
             click.echo(f"error: {problems[0].text}", err=True)  # names a customer: not for alerts
         with self._step(self._place):
-            self._moved.load_backup(file)
+            self._moved.add(read_pointers(file))
             self._is_consistent = not problems
         return file
 

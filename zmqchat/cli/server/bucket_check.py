@@ -13,7 +13,7 @@ from zmqchat.cli.server.layout import read_file, write_file
 from zmqchat.cli.server.restic.repository import CHECK_DAYS
 from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
-from zmqchat.features.backup.moved_files import MovedFiles, require_bucket
+from zmqchat.store.objects.comparison import MovedFiles, require_bucket
 
 MAX_LISTED_FILES = 10
 PART_FILE = "next-bucket-part"
@@ -33,9 +33,11 @@ def check_bucket(config: Config, moved: MovedFiles, folder: Path) -> None:
 
 def warn_of_missing_objects(config: Config, backup: Path) -> None:
     """Only warn: the chat must be able to return before its bucket does."""
+    from zmqchat.features.backup.moved_files import read_pointers
+
     with contextlib.closing(MovedFiles()) as moved:
         try:
-            moved.load_backup(backup)
+            moved.add(read_pointers(backup))
             if moved:
                 bucket = require_bucket(config)
                 moved.compare_bucket(bucket)

@@ -3,11 +3,9 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import sqlite3
 from collections.abc import Iterable, Iterator
 from pathlib import Path
-from typing import NamedTuple
 
 import peewee
 
@@ -20,132 +18,23 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.dialects.sqlite_rights import connect
 from zmqchat.store.db.migrate import MOVED_FILES
 from zmqchat.store.db.transactions import ProgressCallback, Transactions
-from zmqchat.store.models.conversations import FileObjectTable, FileTable
-from zmqchat.store.objects.bucket import Bucket, open_bucket
-from zmqchat.store.objects.sealing import BucketError, ObjectLostError, Pointer
+from zmqchat.store.models.conversations import FileObjectTable
+from zmqchat.store.objects.bucket import Bucket
+from zmqchat.store.objects.comparison import MovedFile, MovedFiles, require_bucket
+from zmqchat.store.objects.sealing import BucketError
 
 _OBJECT_COLUMNS = (FileObjectTable.name, FileObjectTable.bytes, FileObjectTable.created_at)
-_SCHEMA = """
-CREATE TABLE file (id INTEGER PRIMARY KEY, key, customer, object UNIQUE, secret, bytes, sealed);
-CREATE TABLE listing (place, object, batch, PRIMARY KEY (place, object)) WITHOUT ROWID;
-"""
-_SELECT = "SELECT id, key, customer, object, secret, bytes FROM file"
 
 
-class MovedFile(NamedTuple):
-    """A file with a pointer."""
-
-    id: int
-    key: str
-    customer: str
-    pointer: Pointer
-
-    def __str__(self) -> str:
-        return f"file {self.key} of {self.customer!r} (object {self.pointer.name})"
-
-
-class MovedFiles:
-    """Compares moved files with what a *place*, the bucket or a repository, has.
-
-    The lists are in a temporary database, so that memory does not grow with them.
-    """
-
-    def __init__(self) -> None:
-        self._database = sqlite3.connect("")
-        self._database.executescript(_SCHEMA)
-        self._count = 0
-
-    def close(self) -> None:
-        self._database.close()
-
-    def __len__(self) -> int:
-        return self._count
-
-    def __iter__(self) -> Iterator[MovedFile]:
-        return self._select("ORDER BY id")
-
-    def load_backup(self, file: Path) -> None:
-        query = (
-            "SELECT id, key, conversation, object, secret, bytes FROM file"
-            " WHERE object > '' AND secret > '' AND bytes > 0"
-        )
-        with open_read_only(file) as connection:
-            if "file_object" in list_tables(connection):
-                self._add(connection.execute(query))
-
-    def load_database(self, database: Database) -> None:
-        file = FileTable
-        columns = (file.id, file.key, file.conversation, file.object, file.secret, file.bytes)
-        query = file.select(*columns).where(file.secret.is_null(False), file.bytes > 0)
-        self._add(stream_rows(database, query))
-
-    def _add(self, rows: Iterable[Row]) -> None:
-        insert = "INSERT INTO file VALUES (?, ?, ?, ?, ?, ?, ?)"
-        values = ((*row, _read_pointer(row).object_bytes) for row in rows)
-        self._count += self._database.executemany(insert, values).rowcount
-
-    def compare(self, place: str, objects: Iterable[tuple[str, int, str]]) -> None:
-        """Record the names, sizes and batches in a place. A wrong size counts as missing."""
-        self._database.execute("DELETE FROM listing WHERE place = ?", (place,))
-        self._database.executemany(
-            "REPLACE INTO listing SELECT ?, object, ? FROM file WHERE object = ? AND sealed = ?",
-            ((place, batch, name, size) for name, size, batch in objects),
-        )
-
-    def compare_bucket(self, bucket: Bucket) -> None:
-        self.compare(bucket.address, ((name, size, "") for name, size in bucket.list_objects()))
-
-    def read_objects(self, bucket: Bucket, part: int = 0, parts: int = 1) -> bool:
-        """Return whether a part of the listed objects is intact. Damaged ones become missing."""
-        is_intact = True
-        for file in (one for one in self if int(one.pointer.name, 16) % parts == part):
-            if self.find_batch(bucket.address, file) is not None and not _is_readable(bucket, file):
-                delete = "DELETE FROM listing WHERE place = ? AND object = ?"
-                self._database.execute(delete, (bucket.address, file.pointer.name))
-                is_intact = False
-        return is_intact
-
-    def mark_present(self, place: str, file: MovedFile) -> None:
-        self._database.execute("REPLACE INTO listing VALUES (?, ?, '')", (place, file.pointer.name))
-
-    def find_batch(self, place: str, file: MovedFile) -> str | None:
-        query = "SELECT batch FROM listing WHERE place = ? AND object = ?"
-        row = self._database.execute(query, (place, file.pointer.name)).fetchone()
-        return str(row[0]) if row else None
-
-    def list_missing(self, place: str, source: str = "") -> Iterator[MovedFile]:
-        """Yield the files that a place lacks, ordered by their batches in ``source``."""
-        batch = "(SELECT batch FROM listing WHERE place = ? AND listing.object = file.object)"
-        return self._select(f"WHERE {batch} IS NULL ORDER BY {batch}, id", place, source)
-
-    def count_missing(self, place: str) -> int:
-        query = "SELECT COUNT(*) FROM listing WHERE place = ?"
-        return len(self) - int(self._database.execute(query, (place,)).fetchone()[0])
-
-    def _select(self, clauses: str, *values: object) -> Iterator[MovedFile]:
-        for row, key, customer, *pointer in self._database.execute(f"{_SELECT} {clauses}", values):
-            yield MovedFile(row, key, customer, Pointer(*pointer))
-
-
-def _read_pointer(row: Row) -> Pointer:
-    """Root names files after objects, and a compromised node can write anything in a row."""
-    pointer = Pointer(*row[3:])
-    if not re.fullmatch(r"[0-9a-f]{32}", str(pointer.name)):
-        raise StartError(f"row {row[0]} of file has an invalid object name")
-    return pointer
-
-
-def _is_readable(bucket: Bucket, file: MovedFile) -> bool:
-    try:
-        return sum(map(len, bucket.read_all(file.pointer))) == file.pointer.size
-    except ObjectLostError:
-        return False
-
-
-def require_bucket(config: Config) -> Bucket:
-    if (bucket := open_bucket(config)) is None:
-        raise StartError("files.store: missing, but files were moved to a bucket")
-    return bucket
+def read_pointers(backup: Path) -> Iterator[Row]:
+    """Yield the rows for `MovedFiles.add`."""
+    query = (
+        "SELECT id, key, conversation, object, secret, bytes FROM file"
+        " WHERE object > '' AND secret > '' AND bytes > 0"
+    )
+    with open_read_only(backup) as connection:
+        if "file_object" in list_tables(connection):
+            yield from connection.execute(query)
 
 
 # -- complete backups ---------------------------------------------------------------------------
@@ -155,7 +44,7 @@ def fetch_contents(config: Config, copy: Path, report: ProgressCallback) -> None
     """Move all files back into an unfinished backup, so that it needs no bucket."""
     with contextlib.closing(MovedFiles()) as moved, contextlib.closing(connect(copy)) as connection:
         connection.execute("PRAGMA journal_mode = OFF")  # a failed backup is discarded
-        moved.load_backup(copy)
+        moved.add(read_pointers(copy))
         if not moved:
             return
         bucket = require_bucket(config)

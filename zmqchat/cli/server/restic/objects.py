@@ -25,10 +25,8 @@ from zmqchat.cli.server.programs import ProgramError
 from zmqchat.cli.server.restic import contents
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
 from zmqchat.config import Config
-from zmqchat.features.backup import moved_files
-from zmqchat.features.backup.moved_files import MovedFile, MovedFiles
-from zmqchat.features.backup.source_file import open_read_only
 from zmqchat.store.objects import sealing
+from zmqchat.store.objects.comparison import MovedFile, MovedFiles, require_bucket
 
 BATCH_BYTES = 500_000_000  # exceeded by at most one object
 BATCH_OBJECTS = 10_000
@@ -61,7 +59,7 @@ class ObjectTransfer:
         self._moved = moved
         self._offsite = offsite
         self._staging = staging
-        self._bucket = moved_files.require_bucket(config)
+        self._bucket = require_bucket(config)
 
     def fill_repository(self) -> None:
         self._moved.compare(_OFFSITE, self._offsite.list_objects())
@@ -130,6 +128,9 @@ class ObjectTransfer:
                     self._restore_from_database(snapshot, folder / "snapshot")
 
     def _restore_from_database(self, snapshot: ResticSnapshot, folder: Path) -> None:
+        from zmqchat.features.backup import moved_files
+        from zmqchat.features.backup.source_file import open_read_only
+
         self._offsite.download(snapshot, folder)
         with open_read_only(folder / contents.BACKUP_FILE) as backup:
             for file in self._moved.list_missing(self._bucket.address):
