@@ -17,6 +17,7 @@ from tests.tools.bench.builds import CHECKOUT, PEERS, Build
 from tests.tools.bench.channels import channels
 from tests.tools.bench.importing import importing
 from tests.tools.bench.mail import mail
+from tests.tools.bench.moving import moving
 from tests.tools.bench.scenarios import PEER_SCENARIOS, SCENARIOS
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
@@ -26,7 +27,7 @@ from tests.tools.bench.workspace import workspace
 
 # Those that are added here run only if they are named.
 _KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
-_KNOWN |= {"waiting": waiting, "threads": threads}
+_KNOWN |= {"waiting": waiting, "threads": threads, "moving": moving}
 _KNOWN |= {"backups": backups, "backups-mariadb": backups_mariadb}
 _KNOWN |= {"assist": assist, "assist-light": assist_light}
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents=50)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import datetime
 import time
+from collections.abc import Awaitable, Callable
 from urllib.parse import urlsplit
 
 from tests.support.accounts import Person, address_for, ask, connected_at, data_of, visitor
@@ -30,6 +31,18 @@ class _Receiver(V1Client):
 
 async def measure_p99_ms(url: str, agent: Person, admin: Person, reports: int) -> float:
     """Send at a fixed rate until the last report has finished."""
+
+    def load() -> Awaitable[object]:
+        reporting = (_request_reports(url, admin) for _ in range(reports))
+        return asyncio.gather(asyncio.sleep(MIN_DURATION_S), *reporting)
+
+    return percentiles(await measure_delays_s(url, agent, load))["p99_ms"]
+
+
+async def measure_delays_s(
+    url: str, agent: Person, start_load: Callable[[], Awaitable[object]]
+) -> list[float]:
+    """Send at a fixed rate until the load has finished."""
     receiver = _Receiver(agent.user)
     await receiver.open(await _direct_address(url, agent), V1)
     await receiver.wait_for(Key.WELCOME)
@@ -37,8 +50,7 @@ async def measure_p99_ms(url: str, agent: Person, admin: Person, reports: int) -
     customer = await connected_at(await _direct_address(url, person), person)
     await customer.say("Hello")  # creating the conversation is not measured
     await receiver.wait_for(Key.MESSAGE)
-    reporting = (_request_reports(url, admin) for _ in range(reports))
-    load = asyncio.gather(asyncio.sleep(MIN_DURATION_S), *reporting)
+    load = asyncio.ensure_future(start_load())
     count = 0
     while not load.done():
         count += 1
@@ -50,7 +62,7 @@ async def measure_p99_ms(url: str, agent: Person, admin: Person, reports: int) -
     await until("all messages", lambda: not receiver.sent_at, lambda: len(receiver.sent_at))
     await customer.close()
     await receiver.close()
-    return percentiles(receiver.delays_s)["p99_ms"]
+    return receiver.delays_s
 
 
 async def _direct_address(url: str, person: Person) -> str:
