@@ -160,6 +160,9 @@ def test_no_file_changes_and_no_erased_one_returns(db, garage, tmp_path, rounds)
             for _ in Direction:
                 await story.reverse()
                 await story.settle_and_check()
+            await story.reverse()
+            with garage.frozen():  # a pending request must not prevent a clean exit
+                await asyncio.to_thread(cluster.stop, *cluster.nodes)
 
     def own_argv(name, argv):
         variables = (f"{key}={value}" for key, value in garage.variables.items())
