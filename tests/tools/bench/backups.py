@@ -1,4 +1,7 @@
-"""The scenarios ``backups`` and ``backups-mariadb``: attachments arrive as mail between backups."""
+"""The scenarios ``backups`` and ``backups-mariadb``: attachments arrive as mail between backups.
+
+``backups`` also compares nights with few and many files in a bucket.
+"""
 
 from __future__ import annotations
 
@@ -17,8 +20,10 @@ from base64 import encodebytes
 from pathlib import Path
 
 from tests.support import databases
+from tests.support.backups.files import add_files
 from tests.support.backups.installation import FolderInstallation, temporary_installation
 from tests.support.backups.targets import GARAGE, s3_bucket
+from tests.support.buckets import Garage, running_garage
 from tests.support.mail_servers.shop import MailShop
 from tests.support.ports import free_ports
 from tests.support.processes import read_thread_files
@@ -28,6 +33,7 @@ from tests.tools.bench.settings import Settings
 
 MB = 1_000_000  # the size of each attachment
 DAILY_SHARE = 0.02  # of the attachments; the rest is there before the first backup
+GROWTH = 10  # of the moved files
 MAILBOX = {"id": "support", "address": "support@shop.example"}
 POLL_S = 0.1
 MAX_S = 3600
@@ -35,9 +41,48 @@ MAX_S = 3600
 
 def backups(settings: Settings, folder: Path) -> dict[str, Figures]:
     with temporary_installation(folder) as server:
+        figures = _measure(settings, server, server.layout.database_url, server.layout.data)
+    return {"backups": figures} | _compare_moved(settings, folder)
+
+
+def _compare_moved(settings: Settings, folder: Path) -> dict[str, Figures]:
+    count = settings.attachments_mb // GROWTH
+    daily = max(1, round(count * DAILY_SHARE))
+    few, many = (_measure_moved(folder, total, daily) for total in (count, count * GROWTH))
+    return {
+        "backups_few_moved": few,
+        "backups_many_moved": many,
+        "backups_moved_growth": {name: many[name] / few[name] for name in few},
+    }
+
+
+def _measure_moved(folder: Path, count: int, daily: int) -> Figures:
+    """The later night includes its sampled checks, which read 2/28 of the moved bytes."""
+    with (
+        temporary_installation(folder) as server,
+        running_garage(server.folder / "store") as store,
+    ):
+        server.set_up(files=store.files)
+        _move_new_files(server, store, count)
+        server.run("db", "compact", "--config", server.layout.config)
+        with s3_bucket(offsite := server.folder / "garage") as (target, credentials):
+            first = _back_up(server, ("offsite", target), credentials | store.variables)
+            _move_new_files(server, store, daily)
+            before_mb = _size_mb(offsite / "data")
+            later = _back_up(server, (), store.variables)
         return {
-            "backups": _measure(settings, server, server.layout.database_url, server.layout.data)
+            "moved_mb": count,
+            "first_backup_cpu_s": first["cpu_s"],
+            "first_backup_memory_mb": first["memory_mb"],
+            "later_backup_cpu_s": later["cpu_s"],
+            "later_backup_memory_mb": later["memory_mb"],
+            "later_upload_mb": _size_mb(offsite / "data") - before_mb,
         }
+
+
+def _move_new_files(server: FolderInstallation, store: Garage, count: int) -> None:
+    add_files(server.layout.database_url, [MB] * count)
+    asyncio.run(store.move(server.layout.database_url))
 
 
 def backups_mariadb(settings: Settings, folder: Path) -> dict[str, Figures]:
