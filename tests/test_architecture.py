@@ -302,7 +302,8 @@ def test_the_client_needs_no_server() -> None:
 @pytest.mark.long
 def test_a_node_loads_large_libraries_only_when_it_needs_them() -> None:
     late = {"acme", "aiohttp", "babel", "imaplib", "requests", "rich", "segno", "webauthn"}
-    late.add("obstore")
+    late |= {"obstore", "cryptography.hazmat.primitives.ciphers.aead"}
+    late.add("zmqchat.features.file_store.mover")
     code = "import sys, zmqchat.node_process; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True)
     assert not late.intersection(loaded.split())

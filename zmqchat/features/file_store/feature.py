@@ -6,14 +6,17 @@ import asyncio
 import contextlib
 import secrets
 from collections.abc import Iterator
+from typing import TYPE_CHECKING
 
 from zmqchat.errors import StoreUnavailable
-from zmqchat.features.file_store.mover import Mover
 from zmqchat.features.record import Feature
 from zmqchat.store.jobs import leases
 from zmqchat.store.objects import pointers
 from zmqchat.tasks import PeriodicTask, Tasks
 from zmqchat.web.rest.services import Services
+
+if TYPE_CHECKING:
+    from zmqchat.features.file_store.mover import Mover
 
 LEASE_KEY = "moves_files"
 MOVE_INTERVAL_S = 10.0
@@ -25,6 +28,8 @@ def _tasks(services: Services) -> Iterator[PeriodicTask]:
     store = services.store
     if store.bucket is None:
         return
+    from zmqchat.features.file_store.mover import Mover  # noqa: PLC0415 - only with files.store
+
     lease = leases.Lease(store, LEASE_KEY, secrets.token_hex(8))
     mover = Mover(store, store.bucket, services.config.files.move_after_days, lease)
     yield PeriodicTask("move files", lambda: _move(mover, lease), lambda: MOVE_INTERVAL_S)

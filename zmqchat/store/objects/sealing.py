@@ -9,11 +9,12 @@ from __future__ import annotations
 
 import secrets
 from dataclasses import dataclass, field
-
-from cryptography.exceptions import InvalidTag
-from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from typing import TYPE_CHECKING
 
 from zmqchat.errors import StartError
+
+if TYPE_CHECKING:
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 CHUNK_BYTES = 256 * 1024  # stored objects depend on this value
 _TAG_BYTES = 16
@@ -76,13 +77,15 @@ class Pointer:
 
 
 def seal(pointer: Pointer, number: int, chunk: bytes) -> bytes:
-    cipher = AESGCM(bytes.fromhex(pointer.secret))
+    cipher = _make_cipher(pointer)
     return cipher.encrypt(number.to_bytes(_NONCE_BYTES), chunk, _associated_data(pointer))
 
 
 def unseal(pointer: Pointer, number: int, sealed: bytes | memoryview) -> bytes:
+    from cryptography.exceptions import InvalidTag  # noqa: PLC0415 - only with files.store
+
     try:
-        cipher = AESGCM(bytes.fromhex(pointer.secret))
+        cipher = _make_cipher(pointer)
         return cipher.decrypt(number.to_bytes(_NONCE_BYTES), sealed, _associated_data(pointer))
     except (InvalidTag, ValueError):
         raise ObjectDamagedError(pointer.name) from None
@@ -92,6 +95,12 @@ def unseal_range(pointer: Pointer, offsets: range, sealed: memoryview) -> list[b
     """Return the chunks at the ``offsets`` of `Pointer.locate`."""
     starts = enumerate(range(0, len(offsets), SEALED_BYTES), offsets.start // SEALED_BYTES)
     return [unseal(pointer, number, sealed[at : at + SEALED_BYTES]) for number, at in starts]
+
+
+def _make_cipher(pointer: Pointer) -> AESGCM:
+    from cryptography.hazmat.primitives.ciphers import aead  # noqa: PLC0415 - only with files.store
+
+    return aead.AESGCM(bytes.fromhex(pointer.secret))
 
 
 def _associated_data(pointer: Pointer) -> bytes:
