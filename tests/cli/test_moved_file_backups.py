@@ -25,6 +25,7 @@ from zmqchat.store.db.migrate import has_moved_files_mark
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.models.conversations import FileObjectTable, FileTable
 from zmqchat.store.objects.comparison import MovedFiles
+from zmqchat.store.objects.pointers import Direction
 from zmqchat.store.objects.sealing import CHUNK_BYTES
 
 RESTIC = shutil.which("restic")
@@ -167,3 +168,24 @@ def test_a_new_bucket_also_gets_the_files_that_moved_after_the_backup(run, hashe
     damage_object(new)
     assert "1 of 4 added" in succeed(run, "daily-backup", "restore-files", "--read-all")
     assert read_hashes(URL, new.bucket) == hashes
+
+
+@pytest.mark.usefixtures("offsite")
+def test_an_object_that_is_lost_before_its_first_copy_can_be_recovered(run, hashes, garage):
+    asyncio.run(garage.move(URL, Direction.DATABASE))
+    succeed(run, *ONCE)
+    configure(files=(new := garage.another()).files)
+    asyncio.run(new.move(URL))
+    damage_object(new)
+    assert "an earlier backup or target may have them" in "".join(run(*ONCE).err)
+    assert "1 of 3 added" in succeed(run, "daily-backup", "restore-files", "--read-all")
+    assert read_hashes(URL, new.bucket) == hashes
+
+
+@pytest.mark.usefixtures("hashes", "offsite")
+def test_a_backup_is_not_verified_if_the_target_has_only_the_name_of_an_object(run):
+    succeed(run, *ONCE)
+    packs = list(Path("disk/data").glob("*/*"))
+    max(packs, key=lambda pack: pack.stat().st_size).unlink()  # only objects are incompressible
+    assert "restic check failed" in "".join(run(*ONCE).err)
+    assert "not verified" in succeed(run, "daily-backup", "list", "--offsite")

@@ -67,7 +67,10 @@ class ObjectTransfer:
         for files in _split(self._moved.list_missing(_OFFSITE)):
             with self._scratch(_OFFSITE) as folder:
                 self._store_batch(files, folder / secrets.token_hex(8))
-        advice = "the bucket has lost them too, so the backup is not verified"
+        advice = (
+            "the bucket has lost them too, so the backup is not verified; an earlier backup or"
+            ' target may have them: see "Recover a lost bucket" in docs/operators/backup.md'
+        )
         require_complete(self._moved, _OFFSITE, advice)
         self._print_result(str(self._offsite), count)
 
