@@ -15,6 +15,7 @@ from tornado.simple_httpclient import HTTPStreamClosedError
 
 from tests.features.email.intake.shop import open_shop
 from tests.features.email.reading.mails import file, multipart, part
+from tests.features.file_store.faults import changed_object, outage
 from tests.features.messengers.sending.pager import talking
 from tests.features.privacy.copies import erase
 from tests.outbound.mailing import mail_settings, mailer, read_backlog
@@ -26,12 +27,14 @@ from tests.support.client import until
 from tests.web.world import world
 from zmqchat.cli.main import commands
 from zmqchat.features.backup import inconsistencies
+from zmqchat.features.email.intake import packing
 from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.db import nodes
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.messages import delivery_states, files, moved_chunks
 from zmqchat.store.models import FileChunkTable, FileTable, fetch_rows
+from zmqchat.store.models.incoming_mail import MailChunkTable
 from zmqchat.store.objects.pointers import Direction, admit_node
 
 pytestmark = pytest.mark.long
@@ -65,26 +68,6 @@ async def with_moved_scan(folder, garage, **settings):
         yield shop
 
 
-@contextlib.contextmanager
-def changed_object(garage, change=None):
-    """Change the only object, or delete it."""
-    ((name, _),), sealed = garage.bucket.list_objects(), io.BytesIO()
-    garage.bucket.download(name, sealed)
-    if change:
-        garage.bucket.upload(name, change(sealed.getvalue()))
-    else:
-        garage.bucket.delete(name)
-    yield
-    garage.bucket.upload(name, sealed.getvalue())
-
-
-@contextlib.contextmanager
-def outage(garage):
-    with pytest.MonkeyPatch.context() as patch, garage.frozen():
-        patch.setattr(moved_chunks, "FETCH_TIMEOUT_S", 0.05)
-        yield
-
-
 async def list_failing(shop):
     monitor = shop.services.monitor.health
     await monitor.check()
@@ -100,6 +83,13 @@ def join_parts(lines):
 
 def unzip(archive, key):
     return zipfile.ZipFile(io.BytesIO(archive)).read(f"files/{key}.pdf")
+
+
+async def run_command(folder, shop, store, *arguments):
+    config = folder / "command.yaml"
+    node = {"name": "n1", "http": "127.0.0.1:8001", "mesh": "tcp://127.0.0.1:9001"}
+    config.write_text(json.dumps({"nodes": [node], "database": shop.here.database, "files": store}))
+    return await asyncio.to_thread(CliRunner().invoke, commands, [*arguments, f"--config={config}"])
 
 
 async def test_every_request_reads_a_moved_file(tmp_path, db, garage):
@@ -187,16 +177,11 @@ async def test_a_frozen_store_delays_only_its_files(tmp_path, garage):
 
 async def test_commands_export_the_file_or_nothing(tmp_path, garage):
     async with with_moved_scan(tmp_path, garage) as shop:
-        config, output = tmp_path / "export.yaml", tmp_path / "export"
+        output = tmp_path / "export"
 
     async def export(*options, store=garage.files):
         output.unlink(missing_ok=True)
-        node = {"name": "n1", "http": "127.0.0.1:8001", "mesh": "tcp://127.0.0.1:9001"}
-        config.write_text(
-            json.dumps({"nodes": [node], "database": shop.here.database, "files": store})
-        )
-        arguments = ["export", "--config", str(config), "--output", str(output), *options]
-        return await asyncio.to_thread(CliRunner().invoke, commands, arguments)
+        return await run_command(tmp_path, shop, store, "export", f"--output={output}", *options)
 
     assert (await export("--all")).exception is None
     assert unzip(output.read_bytes(), shop.key) == PDF
@@ -207,6 +192,41 @@ async def test_commands_export_the_file_or_nothing(tmp_path, garage):
             result = await export(*options, store=store)
             assert (result.exit_code, output.exists()) == (1, False)
             assert cause in str(result.exception)
+
+    with changed_object(garage, lambda sealed: sealed[:-1]):
+        piped = await run_command(tmp_path, shop, garage.files, "export", "--all")
+    assert piped.exit_code == 1
+    assert len(piped.stdout_bytes) > files.CHUNK_BYTES
+    assert not zipfile.is_zipfile(io.BytesIO(piped.stdout_bytes))
+
+
+async def test_no_export_or_log_has_a_secret(tmp_path, garage, caplog):
+    async with with_moved_scan(tmp_path, garage) as shop:
+        key = await shop.store.read(FileTable.select(FileTable.secret).scalar)
+        archive = zipfile.ZipFile(io.BytesIO((await shop.ask("/api/export")).body))
+        texts = [archive.read(name) for name in archive.namelist()]
+        for state in (contextlib.nullcontext(), changed_object(garage), outage(garage)):
+            with state:
+                texts += [(await shop.ask(path)).body for path in shop.paths.values()]
+    everything = b"".join([*texts, caplog.text.encode()])
+    assert not [one for one in (key, *garage.variables.values()) if one.encode() in everything]
+
+
+async def test_an_old_original_is_deduplicated_only_against_a_readable_object(tmp_path, garage):
+    async with contextlib.AsyncExitStack() as stack:
+        with pytest.MonkeyPatch.context() as patch:
+            patch.setattr(packing, "pack", lambda *_: iter(()))  # as 0.4 stored it
+            shop = await stack.enter_async_context(with_moved_scan(tmp_path, garage))
+
+        async def deduplicate():
+            result = await run_command(tmp_path, shop, garage.files, "db", "deduplicate")
+            assert (await shop.ask(shop.paths["original"])).body == shop.original
+            packed = MailChunkTable.select().where(MailChunkTable.number < 0)
+            return result.exit_code, await shop.store.read(packed.exists)
+
+        with changed_object(garage):
+            assert await deduplicate() == (1, False)
+        assert await deduplicate() == (0, True)
 
 
 async def test_no_repair_deletes_a_key(tmp_path, garage):

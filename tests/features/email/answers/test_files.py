@@ -1,12 +1,16 @@
 """Files of any ordinary type, from an agent's upload through a real mail server."""
 
+import asyncio
+
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
 from tests.features.email.answers.shop import inbox, open_shop
+from tests.features.file_store.faults import changed_object, outage
 from tests.support.accounts import data_of, error_of
 from tests.support.processes import PATIENCE_S
 from zmqchat.config.sections.limits import DEFAULT_FILE_BYTES, DEFAULT_MAIL_FILE_BYTES
+from zmqchat.outbound.mail.mailer import Mailer
 
 pytestmark = pytest.mark.long
 
@@ -53,3 +57,28 @@ async def test_only_agents_upload_other_types_and_large_files(tmp_path, mail_ser
         assert headers["Content-Type"] == "application/octet-stream"
         assert headers["X-Content-Type-Options"] == "nosniff"
         assert headers["Content-Disposition"].startswith('attachment; filename="logo.svg";')
+
+
+async def test_a_letter_never_leaves_without_its_moved_file(
+    tmp_path, mail_servers, garage, monkeypatch
+):
+    moved, read = asyncio.Event(), Mailer.read_attachments
+
+    async def read_once_moved(*arguments):
+        await moved.wait()
+        return await read(*arguments)
+
+    monkeypatch.setattr(Mailer, "read_attachments", read_once_moved)
+    async with open_shop(tmp_path, mail_servers, {"files": garage.config.files}) as shop:
+        await shop.question()
+        await shop.answer(file=await shop.upload("bill.pdf", b"%PDF-1.4"))
+        await garage.move(shop.here.database)
+        with changed_object(garage):
+            with outage(garage):
+                moved.set()
+                await shop.await_states("queued file_unavailable")
+            await shop.await_states("failed file_lost")
+        await shop.call("delivery", {"again": True})
+        await shop.await_states("sent")
+        (mail,) = await inbox(shop.ann)
+        assert [one.get_content() for one in mail.iter_attachments()] == [b"%PDF-1.4"]
