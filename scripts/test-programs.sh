@@ -59,6 +59,7 @@ missing_for_long_tests() {
     has WebKitWebDriver || echo webkit2gtk-driver
     has Xvfb || echo xvfb
     has mariadbd || echo mariadb-server
+    has mariadb-backup || echo mariadb-backup # Galera copies the data to a new member with it
     has haproxy || echo haproxy
     has restic || echo restic
     has curl || echo curl
@@ -75,7 +76,6 @@ missing_for_large_tests() {
     has ip || echo iproute2
     has qemu-system-x86_64 || echo qemu-system-x86
     has debootstrap || echo debootstrap
-    has mariadb-backup || echo mariadb-backup
     has podman || echo podman netavark aardvark-dns
     has runc || echo runc
     has iptables || echo iptables
