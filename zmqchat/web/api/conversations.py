@@ -140,7 +140,7 @@ class ConversationsHandler(ApiHandler):
         repeated. `rulesVersion` changes with the targets and opening hours, and so do deadlines.
 
         That order uses each case's `deadline`. With `deadlines=adjusted`, it prefers
-        `adjustedDeadline`, as the desk does. Nodes before 0.6 ignore this parameter.
+        `adjustedDeadline`, as the desk does.
 
         The row of an e-mail conversation has its address as `contact`, and a thread has a
         `subject`. The lists `all`, `mine` and `snoozed` can be limited to one `contact`, or else to
@@ -148,16 +148,15 @@ class ConversationsHandler(ApiHandler):
 
         `filter` narrows any list, and can be repeated 90 times: `assignee:NAME` and `team:ID`
         (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`
-        and `status:done`. A leading `-` negates it. Nodes before 0.6 ignore it.
+        and `status:done`. A leading `-` negates it.
 
         `reserved=exclude` leaves out the conversations of the caller's colleagues who are available
         or have only just left, and names them in `excludedAssignees`. Nodes before 0.7 ignore it.
 
         `order=wake` implies `snoozed`, starts with the next to wake up, and takes neither `contact`
-        nor `only`. Nodes before 0.6 refuse it.
+        nor `only`.
 
-        `excerpt` cuts longer messages to this many characters of plain text, at most 1,000. Nodes
-        before 0.6 ignore it.
+        `excerpt` cuts longer messages to this many characters of plain text, at most 1,000.
         """
         query = self._parse_query()
         excluded = self._list_excluded_assignees()

@@ -59,7 +59,7 @@ class MailboxTestHandler(ApiHandler):
         `trusted_server`. Without an IMAP server, only the connection to the SMTP server is tested.
 
         With `sentFolder: true`, a mailbox that has `sent_folder` on also fails if a Sent folder is
-        missing or cannot be opened. Nodes before 0.6 ignore it.
+        missing or cannot be opened.
         """
         options = self.parse_body(MailboxTestOptions) if self.request.body else MailboxTestOptions()
         mailbox = await _find(self.services, mailbox_id)
