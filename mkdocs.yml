@@ -101,6 +101,7 @@ nav:
       - docs/operators/deploy.md
       - docs/operators/containers.md
       - docs/operators/manual-install.md
+      - docs/operators/mesh.md
       - docs/operators/several-machines.md
       - docs/operators/three-machines.md
       - docs/operators/joining.md

@@ -1,0 +1,93 @@
+"""Follows the walk of docs/operators/mesh.md, with the page's files and commands on free ports."""
+
+import os
+import re
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.support.ports import free_ports
+from tests.support.processes import GUARD, PATIENCE_S, ROOT, Process, wait_until
+from zmqchat.cluster.online import LINGER_S
+
+pytestmark = pytest.mark.cluster
+
+PAGE = (ROOT / "docs/operators/mesh.md").read_text(encoding="utf-8")
+PORT = re.compile(r"(?<=127\.0\.0\.1:)\d+")
+
+
+class Terminal(Process):
+    """A shell with the environment activated. Its jobs end with it."""
+
+    def __init__(self, folder, name):
+        self._input = folder / f"{name}.input"
+        self._input.touch()
+        shell = f"tail -n +1 -f {self._input.name} | bash -e"
+        env = {
+            "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
+            "PYTHONUNBUFFERED": "1",
+        }
+        argv = [*GUARD, name, "bash", "-c", shell]
+        super().__init__(folder / f"{name}.log", argv, env=env, cwd=folder)
+
+    def enter(self, commands):
+        with self._input.open("a") as file:
+            file.write(commands)
+
+    def wait_for(self, text):
+        assert f"`{text}`" in PAGE
+        self._wait(text, lambda: text in self.output)
+
+    def wait_for_status(self, text):
+        assert f"`{text}`" in PAGE
+        self._wait(text, lambda: re.findall(r"ann is \w+", self.output)[-1:] == [text])
+
+    def wait_for_messages(self, node):
+        """Wait for two more, since the first may have been on its way already."""
+        text = f"from {node} took"
+        expected = self.output.count(text) + 2
+        self._wait(text, lambda: self.output.count(text) >= expected)
+
+    def _wait(self, what, condition):
+        wait_until(condition, what, state=lambda: self.output_tail, within_s=PATIENCE_S + LINGER_S)
+
+
+def read_blocks(*languages):
+    ports = {port: str(free_ports(1)[0]) for port in set(PORT.findall(PAGE))}
+    page = PORT.sub(lambda match: ports[match[0]], PAGE)
+    return [re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL) for language in languages]
+
+
+def test_the_walk_loses_no_message(tmp_path):
+    (config,), (client,), commands = read_blocks("yaml", "python", "sh")
+    start_f1_and_n1, start_desk, start_n2, start_ann, *failures, stop = commands
+    kill_f1, restart_f1, kill_n2, kill_ann = failures
+    (tmp_path / "nodes.yaml").write_text(config)
+    (tmp_path / "client.py").write_text(client)
+
+    with Terminal(tmp_path, "cluster") as cluster:
+        cluster.enter(start_f1_and_n1)
+        cluster.wait_for("n1 ready")
+        with Terminal(tmp_path, "desk") as desk:
+            desk.enter(start_desk)
+            desk.wait_for("the desk is on n1")
+            cluster.enter(start_n2)
+            cluster.wait_for("n2 ready")
+            for command, status, node in (
+                (start_ann, "ann is online", "n2"),
+                (kill_f1, "ann is unknown", "n2"),
+                (restart_f1, "ann is online", "n2"),
+                (kill_n2, "ann is online", "n1"),
+            ):
+                cluster.enter(command)
+                desk.wait_for_status(status)
+                desk.wait_for_messages(node)
+            cluster.enter(kill_ann)
+            desk.wait_for_status("ann is offline")
+        cluster.enter(stop + "wait $n1 && wait $f1 && echo stopped cleanly\n")
+        cluster.expect("stopped cleanly")
+
+    messages = re.findall(r"message (\d+) from", desk.output)
+    assert list(map(int, messages)) == list(range(1, len(messages) + 1))
+    assert "Traceback" not in cluster.output + desk.output
