@@ -71,7 +71,6 @@ nav:
       - docs/owners/import.md
       - docs/owners/import-services.md
       - docs/owners/import-mbox.md
-      - docs/owners/import-tutorial.md
       - Single sign-on:
           - docs/owners/sso.md
           - authentik: docs/owners/sso/authentik.md
@@ -95,6 +94,7 @@ nav:
       - docs/developers/buttons.md
       - docs/developers/raw-mail.md
       - docs/developers/api-channel.md
+      - docs/developers/atp-tutorial.md
       - docs/developers/archive-format.md
   - Operators:
       - docs/operators/questions.md
