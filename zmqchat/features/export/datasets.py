@@ -237,7 +237,7 @@ DATASETS = (
             **same_names("node", "action", "actor", "subject", "address", "detail"),
             "before": ("old_values", decode),
             "after": ("new_values", decode),
-            "token": "token",
+            "token": "token",  # nosec B105
         },
     ),
 )

@@ -43,7 +43,9 @@ def _audit_rows(database: Database, person: Person) -> Iterator[RowChange]:
             yield RowChange(table, table.id == row_id, changes)
     for ids in batched(own_ids):
         yield RowChange(
-            table, table.id.in_(ids), {"actor": person.pseudonym, "token": None, **cleared}
+            table,
+            table.id.in_(ids),
+            {"actor": person.pseudonym, "token": None, **cleared},  # nosec B105
         )
 
 
@@ -76,7 +78,7 @@ def _read_log_rows(database: Database, person: Person) -> Iterator[RowChange]:
     yield RowChange(
         table,
         table.agent == person.name,
-        {"agent": person.pseudonym, "detail": None, "token": None},
+        {"agent": person.pseudonym, "detail": None, "token": None},  # nosec B105
     )
     yield RowChange(
         table, table.conversation == person.name, {"conversation": person.pseudonym, "detail": None}
