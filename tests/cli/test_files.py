@@ -123,6 +123,12 @@ def test_status_names_unready_node_and_waits_for_the_move(run, shop, monkeypatch
     assert (waited.code, "done: " in waited.out) == (SUCCESS, True)
 
 
+def test_status_explains_that_all_files_are_too_new(run, shop):
+    shop.configure(shop.garage.files | {"move_after_days": 36_500})
+    status = run("files", "status", "--wait")
+    assert (status.code, "nothing to move yet" in status.out) == (SUCCESS, True)
+
+
 def test_status_reports_files_that_will_never_move(run, shop):
     shop.place.run("DELETE FROM file_chunk WHERE file_id = 1")
     assert "cannot move" not in run("files", "status").out
@@ -214,3 +220,6 @@ def test_prune_refuses_another_bucket_and_a_restored_copy(run, shop):
         restore_hold.begin(opened)
     assert "restore is unconfirmed" in run(*PRUNE, "--yes").err[0]
     assert name in shop.objects()
+    shop.configure(shop.garage.another().files)
+    (problem,) = shop.status()["problems"]
+    assert "zmqchat confirm-restore" in problem

@@ -161,7 +161,8 @@ def test_a_backup_is_not_verified_while_the_target_lacks_an_object(run, garage):
 @pytest.mark.usefixtures("offsite")
 def test_a_new_bucket_also_gets_the_files_that_moved_after_the_backup(run, hashes, garage):
     hashes |= add_files(URL, [CHUNK_BYTES + 7])
-    assert "3 of 3 added" in succeed(run, *ONCE)
+    output = succeed(run, *ONCE)
+    assert all(text in output for text in ("copying 3 moved", "storing a batch", "3 of 3 added"))
     asyncio.run(garage.move(URL))
     configure(files=(new := garage.another()).files)
     assert "4 of 4 added" in succeed(run, "daily-backup", "restore-files")

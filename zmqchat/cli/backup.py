@@ -172,6 +172,7 @@ def restore_file(
     yes: bool,
     accept: Collection[str] = (),
     temp_folder: Path | None = None,
+    will_fill_bucket: bool = False,
 ) -> int:
     """Verify a file, ask, and restore it. Exits if the operator declines."""
     from zmqchat.cli.server.bucket_check import warn_of_missing_objects
@@ -197,7 +198,7 @@ def restore_file(
         _require_accepted(path, problems, accept)
         if warning := describe_wrong_secret(copy):
             _warn(warning)
-        warn_of_missing_objects(config, copy)
+        warn_of_missing_objects(config, copy, will_fill_bucket=will_fill_bucket)
         location = _confirm_replacement(config, manifest, yes=yes)
         summary = f"{location}: restored the backup {_describe_backup(manifest)}"
         return sorted({problem.kind for problem in problems if problem.kind})

@@ -102,6 +102,8 @@ def _describe_progress(found: FileInventory) -> str:
         left = f"{format_count(found.to_move.count, 'file')} ({_format_size(found.to_move.bytes)})"
         return f"left to move to the {found.direction}: {left}"
     if found.direction is Direction.BUCKET:
+        if not found.in_bucket.count:
+            return "nothing to move yet: no sent file is older than files.move_after_days"
         return "done: every file that is due is in the bucket"
     return (
         "done: all files are in the database, so files.store can be removed; to move them out"

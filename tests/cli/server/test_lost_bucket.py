@@ -78,5 +78,8 @@ def test_every_file_is_recovered_after_30_nights_and_a_changed_target(machine, g
     layout.config.write_text(config.replace(garage.bucket.address, new.bucket.address))
     output = machine.run(*recover, "--keep-config", RESTIC_PASSWORD=machine.key, **new.variables)
     assert f"{NIGHTS} of {NIGHTS} added" in output
+    assert "copy the files that it lacks from off-site" in output
+    assert f"{NIGHTS} moved files will be copied from off-site" in output
+    assert "missing or damaged" not in output
     assert read_hashes(url, new.bucket) == hashes
     assert f"; 0 of {NIGHTS}" in machine.run("server", "backup", "restore-files", **new.variables)

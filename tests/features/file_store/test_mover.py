@@ -202,6 +202,18 @@ async def test_wrong_credentials_are_reported_before_anything_moves(db, garage, 
     assert not db.run("SELECT 1 FROM file_object")
 
 
+async def test_the_first_moved_file_clears_earlier_failures(db, garage):
+    async with opened_with(db, garage.bucket) as store:
+        await send_file(store, "ann")
+        store.health.job_ended("move files", StartError("access denied"))
+        store.health.begin(health.ServiceKind.FILE_STORE).unreachable("access denied")
+        await store.health.flush()
+        await move(store)  # no task reports the end of this pass
+        await store.health.flush()
+        records = await store.read(health.read)
+    assert [one.failing_since for one in records.values() if one.failed_at] == [None, None]
+
+
 async def test_every_node_needs_the_bucket_while_files_are_there(db, garage):
     async with start_node(db) as node:
         file, content = await send_file(node.services.store, "ann")

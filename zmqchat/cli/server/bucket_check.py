@@ -31,17 +31,22 @@ def check_bucket(config: Config, moved: MovedFiles, folder: Path) -> None:
     require_complete(moved, bucket.address, _ADVICE)
 
 
-def warn_of_missing_objects(config: Config, backup: Path) -> None:
+def warn_of_missing_objects(config: Config, backup: Path, *, will_fill_bucket: bool) -> None:
     """Only warn: the chat must be able to return before its bucket does."""
     from zmqchat.features.backup.moved_files import read_pointers
 
     with contextlib.closing(MovedFiles()) as moved:
         try:
             moved.add(read_pointers(backup))
-            if moved:
-                bucket = require_bucket(config)
-                moved.compare_bucket(bucket)
+            if not moved:
+                return
+            bucket = require_bucket(config)
+            moved.compare_bucket(bucket)
+            if not will_fill_bucket:
                 require_complete(moved, bucket.address, _ADVICE)
+            elif count := moved.count_missing(bucket.address):
+                files = format_count(count, "moved file")
+                click.echo(f"{files} will be copied from off-site to {bucket.address}")
         except ZmqchatError as error:
             click.echo(f"warning: the backup needs its bucket: {error}", err=True)
 

@@ -28,11 +28,11 @@ def _tasks(services: Services) -> Iterator[PeriodicTask]:
     store = services.store
     if store.bucket is None:
         return
-    from zmqchat.features.file_store.mover import Mover  # noqa: PLC0415 - only with files.store
+    from zmqchat.features.file_store.mover import JOB_NAME, Mover  # noqa: PLC0415 - optional
 
     lease = leases.Lease(store, LEASE_KEY, secrets.token_hex(8))
     mover = Mover(store, store.bucket, services.config.files.move_after_days, lease)
-    yield PeriodicTask("move files", lambda: _move(mover, lease), lambda: MOVE_INTERVAL_S)
+    yield PeriodicTask(JOB_NAME, lambda: _move(mover, lease), lambda: MOVE_INTERVAL_S)
     yield PeriodicTask(
         "mark unused objects", lambda: store.write(pointers.mark_unused), lambda: MARK_INTERVAL_S
     )

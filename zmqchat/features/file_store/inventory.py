@@ -10,7 +10,7 @@ from peewee import fn
 
 from zmqchat.config.sections.data import Files
 from zmqchat.features.file_store import candidates
-from zmqchat.features.file_store.mover import DAY_MS
+from zmqchat.features.file_store.mover import DAY_MS, JOB_NAME
 from zmqchat.store.db import bulk, health, nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceId, ServiceKind
@@ -26,7 +26,11 @@ _IRREGULAR = (
     "the remaining files cannot move, because their chunks are missing or irregular; see the"
     " nodes' logs, and check a backup with zmqchat verify"
 )
-_JOB = ServiceId(ServiceKind.JOB, "move files")
+_UNCONFIRMED = (
+    "files.store has changed, and the restore is unconfirmed; run zmqchat files check, and then"
+    " zmqchat confirm-restore; on a staging copy, never confirm it"
+)
+_JOB = ServiceId(ServiceKind.JOB, JOB_NAME)
 _BUCKET_KINDS = (ServiceKind.FILE_STORE, ServiceKind.MOVED_FILES)
 
 
@@ -104,7 +108,7 @@ def describe_wrong_bucket(database: Database, address: str | None) -> str | None
 
 def _list_failures(database: Database, address: str | None) -> Iterator[str]:
     if pointers.has_pointers(database) and (problem := describe_wrong_bucket(database, address)):
-        yield problem
+        yield _UNCONFIRMED if address and restore_hold.is_held(database) else problem
     if address is None:
         return
     causes = {

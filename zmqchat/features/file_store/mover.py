@@ -11,6 +11,7 @@ from zmqchat.features.file_store import candidates
 from zmqchat.features.file_store.candidates import FileToMove
 from zmqchat.features.file_store.transfer import FileTransfer
 from zmqchat.store.database import Store
+from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.jobs.leases import Lease
 from zmqchat.store.objects import pointers
@@ -22,6 +23,7 @@ from zmqchat.store.objects.steps import OvertakenError
 log = logging.getLogger(__name__)
 
 DAY_MS = 24 * 3600 * 1000
+JOB_NAME = "move files"
 
 
 class Mover:
@@ -35,6 +37,7 @@ class Mover:
         self._after_ms = after_days * DAY_MS
         self._lease = lease
         self._is_bucket_checked = False
+        self._has_moved = False
         self._irregular: set[str] = set()  # the keys of files that cannot move
         self._unready_nodes: list[str] = []
 
@@ -65,8 +68,17 @@ class Mover:
                     if file.pointer is None:  # the bucket would lose the next new object too
                         raise
                     lost = error
+                if lost is None:
+                    self._clear_failures()
         if lost is not None:
             raise lost
+
+    def _clear_failures(self) -> None:
+        """Don't wait for the end of the pass, which can take hours."""
+        self._store.health.job_ended(JOB_NAME, None)
+        if not self._has_moved:  # only once, since this postpones the probes
+            self._store.health.begin(ServiceKind.FILE_STORE).reached()
+        self._has_moved = True
 
     async def _list_files(self, direction: Direction) -> AsyncGenerator[FileToMove, None]:
         if direction is Direction.BUCKET:

@@ -19,6 +19,7 @@ import click
 
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
+from zmqchat.cli.progress import Progress
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.bucket_check import require_complete
 from zmqchat.cli.server.programs import ProgramError
@@ -63,7 +64,8 @@ class ObjectTransfer:
 
     def fill_repository(self) -> None:
         self._moved.compare(_OFFSITE, self._offsite.list_objects())
-        count = self._moved.count_missing(_OFFSITE)
+        if count := self._moved.count_missing(_OFFSITE):
+            click.echo(f"copying {format_count(count, 'moved file')} to {self._offsite}")
         for files in _split(self._moved.list_missing(_OFFSITE)):
             with self._scratch(_OFFSITE) as folder:
                 self._store_batch(files, folder / secrets.token_hex(8))
@@ -78,14 +80,25 @@ class ObjectTransfer:
         batch.mkdir()
         size = sum(file.pointer.object_bytes for file in files)
         backups.require_room(batch, self._config, size)
-        intact = [file for file in files if self._download(file.pointer, batch)]
+        intact = self._download_batch(files, batch)
         if not intact:
             return
         if folder := self._offsite.target.folder:
             backups.require_room(folder, self._config, size)
+        click.echo(f"storing a batch of {size / 1e6:,.1f} MB off-site", err=True)
         self._offsite.store_objects(batch)
         for file in intact:
             self._moved.mark_present(_OFFSITE, file)
+
+    def _download_batch(self, files: list[MovedFile], batch: Path) -> list[MovedFile]:
+        """Return the intact files."""
+        intact = []
+        with Progress() as progress:
+            for number, file in enumerate(files, 1):
+                progress(f"fetching file {number:,} of {len(files):,} in this batch")
+                if self._download(file.pointer, batch):
+                    intact.append(file)
+        return intact
 
     def _download(self, pointer: sealing.Pointer, batch: Path) -> bool:
         path = batch / pointer.name

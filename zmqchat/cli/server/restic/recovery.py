@@ -76,7 +76,10 @@ class ServerRecovery:
             self._restore_database,
         )
         yield ServerChange(f"continue the daily backups to {self._source}", self._continue_backups)
-        yield ServerChange("start the chat", self._finish)
+        last_step = "start the chat"
+        if self._has_offsite():
+            last_step += "; if files.store is set, copy the files that it lacks from off-site"
+        yield ServerChange(last_step, self._finish)
 
     def recover_config(self, snapshot: ResticSnapshot) -> None:
         """Restore only the configuration, which has the password for a new database server."""
@@ -110,7 +113,12 @@ class ServerRecovery:
                 raise StartError("a ZMQCHAT_ variable of this shell names another database")
             # TMPDIR may be in memory, as on Debian 13.
             restore_file(
-                config, self._file, yes=True, accept=self._accept, temp_folder=self._staging
+                config,
+                self._file,
+                yes=True,
+                accept=self._accept,
+                temp_folder=self._staging,
+                will_fill_bucket=self._has_offsite(),
             )
         except ZmqchatError as error:
             raise StartError(f"{error}\n{advice}") from error
@@ -127,6 +135,12 @@ class ServerRecovery:
             return self._source
         target = ResticSettings.require(self._layout).offsite
         return ResticRepository(self._layout, self._source.key, target) if target else None
+
+    def _has_offsite(self) -> bool:
+        try:
+            return self._find_offsite() is not None
+        except ZmqchatError:  # the backup settings may not be restored yet
+            return False
 
     def _finish(self) -> None:
         """Start the chat first, since filling a bucket can take hours. Either may fail alone."""
