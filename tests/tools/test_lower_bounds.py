@@ -11,6 +11,7 @@ install_requires =
 [options.extras_require]
 compile =
 mysql = PyMySQL[rsa]>=1.2,<1.3
+s3 =
 suggest =
 test = pytest>=8
 """
