@@ -21,12 +21,14 @@ _AFTER_RESIZE = """async (log) => {
 
 def scroll(element: Locator, script: str):
     """Run a function that scrolls the log, given the log or a row of it; return its result."""
-    return element.evaluate(
-        f"""async (element) => {{
-            const log = element.closest("#log");
-            await ({_AFTER_RESIZE})(log);
-            const result = ({script})(element);
-            log.dispatchEvent(new Event("scroll"));
-            return result;
-        }}"""
-    )
+    attempt = f"""async (element) => {{
+        const log = element.closest("#log");
+        if (log) await ({_AFTER_RESIZE})(log);
+        if (!element.isConnected) return [];
+        const result = ({script})(element);
+        log.dispatchEvent(new Event("scroll"));
+        return [result];
+    }}"""
+    while not (results := element.evaluate(attempt)):
+        pass  # the row was rendered again, so the locator must find it again
+    return results[0]
