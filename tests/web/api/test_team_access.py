@@ -32,6 +32,11 @@ SEARCHES = {"postSearch", "postSetAside", "postConversationSearch", "postLinkCan
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
 MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
 MISSING_ARGUMENT |= {"getLetterDefaults None", "getNumbers?counting=team None"}
+MISSING_ARGUMENT |= {
+    "getListing?incoming=1 None",
+    "getGroups?incoming=1 None",
+    "getOverview?incoming=1 None",
+}
 
 
 def bodies_for(operation, user):
@@ -197,6 +202,8 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
             expected = 200 if is_read and operation.only is not Only.OWNER else 403
             if operation.id == "getDraft":
                 expected = 404  # only its author reads a draft, and an auditor can write none
+            if operation.id == "postTokenRevocation":
+                expected = 404  # an auditor can revoke only her own tokens
             assert response.code == (400 if label in MISSING_ARGUMENT else expected), label
         assert await asyncio.to_thread(rows_of, here) == before
         await call(here, "audrey", "/api/profile", {"displayName": "Audrey"})
