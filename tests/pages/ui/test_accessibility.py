@@ -70,7 +70,7 @@ def test_the_desk_is_accessible(windows: Windows, staff: Staff, tab: str) -> Non
     is_accessible(desk.page)
     search = SearchBox(desk.page)
     search.list_all("from")
-    expect(desk.page.locator("mark").first).to_be_visible()
+    expect(search.rows.locator("mark").first).to_be_visible()
     desk.page.get_by_role("button", name="Settings").click()
     is_accessible(desk.page)
     desk.page.keyboard.press("Escape")
@@ -108,7 +108,7 @@ def test_transient_desk_states_are_accessible(
     expect(desk.page.locator("#file-problem")).not_to_be_empty()
     search = SearchBox(desk.page)
     search.find("number")
-    expect(desk.page.locator("mark").first).to_be_visible()
+    expect(search.rows.locator("mark").first).to_be_visible()
     is_accessible(desk.page)
 
     search.hit("Noor").first.click()
