@@ -17,6 +17,7 @@ from tests.support.template_database import copy_template
 from zmqchat.cli import files as commands
 from zmqchat.cli.common import ERROR, SUCCESS, USAGE
 from zmqchat.config.sections.data import STORE_VARIABLES
+from zmqchat.features.file_store import pruning
 from zmqchat.features.file_store.mover import DAY_MS
 from zmqchat.store.db import health, nodes
 from zmqchat.store.db.transactions import open_database
@@ -180,11 +181,12 @@ def test_lost_objects_are_named_and_do_not_block_the_way_back(run, shop):
     assert (moved.code, "lacks 2 of 3" in moved.err[0]) == (SUCCESS, True)
 
 
-def test_prune_warns_first_and_deletes_only_its_own_old_objects(run, shop, tmp_path):
+def test_prune_warns_first_and_deletes_only_its_own_old_objects(run, shop, tmp_path, monkeypatch):
+    monkeypatch.setattr(pruning, "SHARED_DAYS", -1)  # as if the unknown object were old
     shop.move()
     old = shop.delete(1, days_ago=31)
     shop.delete(2, days_ago=29)
-    shop.garage.bucket.upload("f" * 32, b"of another database")
+    shop.garage.bucket.upload("f" * 32, b"of a lost database")
     before = shop.objects()
     (outdated := tmp_path / "2020-01-01-030000-daily.backup").touch()
     os.utime(outdated, (0, 0))
@@ -196,6 +198,19 @@ def test_prune_warns_first_and_deletes_only_its_own_old_objects(run, shop, tmp_p
     assert not any(text in unconfirmed.out for text in (recent.name, "warning"))
     assert run(*PRUNE, "--yes").code == SUCCESS
     assert shop.objects() == before - {old}
+
+
+def test_prune_refuses_a_clone_of_the_live_database(run, shop, tmp_path):
+    shop.place.run("UPDATE file SET message = NULL WHERE id = 3")
+    shop.move()
+    shop.place.run(f"VACUUM INTO '{tmp_path}/live.db'")
+    with open_database(live := f"sqlite:///{tmp_path}/live.db") as opened, opened.write():
+        FileTable.update(message=3).where(FileTable.id == 3).execute(opened.database)
+    asyncio.run(shop.garage.move(live))
+    still_used = shop.delete(1, days_ago=31)
+    refused = run(*PRUNE, "--yes")
+    assert (refused.code, "not by this database" in refused.err[0]) == (ERROR, True)
+    assert still_used in shop.objects()
 
 
 def test_failed_prune_can_be_repeated(run, shop, monkeypatch):

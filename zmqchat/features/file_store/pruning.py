@@ -23,6 +23,8 @@ from zmqchat.store.objects import pointers
 from zmqchat.store.objects.bucket import Bucket
 from zmqchat.store.objects.sealing import Pointer
 
+SHARED_DAYS = 30  # for so long, an unknown object shows that another database uses the bucket
+
 
 class PrunePlan(NamedTuple):
     """The unused objects that are old enough to be deleted, and the ``newer`` ones."""
@@ -50,6 +52,7 @@ def make_plan(transactions: Transactions, address: str, days: int) -> PrunePlan:
 def prune(transactions: Transactions, bucket: Bucket, plan: PrunePlan) -> Iterator[int]:
     """Delete the plan's objects, and yield the size of each."""
     _refuse_doubtful_database(transactions, bucket.address)  # the prompt may have waited for long
+    _refuse_shared_bucket(transactions, bucket)
     # A claim is final, so first check that deleting works. No file has this name.
     bucket.delete(Pointer.generate(0).name)
     entry = AuditEntry("files_prune", OPERATOR, detail=f"objects: {plan.old.count}")
@@ -77,3 +80,16 @@ def _refuse_doubtful_database(transactions: Transactions, address: str) -> None:
             )
         if problem := describe_wrong_bucket(database, address):
             raise StartError(f"cannot prune: {problem}")
+
+
+def _refuse_shared_bucket(transactions: Transactions, bucket: Bucket) -> None:
+    """A cloned database looks like the live one, but lacks the objects that were moved since."""
+    since_ms = transactions.now_ms() - SHARED_DAYS * DAY_MS
+    for name, _ in bucket.list_objects(since_ms):
+        record = FileObjectTable.select().where(FileObjectTable.name == name)
+        if not record.exists(transactions.reader):  # a mover stores it before the object
+            raise StartError(
+                f"cannot prune: object {name} was written in the last {SHARED_DAYS} days, but not"
+                " by this database; if this is a copy, prune from the live one; after a restore or"
+                f" a change of bucket, wait {SHARED_DAYS} days"
+            )

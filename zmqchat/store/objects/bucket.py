@@ -113,12 +113,14 @@ class Bucket:
         with self._translating():
             self._transfers.put(name, sealed, chunk_size=PART_BYTES, max_concurrency=2)
 
-    def list_objects(self) -> Iterator[tuple[str, int]]:
+    def list_objects(self, written_since_ms: int = 0) -> Iterator[tuple[str, int]]:
         """Yield the name and size of everything that is named like one of our objects."""
         with self._translating():
             for page in self._reads.list(chunk_size=1000):
-                ours = (one for one in page if _OBJECT_NAME.fullmatch(one["path"]))
-                yield from ((one["path"], one["size"]) for one in ours)
+                for one in page:
+                    written_ms = max(0, one["last_modified"].timestamp() * 1000)
+                    if _OBJECT_NAME.fullmatch(one["path"]) and written_ms >= written_since_ms:
+                        yield one["path"], one["size"]
 
     def delete(self, name: str) -> None:
         """Delete an object if it exists. No job may call this: a backup may need the object."""
