@@ -11,25 +11,13 @@ from typing import Any
 import click
 
 from tests.tools.bench import report
-from tests.tools.bench.assist import assist, assist_light
-from tests.tools.bench.backups import backups, backups_mariadb
+from tests.tools.bench.alternation import KNOWN, alternate
 from tests.tools.bench.builds import CHECKOUT, PEERS, Build
-from tests.tools.bench.channels import channels
-from tests.tools.bench.importing import importing
-from tests.tools.bench.mail import mail
-from tests.tools.bench.moving import moving
-from tests.tools.bench.scenarios import PEER_SCENARIOS, SCENARIOS
+from tests.tools.bench.scenarios import SCENARIOS
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
-from tests.tools.bench.threads import threads
-from tests.tools.bench.waiting import waiting
 from tests.tools.bench.workspace import workspace
 
-# Those that are added here run only if they are named.
-_KNOWN = {**SCENARIOS, "mail": mail, "channels": channels, "import": importing}
-_KNOWN |= {"waiting": waiting, "threads": threads, "moving": moving}
-_KNOWN |= {"backups": backups, "backups-mariadb": backups_mariadb}
-_KNOWN |= {"assist": assist, "assist-light": assist_light}
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents=50)
 _QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
 _QUICK = _QUICK._replace(import_sizes=(1000, 10_000), waiting=2000, threads=200)
@@ -38,8 +26,8 @@ _QUICK = _QUICK._replace(attachments_mb=60, nights=3)
 
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
     names = list(SCENARIOS) if value is None else [name.strip() for name in value.split(",")]
-    if unknown := [name for name in names if name not in _KNOWN]:
-        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(_KNOWN)}")
+    if unknown := [name for name in names if name not in KNOWN]:
+        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(KNOWN)}")
     return names
 
 
@@ -55,7 +43,7 @@ def _numbers(
 
 
 @click.command()
-@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(_KNOWN)}.")
+@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(KNOWN)}.")
 @click.option("--runs", type=click.IntRange(1), help="Number of runs; medians are shown. [3]")
 @click.option("--seconds", type=click.FloatRange(0.1), help="Duration of each phase. [5]")
 @click.option("--messages", type=click.IntRange(1), help="Maximum messages per phase.")
@@ -118,7 +106,6 @@ def main(
     """
     given = {name: value for name, value in options.items() if value is not None}
     settings = (_QUICK if quick else Settings())._replace(**given)
-    measured: list[report.Run] = []
     with workspace(folder) as own:
         machine = report.machine(own)
         try:
@@ -126,23 +113,11 @@ def main(
             machine |= {f"build {build.name}": build.version() for build in others}
         except ValueError as error:
             raise click.BadParameter(str(error), param_hint="--build") from None
-        builds = [CHECKOUT, *others]
-        peers = dict.fromkeys(PEER_SCENARIOS, PEERS) if with_peers else {}
-        steps = [
-            (scenario, build) for scenario in only for build in (*builds, *peers.get(scenario, ()))
-        ]
-        for number in range(runs or (1 if quick else 3)):
-            run: report.Run = {}
-            for scenario, build in steps:
-                click.echo(f"run {number + 1}: {build.label(scenario)}", err=True)
-                try:
-                    found = _KNOWN[scenario](settings._replace(build=build), own)
-                except (BenchError, AssertionError) as error:
-                    raise click.ClickException(str(error)) from None
-                run |= {build.label(key): figures for key, figures in found.items()}
-            report.add_ratios(run, builds)
-            measured.append(run)
-            steps.reverse()  # so that a drift in the machine's speed favours no build
+        builds = [CHECKOUT, *others, *(PEERS if with_peers else ())]
+        try:
+            measured = alternate(only, builds, settings, own, runs or (1 if quick else 3))
+        except (BenchError, AssertionError) as error:
+            raise click.ClickException(str(error)) from None
     result = report.summary(measured)
     if as_json:
         print(json.dumps(_for_programs(result, settings, machine), indent=2))
