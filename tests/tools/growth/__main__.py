@@ -8,27 +8,18 @@ import shutil
 import statistics
 import sys
 import tempfile
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
 
-from tests.support.databases import MariaServer
-from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.filled import fill, fill_url
 from tests.tools.bench.servers import MESSAGES_PER_CONVERSATION, BenchError
 from tests.tools.growth import desk, instructions, queries, searches
 from tests.tools.growth.counted_node import BATCH
-from tests.tools.growth.history import fill_history
+from tests.tools.growth.stores import fill_once, filled_server, history_file, history_server
 
 MAX_INCREASE = 0.05
-V0_5 = "b7955d5e"
-
-_SERVER_OPTIONS = (
-    "--innodb-buffer-pool-size=4G",
-    "--innodb-log-file-size=1G",
-    "--innodb-sort-buffer-size=64M",
-)
 
 _folder = click.argument("folder", type=click.Path(file_okay=False, path_type=Path))
 _stored = click.option(
@@ -55,7 +46,7 @@ def search(folder: Path, stored: int, mariadb: bool, runs: int) -> None:
         if mariadb:
             conversations = stored // MESSAGES_PER_CONVERSATION
             place = folder / f"mariadb-{stored}"
-            server = _server(place, lambda new: fill_url(new, stored, conversations))
+            server = filled_server(place, lambda new: fill_url(new, stored, conversations))
             url = stack.enter_context(server)
         else:
             url = f"sqlite:///{_file(folder, stored)}"
@@ -70,14 +61,11 @@ def search(folder: Path, stored: int, mariadb: bool, runs: int) -> None:
 @click.option("--runs", type=click.IntRange(0, 10), default=3, help="Per query; 0 only fills. [3]")
 def time_queries(folder: Path, conversations: int, mariadb: bool, runs: int) -> None:
     """Time the list's queries over HTTP, as an agent who sees one team; fail if one is refused."""
-    store = folder.resolve() / f"query-{conversations}.db"
-    _fill_once(store, lambda path: fill_history(path, conversations))
+    store = history_file(folder, conversations)
     with contextlib.ExitStack() as stack:
         url = f"sqlite:///{store}"
         if mariadb:
-            place = store.with_suffix(".mariadb")
-            server = _server(place, lambda new: queries.copy_to_server(store, new))
-            url = stack.enter_context(server)
+            url = stack.enter_context(history_server(store))
         if not runs:
             return
         timings = asyncio.run(queries.measure(url, runs))
@@ -124,24 +112,21 @@ def count_instructions(folder: Path, stored: int, batches: int, returning: bool)
 @main.command("desk")
 @_folder
 @click.option("--conversations", type=click.IntRange(100, 10**6), default=200_000, help="[200000]")
-@click.option("--runs", type=click.IntRange(0, 10), default=3, help="Per build; 0 only fills. [3]")
-def compare_desks(folder: Path, conversations: int, runs: int) -> None:
-    """Compare the desk with that of release 0.5, in Chromium at 100 ms latency.
+@click.option("--runs", type=click.IntRange(0, 10), default=3, help="0 only fills. [3]")
+def time_desk(folder: Path, conversations: int, runs: int) -> None:
+    """Time an agent's steps in Chromium at 100 ms latency, on a temporary copy of the store.
 
-    Each build runs on a temporary copy of the store, and their runs alternate. The chat's p99 is
-    measured without that latency.
+    The chat's p99 is measured without that latency.
     """
-    store = folder.resolve() / f"history-{conversations}.db"
-    _fill_once(store, lambda path: fill_history(path, conversations, like_0_5=True))
+    store = history_file(folder, conversations)
     if not runs:
         return
     with tempfile.TemporaryDirectory(dir=store.parent) as name:
         try:
-            builds = [Build.prepare(V0_5, Path(name)), CHECKOUT]
-            results = asyncio.run(desk.compare(builds, store, Path(name), runs))
-        except (BenchError, ValueError) as error:
+            samples = asyncio.run(desk.measure(store, Path(name), runs))
+        except BenchError as error:
             raise click.ClickException(str(error)) from None
-    click.echo("\n".join(desk.format_table(("0.5", "this checkout"), results)))
+    click.echo("\n".join(desk.format_table(samples)))
 
 
 def _report(results: Iterator[searches.Result]) -> bool:
@@ -157,38 +142,8 @@ def _report(results: Iterator[searches.Result]) -> bool:
 
 def _file(folder: Path, stored: int) -> Path:
     path = folder.resolve() / f"sqlite-{stored}.db"
-    _fill_once(path, lambda new: fill(new, stored, stored // MESSAGES_PER_CONVERSATION))
+    fill_once(path, lambda new: fill(new, stored, stored // MESSAGES_PER_CONVERSATION))
     return path
-
-
-def _fill_once(path: Path, write: Callable[[Path], object]) -> None:
-    if not path.exists():
-        path.parent.mkdir(parents=True, exist_ok=True)
-        partial = path.with_suffix(".partial")
-        partial.unlink(missing_ok=True)
-        write(partial)
-        partial.rename(path)
-
-
-@contextlib.contextmanager
-def _server(folder: Path, write: Callable[[str], object]) -> Iterator[str]:
-    server = MariaServer(folder.resolve(), *_SERVER_OPTIONS)
-    is_new = not server.folder.exists()
-    complete = server.folder / "database-name"
-    if is_new:
-        server.install()
-    elif not complete.exists():
-        raise click.ClickException(f"{server.folder} was not filled completely; delete it")
-    server.start()
-    try:
-        if is_new:
-            server.add_user()
-            url = server.fresh()
-            write(url)
-            complete.write_text(url.rpartition("/")[2])
-        yield server.url(complete.read_text())
-    finally:
-        server.stop()
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Compares how quickly the desks of two builds respond, on copies of one store."""
+"""Measures how quickly the desk responds, on a copy of a large store."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import shutil
 import sqlite3
 import statistics
 from collections import defaultdict
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterator
 from email import policy, utils
 from email.message import EmailMessage
 from pathlib import Path
@@ -22,8 +22,7 @@ from tests.support.accounts import PASSWORD, ask, data_of, sign_in
 from tests.support.browser import ARGUMENTS, PROGRAMS
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.ports import free_ports
-from tests.support.processes import PATIENCE_S, ZMQCHAT
-from tests.tools.bench.builds import Build
+from tests.support.processes import PATIENCE_S
 from tests.tools.bench.servers import BenchError
 from tests.tools.growth import chat_delay, desk_steps, history
 from tests.tools.growth.slow_line import HOST, SlowLine
@@ -47,7 +46,7 @@ Samples = dict[tuple[str, str], list[float]]  # by the keys of `ROWS`, with one 
 
 
 class _MeasuredDesk:
-    """One build's node, and an agent's browser."""
+    """A node, and an agent's browser."""
 
     def __init__(self, url: str, line: SlowLine, context: BrowserContext) -> None:
         self.samples: Samples = defaultdict(list)
@@ -114,12 +113,11 @@ def _move_to_top(path: Path, number: int) -> None:
 
 @contextlib.asynccontextmanager
 async def _open_desk(
-    build: Build, store: Path, folder: Path, browser: Browser, runs: int
+    store: Path, folder: Path, browser: Browser, runs: int
 ) -> AsyncIterator[_MeasuredDesk]:
     port, node_port, smtp_port = free_ports(3)
     line = SlowLine(port, node_port)
     node = {"name": "n1", "http": f"{HOST}:{node_port}", "url": line.url}
-    await asyncio.to_thread(folder.mkdir)
     async with contextlib.AsyncExitStack() as stack:
         loop = asyncio.get_running_loop()
         smtp = await loop.create_server(lambda: SMTP(Sink(), hostname="sink"), HOST, smtp_port)
@@ -128,7 +126,6 @@ async def _open_desk(
             folder,
             nodes=1,
             own_config=lambda _, config: config | {"nodes": [node]},
-            own_argv=lambda _, argv: build.command(("-m", "zmqchat", *argv[len(ZMQCHAT) :])),
             **history.settings(smtp_port),
         )
         shutil.copyfile(store, cluster.database)
@@ -141,29 +138,25 @@ async def _open_desk(
         yield desk
 
 
-async def compare(builds: Sequence[Build], store: Path, folder: Path, runs: int) -> list[Samples]:
+async def measure(store: Path, folder: Path, runs: int) -> Samples:
     program = next(filter(None, map(shutil.which, PROGRAMS)), None)
     if program is None:
         raise BenchError("Chromium is missing; scripts/test --long installs it")
-    async with async_playwright() as playwright, contextlib.AsyncExitStack() as stack:
+    async with async_playwright() as playwright:
         browser = await playwright.chromium.launch(executable_path=program, args=ARGUMENTS)
-        desks = []
-        for number, build in enumerate(builds):
-            opening = _open_desk(build, store, folder / f"node-{number}", browser, runs)
-            desks.append(await stack.enter_async_context(opening))
-        # The chats come last, since their customers would change the queue.
-        for name, run in (("desk", _MeasuredDesk.run), ("chat", _MeasuredDesk.run_chat)):
-            for number in range(runs):
-                click.echo(f"run {number + 1}: {name}", err=True)
-                for desk in reversed(desks) if number % 2 else desks:
-                    await run(desk)
-    return [desk.samples for desk in desks]
+        async with _open_desk(store, folder, browser, runs) as desk:
+            # The chats come last, since their customers would change the queue.
+            for name, run in (("desk", desk.run), ("chat", desk.run_chat)):
+                for number in range(runs):
+                    click.echo(f"run {number + 1}: {name}", err=True)
+                    await run()
+    return desk.samples
 
 
-def format_table(headings: Sequence[str], results: Sequence[Samples]) -> Iterator[str]:
-    yield f"{'median (range)':46}" + "".join(f"{heading:>26}" for heading in headings)
+def format_table(samples: Samples) -> Iterator[str]:
+    yield f"{'median (range)':>72}"
     for key, label in ROWS.items():
-        yield f"{label:46}" + "".join(f"{_summarise(one[key]):>26}" for one in results)
+        yield f"{label:46}{_summarise(samples[key]):>26}"
 
 
 def _summarise(values: list[float]) -> str:

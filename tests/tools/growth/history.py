@@ -77,9 +77,7 @@ def settings(smtp_port: int) -> dict[str, Any]:
     }
 
 
-def fill_history(
-    path: Path, conversations: int, *, like_0_5: bool = False, per_day: int = 183, recent: int = 600
-) -> None:
+def fill_history(path: Path, conversations: int, *, per_day: int = 183, recent: int = 600) -> None:
     """Create a store whose conversations end now. Half of the ``recent`` ones are waiting."""
     if path.exists():
         raise FileExistsError(f"{path}: expected the name of a new file")
@@ -93,8 +91,7 @@ def fill_history(
     stories = list(_invent(conversations, per_day, recent, now_ms))
     with contextlib.closing(sqlite3.connect(path)) as database:
         _Writer(database, now_ms).write(stories[::-1])
-    if not like_0_5:
-        migrate.migrate(dialect)
+    migrate.migrate(dialect)
 
 
 def _invent(count: int, per_day: int, recent: int, now_ms: int) -> Iterator[_Story]:
