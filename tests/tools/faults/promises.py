@@ -177,7 +177,7 @@ async def _recovered(site: Site) -> int:
 
 # Each failure, its measurement, and its limit in seconds.
 PROMISES: tuple[tuple[str, Measure, float], ...] = (
-    ("a frame in the middle: after the next one", lost_in_the_middle, 0.15),
+    ("a frame that another follows, timed from the second", lost_in_the_middle, 0.15),
     ("the frame of the last message", partial(lost_at_the_end, quiet_s=2 * QUICK_RECHECK_S), 1.0),
     ("a node, between commit and publishing", never_published, 7.5),
     ("every forwarder: the slowest of five", without_forwarders, 1.0),

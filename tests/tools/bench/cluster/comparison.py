@@ -89,12 +89,16 @@ def table(runs: Sequence[Run], plan: Plan, other: Build) -> Iterator[str]:
 
 
 def sizing(result: Summary, plan: Plan) -> Iterator[str]:
-    """Extrapolate the cost per conversation to other rates, and add the idle cost."""
     if "teams_large" not in result:
         return
     yield f"Busy cores of {plan.nodes} nodes + database, by conversations per agent and hour."
     yield f"Extrapolated from {plan.rate * 3600:.0f} per hour in all; no page views, no reserve."
     yield ""
+    yield from sizing_table(result, plan)
+
+
+def sizing_table(result: Summary, plan: Plan) -> Iterator[str]:
+    """Extrapolate the cost per conversation to other rates, and add the idle cost."""
     yield f"| Agents | {' | '.join(map(str, PACES))} |"
     yield "|---" * (1 + len(PACES)) + "|"
     for scenario, teams in (("teams_small", 2), ("teams_large", plan.teams)):

@@ -1,0 +1,1 @@
+"""``scripts/performance``: runs the other tools, and writes their figures into the manual."""

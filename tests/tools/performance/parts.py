@@ -1,0 +1,170 @@
+"""The measurements. Each returns the figures of its runs, and raises if a result was wrong."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import shutil
+import statistics
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
+
+from tests.support.cluster_processes import ClusterProcesses
+from tests.support.wheels import install_release
+from tests.tools.bench.alternation import alternate
+from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.cluster.scenarios import PEERS, ClusterBench, Plan
+from tests.tools.bench.load import Figures
+from tests.tools.bench.report import Run
+from tests.tools.bench.servers import BenchError
+from tests.tools.bench.settings import Settings
+from tests.tools.faults import promises
+from tests.tools.faults.databases import SqliteFile
+from tests.tools.faults.site import Site
+from tests.tools.growth import desk, queries
+from tests.tools.growth.stores import history_file, history_server
+from tests.tools.restarts import scenario
+
+RUNS = 3
+CONVERSATIONS = 200_000
+# The manual's text names these sizes.
+SETTINGS = Settings(
+    seconds=3, old_mails=10_000, mail_rounds=2, import_sizes=(50_000,), attachments_mb=200, nights=2
+)
+
+
+class Folders(NamedTuple):
+    """Where a part puts its files."""
+
+    kept: Path  # for the generated stores and the compiled build
+    scratch: Path
+
+
+def compile_build(kept: Path) -> Build:
+    folder = kept / "compiled"
+    if not (complete := folder / "complete").exists():
+        shutil.rmtree(folder, ignore_errors=True)
+        install_release(folder, ZMQCHAT_COMPILE="1")
+        complete.touch()
+    return Build("compiled", str(folder / "venv/bin/python"))
+
+
+def speed(folders: Folders) -> list[Run]:
+    builds = [CHECKOUT, compile_build(folders.kept), *PEERS]
+    return alternate(("steady", "windowed"), builds, SETTINGS, folders.scratch, RUNS)
+
+
+def node(folders: Folders) -> list[Run]:
+    settings = SETTINGS._replace(messages=5000, warm_up=1000)
+    return alternate(("idle", "connects", "webhook"), [CHECKOUT], settings, folders.scratch, RUNS)
+
+
+def large_jobs(folders: Folders) -> list[Run]:
+    return alternate(("mail", "import", "moving"), [CHECKOUT], SETTINGS, folders.scratch, RUNS)
+
+
+def backups(folders: Folders) -> list[Run]:
+    return alternate(("backups",), [CHECKOUT], SETTINGS, folders.scratch, RUNS)
+
+
+def cluster(folders: Folders) -> list[Run]:
+    plan = Plan(only=("messages", "views", "teams", "reconnect"), runs=RUNS)
+    bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
+    for name in plan.only:
+        bench.run(name)
+    return bench.runs
+
+
+def searches(folders: Folders) -> list[Run]:
+    store = history_file(folders.kept, CONVERSATIONS)
+    with history_server(store) as server:
+        urls = {"sqlite": f"sqlite:///{store}", "mariadb": server}
+        return [{name: _time_queries(url) for name, url in urls.items()} for _ in range(RUNS)]
+
+
+def _time_queries(url: str) -> Figures:
+    timings = asyncio.run(queries.measure(url, runs=1))
+    times_ms = [timing.median_ms for timing in timings]
+    return {
+        "median_ms": statistics.median(times_ms),
+        "slowest_ms": max(times_ms),
+        "errors": sum(timing.count == queries.FAILED for timing in timings),
+    }
+
+
+def desk_steps(folders: Folders) -> list[Run]:
+    store = history_file(folders.kept, CONVERSATIONS)
+    samples = asyncio.run(desk.measure(store, folders.scratch, RUNS))
+    names = ["_".join(key) for key in samples]
+    runs = zip(*samples.values(), strict=True)
+    return [{"desk": dict(zip(names, values, strict=True))} for values in runs]
+
+
+def presence(folders: Folders) -> list[Run]:
+    runs: list[Run] = [{} for _ in range(RUNS)]
+    for number, run in enumerate(runs):
+        for topology, forwarders in (("direct", 0), ("forwarder", 2)):
+            (folder := folders.scratch / f"{topology}-{number}").mkdir()
+            with ClusterProcesses(
+                folder, nodes=3, topology=topology, forwarders=forwarders, **scenario.SETTINGS
+            ) as processes:
+                run[topology] = asyncio.run(_kill_and_freeze(processes))
+    return runs
+
+
+async def _kill_and_freeze(processes: ClusterProcesses) -> Figures:
+    scene = await scenario.Scene(processes).start()
+    figures = {"killed_s": await scene.kill("n3")}
+    await scene.agrees()
+    (figures["offline_s"],) = scene.offline_after_s()
+    figures["frozen_s"] = await scene.freeze("frozen", "n2")
+    await scene.agrees()
+    figures["errors"] = len(scene.closed_wrongly())
+    await scene.close()
+    return figures
+
+
+def lost_frames(folders: Folders) -> list[Run]:
+    database = SqliteFile(folders.scratch, small_disk=False)
+    with Site(folders.scratch, database, nodes=2, lossy=True) as site:
+        return [
+            {
+                what: {"seconds": asyncio.run(measure(site))}
+                for what, measure, _ in promises.PROMISES
+            }
+            for _ in range(RUNS)
+        ]
+
+
+def faults(folders: Folders) -> list[Run]:
+    return [{"faults": _inject(seed, folders.scratch)} for seed in range(1, RUNS + 1)]
+
+
+def _inject(seed: int, folder: Path) -> Figures:
+    file = folder / "faults.json"
+    command = (sys.executable, "-m", "tests.tools.faults", f"--seed={seed}", f"--json={file}")
+    if subprocess.run(command, stdout=sys.stderr).returncode:
+        raise BenchError(f"scripts/faults --seed {seed} failed")
+    found = json.loads(file.read_text())
+    return {
+        "count": sum(fault["count"] for fault in found["faults"].values()),
+        "messages": found["sent"],
+        "wrong": sum(found["lost"].values()) + found["doubled"] + found["out_of_order"],
+    }
+
+
+PARTS: dict[str, Callable[[Folders], list[Run]]] = {
+    "speed": speed,
+    "node": node,
+    "cluster": cluster,
+    "searches": searches,
+    "desk": desk_steps,
+    "large-jobs": large_jobs,
+    "backups": backups,
+    "presence": presence,
+    "lost-frames": lost_frames,
+    "faults": faults,
+}

@@ -1,0 +1,160 @@
+"""Formats the figures. In the manual, each table is the paragraph after its marker."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+
+from tests.support.processes import ROOT
+from tests.tools.bench.cluster.comparison import sizing_table
+from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.report import Summary
+from tests.tools.faults.promises import PROMISES
+
+PAGES = (ROOT / "docs/operators/performance.md", ROOT / "docs/operators/deploy.md")
+MARKED = re.compile(r"(<!-- scripts/performance: (.+) -->\n\n)(?:.+\n)+")
+_FIGURE = re.compile(r"\{([^.{}]+)\.(\w+)( with range)?\}")  # of a scenario
+
+Rows = Sequence[Sequence[str]]  # the first has the headings
+
+
+def _speed(title: str, prefix: str) -> Sequence[str]:
+    burst = f"{{{prefix}windowed.messages_per_cpu_s with range}}"
+    steady = f"{{{prefix}steady.messages_per_cpu_s with range}}"
+    return title, burst, steady, f"{{{prefix}steady.p50_ms}} ms"
+
+
+def _row(title: str, scenarios: Sequence[str], figure: str, unit: str = "") -> Sequence[str]:
+    return title, *(f"{{{scenario}.{figure}}} {unit}".rstrip() for scenario in scenarios)
+
+
+_TEAMS = ("teams_small", "teams_large")
+_DATABASES = ("sqlite", "mariadb")
+_MOVED = ("backups_few_moved", "backups_many_moved")
+_MESHES = ("direct", "forwarder")
+
+TABLES: dict[str, Rows] = {
+    "speed": (
+        ("Messages per CPU second", "Burst", "Steady", "Median latency when steady"),
+        _speed("zmqchat", ""),
+        _speed("zmqchat, compiled", "compiled_"),
+        _speed("Node.js", "socketio_search_"),
+        _speed("Node.js, tuned", "socketio_spaced_"),
+    ),
+    "teams": (
+        ("Agents", "50", "500"),
+        _row("nodes' CPU time per conversation", _TEAMS, "cpu_ms_each with range", "ms"),
+        _row("database's CPU time per conversation", _TEAMS, "database_cpu_ms_each", "ms"),
+        _row("from agent to customer, median", _TEAMS, "answer_p50_ms", "ms"),
+        _row("memory per node", _TEAMS, "mb_per_node", "MB"),
+    ),
+    "costs": (
+        ("Further load", "Cost for the nodes"),
+        ("a message, with typing and read marks", "{messages.cpu_ms_each} ms of CPU time"),
+        ("a page view of a signed-in customer", "{views.cpu_ms_each} ms"),
+        ("a desk that reconnects", "{reconnect.cpu_ms_each} ms"),
+        (
+            "500 desks that reconnect at once",
+            "{reconnect.seconds with range} s until all have reloaded",
+        ),
+        ("an idle connection", "{connects.kib_per_connection} KiB"),
+        ("two idle nodes", "{idle.cpu_percent}% of a core, and {idle.mb_per_node} MB each"),
+        (
+            "a webhook for every message",
+            "bursts fall to {webhook.messages_per_cpu_s} per CPU second",
+        ),
+    ),
+    "desk": (
+        ("Step", "Sequential round trips", "Time"),
+        ("open an e-mail", "{desk.open_trips}", "{desk.open_ms} ms"),
+        ("from *Send and done* to the next e-mail", "{desk.next_trips}", "{desk.next_ms} ms"),
+        ("until a returning agent sees the queue", "{desk.start_trips}", "{desk.start_ms} ms"),
+    ),
+    "searches": (
+        ("Query", "SQLite", "MariaDB"),
+        _row("median", _DATABASES, "median_ms", "ms"),
+        _row("slowest", _DATABASES, "slowest_ms", "ms"),
+    ),
+    "large jobs": (
+        ("Job", "Speed", "Chat's p99 alone", "Meanwhile"),
+        (
+            "an e-mail of 25 MB",
+            "{large_mail.slowest_s} s",
+            "{chat_alone.p99_ms} ms",
+            "{chat_during_large_mail.p99_ms with range} ms",
+        ),
+        (
+            "an import of 50,000 messages",
+            "{import_50000.seconds} s",
+            "{chat_before_import_50000.p99_ms} ms",
+            "{chat_during_import_50000.p99_ms with range} ms",
+        ),
+        (
+            "moving files to a bucket",
+            "{moving.moved_mb_per_s} MB/s",
+            "{moving.quiet_p99_ms} ms",
+            "{moving.moving_p99_ms with range} ms",
+        ),
+        ("four yearly reports", "", "{desk.chat_alone} ms", "{desk.chat_beside with range} ms"),
+    ),
+    "mail": (
+        ("E-mail", "Result"),
+        ("from the sender's SMTP connection to the desk", "{mail_to_desk.p50_ms} ms"),
+        ("additional memory of the node, for 25 MB", "{large_mail.node_added_mb} MB"),
+        ("memory of its parser process", "{large_mail.parser_peak_mb} MB"),
+    ),
+    "backups": (
+        ("The second night", "20 MB in a bucket", "200 MB in a bucket", "200 MB in the database"),
+        (*_row("CPU time", _MOVED, "later_backup_cpu_s", "s"), "{backups.last_backup_cpu_s} s"),
+        (
+            *_row("peak memory", _MOVED, "later_backup_memory_mb", "MB"),
+            "{backups.peak_memory_mb} MB",
+        ),
+        (*_row("upload", _MOVED, "later_upload_mb", "MB"), "{backups.nightly_upload_mb} MB"),
+    ),
+    "presence": (
+        ("Event", "Direct mesh", "Forwarders"),
+        _row("a node is killed: its users are no longer online", _MESHES, "killed_s", "s"),
+        _row("they are offline", _MESHES, "offline_s", "s"),
+        _row("a node is frozen: its users are no longer online", _MESHES, "frozen_s", "s"),
+    ),
+    "lost frames": (
+        ("Lost", "Seconds", "Limit"),
+        *((what, f"{{{what}.seconds with range}}", f"{most:g}") for what, _, most in PROMISES),
+    ),
+    "faults": (
+        ("Faults per run", "Messages per run", "Lost, duplicated or reordered"),
+        ("{faults.count}", "{faults.messages}", "{faults.wrong with range}"),
+    ),
+}
+
+
+def format_all(result: Summary, commit: str, machine: Mapping[str, object]) -> dict[str, str]:
+    """Return the paragraphs by the names in their markers."""
+    hardware = f"{machine['cores']} cores ({machine['cpu']})"
+    return {
+        "machine": f"Commit {commit}, with Python {machine['python']}, on {hardware}.",
+        **{name: format_table(rows, result) for name, rows in TABLES.items()},
+        "sizing": "\n".join(sizing_table(result, Plan())),
+    }
+
+
+def format_table(rows: Rows, result: Summary) -> str:
+    def fill_in(match: re.Match[str]) -> str:
+        scenario, figure, with_range = match.groups()
+        median, least, most = map(_round, result[scenario][figure])
+        return f"{median} ({least} to {most})" if with_range and least != most else median
+
+    lines = [f"| {' | '.join(row)} |" for row in rows]
+    lines.insert(1, "|---" * len(rows[0]) + "|")
+    return _FIGURE.sub(fill_in, "\n".join(lines))
+
+
+def replace_marked(page: str, paragraphs: Mapping[str, str]) -> str:
+    return MARKED.sub(lambda match: f"{match[1]}{paragraphs[match[2]]}\n", page)
+
+
+def _round(value: float) -> str:
+    """More than two digits would be noise."""
+    rounded = float(f"{value:.2g}")
+    return f"{rounded:,g}"
