@@ -24,6 +24,7 @@ from zmqchat.store.db.transactions import open_database
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models import FileChunkTable, FileTable
 from zmqchat.store.objects import pointers
+from zmqchat.store.objects.bucket import Bucket
 from zmqchat.store.objects.pointers import Direction
 
 pytestmark = pytest.mark.long
@@ -208,8 +209,9 @@ def test_prune_refuses_a_clone_of_the_live_database(run, shop, tmp_path):
         FileTable.update(message=3).where(FileTable.id == 3).execute(opened.database)
     asyncio.run(shop.garage.move(live))
     still_used = shop.delete(1, days_ago=31)
-    refused = run(*PRUNE, "--yes")
-    assert (refused.code, "not by this database" in refused.err[0]) == (ERROR, True)
+    for flag in ("--dry-run", "--yes"):
+        refused = run(*PRUNE, flag)
+        assert (refused.code, "not by this database" in refused.err[0]) == (ERROR, True)
     assert still_used in shop.objects()
 
 
@@ -218,6 +220,8 @@ def test_failed_prune_can_be_repeated(run, shop, monkeypatch):
     name = shop.delete(1, days_ago=31)
     with monkeypatch.context() as patch:
         patch.setenv(STORE_VARIABLES[1], "a-wrong-secret")
+        # As with a key that may list, but not delete.
+        patch.setattr(Bucket, "list_objects", lambda *_: ())
         failed = run(*PRUNE, "--yes")
     assert (failed.code, "deleted 0 of 1" in failed.out) == (ERROR, True)
     assert "to delete: 0 objects" in run("files", "prune", "--unused-for", "90d").out

@@ -242,7 +242,7 @@ def files_prune(config: Config, days: int, dry_run: bool, yes: bool) -> int:
 
     bucket = _require_bucket(config)
     with open_database(config) as transactions:
-        plan = pruning.make_plan(transactions, bucket.address, days)
+        plan = pruning.make_plan(transactions, bucket, days)
         click.echo(f"files.store: {bucket.address}")
         for amount, verb, age in (
             (plan.old, "delete", "at least"),

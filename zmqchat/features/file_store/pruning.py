@@ -34,9 +34,10 @@ class PrunePlan(NamedTuple):
     used_until_ms: int  # no later copy of the database points to an old one
 
 
-def make_plan(transactions: Transactions, address: str, days: int) -> PrunePlan:
+def make_plan(transactions: Transactions, bucket: Bucket, days: int) -> PrunePlan:
     database, table = transactions.database, FileObjectTable
-    _refuse_doubtful_database(transactions, address)
+    _refuse_doubtful_database(transactions, bucket.address)
+    _refuse_shared_bucket(transactions, bucket)
     pointers.mark_unused(transactions)
     limit_ms = max(pointers.CLAIMED, transactions.now_ms() - days * DAY_MS)
     is_old = _is_unused_since(limit_ms)
@@ -52,7 +53,6 @@ def make_plan(transactions: Transactions, address: str, days: int) -> PrunePlan:
 def prune(transactions: Transactions, bucket: Bucket, plan: PrunePlan) -> Iterator[int]:
     """Delete the plan's objects, and yield the size of each."""
     _refuse_doubtful_database(transactions, bucket.address)  # the prompt may have waited for long
-    _refuse_shared_bucket(transactions, bucket)
     # A claim is final, so first check that deleting works. No file has this name.
     bucket.delete(Pointer.generate(0).name)
     entry = AuditEntry("files_prune", OPERATOR, detail=f"objects: {plan.old.count}")
