@@ -124,6 +124,7 @@ def _measure(settings: Settings, server: FolderInstallation, url: str, data: Pat
             "nightly_attachments_mb": daily,
             "nightly_upload_mb": statistics.mean(night["upload_mb"] for night in nights[1:]),
             "last_backup_cpu_s": nights[-1]["cpu_s"],
+            "last_backup_memory_mb": nights[-1]["memory_mb"],
         }
 
 

@@ -26,7 +26,8 @@ def main(folder: Path, write: bool) -> None:
 
     Run it as root on an idle machine. It needs the programs of scripts/test --long and of
     scripts/bench --peers. FOLDER keeps the generated data and the figures of each finished part.
-    A repeated command measures only the missing parts, unless the package has changed.
+    A repeated command measures only the missing parts, unless the package has changed. To repeat a
+    part, as after changing its tool, delete its JSON file.
     """
     if _git("status", "--porcelain", "zmqchat"):
         raise click.ClickException("zmqchat has uncommitted changes, but figures name a commit")

@@ -130,13 +130,15 @@ async def _kill_and_freeze(processes: ClusterProcesses) -> Figures:
 def lost_frames(folders: Folders) -> list[Run]:
     database = SqliteFile(folders.scratch, small_disk=False)
     with Site(folders.scratch, database, nodes=2, lossy=True) as site:
-        return [
-            {
-                what: {"seconds": asyncio.run(measure(site))}
-                for what, measure, _ in promises.PROMISES
-            }
-            for _ in range(RUNS)
-        ]
+        return [_lose_frames(site) for _ in range(RUNS)]
+
+
+def _lose_frames(site: Site) -> Run:
+    run = {}
+    for what, measure, limit_s in promises.PROMISES:
+        seconds = asyncio.run(measure(site))
+        run[what] = {"seconds": seconds, "errors": int(seconds > limit_s)}
+    return run
 
 
 def faults(folders: Folders) -> list[Run]:

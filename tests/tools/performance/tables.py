@@ -50,18 +50,24 @@ TABLES: dict[str, Rows] = {
     ),
     "costs": (
         ("Further load", "Cost for the nodes"),
-        ("a message, with typing and read marks", "{messages.cpu_ms_each} ms of CPU time"),
-        ("a page view of a signed-in customer", "{views.cpu_ms_each} ms"),
+        (
+            "a message among 20 agents, with typing and read marks",
+            "{messages.cpu_ms_each} ms of CPU time",
+        ),
+        ("a page view of a signed-in customer, on two nodes", "{views.cpu_ms_each} ms"),
         ("a desk that reconnects", "{reconnect.cpu_ms_each} ms"),
         (
             "500 desks that reconnect at once",
             "{reconnect.seconds with range} s until all have reloaded",
         ),
         ("an idle connection", "{connects.kib_per_connection} KiB"),
-        ("two idle nodes", "{idle.cpu_percent}% of a core, and {idle.mb_per_node} MB each"),
         (
-            "a webhook for every message",
-            "bursts fall to {webhook.messages_per_cpu_s} per CPU second",
+            "two idle nodes with SQLite",
+            "{idle.cpu_percent}% of a core, and {idle.mb_per_node} MB each",
+        ),
+        (
+            "a burst on these, with a webhook for every message",
+            "{webhook.messages_per_cpu_s} messages per CPU second",
         ),
     ),
     "desk": (
@@ -79,7 +85,7 @@ TABLES: dict[str, Rows] = {
         ("Job", "Speed", "Chat's p99 alone", "Meanwhile"),
         (
             "an e-mail of 25 MB",
-            "{large_mail.slowest_s} s",
+            "up to {large_mail.slowest_s} s",
             "{chat_alone.p99_ms} ms",
             "{chat_during_large_mail.p99_ms with range} ms",
         ),
@@ -95,7 +101,12 @@ TABLES: dict[str, Rows] = {
             "{moving.quiet_p99_ms} ms",
             "{moving.moving_p99_ms with range} ms",
         ),
-        ("four yearly reports", "", "{desk.chat_alone} ms", "{desk.chat_beside with range} ms"),
+        (
+            "yearly reports, four at a time",
+            "",
+            "{desk.chat_alone} ms",
+            "{desk.chat_beside with range} ms",
+        ),
     ),
     "mail": (
         ("E-mail", "Result"),
@@ -108,7 +119,7 @@ TABLES: dict[str, Rows] = {
         (*_row("CPU time", _MOVED, "later_backup_cpu_s", "s"), "{backups.last_backup_cpu_s} s"),
         (
             *_row("peak memory", _MOVED, "later_backup_memory_mb", "MB"),
-            "{backups.peak_memory_mb} MB",
+            "{backups.last_backup_memory_mb} MB",
         ),
         (*_row("upload", _MOVED, "later_upload_mb", "MB"), "{backups.nightly_upload_mb} MB"),
     ),
