@@ -96,7 +96,7 @@ LATER = Step("time_passes", {"ms": 11 * MINUTE_MS, "jobs": JOBS})
 EXPIRY = Step("time_passes", {"ms": 3000 * MINUTE_MS, "jobs": JOBS})
 PERSON = step("customer_asks_for_person")
 BY_BOT = step("answer", by="bot")
-HAND_OVER = step("hand_over_all", to="ben")
+HAND_OVER_ALL = step("hand_over_all", to="ben")
 HELPED = step("article_helps")
 DUPLICATE = step("close_as_duplicate", by="anna", customer="yan")
 CONTINUED = step("chat_continues_by_mail")
@@ -250,9 +250,9 @@ STORIES = {
         MAIL,
         LATER,
     ],
-    "a handover keeps a snooze": [ANSWER, MAIL, SNOOZE, HAND_OVER, LATER],
-    "a handover keeps a scheduled answer": [ANSWER, MAIL, SCHEDULE, HAND_OVER, LATER],
-    "a handover reopens nothing": [ANSWER, CLOSE, HAND_OVER, LATER],
+    "a handover keeps a snooze": [ANSWER, MAIL, SNOOZE, HAND_OVER_ALL, LATER],
+    "a handover keeps a scheduled answer": [ANSWER, MAIL, SCHEDULE, HAND_OVER_ALL, LATER],
+    "a handover reopens nothing": [ANSWER, CLOSE, HAND_OVER_ALL, LATER],
 }
 
 
