@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import zoneinfo
 
+import msgspec
 import pytest
 
 from tests.store.stores import draft, opened, store_draft
@@ -118,6 +119,10 @@ class StoryPlayer:
 
     async def _bot(self):
         await self._say(draft(self.name, "See our FAQ.", agent="faq"))
+
+    async def _notice(self):
+        notice = draft(self.name, "It has shipped.", agent="faq")
+        await self._say(msgspec.structs.replace(notice, is_interim=True))
 
     async def _withdraw(self, step):
         await self.store.write(edits.change, self.name, *self.seqs[step], None)
@@ -422,6 +427,8 @@ async def test_decisions_of_people_hold_a_case_against_reassignment(db):
             "ask answer schedule ask": "",
             "ask answer until:4 pause": "held",
             "ask answer until:4 pause ask": "",
+            "ask answer until:4 pause notice": "held",
+            "ask answer until:4 pause ask notice": "",
             "ask answer until:9 ask": "",
         }.items():
             await shop.play(story)

@@ -377,11 +377,11 @@ def has_scheduled_answer(*, to_latest: bool) -> Any:
 
 
 def is_back_for_reminder() -> Any:
-    """Match cases that a snooze has returned to the queue, without a message since."""
+    """Match cases that a snooze has returned to the queue, with only notices since."""
     table, message = ConversationTable, MessageTable
-    newer = message.select(message.id).where(
-        message.conversation == table.id,
-        message.seq == table.last_seq,
-        message.create_time >= table.woken_at,
+    times = message.select(message.create_time).where(
+        message.conversation == table.id, ~is_notice()
     )
-    return (fn.COALESCE(table.woken_at, -1) == table.waiting_since) & ~fn.EXISTS(newer)
+    latest_ms = fn.COALESCE(times.order_by(message.seq.desc()).limit(1), -1)
+    woken_ms = fn.COALESCE(table.woken_at, -1)
+    return (woken_ms == table.waiting_since) & (latest_ms < woken_ms)
