@@ -6,6 +6,7 @@ import { FoundRows } from "../../zmqchat/pages/desk/state/found-rows.js";
 import { RETRY_MS } from "../../zmqchat/pages/desk/state/matches.js";
 import {
   getTimeRange,
+  hasWantedStatus,
   parseFragment,
   parseLink,
   switchTab,
@@ -63,6 +64,26 @@ test("dates are whole local days, also across a new year and summer time", () =>
       expected.map((time) => time && Date.parse(time)),
       dates,
     );
+  }
+});
+
+test("the next conversation must still have the status of the filter", () => {
+  const states = {
+    open: { status: "open" },
+    urgent: { status: "open", urgent: true },
+    snoozed: { status: "open", urgent: true, snoozed: true },
+    done: { status: "done", urgent: true },
+    unwritten: null,
+  };
+  for (const [status, ...expected] of [
+    [undefined, "open", "urgent"],
+    ["open", "open", "urgent"],
+    ["urgent", "urgent"],
+    ["snoozed", "snoozed"],
+    ["done", "done"],
+  ]) {
+    const wanted = Object.keys(states).filter((name) => hasWantedStatus({ status }, states[name]));
+    assert.deepEqual(wanted, expected, status);
   }
 });
 

@@ -12,15 +12,8 @@
  */
 
 import { getCustomerChannel } from "../conversation/channels.js";
+import { STATUSES } from "../state/query.js";
 import { sortSnoozed } from "../state/queue.js";
-
-/** @type {Readonly<Record<string, (state: Case) => boolean | undefined>>} */
-const STATUSES = Object.freeze({
-  open: ({ status, snoozed }) => status !== "done" && !snoozed,
-  urgent: ({ urgent }) => urgent,
-  snoozed: ({ snoozed }) => snoozed,
-  done: ({ status }) => status === "done",
-});
 
 /**
  * @param {ListFilter} filter

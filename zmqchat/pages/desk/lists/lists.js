@@ -35,7 +35,7 @@ import { getRank, RANK, sortWaits } from "../state/queue-order.js";
 import { makeQuery, Paging } from "./paging.js";
 import { FoundRows } from "../state/found-rows.js";
 import { MAX_AUTOMATIC_ROWS, QUEUE } from "../state/inbox.js";
-import { getTimeRange, isNarrowed, isSearch, switchTab, TABS } from "../state/query.js";
+import { getTimeRange, hasWantedStatus, isNarrowed, isSearch, switchTab, TABS } from "../state/query.js";
 import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
 import { isUnanswered, isWoken, SkippedCustomers, sortSnoozed } from "../state/queue.js";
@@ -520,11 +520,11 @@ export class Lists {
    * @param {string | null} current it may have left the list
    */
   #nextRow(current) {
-    const { status, assignee } = this.filter;
+    const { assignee } = this.filter;
     const index = this.shown.indexOf(current ?? "");
     const rest = this.shown.slice(index + 1).filter((name) => {
       const state = this.#getCase(name);
-      const isWanted = status !== undefined || matchesFilter({ status: "open" }, name, state);
+      const isWanted = hasWantedStatus(this.filter, state);
       const isReserved = assignee === undefined && this.#sources.team?.reservedFor(state);
       return isWanted && !isReserved && this.#isFree(name);
     });

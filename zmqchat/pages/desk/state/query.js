@@ -1,6 +1,7 @@
 /**
  * What the desk's list shows, and its form in the URL's fragment, which browsers send to no server.
  *
+ * @typedef {import("../../client/protocol.js").Case} Case
  * @typedef {"waiting" | "mine" | "all" | "online"} Tab
  *
  * @typedef {object} Query
@@ -14,8 +15,15 @@
 export const TABS = Object.freeze(["waiting", "mine", "all", "online"]);
 
 const FILTERS = /** @type {const} */ (["status", "assignee", "team", "label", "channel"]);
-const STATUSES = ["open", "urgent", "snoozed", "done"];
 const DAYS = /^(\d{4}-\d\d-\d\d)?\.\.(\d{4}-\d\d-\d\d)?$/;
+
+/** @type {Readonly<Record<string, (state: Case) => boolean | undefined>>} */
+export const STATUSES = Object.freeze({
+  open: ({ status, snoozed }) => status !== "done" && !snoozed,
+  urgent: ({ urgent }) => urgent,
+  snoozed: ({ snoozed }) => snoozed,
+  done: ({ status }) => status === "done",
+});
 
 /** @param {Query} query whether its rows come from a search, instead of following events */
 export function isSearch({ text, dates }) {
@@ -25,6 +33,17 @@ export function isSearch({ text, dates }) {
 /** @param {Query} query whether it shows only a part of its tab */
 export function isNarrowed(query) {
   return isSearch(query) || FILTERS.some((name) => query.filter[name] !== undefined);
+}
+
+/**
+ * Whether "Next customer" opens a conversation in its current state. The rows of a search stay in
+ * the list when their state changes.
+ * @param {Query["filter"]} filter
+ * @param {Case | null} state
+ */
+export function hasWantedStatus({ status = "open" }, state) {
+  const required = status === "urgent" ? [status, "open"] : [status];
+  return state !== null && required.every((name) => STATUSES[name](state));
 }
 
 /**
@@ -76,7 +95,7 @@ export function parseFragment(fragment) {
   const parameters = new URLSearchParams(fragment.slice(1));
   const get = (/** @type {string} */ name) => parameters.get(name)?.trim() || undefined;
   const filter = {
-    status: STATUSES.find((status) => status === get("status")),
+    status: Object.keys(STATUSES).find((status) => status === get("status")),
     assignee: parameters.get("assignee") ?? undefined,
     team: get("team"),
     label: get("label")?.match(/^[1-9]\d*$/)?.[0],
