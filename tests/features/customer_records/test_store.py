@@ -8,7 +8,7 @@ from tests.features.persons.customers import PAULA, customers, expire
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.customer_records import overview, queries
 from zmqchat.features.installed import DATA
-from zmqchat.features.privacy import privacy
+from zmqchat.features.privacy import ownership, privacy
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
@@ -123,3 +123,27 @@ async def test_it_expires_after_its_last_change_and_the_last_conversation(db):
         for name, left in ((first, {"mail", "chat"}), (second, {"chat"}), (chat, set())):
             expire(db, name)
             assert stored(db) == {"recent", *left}
+
+
+@pytest.mark.parametrize("kind", ["mail", "chat"])
+async def test_the_address_finds_a_record_that_has_outlived_the_conversation(db, kind):
+    async with customers(db) as shop:
+        name = await (shop.sender() if kind == "mail" else shop.visitor("v-paula"))
+        if kind == "chat":
+            await shop.verify_by_site(name)
+        await write(shop, name, "recent")
+        expire(db, name)
+        assert (await shop.store.read(ownership.find, [], PAULA)).proven == [name]
+        assert export_and_erase(db, name) == ["recent"]
+        assert stored(db) == set()
+
+
+async def test_the_address_expires_with_the_record(db):
+    async with customers(db) as shop:
+        names = [await shop.sender(), await shop.visitor("v-paula")]
+        for name in names:
+            await write(shop, name, "old")
+        db.run("UPDATE customer_record SET changed_at = 1")
+        for name in names:
+            expire(db, name)
+        assert await shop.store.read(ownership.find, [], PAULA) == ([], [])

@@ -36,6 +36,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 from zmqchat.store.models.accounts import ScopedTokenTable
+from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.notifications import alert_preferences, looking
 from zmqchat.store.person import Person, eraser_by_name, eraser_by_owner
 from zmqchat.store.writer import logins
@@ -146,7 +147,12 @@ def _export_details(database: Database, name: str) -> Iterator[Record]:
 
 
 def _is_old_customer_details(cutoff_ms: int) -> Any:
-    return ~_is_active(CustomerDetailsTable.customer, cutoff_ms)
+    """Details stay with a recent record: erasure by address finds its account through them."""
+    customer, record = CustomerDetailsTable.customer, CustomerRecordTable
+    recent = record.select(record.id).where(
+        record.customer == customer, record.changed_at >= cutoff_ms
+    )
+    return ~_is_active(customer, cutoff_ms) & ~fn.EXISTS(recent)
 
 
 DETAILS = PersonalData("details", _export_details, eraser_by_name(CustomerDetailsTable.customer))

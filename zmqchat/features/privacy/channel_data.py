@@ -15,6 +15,7 @@ from zmqchat.store.db.visibility import IS_LISTED
 from zmqchat.store.declarations import PersonalData, PurgeRule, Record
 from zmqchat.store.models import ConversationTable, MessageTable, UserTable, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
+from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.store.models.persons import PersonLinkTable
 from zmqchat.store.person import Person, eraser_by_name
@@ -43,14 +44,21 @@ def _export_address(database: Database, name: str) -> Iterator[Record]:
 
 
 def _is_unused_address(cutoff_ms: int) -> Any:
-    """An address stays while its customer is blocked or linked, or can still expect an answer."""
+    """An address stays while its customer is blocked or linked, or can still expect an answer.
+
+    It also stays with a recent record, which export and erasure find only through this row.
+    """
     table, case = ChannelAddressTable, ConversationTable
     account = UserTable.select(UserTable.id).where(UserTable.name == table.customer)
     listed = case.select(case.id).where(case.customer == table.customer, IS_LISTED)
     is_unused = (table.created_at < cutoff_ms) & ~fn.EXISTS(account) & ~fn.EXISTS(listed)
     for side in (PersonLinkTable.customer, PersonLinkTable.other):
         is_unused &= ~fn.EXISTS(PersonLinkTable.select(side).where(side == table.customer))
-    return is_unused
+    record = CustomerRecordTable
+    recent = record.select(record.id).where(
+        record.customer == "", record.address == table.address, record.changed_at >= cutoff_ms
+    )
+    return is_unused & ~(contacts.IS_EMAIL & fn.EXISTS(recent))
 
 
 def _has_old_subject(cutoff_ms: int) -> Any:
