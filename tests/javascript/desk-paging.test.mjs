@@ -59,13 +59,13 @@ function makeDesk(size, hooks) {
     return { channel: "email", since: time, deadline: time };
   });
   /** Render a list until it requests nothing more. */
-  async function show(list, filter = {}, selected = null) {
+  async function show(list, filter = {}, selected = null, isNext = undefined) {
     const before = node.requestCount;
     const rows = roster.names.filter((name) => !filter.team || roster.summary(name).case.team);
     if (list === "waiting" || list === "snoozed") rows.reverse();
-    const shown = paging.follow([{ query: makeQuery(list, filter), rows }], selected);
+    const shown = paging.follow([{ query: makeQuery(list, filter), rows }], selected, true, isNext);
     await settle();
-    return node.requestCount === before ? shown.rows : show(list, filter, selected);
+    return node.requestCount === before ? shown.rows : show(list, filter, selected, isNext);
   }
   return { node, roster, inbox, show };
 }
@@ -94,6 +94,15 @@ test("the queue continues before the agent reaches its end", async () => {
   assert.deepEqual(await show("waiting", {}, "c140"), range(1, 350));
   for (const name of range(1, 340)) roster.forget(name);
   assert.deepEqual(await show("waiting"), range(341, 550));
+});
+
+test("rows are loaded until one can follow the open conversation", async () => {
+  const { inbox, show } = makeDesk(1000);
+  await inbox.reload();
+  const isNext = (name) => name === "c998" || name === "c700";
+  assert.equal((await show("all", {}, null, isNext)).length, 50);
+  assert.equal((await show("all", {}, "c1000", isNext)).length, 50);
+  assert.equal((await show("all", {}, "c998", isNext)).length, 450);
 });
 
 test("a filter finds rows beyond the first page", async () => {

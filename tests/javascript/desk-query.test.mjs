@@ -145,12 +145,25 @@ test("rows are wanted by fifties, ahead of the agent, and loaded ones are kept",
   const { found, respond } = startSearch((name) => name === "c199");
   await respond(Array.from({ length: 200 }, (_, index) => `c${index}`));
   assert.deepEqual([found.inUse.length, found.shown], [51, []]);
-  found.follow("c40");
+  found.follow("c40", () => true);
   assert.equal(found.inUse.length, 101);
   found.showMore();
   assert.equal(found.inUse.length, 151);
   found.showAll();
   assert.deepEqual([found.inUse.length, found.hasMore], [200, false]);
+});
+
+test("rows are loaded until one can follow the open conversation", async () => {
+  const loaded = new Set();
+  const { found, respond } = startSearch((name) => loaded.has(name));
+  await respond(Array.from({ length: 300 }, (_, index) => `c${index}`));
+  const render = (selected) => {
+    found.follow(selected, (name) => name === "c3" || name === "c120");
+    for (const name of found.inUse) loaded.add(name);
+    return found.shown.length;
+  };
+  assert.deepEqual([null, null, "other", "c0"].map(render), [50, 50, 50, 50]);
+  assert.deepEqual(["c3", "c3", "c3"].map(render), [100, 150, 150]);
 });
 
 test("a lost search is repeated, but not one that overloads the database", async ({ mock }) => {

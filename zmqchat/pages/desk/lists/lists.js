@@ -240,7 +240,9 @@ export class Lists {
       const { filter } = switchTab(this.query, list);
       const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
       const sections = this.#split(list, filter, known);
-      const { rows: shown, next } = list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList);
+      const isNext = this.#goesByRows ? (/** @type {string} */ name) => this.#isNextRow(name) : undefined;
+      const { rows: shown, next } =
+        list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList, isNext);
       this.#accountsByList[list] = shown;
       this.#nextQueries[list] = next;
       const isFiltered = (list === "all" ? roster.names : unfiltered[list]).length > 0;
@@ -274,7 +276,7 @@ export class Lists {
       this.#isSearchDue = false;
       found.matches.find((before) => this.fetchMatches({ before }));
     }
-    found.follow(selected);
+    found.follow(selected, (name) => this.#isNextRow(name));
     const { shown, hasMore, byName } = found;
     const { page } = found.matches;
     this.#accountsByList.all = shown;
@@ -493,8 +495,7 @@ export class Lists {
    *   of a higher rank, such as a live chat, comes before either, unless the agent has skipped them.
    */
   nextWaiting(current, fromTop = false) {
-    const { status, assignee } = this.filter;
-    if (isSearch(this.query) || (status ?? assignee) !== undefined) return this.#nextRow(current);
+    if (this.#goesByRows) return this.#nextRow(current);
     const tasks = this.#sources.mentions?.tasks; // these have their place in the queue
     const notified = this.notified.find((name) => name !== current && !tasks?.has(name) && this.#belongs(name));
     const waiting = this.waiting.filter((name) => this.#belongs(name));
@@ -520,15 +521,25 @@ export class Lists {
    * @param {string | null} current it may have left the list
    */
   #nextRow(current) {
-    const { assignee } = this.filter;
     const index = this.shown.indexOf(current ?? "");
-    const rest = this.shown.slice(index + 1).filter((name) => {
-      const state = this.#getCase(name);
-      const isWanted = hasWantedStatus(this.filter, state);
-      const isReserved = assignee === undefined && this.#sources.team?.reservedFor(state);
-      return isWanted && !isReserved && this.#isFree(name);
-    });
-    return rest.find((name) => index >= 0 || !this.#skipped.has(name, performance.now())) ?? null;
+    return this.shown.slice(index + 1).find((name) => this.#isNextRow(name, index < 0)) ?? null;
+  }
+
+  /** Whether the next conversation is chosen by `#nextRow`, instead of from the queue. */
+  get #goesByRows() {
+    const { status, assignee } = this.filter;
+    return isSearch(this.query) || (status ?? assignee) !== undefined;
+  }
+
+  /**
+   * @param {string} name whether `#nextRow` may choose this row
+   * @param {boolean} [omitSkipped]
+   */
+  #isNextRow(name, omitSkipped = true) {
+    if (omitSkipped && this.#skipped.has(name, performance.now())) return false;
+    const state = this.#getCase(name);
+    const isReserved = this.filter.assignee === undefined && this.#sources.team?.reservedFor(state);
+    return hasWantedStatus(this.filter, state) && !isReserved && this.#isFree(name);
   }
 
   /** @param {string} name whether the current tab and filter admit a waiting or notified conversation */

@@ -55,9 +55,19 @@ export class FoundRows {
     this.#wantedCount = Math.max(this.#wantedCount, this.byName.size);
   }
 
-  /** @param {string | null} selected keep the rows below it ready */
-  follow(selected) {
-    const needed = this.names.indexOf(selected ?? "") + ROWS_AHEAD;
+  /**
+   * Keep the rows below the open conversation ready, at least up to the next one to open.
+   * @param {string | null} selected
+   * @param {(name: string) => boolean} isNext is called for loaded rows
+   */
+  follow(selected, isNext) {
+    const { names } = this;
+    const index = names.indexOf(selected ?? "");
+    if (index < 0) return;
+    const next = names.findIndex(
+      (name, at) => at > index && (!this.#isLoaded(name) || isNext(name)),
+    );
+    const needed = Math.max(index + ROWS_AHEAD, next + 1);
     while (this.#wantedCount < needed) this.#wantedCount += PAGE_ROWS;
   }
 
