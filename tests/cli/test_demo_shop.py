@@ -23,6 +23,12 @@ def test_the_history_is_in_the_past_at_any_hour_and_weekday():
         assert len({story.name for story in stories}) == len(stories)
 
 
+def test_only_chats_are_rated():
+    stories = closed_stories(datetime(2026, 6, 1, tzinfo=UTC))
+    rated = [one for one in stories if any(step.kind in ("good", "bad") for step in one.steps)]
+    assert {story.subject for story in rated} == {""}
+
+
 def test_the_data_names_only_example_hosts():
     text = "".join(file.read_text(encoding="utf-8") for file in DATA.iterdir())
     assert set(re.findall(r"(?:\w@|//)[\w.-]+\.(\w+)", text)) == {"example"}

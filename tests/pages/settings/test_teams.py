@@ -96,6 +96,24 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     assert create_team(page, "Français") != team
 
 
+def test_the_rules_name_mailboxes_that_have_another_team(windows, start):
+    shop = start(mailboxes=[{"id": one, "address": f"{one}@shop.example"} for one in ("a", "b")])
+    page = open_as(windows, shop, "Greta", "/settings/teams")
+    billing = create_team(page, "Billing")
+    page.goto(f"{shop.urls[0]}/settings/mailbox?id=a")
+    field(page, "Team").locator("select").select_option(label="Billing")
+    is_saved(page, "Team")
+
+    hint = page.get_by_role("link", name="have their own team")
+    page.goto(f"{shop.urls[0]}/settings/teams")
+    create_team(page, "Sales")
+    expect(hint).to_contain_text("a@shop.example")
+    expect(hint).not_to_contain_text("b@shop.example")
+    page.goto(f"{shop.urls[0]}/settings/teams?team={billing}")
+    expect(field(page, "Words in the first message")).to_be_visible()
+    expect(hint).to_have_count(0)
+
+
 def test_auditor_reads_the_log(windows, start):
     shop = start()
     ada = shop.hire("Ada")
