@@ -16,10 +16,12 @@ from tests.support.backups.files import add_files, read_hashes
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import ERROR, SUCCESS, load_config
 from zmqchat.cli.diagnosis.backup_checks import check_moved_files
+from zmqchat.cli.server import backups
 from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import objects
 from zmqchat.cli.server.restic.repository import CHECK_DAYS
 from zmqchat.cli.server.restic.settings import new_recovery_key
+from zmqchat.config.sections.data import STORE_VARIABLES
 from zmqchat.errors import StartError
 from zmqchat.store.db.migrate import has_moved_files_mark
 from zmqchat.store.db.transactions import open_database
@@ -141,8 +143,41 @@ def test_doctor_names_the_risk_and_a_lost_bucket_still_gets_a_local_backup(run, 
     configure(files=garage.another().files)
     result = run(*ONCE)
     assert result.code == ERROR
-    assert "leaves out the moved files" in result.out
+    assert "stored, but not verified" in result.err[-1]
     assert "lacks 3 of 3" in result.err[-1]
+
+
+@pytest.mark.usefixtures("hashes")
+def test_a_backup_file_restores_although_the_bucket_could_not_be_checked(run):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv(STORE_VARIABLES[1], "wrong")
+        assert "stored, but not verified" in run(*ONCE).err[-1]
+    (file,) = Path("daily").glob("*.unverified")
+    assert "warning" not in succeed(run, "restore", str(file))
+    assert "leaves out the moved files" in succeed(run, *ONCE)
+
+
+@pytest.mark.parametrize("uses_restic", [False, True])
+def test_local_backups_retain_and_restore_the_only_copy_of_a_lost_object(
+    run, hashes, garage, request, monkeypatch, uses_restic
+):
+    if uses_restic:
+        request.getfixturevalue("offsite")
+        monkeypatch.delenv("ZMQCHAT_OFFSITE_TARGET")
+    else:
+        names = (f"2020-01-0{day}-030000-daily.backup" for day in range(1, 9))
+        monkeypatch.setattr(backups, "new_backup_path", lambda folder, _: folder / next(names))
+    hashes |= add_files(URL, [7])
+    succeed(run, *ONCE)
+    known = set(garage.bucket.list_objects())
+    asyncio.run(garage.move(URL))
+    ((name, _),) = set(garage.bucket.list_objects()) - known
+    garage.bucket.delete(name)
+    monkeypatch.setattr(backups, "is_expired", lambda _: True)
+    for _ in range(backups.SPARED_COUNT + 1):
+        assert "lacks 1 of 4" in run(*ONCE).err[-1]
+    assert "1 of 4 added" in succeed(run, "daily-backup", "restore-files")
+    assert read_hashes(URL, garage.bucket) == hashes
 
 
 @pytest.mark.usefixtures("hashes", "offsite")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import signal
 import time
@@ -89,21 +90,26 @@ def extract(config: Config, path: Path, snapshot: str | None, offsite: bool) -> 
 @with_config
 @read_all_option
 def restore_files(config: Config, read_all: bool) -> None:
-    """Write the moved files that the bucket lacks, from off-site.
+    """Write the moved files that the bucket lacks, from the backups.
 
     files.store may name a new, empty bucket. Nodes can keep running.
     """
-    from zmqchat.cli.daily_snapshots import open_repository
+    from zmqchat.cli.daily_snapshots import open_repository, read_settings
     from zmqchat.cli.server import backups
     from zmqchat.cli.server.restic import contents, objects
+    from zmqchat.cli.server.restic.repository import LOCAL_FOLDER
 
-    folder = _require_folder(config)
-    with (
-        open_repository(config, folder, offsite=True) as offsite,
-        backups.locked(folder),
-        contents.staging_folder(folder) as staging,
-    ):
-        objects.restore_files(config, offsite, staging, read_all=read_all)
+    folder, settings = _require_folder(config), read_settings()
+    offsite = local = None
+    with contextlib.ExitStack() as stack:
+        if settings and settings.offsite:
+            offsite = stack.enter_context(open_repository(config, folder, offsite=True))
+        if settings and (folder / LOCAL_FOLDER).exists():
+            local = stack.enter_context(open_repository(config, folder, offsite=False))
+        stack.enter_context(backups.locked(folder))
+        staging = stack.enter_context(contents.staging_folder(folder))
+        files = backups.list_files(folder)
+        objects.restore_files(config, staging, offsite, local, files, read_all=read_all)
 
 
 def _require_folder(config: Config) -> Path:

@@ -172,15 +172,21 @@ def backup_extract(layout: ServerLayout, path: Path, snapshot: str | None, offsi
 @read_all_option
 @with_layout
 def backup_restore_files(layout: ServerLayout, read_all: bool) -> None:
-    """Write the moved files that the bucket lacks, from off-site.
+    """Write the moved files that the bucket lacks, from the backups.
 
     files.store may name a new, empty bucket. Nodes can keep running.
     """
     from zmqchat.cli.server.restic.objects import restore_files
 
-    offsite = _own_repository(layout, offsite=True)
+    offsite = local = None
+    if settings := ResticSettings.read(layout):
+        if settings.offsite:
+            offsite = _own_repository(layout, offsite=True)
+        if (layout.backups / LOCAL_FOLDER).exists():
+            local = _own_repository(layout, offsite=False)
     with backups.locked(layout.backups), contents.staging_folder(layout.backups) as staging:
-        restore_files(load_config(layout.config), offsite, staging, read_all=read_all)
+        config, files = load_config(layout.config), backups.list_files(layout.backups)
+        restore_files(config, staging, offsite, local, files, read_all=read_all)
 
 
 @click.command("recover")

@@ -63,8 +63,6 @@ class BackupRun:
             self._was_interrupted = (self._folder / contents.STAGING_FOLDER).exists()
             with contents.staging_folder(self._folder) as staging:
                 self._back_up(staging)
-            if self._moved:
-                check_bucket(self._config, self._moved, self._folder)
         self._record()
         if errors := dict.fromkeys(text for texts in self._errors.values() for text in texts):
             raise StartError("\n".join(errors))
@@ -137,9 +135,22 @@ class BackupRun:
             backups.delete_expired(self._folder, suffix=self._suffix or "*")
         copy = self._copy_database(staging)
         file = backups.new_backup_path(self._folder, self._suffix)
-        copy.rename(file if self._is_consistent else f"{file}.unverified")
+        unverified = copy.rename(f"{file}.unverified")
+        self._check_bucket()
         if self._is_consistent:
+            unverified.rename(file)
             click.echo(f"{file}: {self._describe_success(has_objects=False)}")
+
+    def _check_bucket(self) -> None:
+        """Call this between storing and verifying a local backup.
+
+        Without its objects, it must not replace the spared backups, which may have those files.
+        """
+        try:
+            if self._moved:
+                check_bucket(self._config, self._moved, self._folder)
+        except ZmqchatError as error:
+            raise StartError(f"the local backup is stored, but not verified: {error}") from error
 
     def _describe_success(self, *, has_objects: bool) -> str:
         if self._moved and not has_objects:

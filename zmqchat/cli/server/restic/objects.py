@@ -12,7 +12,8 @@ import functools
 import itertools
 import secrets
 import shutil
-from collections.abc import Iterable, Iterator
+import sqlite3
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 import click
@@ -24,7 +25,7 @@ from zmqchat.cli.server import backups
 from zmqchat.cli.server.bucket_check import require_complete
 from zmqchat.cli.server.programs import ProgramError
 from zmqchat.cli.server.restic import contents
-from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
+from zmqchat.cli.server.restic.repository import ResticRepository
 from zmqchat.config import Config
 from zmqchat.store.objects import sealing
 from zmqchat.store.objects.comparison import MovedFile, MovedFiles, require_bucket
@@ -35,14 +36,21 @@ _OFFSITE = "the off-site target"
 
 
 def restore_files(
-    config: Config, offsite: ResticRepository, staging: Path, *, read_all: bool = False
+    config: Config,
+    staging: Path,
+    offsite: ResticRepository | None,
+    local: ResticRepository | None = None,
+    files: Sequence[Path] = (),
+    *,
+    read_all: bool = False,
 ) -> None:
-    """Give the configured bucket every object that the database points to."""
+    """Give the configured bucket every object that the database points to, from these backups."""
     with contextlib.closing(MovedFiles()) as moved:
         with open_database(config) as transactions:
             moved.load_database(transactions.database)
         if moved:
-            ObjectTransfer(config, moved, offsite, staging).fill_bucket(read_all=read_all)
+            transfer = ObjectTransfer(config, moved, staging)
+            transfer.fill_bucket(offsite, local, files, read_all=read_all)
         else:
             click.echo("the database has no moved files")
 
@@ -53,40 +61,37 @@ class ObjectTransfer:
     A lost object stops no other one. It is reported at the end, with `StartError`.
     """
 
-    def __init__(
-        self, config: Config, moved: MovedFiles, offsite: ResticRepository, staging: Path
-    ) -> None:
+    def __init__(self, config: Config, moved: MovedFiles, staging: Path) -> None:
         self._config = config
         self._moved = moved
-        self._offsite = offsite
         self._staging = staging
         self._bucket = require_bucket(config)
 
-    def fill_repository(self) -> None:
-        self._moved.compare(_OFFSITE, self._offsite.list_objects())
+    def fill_repository(self, offsite: ResticRepository) -> None:
+        self._moved.compare(_OFFSITE, offsite.list_objects())
         if count := self._moved.count_missing(_OFFSITE):
-            click.echo(f"copying {format_count(count, 'moved file')} to {self._offsite}")
+            click.echo(f"copying {format_count(count, 'moved file')} to {offsite}")
         for files in _split(self._moved.list_missing(_OFFSITE)):
             with self._scratch(_OFFSITE) as folder:
-                self._store_batch(files, folder / secrets.token_hex(8))
+                self._store_batch(offsite, files, folder / secrets.token_hex(8))
         advice = (
             "the bucket has lost them too, so the backup is not verified; an earlier backup or"
             ' target may have them: see "Recover a lost bucket" in docs/operators/backup.md'
         )
         require_complete(self._moved, _OFFSITE, advice)
-        self._print_result(str(self._offsite), count)
+        self._print_result(str(offsite), count)
 
-    def _store_batch(self, files: list[MovedFile], batch: Path) -> None:
+    def _store_batch(self, offsite: ResticRepository, files: list[MovedFile], batch: Path) -> None:
         batch.mkdir()
         size = sum(file.pointer.object_bytes for file in files)
         backups.require_room(batch, self._config, size)
         intact = self._download_batch(files, batch)
         if not intact:
             return
-        if folder := self._offsite.target.folder:
+        if folder := offsite.target.folder:
             backups.require_room(folder, self._config, size)
         click.echo(f"storing a batch of {size / 1e6:,.1f} MB off-site", err=True)
-        self._offsite.store_objects(batch)
+        offsite.store_objects(batch)
         for file in intact:
             self._moved.mark_present(_OFFSITE, file)
 
@@ -108,47 +113,62 @@ class ObjectTransfer:
             path.unlink()
         return path.exists()
 
-    def fill_bucket(self, *, read_all: bool) -> None:
+    def fill_bucket(
+        self,
+        offsite: ResticRepository | None,
+        local: ResticRepository | None,
+        files: Sequence[Path],
+        *,
+        read_all: bool,
+    ) -> None:
         moved, address = self._moved, self._bucket.address
         moved.compare_bucket(self._bucket)
         if read_all:
             moved.read_objects(self._bucket)
         if count := moved.count_missing(address):
-            click.echo(f"restoring {format_count(count, 'moved file')} from {self._offsite}")
-            self._restore_batches()
-        if moved.count_missing(address):
-            self._restore_from_databases()
-        require_complete(moved, address, f"they cannot be read from {self._offsite} either")
+            click.echo(f"restoring {format_count(count, 'moved file')} from the backups")
+        if offsite and count:
+            self._restore_batches(offsite)
+        for repository in (offsite, local):
+            if repository and moved.count_missing(address):
+                self._restore_from_snapshots(repository)
+        for file in files:
+            if moved.count_missing(address):
+                with self._scratch(address) as folder, _tolerating_damage():
+                    self._restore_from_database(file, folder)
+        require_complete(moved, address, "they cannot be read from the backups either")
         self._print_result(address, count)
 
-    def _restore_batches(self) -> None:
-        self._moved.compare(_OFFSITE, self._offsite.list_objects())
+    def _restore_batches(self, offsite: ResticRepository) -> None:
+        self._moved.compare(_OFFSITE, offsite.list_objects())
         missing = self._moved.list_missing(self._bucket.address, _OFFSITE)
         find_batch = functools.partial(self._moved.find_batch, _OFFSITE)
         for batch, files in itertools.groupby(missing, find_batch):
             if batch is not None:
                 with self._scratch(self._bucket.address) as folder:
-                    self._restore_batch(files, folder / batch)
+                    self._restore_batch(offsite, files, folder / batch)
 
-    def _restore_batch(self, files: Iterable[MovedFile], batch: Path) -> None:
+    def _restore_batch(
+        self, offsite: ResticRepository, files: Iterable[MovedFile], batch: Path
+    ) -> None:
         with _tolerating_damage():
-            self._offsite.download_objects(batch)
+            offsite.download_objects(batch)
         for file in files:
             self._upload(file, batch / file.pointer.name)
 
-    def _restore_from_databases(self) -> None:
-        """A file that has moved since the last backup is still in that backup's database."""
-        for snapshot in self._offsite.list_snapshots():
+    def _restore_from_snapshots(self, repository: ResticRepository) -> None:
+        for snapshot in repository.list_snapshots():
             if self._moved.count_missing(self._bucket.address):
                 with self._scratch(self._bucket.address) as folder, _tolerating_damage():
-                    self._restore_from_database(snapshot, folder / "snapshot")
+                    repository.download(snapshot, folder / "snapshot")
+                    self._restore_from_database(folder / "snapshot" / contents.BACKUP_FILE, folder)
 
-    def _restore_from_database(self, snapshot: ResticSnapshot, folder: Path) -> None:
+    def _restore_from_database(self, path: Path, folder: Path) -> None:
+        """A file that has moved since a backup is still in that backup's database."""
         from zmqchat.features.backup import moved_files
         from zmqchat.features.backup.source_file import open_read_only
 
-        self._offsite.download(snapshot, folder)
-        with open_read_only(folder / contents.BACKUP_FILE) as backup:
+        with open_read_only(path) as backup:
             for file in self._moved.list_missing(self._bucket.address):
                 if moved_files.has_content(backup, file):
                     _seal(file.pointer, moved_files.read_content(backup, file), folder / "object")
@@ -180,7 +200,7 @@ def _tolerating_damage() -> Iterator[None]:
     """One damaged part fails restic, which may have written the others."""
     try:
         yield
-    except ProgramError as error:
+    except (ProgramError, sqlite3.DatabaseError) as error:
         click.echo(f"warning: {error}", err=True)
 
 

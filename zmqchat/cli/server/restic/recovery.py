@@ -160,7 +160,7 @@ class ServerRecovery:
         if not config.files.store or offsite is None:
             return
         try:
-            restore_files(config, offsite, self._staging)
+            restore_files(config, self._staging, offsite)
         except (ZmqchatError, OSError) as error:
             raise StartError(
                 f"{error}\nThe database is restored, but moved files are missing. Correct this, or"

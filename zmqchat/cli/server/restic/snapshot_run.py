@@ -12,7 +12,12 @@ from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_run import BackupRun, VanishedDatabaseError
 from zmqchat.cli.server.restic import contents, pieces
 from zmqchat.cli.server.restic.objects import ObjectTransfer
-from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot, make_tags
+from zmqchat.cli.server.restic.repository import (
+    ResticRepository,
+    ResticSnapshot,
+    StoredSnapshot,
+    make_tags,
+)
 from zmqchat.errors import StartError
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.jobs import restore_hold
@@ -51,7 +56,9 @@ class SnapshotRun(BackupRun):
             self._add_files(staging)
             pieces.split_file(staging / contents.BACKUP_FILE)
             is_staged = True
-            self._store(local, staging, backups.LOCAL_STAMP)
+            stored = self._store(local, staging)
+            self._check_bucket()
+            self._verify(local, stored, backups.LOCAL_STAMP)
         return is_staged
 
     def _store_offsite(
@@ -70,7 +77,10 @@ class SnapshotRun(BackupRun):
             with self._step(place):
                 self._prune(offsite, snapshots)
             if is_staged and is_held is not None:
-                self._store(offsite, staging, backups.OFFSITE_STAMP, has_objects=bool(self._moved))
+                stored = self._store(offsite, staging)
+                if self._moved:  # after the database, since the first copy may take several nights
+                    ObjectTransfer(self._config, self._moved, staging).fill_repository(offsite)
+                self._verify(offsite, stored, backups.OFFSITE_STAMP, has_objects=bool(self._moved))
             if not (is_staged and self._is_consistent):
                 raise StartError("there was no verified backup to copy off-site")
 
@@ -91,9 +101,7 @@ class SnapshotRun(BackupRun):
             repository.prune(expired, backups.room_bytes(folder, self._config) if folder else None)
         return sum(snapshot.is_verified for snapshot in snapshots)
 
-    def _store(
-        self, repository: ResticRepository, staging: Path, stamp: str, *, has_objects: bool = False
-    ) -> None:
+    def _store(self, repository: ResticRepository, staging: Path) -> StoredSnapshot:
         folder, size = repository.target.folder, pieces.total_bytes(staging / contents.BACKUP_FILE)
         if folder and backups.room_bytes(folder, self._config) < size:
             needed_bytes = repository.store(staging, dry_run=True).data_added
@@ -101,8 +109,16 @@ class SnapshotRun(BackupRun):
         database_id = self._identity.id if self._identity else ""
         stored = repository.store(staging, make_tags(database_id, self._message_count))
         self._on_stored()
-        if has_objects:  # after the database, since the first copy may take several nights
-            ObjectTransfer(self._config, self._moved, repository, staging).fill_repository()
+        return stored
+
+    def _verify(
+        self,
+        repository: ResticRepository,
+        stored: StoredSnapshot,
+        stamp: str,
+        *,
+        has_objects: bool = False,
+    ) -> None:
         if self._is_consistent:
             repository.verify(stored.snapshot_id, self._folder / stamp, has_objects=has_objects)
             added = f"{stored.data_added / 1e6:,.1f} MB added"
