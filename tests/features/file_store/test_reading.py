@@ -164,6 +164,15 @@ async def test_a_frozen_store_delays_only_its_files(tmp_path, garage):
             assert fetcher._pending == len(reads)
         assert set(await reading) == {PDF}
 
+        await shop.receive()
+        plain = f"/api/conversations/{shop.name}/mails/{(await shop.mails())[-1]['id']}/html"
+        with garage.frozen():
+            viewing = asyncio.ensure_future(shop.ask(shop.paths["html"]))
+            await until("the view waits", lambda: fetcher._pending == 1, lambda: viewing)
+            assert (await shop.ask(plain)).code == 200
+            assert fetcher._pending == 1
+        assert (await viewing).code == 200
+
         with outage(garage):
             response = await shop.ask(shop.paths["file"])
             assert error_of(response) == UNAVAILABLE

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from typing import Any
 
 from zmqchat.chat.sessions.permissions import check_scope
@@ -13,7 +14,8 @@ from zmqchat.features.email.intake.records import MailText, ReceivedMail
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.messages.files import CHUNK_BYTES
+from zmqchat.store.messages.file_reader import FileReader
+from zmqchat.store.messages.files import CHUNK_BYTES, MovedChunk
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import bounded_int, operation
@@ -28,6 +30,10 @@ DOCUMENT_CSP = (
 
 class DocumentLock(asyncio.Lock):
     """A node cleans one original at a time, which limits its memory and the delay of new mail."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.fetching = asyncio.Lock()  # held instead while an original waits for the bucket
 
 
 class StoredMailHandler(AttachmentHandler):
@@ -124,15 +130,35 @@ class MailDocumentHandler(StoredMailHandler):
                 await self.send(document[start : start + CHUNK_BYTES])
 
     async def _make_document(self, mail: queries.StoredMail) -> bytes:
-        store, parser = self.services.store, self.services.component(Intake).parser
-        mask_cards = store.transactions.masks_card_numbers
-        async with self.services.component(DocumentLock):
-            chunks = originals.read(store.open_files(), mail.row, mail.envelope.original_bytes)
-            raw = b"".join([chunk async for chunk in chunks])
-            try:
-                return await parser.make_document(raw, mask_cards=mask_cards) or b""
-            except OSError as error:
-                raise Refused(ErrorCode.UNAVAILABLE) from error
+        store, lock = self.services.store, self.services.component(DocumentLock)
+        with contextlib.suppress(_NeedsBucketError):
+            async with lock:
+                return await self._clean(await _read_whole(FileReader(store.read, _refuse), mail))
+        async with lock.fetching:
+            raw = await _read_whole(store.open_files(), mail)
+            async with lock:
+                return await self._clean(raw)
+
+    async def _clean(self, raw: bytes) -> bytes:
+        parser = self.services.component(Intake).parser
+        mask_cards = self.services.store.transactions.masks_card_numbers
+        try:
+            return await parser.make_document(raw, mask_cards=mask_cards) or b""
+        except OSError as error:
+            raise Refused(ErrorCode.UNAVAILABLE) from error
+
+
+class _NeedsBucketError(Exception):
+    """An original refers to a moved file."""
+
+
+async def _refuse(_: MovedChunk) -> bytes:
+    raise _NeedsBucketError
+
+
+async def _read_whole(reader: FileReader, mail: queries.StoredMail) -> bytes:
+    chunks = originals.read(reader, mail.row, mail.envelope.original_bytes)
+    return b"".join([chunk async for chunk in chunks])
 
 
 class MailOriginalHandler(StoredMailHandler):
