@@ -39,7 +39,7 @@ class CrashError(Exception):
     """Ends a move right after a commit."""
 
 
-async def crash_after(step, store, direction=Direction.BUCKET):
+async def crash_after(step, store, direction=Direction.BUCKET, bucket=None):
     def crashing(*args):
         step(*args)
         raise CrashError
@@ -47,7 +47,7 @@ async def crash_after(step, store, direction=Direction.BUCKET):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(steps, step.__name__, crashing)
         with pytest.raises(CrashError):
-            await move(store, direction)
+            await move(store, direction, bucket=bucket)
 
 
 def start_node(db, config=None):
@@ -177,6 +177,27 @@ async def test_another_bucket_is_used_once_it_has_all_objects(db, garage):
         assert (await store.read(pointers.read_state)).address == other.address
         await move(store, bucket=other)
     assert read_places(db, other, file) == (b"", content)
+
+
+async def test_another_bucket_is_adopted_on_the_way_back(db, garage):
+    other = garage.another().bucket
+
+    def copy_object(file):
+        name = find_pointer(db, file).name
+        garage.bucket.download(name, copy := io.BytesIO())
+        other.upload(name, copy.getvalue())
+
+    async with opened_with(db, garage.bucket) as store:
+        (first, content), (second, _) = [await send_file(store, "ann") for _ in range(2)]
+        await move(store)
+        copy_object(first)
+        with pytest.raises(ObjectMissingError):
+            await move(store, Direction.DATABASE, bucket=other)
+        assert read_places(db, other, first) == (content, b"")
+        assert (await store.read(pointers.read_state)).address == garage.bucket.address
+        copy_object(second)
+        await crash_after(steps.insert_chunk, store, Direction.DATABASE, other)
+        assert (await store.read(pointers.read_state)).address == other.address
 
 
 async def test_nothing_moves_to_a_full_disk_or_after_a_restore(db, garage):

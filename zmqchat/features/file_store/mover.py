@@ -17,7 +17,12 @@ from zmqchat.store.jobs.leases import Lease
 from zmqchat.store.objects import pointers
 from zmqchat.store.objects.bucket import Bucket
 from zmqchat.store.objects.pointers import Direction
-from zmqchat.store.objects.sealing import BucketUnavailableError, ObjectLostError, Pointer
+from zmqchat.store.objects.sealing import (
+    BucketError,
+    BucketUnavailableError,
+    ObjectLostError,
+    Pointer,
+)
 from zmqchat.store.objects.steps import OvertakenError
 
 log = logging.getLogger(__name__)
@@ -48,10 +53,17 @@ class Mover:
         await self._store.write(pointers.remove_stale_mark)
         state = await self._store.read(pointers.read_state)
         self._is_bucket_checked = False
+        if state.direction is Direction.DATABASE:
+            with contextlib.suppress(BucketError):  # the files that it has can still return
+                await self._adopt_changed_bucket()
         await self._move_all(state.direction)
+        await self._adopt_changed_bucket()  # even if no file is due, as after a recovery
+
+    async def _adopt_changed_bucket(self) -> None:
+        state = await self._store.read(pointers.read_state)
         has_changed = state.address not in ("", self._bucket.address)
-        if has_changed and await self._may_move(Direction.BUCKET):
-            await self._check_bucket()  # even if no file is due, as after a recovery
+        if has_changed and await self._are_nodes_ready() and await self._may_move(state.direction):
+            await self._check_bucket()
 
     async def _move_all(self, direction: Direction) -> None:
         """A lost object is raised last, so that the other files still move."""
