@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 
 import pytest
@@ -11,6 +12,7 @@ from tests.support.browser import sites
 from tests.support.browser.accessibility import is_accessible, passes_axe
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic, everything, wait_for
+from tests.support.scoped_tokens import make_token
 from zmqchat.protocol.client_events import Key, Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -137,6 +139,33 @@ def test_customers_are_routed_queued_and_assigned(company, windows):
     expect(desk.log).to_contain_text("Automatically assigned to Sara")
     expect(first.frame.locator("#queue")).to_be_empty()
     expect(second.frame.locator("#queue")).to_have_text("You're next in the queue")
+
+
+def test_a_notice_leaves_the_choice_of_a_topic(company, windows):
+    company.save("routing/-", ask_customer=True)
+    token = make_token(f"sqlite:///{company.cluster.database}", "orders", "send", cluster="test")
+    shop = company.shop
+    visitor = sites.open_page(windows, shop.origin + shop.page())
+    visitor.call("identify", json.loads(sites.who("42", "Zoe")))
+
+    def notify(text):
+        response = visitor.page.request.post(
+            f"{company.urls[0]}/api/messages",
+            data={"receiver": "shop:42", "msg": text, "interim": True},
+            headers={"Authorization": f"Bearer {token}"},
+        )
+        assert response.ok, response.text()
+
+    notify("It is packed.")
+    visitor.launcher.click()
+    expect(visitor.bubble("It is packed.")).to_be_visible()
+    notify("It has shipped.")
+    expect(visitor.bubble("It has shipped.")).to_be_visible()
+    topics = visitor.frame.locator("#topics")
+    topics.get_by_label("Buying something").check()
+    visitor.say("Can I add a tent?")
+    expect(topics).to_be_hidden()
+    company.desk(windows, company.sara).select("Zoe")  # she sees only Sales
 
 
 def test_single_topic_is_not_offered(company, windows):

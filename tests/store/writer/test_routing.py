@@ -18,6 +18,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.cases import abandoned, case_entries, cases
 from zmqchat.store.cases.case_events import Close, Give, MarkUrgent, Take
+from zmqchat.store.db.dialects import mysql_sql, sqlite_sql
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import scheduled
 from zmqchat.store.writer.routing import Router
@@ -80,6 +81,50 @@ async def test_only_the_first_message_selects_the_team(db):
         assert queue == [("a", "french"), ("b", "quebec"), ("c", None)]
         await store.write(cases.act, "c", MarkUrgent(ANNA))
         assert [name for name, _ in await store.read(list_unassigned)] == ["c", "a", "b"]
+
+
+def notice(customer):
+    return replace(draft(customer, "Shipped", agent="faq"), is_interim=True, assigns_case=False)
+
+
+@pytest.mark.parametrize(
+    ("text", "route", "team"),
+    [("help", Route(language="fr"), "french"), ("invoice", None, "bills")],
+)
+async def test_the_first_message_after_notices_selects_the_team(db, text, route, team):
+    def ask(customer):
+        return send(store, replace(draft(customer, text), route=route))
+
+    async with opened(db) as store:
+        teams = [*TEAMS, TeamConfig("bills", "Bills", words=["invoice"])]
+        store.set_routing(teams, Routing(default_team="support"))
+        await store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
+        await store.write(bots.renew, "faq", None)
+        expected = {"new": team, "closed": team, "moved": "sales"}
+        expected |= {"taken": "support", "answered": "support"}
+        for name in [*expected] * 2:
+            await store_draft(store, notice(name))
+        await store.write(cases.act, "closed", Close(ANNA))
+        await store.write(cases.act, "moved", Give(ANNA, team="sales"))
+        await store.write(cases.act, "moved", Close(ANNA))
+        await store.write(cases.act, "taken", Take(ANNA))
+        await store_draft(store, draft("answered", "hello"))
+        await store_draft(store, replace(notice("answered"), is_interim=False))
+        assert {name: (await ask(name)).case.team for name in expected} == expected
+
+        async with one_batch(store, db):
+            sent = [send(store, notice("batch")), ask("batch")]
+        assert (await asyncio.gather(*sent))[-1].case.team == team
+
+
+async def test_an_ordinary_message_counts_no_notices(db, monkeypatch):
+    async with opened(db) as store:
+        store.set_routing(TEAMS, Routing(default_team="support"))
+        await store_draft(store, replace(draft("u", "help"), route=Route(language="fr")))
+        await store_draft(store, replace(notice("u"), is_interim=False))
+        for dialect in (sqlite_sql, mysql_sql):
+            monkeypatch.delattr(dialect, "notice_count_sql")
+        assert (await store_draft(store, draft("u", "more"))).case.team == "french"
 
 
 async def test_giving_a_case_to_a_team(db):

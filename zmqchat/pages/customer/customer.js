@@ -226,7 +226,7 @@ function startChat({ user, displayName }, chosenName = "") {
         followUp.refresh(); // the conversation may have been closed without an answer
       },
       [KEY.MESSAGE]: ({ data }) => {
-        routing.finish();
+        if (!data.interim) routing.finish();
         typingLine.onMessage(data);
         alerts.onMessage(data);
         unread.add(data);
@@ -252,6 +252,7 @@ function startChat({ user, displayName }, chosenName = "") {
       },
     },
     extraRows: () => {
+      routing.update(chat.messages);
       botButtons.update();
       offer.update();
       followUp.update();

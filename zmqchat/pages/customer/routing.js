@@ -35,6 +35,7 @@ export class Routing {
   #selectedTeam = tabStorage.get(CHOICE_KEY);
   /** @type {Resource<{lastSeq: number}, Welcome>} */
   #readState;
+  #hasOnlyNotices = false;
 
   /** @param {import("../net/api.js").Api} api */
   constructor(api) {
@@ -56,7 +57,7 @@ export class Routing {
   }
 
   /**
-   * Show the topics if there are at least two and the conversation has no messages yet.
+   * Show the topics if there are at least two and the conversation has at most notices.
    * @param {Welcome} welcome
    */
   connected(welcome) {
@@ -64,14 +65,20 @@ export class Routing {
     if (hasChoice) this.#readState.open(welcome);
   }
 
+  /** @param {import("../client/protocol.js").Message[]} messages those that the chat has loaded */
+  update(messages) {
+    if (messages.some(({ interim }) => !interim)) this.finish();
+    this.#hasOnlyNotices = messages.length > 0 && messages.length === messages.at(-1)?.seq;
+    this.#showTopics();
+  }
+
   #showTopics() {
     const { data } = this.#readState;
     if (!data) return; // choosing a topic is optional
-    if (data.lastSeq > 0) this.finish();
-    else this.#fieldset.hidden = false;
+    if (data.lastSeq === 0 || this.#hasOnlyNotices) this.#fieldset.hidden = false;
   }
 
-  /** Stop adding routing data, because the conversation already exists. */
+  /** Stop adding routing data, because the team has been chosen. */
   finish() {
     if (this.#settings === null) return;
     this.#settings = null;

@@ -43,7 +43,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     login_epoch: int | None = None  # the login epoch, if the author is limited to one session
     file: str | None = None  # an upload id; the file name is used if msg is empty
     assigns_case: bool = True  # the author takes the case if it is unassigned; False for bots
-    route: Route | None = None  # selects the team if this message creates the conversation
+    route: Route | None = None  # selects the team if at most notices precede this message
     requires: Revision | None = None  # reject the message unless this is the current revision
     reply_to: int | None = None  # seq of the quoted message
     after_seq: int | None = None  # for a scheduled answer, the last seq when it was written

@@ -7,6 +7,7 @@ customer and one for the *desk* (all agents together), and the *case*: status, w
 from __future__ import annotations
 
 import operator
+from collections import Counter
 from collections.abc import Callable, Collection, Sequence
 
 from msgspec.structs import replace
@@ -60,6 +61,7 @@ class Heads:
         self._ended_waits: dict[int, NewWait] = {}  # by conversation id
         self._find_open_thread = find_open_thread
         self._mail_answers: dict[str, list[Draft]] = {}
+        self._new_notices = Counter[str]()  # by customer; they are not in the database yet
 
     def lock(self, customers: Collection[str]) -> None:
         """Lock and read the conversations of these customers, skipping any that don't exist."""
@@ -98,7 +100,11 @@ class Heads:
                 head.team = self._router.select_team(head.customer, draft.route, draft)
         elif draft.is_first_question:
             self._route_after_greeting(head, draft)
+        elif not draft.by_desk and head.assignee is None and head.waiting_since is None:
+            self._route_after_notices(head, draft)
         if draft.by_desk:
+            if is_interim and not draft.assigns_case:
+                self._new_notices[head.customer] += 1
             if head.desk_read_seq == last_seq:
                 head.desk_read_seq = last_seq + 1
             is_scheduled = draft.after_seq is not None
@@ -158,6 +164,24 @@ class Heads:
         if self._router is None or head.entries or head.assignee is not None:
             return
         if team := self._router.match_message(draft):
+            self._change_case(head)
+            head.team = team
+
+    def _route_after_notices(self, head: HeadRow, draft: Draft) -> None:
+        """Select the team again if the conversation has only notices.
+
+        The database is asked last, so that only a message for another team costs a statement.
+        """
+        router = self._router
+        if router is None or draft.team is not None:
+            return
+        if draft.route is None and router.match_message(draft) is None:
+            return
+        team = router.select_team(head.customer, draft.route, draft)
+        if team == head.team:
+            return
+        stored = self._statements.count_unassigned_notices(self._cursor, head.id)
+        if stored + self._new_notices[head.customer] == head.last_seq:
             self._change_case(head)
             head.team = team
 

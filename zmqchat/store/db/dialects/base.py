@@ -14,7 +14,7 @@ import peewee
 
 from zmqchat import backoff
 from zmqchat.errors import StartError
-from zmqchat.protocol.cases import Case
+from zmqchat.protocol.cases import Case, CaseAction
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.protocol.ngrams import Gram
 from zmqchat.store.db.records import Login
@@ -192,6 +192,17 @@ def event_insert_sql(placeholder: str) -> str:
     return f"INTO event ({', '.join(NewEvent._fields)}, tries) VALUES [({values},0)]"
 
 
+def notice_count_sql(placeholder: str) -> str:
+    """Build the template for `Statements.count_unassigned_notices`."""
+    return (
+        "SELECT COUNT(*) FROM message m JOIN user u ON u.name = m.author"  # noqa: S608  # nosec B608
+        f" WHERE m.conversation_id IN ([{placeholder}])"
+        " AND m.is_interim AND (u.is_bot OR u.role = 'bot')"
+        " AND NOT EXISTS (SELECT 1 FROM case_entry e"
+        f" WHERE e.conversation_id = m.conversation_id AND e.kind = '{CaseAction.ASSIGN}')"
+    )
+
+
 class Statements(Protocol):
     """The SQL statements for a batch, all run inside the caller's transaction.
 
@@ -226,6 +237,9 @@ class Statements(Protocol):
 
     def is_bot(self, cursor: Cursor, name: str) -> bool:
         """Whether an account is a bot's. This runs only if a customer has asked for a person."""
+
+    def count_unassigned_notices(self, cursor: Cursor, conversation_id: int) -> int:
+        """Count a conversation's notices; return 0 if its case was ever handed over."""
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         """Return the messages with these ids."""

@@ -35,6 +35,7 @@ from zmqchat.store.db.dialects.base import (
     event_insert_sql,
     expand_rows,
     message_insert_sql,
+    notice_count_sql,
     one_column,
     wait_insert_sql,
 )
@@ -90,6 +91,10 @@ class SqliteStatements:
     def is_bot(self, cursor: Cursor, name: str) -> bool:
         sql = "SELECT 1 FROM user WHERE name IN ([?]) AND (is_bot OR role = 'bot')"
         return bool(_execute(cursor, sql, [(name,)]))
+
+    def count_unassigned_notices(self, cursor: Cursor, conversation_id: int) -> int:
+        ((count,),) = _execute(cursor, notice_count_sql("?"), [(conversation_id,)])
+        return int(count)
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         sql = (
