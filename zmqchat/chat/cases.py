@@ -47,6 +47,7 @@ from zmqchat.store.cases.case_events import (
     Take,
     Unblock,
 )
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.channels import blocking
 from zmqchat.store.database import Store
@@ -112,10 +113,12 @@ class Cases:
             changes = await self._store.write(blocking.act, conversation, action, viewer)
             self.publish_all(changes.items())
             return changes[conversation]
-        if isinstance(action, Give):
-            action = msgspec.structs.replace(action, note=self._store.mask(action.note))
-        elif isinstance(action, Snooze):
-            action = msgspec.structs.replace(action, reminder=self._store.mask(action.reminder))
+        if isinstance(action, Give) and action.note:
+            by, text, by_program = self._prepare_note(agent, action.note)
+            action = msgspec.structs.replace(action, by=by, note=text, by_program=by_program)
+        elif isinstance(action, Snooze) and action.reminder:
+            by, text, by_program = self._prepare_note(agent, action.reminder)
+            action = msgspec.structs.replace(action, by=by, reminder=text, by_program=by_program)
         try:
             change = await self._store.write(cases.act, conversation, action, viewer)
         except AlreadyApplied as repeat:
@@ -148,10 +151,8 @@ class Cases:
         mentioned: Mentioned | None = None,
     ) -> tuple[Case, Entry]:
         """Store a note for colleagues; raise `Refused` if the conversation does not exist."""
-        by_program = agent.scopes is not None and agent.role is not Role.BOT
-        name = _name_with_token(agent) if by_program else agent.display_name
-        author, viewer = (agent.user, name), self._hub.get_viewer(agent)
-        msg = self._store.mask(mark_hidden_text(msg) if by_program else msg)
+        author, msg, by_program = self._prepare_note(agent, msg)
+        viewer = self._hub.get_viewer(agent)
         change = await self._store.write(
             cases.add_note,
             conversation,
@@ -164,6 +165,13 @@ class Cases:
         )
         self.publish(conversation, *change)
         return change
+
+    def _prepare_note(self, agent: Identity, msg: str) -> tuple[Author, str, bool]:
+        """Return the author and the text to store, and whether a personal token wrote it."""
+        by_program = agent.scopes is not None and agent.role is not Role.BOT
+        name = _name_with_token(agent) if by_program else agent.display_name
+        msg = self._store.mask(mark_hidden_text(msg) if by_program else msg)
+        return (agent.user, name), msg, by_program
 
     def publish(self, conversation: str, case: Case, entry: Entry | None = None) -> None:
         """Notify agents of a committed change."""

@@ -9,6 +9,7 @@ from tests.features.email.intake.shop import ANN, EVE, SUPPORT, open_shop
 from tests.support.accounts import ANONYMOUS, Person, ask, data_of
 from tests.support.client import eventually
 from tests.support.scoped_tokens import scoped
+from tests.support.shop import Shop
 from tests.web.example_requests import sample_path
 from tests.web.one_node import GENEROUS, one_node
 from tests.web.world import close_code, noted, world
@@ -254,3 +255,21 @@ async def test_passing_a_text_on_needs_read(tmp_path):
             refusal = json.loads((await shop.ask(path, body, "sender")).body)
             assert (refusal["field"], refusal["data"]) == (field, {"scopes": ["read"]})
             await shop.call(path, body, "reader")
+
+
+@pytest.mark.parametrize("action", [{"act": "give", "to": "root"}, {"act": "snooze"}])
+async def test_the_text_of_an_action_names_the_program(tmp_path, action):
+    async with world(tmp_path) as here:
+        program = await scoped(here.node, "laptop", "organise", user="anna")
+        shop = Shop(here.node, here["anna"], here.everybody | {"program": program})
+        body, entries = action | {"msg": "Refund\U000e0041"}, {}
+        for customer, who in (("carl", "program"), ("ann", "anna")):
+            sent = await shop.call("/api/messages", {"msg": "Hello?"}, customer)
+            path = f"/api/conversations/{sent['message']['conversation']}"
+            await shop.call(f"{path}/case", body, who)
+            (entry,) = await shop.call(f"{path}/entries")
+            entries[who] = entry["agent"], entry["msg"], entry.get("byProgram", False)
+        assert entries == {
+            "program": ("anna (API: laptop)", "Refund\ufffd", True),
+            "anna": ("anna", body["msg"], False),
+        }

@@ -56,7 +56,9 @@ def _give(case: CaseState, event: events.Give, now_ms: int) -> Change:
             case = waits.restart(case, MarkKind.FOLLOW_UP, now_ms)
     if event.team is not None:
         case = replace(case, team=event.team or None)
-    entry = NewEntry(CaseAction.ASSIGN, event.by, event.to, event.note, event.team)
+    entry = NewEntry(
+        CaseAction.ASSIGN, event.by, event.to, event.note, event.team, by_program=event.by_program
+    )
     notices = steps.notify([event.to], NotificationKind.ASSIGNED, but=event.by[0])
     return Change(case, entry, notices + steps.mentions(event.mentioned, event.by[0], event.to))
 
@@ -114,7 +116,10 @@ def _snooze(case: CaseState, event: events.Snooze, now_ms: int) -> Change:
         until = now_ms + UNANSWERED_SNOOZE_MS
     snooze = SnoozeState(now_ms, until, event.reminder, event.by[0])
     case = replace(waits.end(case, now_ms, WaitEnd.SNOOZED), snooze=snooze)
-    return Change(case, NewEntry(NOTE, event.by, msg=event.reminder, reason=SnoozeReason.SNOOZED))
+    entry = NewEntry(
+        NOTE, event.by, msg=event.reminder, reason=SnoozeReason.SNOOZED, by_program=event.by_program
+    )
+    return Change(case, entry)
 
 
 def _unsnooze(case: CaseState, event: events.Unsnooze, _now_ms: int) -> Change:

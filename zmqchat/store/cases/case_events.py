@@ -194,6 +194,7 @@ class Give(Action, frozen=True):
     seen: str | None = None
     note: str = ""
     mentioned: Mentioned = {}
+    by_program: bool = False  # a personal token wrote the note
 
 
 class GiveBack(Action, frozen=True):
@@ -243,6 +244,7 @@ class Snooze(Action, frozen=True):
     reminder: str = ""
     seq: int | None = None
     seen_at: int | None = None
+    by_program: bool = False  # a personal token wrote the reminder
 
 
 class Unsnooze(Action, frozen=True):
