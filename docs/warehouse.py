@@ -3,7 +3,7 @@
     zmqchat token create warehouse --scope read
     python docs/warehouse.py sync          # every few minutes: new and changed conversations
     python docs/warehouse.py listen 9002   # always: the webhook events `edited` and `customer`
-    python docs/warehouse.py prune         # every night: erased and expired conversations
+    python docs/warehouse.py prune         # every night: erased, expired and imported conversations
 
 See docs/developers/examples.md.
 """
@@ -19,7 +19,6 @@ from typing import Any
 from desk_api import RefusalError, call, listen
 
 LOOK_BACK_S = 10  # a change can become visible this long after its `updatedAt`
-MAX_NAMES = 50  # per request
 SCHEMA = """
     PRAGMA secure_delete = ON;
     CREATE TABLE IF NOT EXISTS conversation (name TEXT PRIMARY KEY, state TEXT, transcript TEXT);
@@ -73,14 +72,11 @@ def sync() -> None:
 
 
 def prune() -> None:
-    """No event reports an erasure, so ask which of the stored names still exist."""
+    """No event reports an erasure or an import, so compare the stored names with the node's."""
     with transaction() as database:
-        stored = [name for (name,) in database.execute("SELECT name FROM conversation")]
-    for start in range(0, len(stored), MAX_NAMES):
-        names = stored[start : start + MAX_NAMES]
-        rows = call("conversations", only=names, limit=MAX_NAMES, excerpt=1)["data"]
-        for name in set(names) - {row["conversation"] for row in rows}:
-            copy(name)
+        stored = {name for (name,) in database.execute("SELECT name FROM conversation")}
+    for name in stored ^ {name for name, _ in list_changes()}:
+        copy(name)
 
 
 def handle(event: dict[str, Any]) -> None:

@@ -121,6 +121,19 @@ async def test_warehouse_learns_of_messages_withdrawals_and_erasures(tmp_path):
         assert (count(), count("My tent")) == (101, 0)
 
 
+async def test_warehouse_copies_conversations_with_an_old_time_at_night(tmp_path):
+    async with open_shop(tmp_path, "warehouse") as shop:
+        await shop.write("carl", "Hello?")
+        await shop.run("sync")
+        ann = await shop.write("ann", "My tent")
+        with contextlib.closing(sqlite3.connect(tmp_path / "chat.db")) as database, database:
+            sql = "UPDATE conversation SET updated_at = 1000 WHERE customer = ?"  # as if imported
+            database.execute(sql, [ann])
+        await shop.run("prune")
+        with contextlib.closing(sqlite3.connect(tmp_path / "warehouse.db")) as database:
+            assert set(database.execute("SELECT name FROM conversation")) == {("carl",), (ann,)}
+
+
 async def test_a_successor_gets_the_waiting_customer(tmp_path):
     async with open_shop(tmp_path, "staff") as shop:
         await shop.act(await shop.write("carl", "Hello?"), "take")
