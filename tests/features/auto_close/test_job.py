@@ -14,6 +14,7 @@ from zmqchat.features.auto_close.job import AutoCloser
 from zmqchat.i18n.translator import Translator
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.customer_profile import Visit
+from zmqchat.store.accounts import bots
 from zmqchat.store.cases import cases, closing
 from zmqchat.store.cases.case_events import Close, MarkUnanswered, MarkUrgent, Snooze
 from zmqchat.store.jobs import restore_hold
@@ -144,3 +145,21 @@ async def test_a_customer_who_never_wrote_gets_no_reminder_and_no_mailed_rating(
         assert await shop.after(DELAY_S) == []
         assert await shop.after(DELAY_S) == [("u1", "inactive")]
         assert not await shop.store.read(cases.awaits_rating, "u1", 1)
+
+
+async def test_a_notice_delays_neither_the_reminder_nor_the_closing(db):
+    def notify(customer):
+        notice = draft(customer, "It has shipped.", agent="faq")
+        return send(
+            shop.store, msgspec.structs.replace(notice, is_interim=True, assigns_case=False)
+        )
+
+    async with closing_shop(db) as shop:
+        await shop.store.write(bots.renew, "faq", None)
+        await shop.answer("zoe")
+        await notify("new")
+        reminded = [("zoe", Translator("en")("chat.reminder"))]
+        for expected in (reminded, [("new", "inactive"), ("zoe", "inactive")]):
+            assert await shop.after(DELAY_S // 2) == []
+            await notify("zoe")
+            assert await shop.after(DELAY_S // 2) == expected

@@ -131,12 +131,18 @@ def find_inactive(
 ) -> list[InactiveCase]:
     """List cases that are awaiting the customer's reply and were last active in this period.
 
-    Messages and case changes count as activity; reading does not. ``is_reminded`` selects whether
-    the last message is the automatic reminder or an ordinary reply. A case is not inactive
-    while the team still owes the customer something: an answer, or the work of a handover.
+    Messages and case changes count as activity; reading does not. Notices count only if there is
+    no other message. ``is_reminded`` selects whether the last message is the automatic reminder or
+    an ordinary reply. A case is not inactive while the team still owes the customer something: an
+    answer, or the work of a handover.
     """
     table, message = ConversationTable, MessageTable
-    is_last = (message.conversation == table.id) & (message.seq == table.last_seq)
+    other = MessageTable.alias()
+    others = other.select(other.seq).where(
+        other.conversation == table.id, ~case_history.is_notice(other)
+    )
+    last_seq = peewee.fn.COALESCE(others.order_by(other.seq.desc()).limit(1), table.last_seq)
+    is_last = (message.conversation == table.id) & (message.seq == last_seq)
     is_automatic: Any = message.author == SYSTEM_AUTHOR[0]
     is_reminder = is_automatic & ~message.is_interim  # not a greeting or an away reply
     last_answer = message.select().where(
