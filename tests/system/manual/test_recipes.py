@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.features.email.mailboxes.shop import make_mail, open_shop
 from tests.support.client import eventually
 from tests.support.processes import PATIENCE_S
 from tests.support.scoped_tokens import scoped
@@ -90,6 +91,30 @@ async def test_only_the_answer_ends_a_wait_in_the_rest_guide(tmp_path):
         await eventually(lambda: run('"confirm"'), lambda text: json.loads(text)["data"]["done"])
         assert await shop.call("/api/conversations") == []
     assert not unused
+
+
+@pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
+async def test_the_raw_mail_recipes_post_a_mail(tmp_path):
+    request, script = (code for _, code in read_blocks("raw-mail.md", "sh"))
+    token_file = tmp_path / "mail-token"
+
+    async def run(code, token, mail):
+        (tmp_path / "mail.eml").write_bytes(mail)
+        token_file.write_text(f"Authorization: Bearer {token}\n")
+        code = code.replace("https://chat.example.com", shop.url)
+        argv = ["sh", "-c", code.replace("/etc/zmqchat/mail-token", str(token_file))]
+        env = {"PATH": os.environ["PATH"], "TOKEN": token}
+        options = {"env": env, "cwd": tmp_path, "capture_output": True, "timeout": PATIENCE_S}
+        return await asyncio.to_thread(subprocess.run, argv, input=mail, **options)
+
+    async with open_shop(tmp_path) as shop:
+        await shop.change(address="support@shop.example", provider="forwarding")
+        token = (await shop.post("/api/mailboxes/support/token"))["token"]
+        first, second = make_mail("First"), make_mail("Second")
+        assert (await run(script, "wrong", first)).returncode == 75
+        assert (await run(script, token, second)).returncode == 0
+        for mail, result in ((first, "stored"), (second, "duplicate")):
+            assert json.loads((await run(request, token, mail)).stdout)["data"]["result"] == result
 
 
 async def run_python(page, part, names):

@@ -19,6 +19,7 @@ from tests.support.accounts import (
     sign_in,
 )
 from tests.support.passkeys import PRESENT, VERIFIED, SoftwarePasskey
+from tests.support.scoped_tokens import scoped
 from tests.web.one_node import GENEROUS, one_node
 from tests.web.world import noted, signed, world
 from zmqchat.client import Account, Client
@@ -164,6 +165,22 @@ async def test_sessions_without_a_required_factor_expire(tmp_path, monkeypatch):
         await socket.ended()
         for user in ("root", "faq", "carl"):
             data_of(await post(here, "me", None, here[user]))
+
+
+@pytest.mark.usefixtures("frozen_codes")
+async def test_scoped_tokens_work_while_all_staff_need_a_factor(tmp_path, monkeypatch):
+    async with world(tmp_path, SETTINGS) as here:
+        services = here.node.services
+        await add_app(here, "root")
+        change = {"changes": {"require_second_factor": ["agent", "admin"]}}
+        data_of(await post(here, "settings/auth/-", change, here["root"]))
+        bot = await scoped(here.node, "staff", "admin")
+        personal = await scoped(here.node, "laptop", "read", user="root")
+        monkeypatch.setattr(sign_in_rules, "GRACE_MS", -60_000)
+        await services.chat.revocation.expire_sign_ins(services.config)
+        assert (await post(here, "me", None, here["anna"])).code == 401
+        data_of(await post(here, "team/accounts", None, bot))
+        data_of(await post(here, "conversations", None, personal))
 
 
 @pytest.mark.usefixtures("frozen_codes")
