@@ -139,6 +139,22 @@ def test_a_thread_of_letters(windows, staff, mailbox, mail_servers):
     is_accessible(page)
     choose(cards.first, "View original")
     expect(page.get_by_role("dialog")).to_contain_text("A <b>price</b>?")
+    expect(page.locator(".mail-original .problem")).to_be_empty()
+
+
+def test_an_original_that_cannot_be_read_says_so(windows, staff, mailbox):
+    mailbox.put(mailbox.compose(mailbox.address, "See the scan.", from_="Ines <ines@home.example>"))
+    desk = staff.desk(windows, staff.hire("Anna"))
+    desk.open_tab("All")
+    desk.person("Ines").click()
+    expect(desk.page.locator("#letter-customer")).to_be_enabled()  # its envelope has loaded
+    windows.expected_error = re.compile("status of 424")
+    refusal = {"code": 0, "msg": "lost", "error": "file_lost"}
+    desk.page.route("**/mails/*/html", lambda route: route.fulfill(status=424, json=refusal))
+    choose(desk.log, "View original")
+    dialog = desk.page.get_by_role("dialog")
+    expect(dialog.get_by_role("alert")).to_have_text("the stored file is missing or damaged")
+    expect(dialog).to_contain_text("See the scan.")
 
 
 def test_a_letter_with_photos_in_a_small_window(windows, staff, mailbox):

@@ -50,7 +50,10 @@ export async function openOriginal(mail, path) {
   dialog.setAttribute("aria-label", title);
   openDialog(dialog);
   if (mail.problem) return;
-  const frame = mail.hasOriginal && (await showFrame(text, `${path}/html`, title));
+  // A frame hides the cause of its failure, so ask again.
+  const explain = () =>
+    api.download(`${path}/html`).then(() => setText(errorLabel, t("failed.unreachable")), onError);
+  const frame = mail.hasOriginal && (await showFrame(text, `${path}/html`, title, explain));
   if (!frame) return loadText(text, path, "text");
   frame.addEventListener("keydown", ({ key }) => key === "Escape" && dialog.close());
   const printButton = make("button", "quiet", t("email.print"));
@@ -66,15 +69,19 @@ export async function openOriginal(mail, path) {
  * @param {HTMLElement} placeholder
  * @param {string} src
  * @param {string} title
+ * @param {() => void} onFailure
  * @returns {Promise<Window | null>} null if the mail has no HTML, or the request failed
  */
-async function showFrame(placeholder, src, title) {
+async function showFrame(placeholder, src, title, onFailure) {
   const frame = make("iframe");
   frame.setAttribute("sandbox", SANDBOX);
   Object.assign(frame, { title, src, height: "0" });
   placeholder.after(frame);
   await new Promise((resolve) => (frame.onload = resolve));
-  const root = frame.contentDocument?.getElementById("print-heading")?.closest("html");
+  const page = frame.contentDocument;
+  const root = page?.getElementById("print-heading")?.closest("html");
+  const isEmpty = page?.URL === frame.src && page.body?.textContent === "";
+  if (!root && !isEmpty) onFailure();
   (root ? placeholder : frame).remove();
   if (!root) return null;
   frame.height = String(root.scrollHeight + 1);
