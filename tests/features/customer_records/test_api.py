@@ -36,6 +36,14 @@ async def test_fields_are_merged_and_a_customer_neither_reads_nor_changes_the_re
         assert (details["fields"], "record" in details) == (result["fields"], False)
 
 
+async def test_fields_are_refused_for_a_name_that_no_customer_can_have(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        for name in (ANN, "42", "shpo:42"):
+            path = f"/api/customers/{name}"
+            assert error_of(await shop.ask(path, {"fields": {"a": 1}})) == (404, "not_found")
+            assert "fields" not in await shop.call(path)
+
+
 async def test_an_unverified_mail_marks_the_record_of_a_verified_contact(tmp_path):
     async with open_shop(tmp_path) as shop:
         await shop.receive(**verified())

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.customer_records import overview, queries
 from zmqchat.protocol.customer_record import FieldChanges, check_note
 from zmqchat.store.accounts import accounts
@@ -48,7 +49,10 @@ class CustomerNoteHandler(ApiHandler):
 async def set_fields(
     services: Services, customer: str, viewer: Viewer, changes: FieldChanges
 ) -> dict[str, str]:
-    fields, has_changed = await services.store.write(queries.set_fields, customer, viewer, changes)
+    store = services.store
+    if problem := await store.read(store.find_receiver_problem, customer):
+        raise Refused(ErrorCode.NOT_FOUND, problem)  # erasure by address would miss this record
+    fields, has_changed = await store.write(queries.set_fields, customer, viewer, changes)
     if has_changed:
         await _notify_desks(services, customer)
     return fields

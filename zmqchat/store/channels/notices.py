@@ -17,14 +17,14 @@ def find_receiver_problem(database: Database, name: str, sites: Collection[str])
     if conversations.last_seq(database, name):
         return None
     if account := accounts.find(database, name):
-        return None if account.role is Role.CUSTOMER else f"receiver {name!r} is not a customer"
+        return None if account.role is Role.CUSTOMER else f"{name!r} is not a customer"
     site = get_customer_site(name)
     if site and site not in sites:
-        return f"receiver {name!r} names the unknown site {site!r}"
+        return f"{name!r} names the unknown site {site!r}"
     if get_customer_channel(name):
         is_possible = addresses.find_by_customer(database, name) is not None
     else:
         is_possible = name.startswith(VISITOR_PREFIX) or bool(site and name.partition(":")[2])
     if is_possible:
         return None
-    return f"receiver {name!r} is unknown; expected SITE:ID, or the name of a conversation"
+    return f"{name!r} is unknown; expected SITE:ID, or the name of a conversation"
