@@ -161,6 +161,8 @@ async def read_conversation(conversation: Conversation, cursor: Position = 0) ->
     If a message has its own `next`, `read_message` returns more of its text.
     """
     page = await fetch_history(conversation, cursor, PAGE_SIZE)
+    if not page["data"] and not cursor:
+        raise ToolError("not_found: no messages under this name; take one from a list or search")
     messages = [describe_message(message) for message in page["data"]]
     return {"messages": messages, "next": messages[0]["seq"] if page["hasMore"] else None}
 

@@ -83,6 +83,7 @@ async def test_it_reads_what_the_agent_may_see_in_pages(tmp_path):
         assert (len(latest), [one["text"] for one in earlier]) == (20, ["Note 0"])
 
         assert "no message 99" in await refusal(client, "read_message", conversation=chat, seq=99)
+        assert "not_found" in await refusal(client, "read_conversation", conversation="shop:4242")
         for tool in ("read_conversation", "read_notes"):
             assert "not_found" in await refusal(client, tool, conversation=hidden)
         assert "not_found" in await refusal(client, "leave_draft", conversation=hidden, text="Hi")
