@@ -38,7 +38,7 @@ def invite(user: str, name: str, email: str) -> None:
     account = {"user": user, "displayName": name, "email": email, "sendEmail": True}
     invitation = call("team", "accounts", body=account)["data"]
     if invitation.get("emailedTo"):
-        print("sent the invitation to", email)
+        print("queued the invitation for", email)
     else:
         url = os.environ["ZMQCHAT_URL"].rstrip("/")
         print(f"send this link to {email}: {url}/sign-in#link={invitation['link']}")
