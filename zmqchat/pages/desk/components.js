@@ -38,7 +38,7 @@ import { Suggestions } from "./writing/suggestions.js";
 import { Roster } from "./state/roster.js";
 import { Search } from "./search/search.js";
 import { SearchRequests } from "./state/search-requests.js";
-import { refine } from "./state/query.js";
+import { searchFrom } from "./state/query.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
 import { SetupStatus } from "../shell/setup-status.js";
 import { isUserActive, recordActivity } from "../ui/browser/visibility.js";
@@ -179,7 +179,7 @@ export const search = new Search(
     directory,
     requests,
     onJump: (match) => navigation.openMatch(match),
-    onList: (changes) => navigation.openList(refine(lists.query, changes)),
+    onList: (changes) => navigation.openList(searchFrom(lists.query, changes)),
   },
   lists,
 );

@@ -1,5 +1,7 @@
 """The list's query: text, dates and filters, its URL, and the next conversation."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
@@ -60,6 +62,18 @@ def test_a_query_follows_the_history_and_reaches_no_request_url(windows, staff):
     expect(search.names).to_have_text(["Dan", "Ann"])
     assert "/desk#" in page.url
     assert [url for url in urls if "refund" in url or "acme" in url] == []
+
+
+def test_only_a_new_search_drops_the_filters(windows, staff):
+    windows.peers.customer(staff.urls[0], "Gil", "a torn rucksack")
+    desk = staff.desk(windows, staff.hire("Hana"))
+    search = SearchBox(desk.page)
+    desk.filter_by("Status", "Done")
+    search.list_all("rucksack")
+    expect(search.names).to_have_text(["Gil"])
+    desk.filter_by("Status", "Done")
+    search.list_all("torn")
+    expect(desk.page).to_have_url(re.compile("q=torn&status=done"))
 
 
 @pytest.mark.parametrize("kind", ["label", "text"])

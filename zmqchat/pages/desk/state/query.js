@@ -60,6 +60,15 @@ export function refine(query, changes) {
 }
 
 /**
+ * A new search drops the list's filters, since its suggestions ignore them. A changed one keeps them.
+ * @param {Query} query
+ * @param {Partial<Query>} changes
+ */
+export function searchFrom(query, changes) {
+  return refine(isSearch(query) ? query : { ...query, filter: {} }, changes);
+}
+
+/**
  * Another tab keeps only team, label and channel. The rest would hide waiting customers.
  * @param {Query} query
  * @param {Tab} tab
