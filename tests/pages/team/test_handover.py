@@ -44,6 +44,20 @@ def test_from_the_desk_and_at_disable_on_a_phone(windows, start_cluster):
     expect(page.locator("#bell-count")).to_have_text("6")
 
 
+def test_a_chosen_colleague_without_a_share_is_named(windows, start_cluster):
+    staff = start_cluster()
+    mia, _, _ = map(staff.hire, ("Mia", "Ben", "Priya"))
+    store_mails(staff, 1)
+    staff.execute("UPDATE conversation SET assignee = ?", mia)
+    page = staff.page(windows, staff.hire("Lea", role=Role.ADMIN), f"/desk?assignee={mia}")
+    page.get_by_role("link", name="Hand over conversations…").click()
+    dialog = page.get_by_role("dialog")
+    for name in ("Ben", "Priya"):
+        dialog.get_by_role("checkbox", name=name).check()
+    expect(dialog).to_contain_text("gets 0")
+    expect(dialog).to_contain_text("gets 1")
+
+
 def test_the_palette_leads_to_snoozed_work_and_its_scheduled_answer(windows, start_cluster):
     staff = start_cluster()
     fay = windows.peers.customer(staff.urls[0], "Fay", "hello").user

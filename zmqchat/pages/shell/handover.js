@@ -146,10 +146,10 @@ class HandoverDialog {
     setText(this.#summary, describeTotal(this.#choice.scope, total));
     setText(this.#effects, this.#listEffects(plan).join("\n"));
     this.#scheduled.replaceChildren(...(plan.scheduledIn ?? []).map(makeLink));
-    for (const { agent, text } of this.#recipients) {
+    for (const { agent, input, text } of this.#recipients) {
       const name = staffName(agent.name);
-      const count = shares.get(agent.user);
-      setText(text, count ? t("distribute.per_agent", { name, count }) : name);
+      const count = shares.get(agent.user) ?? 0;
+      setText(text, input.checked ? t("distribute.per_agent", { name, count }) : name);
     }
   }
 
