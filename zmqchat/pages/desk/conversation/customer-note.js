@@ -5,7 +5,7 @@
  */
 
 import { kindName } from "../../shell/channel-kinds.js";
-import { byId, make, setText } from "../../ui/dom.js";
+import { byId, make } from "../../ui/dom.js";
 import { dateFormatter, isolate, t } from "../../ui/i18n.js";
 import { joinParts } from "./channels.js";
 import { openField, replaceIfChanged } from "./customer-field.js";
@@ -52,7 +52,7 @@ export class CustomerNote {
       one ? getFirstLine(one) : [],
     );
     this.#line.hidden = lines.length === 0;
-    setText(this.#line, joinParts(...lines));
+    replaceIfChanged(this.#line, [make("span", "", joinParts(...lines))]);
     this.#line.dataset.warning = warning;
     this.#follow(editable ? (this.#details.resource.key ?? "") : "");
   }
