@@ -61,7 +61,8 @@ def check_moved_files(config: Config) -> Iterator[Finding]:
         "backups",
         "moved files are not being copied off-site, and local backups leave them out; losing the"
         f" bucket can lose {format_count(count, 'file')} ({int(size or 0) / 1e6:,.1f} MB) so far",
-        f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE}",
+        f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE},"
+        " and make a first backup with zmqchat daily-backup --once",
     )
 
 
