@@ -163,11 +163,14 @@ def upgrade():
         sign_in(run(f"cd ../..\n{start}"), f"https://{DOMAIN}")
         assert __version__ not in run(version)
         visitor.write("with the last release")
+        wait_for_daily_backup()
         run("cp compose.yaml earlier.yaml; cd ../..; rm -r zmqchat; cp -a ../new/. .")
         run(update)
         assert __version__ in run(version)
         visitor.write("after the upgrade")
-        wait_for_daily_backup()
+        # The service makes none at its start, since today's backup exists.
+        backup = run("docker compose exec backup zmqchat daily-backup --once")
+        assert "complete and intact" in backup
         wait_for("docker compose exec chat zmqchat status")
 
         run("mv earlier.yaml compose.yaml; docker compose up --wait --remove-orphans")
