@@ -7,7 +7,7 @@ from urllib.parse import quote
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.pages import Windows, steer
+from tests.support.browser.pages import Windows
 from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic, wait_for
@@ -188,7 +188,7 @@ def test_unspecified_erasure_reloads_the_lists(windows: Windows, staff: Staff) -
 
     def prepare(page):
         traffic.prepare(page)
-        steer(page, staff.cluster.url_of["n2"])
+        staff.steer(page, staff.cluster.url_of["n2"])
 
     desk = staff.desk(windows, staff.hire("Anna"), prepare=prepare)
     desk.is_connected("n2")

@@ -7,7 +7,7 @@ import signal
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.support.browser.pages import ChatPage, steer, unpin
+from tests.support.browser.pages import ChatPage, unpin
 from tests.support.browser.staff import click_sign_out
 from tests.support.browser.traffic import RequestLog
 from tests.support.cluster_processes import ClusterProcesses
@@ -49,13 +49,13 @@ def test_signed_in_pages_fail_over_with_their_credentials(windows, start_cluster
 
     def prepare(page: Page) -> None:
         asked.prepare(page)
-        steer(page, first)
+        staff.steer(page, first)
 
     desk = staff.desk(windows, anna, prepare=prepare)
     page = desk.page
     desk.is_connected("n1")
     unpin(page)
-    visitor = windows.named_customer(third, "Ada", prepare=lambda page: steer(page, second))
+    visitor = windows.named_customer(third, "Ada", prepare=lambda page: staff.steer(page, second))
     visitor.is_connected("n2")
     unpin(visitor.page)
     visitor.say("is anybody there?")

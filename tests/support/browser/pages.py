@@ -388,23 +388,6 @@ def pin(page: Page, node: str) -> None:
     page.route(ADDRESSES, answer)
 
 
-def steer(page: Page, node: str) -> None:
-    """Repeat the page's address request until it returns this node, until `unpin`.
-
-    In accounts mode only a node can issue an address, and it chooses at random.
-    """
-    wanted = node.replace("http", "ws", 1)
-
-    def ask(route: Route) -> None:
-        while True:
-            response = route.fetch()
-            address = response.json()["data"]
-            if address is None or address.startswith(wanted):
-                return route.fulfill(response=response)
-
-    page.route(ADDRESSES, ask)
-
-
 def unpin(page: Page) -> None:
     """Let the nodes choose from now on."""
     page.unroute(ADDRESSES)

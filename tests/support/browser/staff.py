@@ -5,19 +5,23 @@ from __future__ import annotations
 import itertools
 from collections.abc import Iterator
 from contextlib import contextmanager
+from urllib.parse import urlsplit
 
-from playwright.sync_api import Page
+from msgspec.structs import replace
+from playwright.sync_api import Page, Route
 
 from tests.support.accounts import PASSWORD, cheap_hashes
-from tests.support.browser.pages import DeskPage, Prepare, Windows
+from tests.support.browser.pages import ADDRESSES, DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
 from tests.support.client import DESK
-from tests.support.cluster_processes import ClusterProcesses
+from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import Recipients, Role
+from zmqchat.protocol.tokens import Purpose, Ticket, Tokens
 from zmqchat.store.accounts import accounts
+from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import Transactions, open_database
 
 
@@ -72,6 +76,28 @@ class Staff:
                 prepare(page)
 
         return sign_in_and_prepare
+
+    def steer(self, page: Page, node: str) -> None:
+        """Send a page's WebSocket to the node with this URL, until `unpin`.
+
+        A node offers only the less loaded one, so its ticket is signed again for this one.
+        """
+        with self.transactions() as transactions:
+            tokens = Tokens(nodes.cluster_secret(transactions), DEFAULTS["cluster"])
+            (record,) = (r for r in nodes.list_registered(transactions.database) if r.url == node)
+
+        def answer(route: Route) -> None:
+            response = route.fetch()
+            body = response.json()
+            if body["data"] is not None:
+                address = urlsplit(body["data"])
+                offered = tokens.read(Purpose.TICKET, Ticket, address.query.partition("=")[2], 0)
+                ticket = replace(offered, node=record.number, inc=record.incarnation)
+                query = f"ticket={tokens.make(Purpose.TICKET, ticket)}"
+                body["data"] = address._replace(netloc=urlsplit(node).netloc, query=query).geturl()
+            route.fulfill(response=response, json=body)
+
+        page.route(ADDRESSES, answer)
 
     def peer(self, windows: Windows, name: str) -> Peer:
         """Sign an agent in and connect without a page."""

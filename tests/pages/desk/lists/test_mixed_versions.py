@@ -9,7 +9,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.compat.releases import LAST, by_release, unpack
-from tests.support.browser.pages import steer, unpin
+from tests.support.browser.pages import unpin
 from tests.support.browser.sites import Widget, shop_and_cluster, who
 from tests.support.browser.staff import Staff
 from tests.support.processes import wait_until
@@ -59,7 +59,7 @@ def set_up_teams(staff, admins, seats):
 def open_desk(staff, windows, seat):
     def prepare(page):
         page.set_viewport_size({"width": 1280, "height": 2600})
-        steer(page, staff.urls[seat.socket_node])
+        staff.steer(page, staff.urls[seat.socket_node])
 
     desk = staff.desk(windows, seat.user, node=seat.page_node, prepare=prepare)
     desk.is_connected(f"n{seat.socket_node + 1}")
