@@ -15,7 +15,7 @@ from playwright.sync_api import Route, expect
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.search import SearchBox
 from tests.support.browser.timers import share_clock
-from tests.support.browser.traffic import Traffic
+from tests.support.browser.traffic import Traffic, all_except
 from tests.support.browser.work import LONG_TASK_MS, Work
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
@@ -154,7 +154,8 @@ def test_lists_are_replaced_on_reload(windows: Windows, urls: list[str]) -> None
     """After an unspecified erasure, all data older than the response is discarded."""
     windows.peers.customer(urls[0], "Irmela")
     windows.peers.customer(urls[0], "Ines", "one", "two", "three")
-    traffic = Traffic()
+    # The node has erased nothing, so a late row from it would bring the old state back.
+    traffic = Traffic(lets_in=all_except(Key.LISTS))
     desk = windows.desk(urls[0], prepare=traffic.prepare)
     desk.select("Irmela")
     expect(desk.person("Ines").locator(".line")).to_have_text("three")
