@@ -108,7 +108,7 @@ def test_transient_desk_states_are_accessible(
     expect(desk.page.locator("#file-problem")).not_to_be_empty()
     search = SearchBox(desk.page)
     search.find("number")
-    expect(search.rows.locator("mark").first).to_be_visible()
+    expect(search.result.locator("mark").first).to_be_visible()
     is_accessible(desk.page)
 
     search.hit("Noor").first.click()
