@@ -143,10 +143,12 @@ def test_a_thread_of_letters(windows, staff, mailbox, mail_servers):
 
 
 def test_an_original_that_cannot_be_read_says_so(windows, staff, mailbox):
-    mailbox.put(mailbox.compose(mailbox.address, "See the scan.", from_="Ines <ines@home.example>"))
+    mailbox.put(
+        mailbox.compose(mailbox.address, "See the scan.", from_="Odile <odile@home.example>")
+    )
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.open_tab("All")
-    desk.person("Ines").click()
+    desk.person("Odile").click()
     expect(desk.page.locator("#letter-customer")).to_be_enabled()  # its envelope has loaded
     windows.expected_error = re.compile("status of 424")
     refusal = {"code": 0, "msg": "lost", "error": "file_lost"}
