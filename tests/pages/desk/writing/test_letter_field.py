@@ -213,12 +213,15 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
         route.abort()
 
     windows.expect_outage()
-    page.reload()
+    release_mailboxes = hold(page, "**/api/mailboxes*")
+    with page.expect_request("**/api/mailboxes*"):
+        page.reload()
     expect(desk.box).to_have_value("It has shipped.")
     release_repeat = hold(page, SEND)
     page.route(SEND, lose_the_response, times=1)
     with page.expect_event("requestfailed", lambda request: request.url.endswith("/send")):
         desk.box.press("Control+Enter")
+        release_mailboxes()  # Send waits for them
     expect(page.locator("#scheduled")).to_contain_text("Sending")
     expect(page.locator("#letter-problem")).to_be_empty()
     release_repeat()
@@ -238,6 +241,7 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
         lambda response: "/api/set-aside/" in response.url and response.request.method == "POST"
     ):
         page.get_by_role("button", name="Move to Waiting").click()
+    expect(page.locator("#case-next")).to_be_enabled()  # the queue may have been empty
     page.keyboard.press("Alt+U")
     desk.open_tab("Waiting")
     # It is behind the customers of earlier tests, and only rows near the screen are rendered.

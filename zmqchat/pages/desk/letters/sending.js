@@ -12,7 +12,7 @@ import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { forgetResult } from "../actions/action-result.js";
 import { actionPause, chat, delivery, ownMessages, render } from "../components.js";
-import { listMailboxes } from "../mail/mail-menu.js";
+import { areMailboxesLoading, listMailboxes } from "../mail/mail-menu.js";
 import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
 import { confirmSeen } from "../seen/seen.js";
 import { listAnswers } from "./answers.js";
@@ -63,7 +63,9 @@ export async function checkLetter() {
   const { kind, to, subject, msg } = letter.content;
   const sawSubject =
     byId("letter-subject", HTMLElement).offsetParent !== null && !areDefaultsLoading();
-  const isLoading = () => getOpenLetter()?.id === id && kind === "answer" && isMailLoading();
+  const lacksData = () =>
+    kind === "answer" ? isMailLoading() : kind === "new" && areMailboxesLoading();
+  const isLoading = () => getOpenLetter()?.id === id && lacksData();
   if (isLoading()) forgetResult(null); // meanwhile, "Undo" must not reverse the action before
   waiting.add(id);
   for (let ms = 0; ms < LOAD_WAIT_MS && isLoading(); ms += POLL_MS)

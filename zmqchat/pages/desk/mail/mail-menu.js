@@ -24,6 +24,7 @@ const mailboxes = new Resource(loadMailboxes, () => {
 
 export const hasMailbox = () => listMailboxes().length > 0;
 export const listMailboxes = () => mailboxes.data ?? [];
+export const areMailboxesLoading = () => opener.dataset.mailboxes === "yes" && !mailboxes.data;
 export const canWriteMail = () => hasMailbox() && !isReadOnly;
 export const getSetAside = () => setAside;
 
