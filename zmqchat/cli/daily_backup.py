@@ -90,7 +90,7 @@ def extract(config: Config, path: Path, snapshot: str | None, offsite: bool) -> 
 @with_config
 @read_all_option
 def restore_files(config: Config, read_all: bool) -> None:
-    """Write the moved files that the bucket lacks, from the backups.
+    """Write the files that the bucket lacks, from the backups.
 
     files.store may name a new, empty bucket. Nodes can keep running.
     """

@@ -172,7 +172,7 @@ def backup_extract(layout: ServerLayout, path: Path, snapshot: str | None, offsi
 @read_all_option
 @with_layout
 def backup_restore_files(layout: ServerLayout, read_all: bool) -> None:
-    """Write the moved files that the bucket lacks, from the backups.
+    """Write the files that the bucket lacks, from the backups.
 
     files.store may name a new, empty bucket. Nodes can keep running.
     """
