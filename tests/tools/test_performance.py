@@ -1,0 +1,36 @@
+"""The tables of scripts/performance, and their places in the manual."""
+
+from __future__ import annotations
+
+import re
+
+from tests.support.processes import ROOT
+from tests.tools.bench.report import summary
+from tests.tools.performance import tables
+
+
+def test_a_table_has_rounded_medians_and_ranges():
+    result = summary([{"burst": {"rate": rate, "lost": 0}} for rate in (12_345, 0.0456, 4_649)])
+    rows = [("Rate", "Lost"), ("{burst.rate with range}", "{burst.lost with range}")]
+    expected = "| Rate | Lost |\n|---|---|\n| 4,600 (0.046 to 12,000) | 0 |"
+    assert tables.format_table(rows, result) == expected
+
+
+def test_only_the_marked_paragraph_is_replaced():
+    page = "Before\n\n<!-- scripts/performance: speed -->\n\n{}\n\nAfter\n"
+    assert tables.replace_marked(page.format("| a |\n| b |"), {"speed": "new"}) == page.format(
+        "new"
+    )
+
+
+def test_the_command_writes_every_table_of_the_page():
+    performance, installation = (page.read_text() for page in tables.PAGES)
+    marked = [name for _, name in tables.MARKED.findall(performance + installation)]
+    assert sorted(marked) == sorted([*tables.TABLES, "machine", "sizing"])
+    assert "|---" not in tables.MARKED.sub("", performance)
+
+
+def test_the_readme_repeats_the_measured_speed():
+    row = re.search(r"\| zmqchat \| ([\d,]+) [^|]*\| ([\d,]+) ", tables.PAGES[0].read_text())
+    headline = f"{row[1]} messages per CPU second in bursts, and {row[2]} under steady load"
+    assert headline in (ROOT / "README.md").read_text()
