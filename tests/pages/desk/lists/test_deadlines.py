@@ -9,7 +9,6 @@ from playwright.sync_api import expect
 from tests.pages.desk.lists.backlog import first_row, row, store_mails
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.modules import run
-from tests.support.browser.pages import steer
 from tests.support.browser.traffic import Traffic
 from tests.support.messengers.api import MockBridge
 
@@ -26,7 +25,7 @@ def test_a_visitor_precedes_2000_mails_at_desks_on_two_nodes(windows, start_clus
     staff = start_cluster(nodes=2)
     mails = store_mails(staff, 2000)
     desks = [
-        staff.desk(windows, staff.hire("Anna"), node=node, prepare=partial(steer, node=url))
+        staff.desk(windows, staff.hire("Anna"), node=node, prepare=partial(staff.steer, node=url))
         for node, url in enumerate(staff.urls)
     ]
     for desk in desks:

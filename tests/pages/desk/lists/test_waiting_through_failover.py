@@ -12,7 +12,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.accounts import address_for, connected_at, visitor
-from tests.support.browser.pages import DeskPage, Windows, steer, unpin
+from tests.support.browser.pages import DeskPage, Windows, unpin
 from tests.support.browser.staff import Staff
 from tests.support.loop_thread import LoopThread
 from tests.support.processes import PATIENCE_S, wait_until
@@ -127,7 +127,10 @@ def test_no_waiting_customer_is_missed(
     desks = {}
     for node, name in enumerate(("Anna", "Ben", "Cleo")[:nodes]):
         desk = staff.desk(
-            windows, staff.hire(name), node=node, prepare=partial(steer, node=staff.urls[node])
+            windows,
+            staff.hire(name),
+            node=node,
+            prepare=partial(staff.steer, node=staff.urls[node]),
         )
         desk.page.set_viewport_size({"width": 1280, "height": 300 + 90 * count})  # all rows fit
         desk.is_connected(f"n{node + 1}")
