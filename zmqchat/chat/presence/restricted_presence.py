@@ -11,7 +11,9 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+import itertools
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, KeysView, Mapping, Sequence
 
 from zmqchat.chat.sessions.heads import read_with_retry
 from zmqchat.chat.sessions.hub import Hub, Session
@@ -35,18 +37,15 @@ class OnlineList:
     version: int = 0
 
     def update(
-        self, names: Iterable[str], visible: Mapping[str, OnlineStatus]
+        self, names: KeysView[str], visible: Mapping[str, OnlineStatus]
     ) -> PresenceChange | None:
-        """Copy the status of ``names`` from ``visible``; return the change, if there is one."""
-        change = PresenceChange(Key.CLOSE, [], [], [], 0, self.version + 1)
-        for name in names:
-            status = visible.get(name)
-            if status is self.users.get(name):
-                continue
-            if status is None:
-                del self.users[name]
-                change.closed.append(name)
-            else:
+        """Keep only the ``visible`` ones of ``names``; return the change, if there is one."""
+        closed = sorted(name for name in self.users.keys() & names if name not in visible)
+        change = PresenceChange(Key.CLOSE, [], closed, [], 0, self.version + 1)
+        for name in closed:
+            del self.users[name]
+        for name, status in visible.items():
+            if status is not self.users.get(name):
                 self.users[name] = status
                 (change.opened if status is OnlineStatus.ONLINE else change.unknown).append(name)
         if not (change.opened or change.closed or change.unknown):
@@ -54,6 +53,26 @@ class OnlineList:
         self.version += 1
         change.key, change.online = Key.OPEN if change.opened else Key.CLOSE, len(self.users)
         return change
+
+
+class _OnlineByOwner:
+    """Groups online customers, so that no viewer needs a pass over those of all teams."""
+
+    def __init__(
+        self,
+        names: Iterable[str],
+        owner_by_name: Mapping[str, Owner],
+        online: Mapping[str, OnlineStatus],
+    ) -> None:
+        self._groups = defaultdict[Owner, list[tuple[int, str, OnlineStatus]]](list)
+        for position, name in enumerate(names):
+            if name in online and name in owner_by_name:
+                self._groups[owner_by_name[name]].append((position, name, online[name]))
+
+    def list_visible(self, viewer: Viewer) -> dict[str, OnlineStatus]:
+        """The result has the order of ``names``."""
+        groups = (group for owner, group in self._groups.items() if is_visible(viewer, owner))
+        return {name: status for _, name, status in sorted(itertools.chain(*groups))}
 
 
 class RestrictedPresence:
@@ -116,18 +135,16 @@ class RestrictedPresence:
         async with self._read_lock:
             listed = [name for viewer in viewers for name in self.last_sent_list(viewer).users]
             names = dict.fromkeys([*self._cluster.online.users, *listed])
-            owner_by_name = await self._update(names, viewers)
+            online = await self._update(names.keys(), viewers)
         return {
-            viewer: OnlineList(
-                self._filter_visible(viewer, owner_by_name), self.last_sent_list(viewer).version
-            )
+            viewer: OnlineList(online.list_visible(viewer), self.last_sent_list(viewer).version)
             for viewer in viewers
         }
 
     async def _run(self) -> None:
         async def update() -> None:
             async with self._read_lock:
-                await self._update(names)
+                await self._update(names.keys())
 
         try:
             while self._pending:
@@ -136,26 +153,23 @@ class RestrictedPresence:
         finally:
             self.is_busy = False
 
-    async def _update(
-        self, names: Collection[str], only: Collection[Viewer] = ()
-    ) -> dict[str, Owner]:
+    async def _update(self, names: KeysView[str], only: Collection[Viewer] = ()) -> _OnlineByOwner:
         owner_by_name = await self._store.read(owners.read, names)
         display_names = await self._store.read(accounts.display_names, list(owner_by_name))
+        online = _OnlineByOwner(names, owner_by_name, self._cluster.online.users)
         for viewer in only or self._find_affected(names, owner_by_name):
             if viewer not in self._lists:
                 continue
-            if change := self._lists[viewer].update(
-                names, self._filter_visible(viewer, owner_by_name)
-            ):
+            if change := self._lists[viewer].update(names, online.list_visible(viewer)):
                 change.display_names = {
                     name: display_names[name] for name in change.opened if name in display_names
                 }
                 sessions = self._hub.sessions_by_user(viewer.user)
                 self._send([one for one in sessions if one.viewer == viewer], change)
-        return owner_by_name
+        return online
 
     def _find_affected(
-        self, names: Collection[str], owner_by_name: Mapping[str, Owner]
+        self, names: KeysView[str], owner_by_name: Mapping[str, Owner]
     ) -> set[Viewer]:
         """Return the viewers who list any of these customers, or may see one."""
         affected = {
@@ -164,13 +178,3 @@ class RestrictedPresence:
         for owner in set(owner_by_name.values()):
             affected.update(session.viewer for session in self._hub.list_allowed(*owner))
         return affected
-
-    def _filter_visible(
-        self, viewer: Viewer, owner_by_name: Mapping[str, Owner]
-    ) -> dict[str, OnlineStatus]:
-        online = self._cluster.online.users
-        return {
-            name: online[name]
-            for name, owner in owner_by_name.items()
-            if name in online and is_visible(viewer, owner)
-        }
