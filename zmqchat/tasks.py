@@ -83,10 +83,14 @@ class Tasks:
 class Batcher(Generic[T, _Result]):
     """Runs ``work`` for one batch at a time. Items that arrive meanwhile form the next batch.
 
-    Each batch first waits ``gather_s`` for more items.
+    Each batch first waits ``gather_s()`` seconds for more items.
     """
 
-    def __init__(self, work: Callable[[set[T]], Awaitable[_Result]], gather_s: float = 0) -> None:
+    def __init__(
+        self,
+        work: Callable[[set[T]], Awaitable[_Result]],
+        gather_s: Callable[[], float] = lambda: 0,
+    ) -> None:
         self._work = work
         self._gather_s = gather_s
         self._items: set[T] = set()
@@ -105,8 +109,8 @@ class Batcher(Generic[T, _Result]):
     async def _run_after(self, previous: asyncio.Task[_Result] | None) -> _Result:
         if previous is not None and not previous.done():
             await asyncio.wait([previous])
-        if self._gather_s:
-            await asyncio.sleep(self._gather_s)
+        if pause_s := self._gather_s():
+            await asyncio.sleep(pause_s)
         items, self._items = self._items, set()
         self._current_batch, self._next_batch = self._next_batch, None
         return await self._work(items)

@@ -46,7 +46,9 @@ class EventReader(Batcher[tuple[int, ...], dict[int, QueuedEvent]]):
     """Reads events by their row ids, in one call for all deliveries that are waiting."""
 
     def __init__(self, store: Store) -> None:
-        super().__init__(lambda groups: _read_events(store, set().union(*groups)), GATHER_READS_S)
+        super().__init__(
+            lambda groups: _read_events(store, set().union(*groups)), lambda: GATHER_READS_S
+        )
 
 
 async def _read_events(store: Store, rows: set[int]) -> dict[int, QueuedEvent]:

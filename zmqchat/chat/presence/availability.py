@@ -39,7 +39,7 @@ class AgentAvailability:
         self._store = store
         self._hub = hub
         self._agent_reads: Batcher[None, list[AccountRecord]] = Batcher(
-            lambda _: self._read_agents()
+            lambda _: store.read(bots.list_team), lambda: self._pause_s
         )
         self._away_reads: Batcher[None, None] = Batcher(lambda _: self._load_away_status())
         self._teams = teams
@@ -100,10 +100,6 @@ class AgentAvailability:
     @property
     def _pause_s(self) -> float:
         return len(self._available) // 100 * PAUSE_PER_100_AGENTS_S
-
-    async def _read_agents(self) -> list[AccountRecord]:
-        await asyncio.sleep(self._pause_s)
-        return await self._store.read(bots.list_team)
 
     async def _load_away_status(self) -> None:
         connected_before = self._connected
