@@ -69,7 +69,6 @@ class RowSender:
 
     def on_erased(self) -> None:
         self._erasure_count += 1
-        self._sent.clear()  # desks drop the row, and the customer may return
 
     def send(self, conversation: str) -> None:
         if not self._desks:
