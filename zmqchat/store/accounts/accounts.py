@@ -28,7 +28,7 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import AccountRecord, AuditEntry
 from zmqchat.store.db.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.db.transactions import OPERATOR, Transactions
-from zmqchat.store.models import DeviceTable, FactorTable, UserTable
+from zmqchat.store.models import DeviceTable, FactorTable, UserTable, fetch_rows
 
 LINK_BYTES = 24
 LINK_MINUTES = 15
@@ -325,20 +325,23 @@ def find_for_sign_in(database: Database, name: str) -> AccountRecord | None:
     If several names differ only in case or width, the exact name is required. The lookup time does
     not reveal which accounts exist.
     """
-    exact, similar = find(database, name), _find_similar_staff(database, name)
-    return exact or (similar[0] if len(similar) == 1 else None)
+    names = _list_similar_staff(database, name)
+    exact = find(database, name)
+    similar = find(database, names[0] if len(names) == 1 else name)
+    return exact or similar
 
 
 def check_name_available(database: Database, name: str) -> None:
     """Raise `Refused` if the name is taken, or an agent's name differs only in case or width."""
-    existing = find(database, name) or next(iter(_find_similar_staff(database, name)), None)
-    if existing is not None:
-        raise Refused(ErrorCode.NAME_IN_USE, f"account {existing.name!r} already exists")
+    exact = find(database, name)
+    if names := [exact.name] if exact else _list_similar_staff(database, name):
+        raise Refused(ErrorCode.NAME_IN_USE, f"account {names[0]!r} already exists")
 
 
-def _find_similar_staff(database: Database, name: str) -> list[AccountRecord]:
+def _list_similar_staff(database: Database, name: str) -> list[str]:
     key = name_key(name)
-    return [user for user in read(database, _is_staff()) if name_key(user.name) == key]
+    rows = fetch_rows(database, UserTable.select(UserTable.name).where(_is_staff()))
+    return [other for (other,) in rows if name_key(other) == key]
 
 
 def _is_staff() -> Any:
