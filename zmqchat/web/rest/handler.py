@@ -19,7 +19,7 @@ from types import TracebackType
 from typing import Any, TypeVar
 
 import msgspec
-from tornado.web import HTTPError, RequestHandler
+from tornado.web import Finish, HTTPError, RequestHandler
 
 from zmqchat.chat.sessions.permissions import Identity, check_may_read
 from zmqchat.errors import ErrorCode, InvalidField, Limited, QueryTimeout, Refused, StoreUnavailable
@@ -36,6 +36,7 @@ from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.origins import ListedOrigin
 from zmqchat.web.auth.rights import Right, apply_scopes, check_right
+from zmqchat.web.limits.read_turns import Turn
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.redaction import without_texts
 from zmqchat.web.rest.services import Services
@@ -123,6 +124,7 @@ class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
     _field_and_reason: tuple[str | None, str | None] = (None, None)  # of a refusal
+    _turn: Turn | None = None
     is_monitoring = False  # if true, operators are not rate-limited
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
     auditors_may_post = False  # true only for searches, and changes to the caller's own account
@@ -155,10 +157,30 @@ class ApiHandler(ReadHandler):
         limiter = self.services.limiter
         try:
             limiter.requests.check_request(self.request)
+            await self._wait_for_turn()
             await self._check_right()
         finally:
             if not self._is_agent:
+                self._end_turn()
                 await limiter.requests.throttle(self.request)
+
+    async def _wait_for_turn(self) -> None:
+        """This precedes the check of the caller, which reads the database too."""
+        if self.request.method == "GET" and self._right is Right.AGENT:
+            self._turn = self.services.limiter.read_turns.request()
+            if not await self._turn:
+                raise Finish
+
+    def _end_turn(self) -> None:
+        if self._turn is not None:
+            self.services.limiter.read_turns.end(self._turn)
+
+    def on_finish(self) -> None:
+        self._end_turn()
+
+    def on_connection_close(self) -> None:
+        super().on_connection_close()
+        self._end_turn()
 
     def skips_rate_limit(self) -> bool:
         """Whether the caller is exempt from the limit on requests per address."""
