@@ -36,8 +36,11 @@ def test_sizing_adds_the_conversations_to_the_idle_cost():
     figures = {"idle_cores": 0.1, "cpu_ms_each": 360}
     figures |= {"idle_database_cores": 0.05, "database_cpu_ms_each": 36}
     result = report.summary([{"teams_small": figures, "teams_large": figures}])
-    *_, row = comparison.sizing(result, Plan())
-    assert row == "| 500 | 0.40 + 0.08 | 0.70 + 0.11 | 1.60 + 0.20 |"
+    assert list(comparison.sizing(result, Plan()))[-3:] == [
+        "| 500 | 6 | 0.40 | 0.08 |",
+        "| 500 | 12 | 0.70 | 0.11 |",
+        "| 500 | 30 | 1.60 | 0.20 |",
+    ]
 
 
 @pytest.mark.large

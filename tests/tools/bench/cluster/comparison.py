@@ -91,26 +91,24 @@ def table(runs: Sequence[Run], plan: Plan, other: Build) -> Iterator[str]:
 def sizing(result: Summary, plan: Plan) -> Iterator[str]:
     if "teams_large" not in result:
         return
-    yield f"Busy cores of {plan.nodes} nodes + database, by conversations per agent and hour."
-    yield f"Extrapolated from {plan.rate * 3600:.0f} per hour in all; no page views, no reserve."
+    yield f"Extrapolated from {plan.rate * 3600:.0f} conversations per hour on {plan.nodes} nodes."
+    yield "It includes no page views and no reserve."
     yield ""
     yield from sizing_table(result, plan)
 
 
 def sizing_table(result: Summary, plan: Plan) -> Iterator[str]:
     """Extrapolate the cost per conversation to other rates, and add the idle cost."""
-    yield f"| Agents | {' | '.join(map(str, PACES))} |"
-    yield "|---" * (1 + len(PACES)) + "|"
+    yield "| Agents | Conversations per agent and hour | Cores of all nodes | Of the database |"
+    yield "|---|---|---|---|"
     for scenario, teams in (("teams_small", 2), ("teams_large", plan.teams)):
         agents = teams * plan.team_size
         figures = {name: spread.median for name, spread in result[scenario].items()}
-        cells = []
         for pace in PACES:
             per_ms = agents * pace / 3_600_000
             nodes = figures["idle_cores"] + per_ms * figures["cpu_ms_each"]
             database = figures["idle_database_cores"] + per_ms * figures["database_cpu_ms_each"]
-            cells.append(f"{nodes:.2f} + {database:.2f}")
-        yield f"| {agents} | {' | '.join(cells)} |"
+            yield f"| {agents} | {pace} | {nodes:.2f} | {database:.2f} |"
 
 
 def _evaluate(formula: Formula, runs: Sequence[Run], build: Build) -> list[float]:
