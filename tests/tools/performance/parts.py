@@ -32,7 +32,7 @@ RUNS = 3
 CONVERSATIONS = 200_000
 # The manual's text names these sizes.
 SETTINGS = Settings(
-    seconds=3, old_mails=10_000, mail_rounds=2, import_sizes=(50_000,), attachments_mb=200, nights=2
+    seconds=3, old_mails=10_000, mail_rounds=2, import_sizes=(50_000,), attachments_mb=100, nights=2
 )
 
 
@@ -71,7 +71,7 @@ def backups(folders: Folders) -> list[Run]:
 
 
 def cluster(folders: Folders) -> list[Run]:
-    plan = Plan(only=("messages", "views", "teams", "reconnect"), runs=RUNS)
+    plan = Plan(only=("teams", "reconnect", "messages", "views"), runs=RUNS)
     bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
     for name in plan.only:
         bench.run(name)
@@ -159,9 +159,9 @@ def _inject(seed: int, folder: Path) -> Figures:
 
 
 PARTS: dict[str, Callable[[Folders], list[Run]]] = {
+    "cluster": cluster,
     "speed": speed,
     "node": node,
-    "cluster": cluster,
     "searches": searches,
     "desk": desk_steps,
     "large-jobs": large_jobs,

@@ -115,7 +115,7 @@ TABLES: dict[str, Rows] = {
         ("memory of its parser process", "{large_mail.parser_peak_mb} MB"),
     ),
     "backups": (
-        ("The second night", "20 MB in a bucket", "200 MB in a bucket", "200 MB in the database"),
+        ("The second night", "10 MB in a bucket", "100 MB in a bucket", "100 MB in the database"),
         (*_row("CPU time", _MOVED, "later_backup_cpu_s", "s"), "{backups.last_backup_cpu_s} s"),
         (
             *_row("peak memory", _MOVED, "later_backup_memory_mb", "MB"),
