@@ -71,10 +71,40 @@ async def test_a_waiting_read_is_dropped_if_its_client_leaves(tmp_path, monkeypa
         assert await address_for(url, anna)
         data_of(await ask(f"{url}/api/team", anna, {"away": True}, **{"X-XSRF-Token": anna.xsrf}))
         data_of(await ask(f"{url}/chatMsg/getHistoryChat/{here['ann'].user}", here["ann"]))
+        assert (await ask(f"{url}/api/team", here["ann"])).code == 403
         assert not staying.done()
 
         turns.end(running[0])
         data_of(await staying)
-        # Only one turn is free, so each of these must give it back.
-        assert (await ask(f"{url}/api/team", here["ann"])).code == 403
-        data_of(await ask(f"{url}/api/team", anna))
+        data_of(await ask(f"{url}/api/labels", anna))  # needs the same turn
+        labels = {"route": "/api/team", "status": "4xx"}
+        registry = here.node.services.registry
+        assert registry.get_sample_value("zmqchat_http_request_seconds_count", labels) == 2
+
+
+@pytest.mark.cluster
+async def test_shared_and_slow_reads_hold_no_turn(tmp_path, monkeypatch):
+    async with world(tmp_path) as here:
+        services, waiting, released = here.node.services, [], asyncio.Event()
+
+        def hold(owner, name):
+            read = getattr(owner, name)
+
+            async def read_later(*arguments, **options):
+                waiting.append(name)
+                await released.wait()
+                return await read(*arguments, **options)
+
+            monkeypatch.setattr(owner, name, read_later)
+
+        hold(services.chat.availability, "list_agents")
+        hold(services.chat.presence, "online_for")
+        hold(services.store.searches, "read")
+        running = take_all(services.limiter.read_turns)
+        services.limiter.read_turns.end(running[0])
+        paths = ("/api/team", "/api/online", "/api/search?q=tent")
+        responses = asyncio.gather(*(ask(here.url + path, here["anna"]) for path in paths))
+        await until("all reads", lambda: len(waiting) == len(paths), lambda: waiting)
+        data_of(await ask(f"{here.url}/api/labels", here["anna"]))
+        released.set()
+        assert [one.code for one in await responses] == [200] * len(paths)

@@ -16,7 +16,7 @@ from asyncio import Future
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import Any, NoReturn, TypeVar
 
 import msgspec
 from tornado.web import Finish, HTTPError, RequestHandler
@@ -124,6 +124,7 @@ class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
     _field_and_reason: tuple[str | None, str | None] = (None, None)  # of a refusal
+    _is_disconnected = False
     _turn: Turn | None = None
     is_monitoring = False  # if true, operators are not rate-limited
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
@@ -157,30 +158,38 @@ class ApiHandler(ReadHandler):
         limiter = self.services.limiter
         try:
             limiter.requests.check_request(self.request)
-            await self._wait_for_turn()
             await self._check_right()
         finally:
             if not self._is_agent:
-                self._end_turn()
                 await limiter.requests.throttle(self.request)
+        if self.request.method == "GET" and self._right is Right.AGENT:
+            await self._wait_for_turn()
 
     async def _wait_for_turn(self) -> None:
-        """This precedes the check of the caller, which reads the database too."""
-        if self.request.method == "GET" and self._right is Right.AGENT:
-            self._turn = self.services.limiter.read_turns.request()
-            if not await self._turn:
-                raise Finish
+        if self._is_disconnected:
+            self.abandon()
+        self._turn = self.services.limiter.read_turns.request()
+        if not await self._turn:
+            self.abandon()
 
-    def _end_turn(self) -> None:
+    def end_turn(self) -> None:
+        """Call this before waiting for work that is shared, or has a queue of its own."""
         if self._turn is not None:
             self.services.limiter.read_turns.end(self._turn)
 
+    def abandon(self) -> NoReturn:
+        """End a request whose client has left. The status, as in nginx, is for logs and metrics."""
+        self.set_status(499, "Client Closed Request")
+        raise Finish from None
+
     def on_finish(self) -> None:
-        self._end_turn()
+        self.end_turn()
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
-        self._end_turn()
+        self._is_disconnected = True
+        if self._turn is not None and not self._turn.done():
+            self.end_turn()
 
     def skips_rate_limit(self) -> bool:
         """Whether the caller is exempt from the limit on requests per address."""
