@@ -17,6 +17,7 @@ from tests.tools.bench.servers import BenchError
 
 MISSING = "Node.js or the packages of the simulated desks are missing"
 _PROGRAM = Path(__file__).parent / "desks" / "main.mjs"
+_TIMEOUT_S = 3 * PATIENCE_S  # 500 desks that reconnect can saturate two cores for two minutes
 _HEAP = ("--max-old-space-size=8192", "--max-semi-space-size=64")
 
 
@@ -48,7 +49,7 @@ class DeskProcess:
             line = json.dumps([number, user, method, arguments])
             self._process.stdin.write(f"{line}\n".encode())
         either = (result, self.reader)
-        await asyncio.wait(either, timeout=PATIENCE_S, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait(either, timeout=_TIMEOUT_S, return_when=asyncio.FIRST_COMPLETED)
         if not result.done():
             cause = "crashed" if self.reader.done() else "timed out"
             raise BenchError(f"the desk of {user} {cause} in {method} {arguments[:1]}")
