@@ -63,7 +63,6 @@ class OnlineHandler(ApiHandler):
         """
         after = self.get_query_argument("after", "")
         limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
-        self.end_turn()  # desks share this read
         online, version = await self.services.chat.presence.online_for(self.caller)
         candidates = heapq.nsmallest(limit + 1, (name for name in online if name > after))
         names = candidates[:limit]

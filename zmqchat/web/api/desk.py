@@ -328,7 +328,6 @@ class TeamHandler(ApiHandler):
         scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
     )
     async def get(self) -> None:
-        self.end_turn()  # desks share this read
         agents = await self.services.chat.availability.list_agents()
         get_presence = self.services.chat.availability.get_presence
         self.respond(

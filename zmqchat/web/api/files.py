@@ -51,6 +51,7 @@ class FileUploadHandler(ApiHandler):
     _upload: Upload | None = None
     _chunk_count = 0
     _error: Refused | StoreUnavailable | None = None
+    _is_disconnected = False
     _uploader = ""
 
     async def prepare(self) -> None:
@@ -162,6 +163,7 @@ class FileUploadHandler(ApiHandler):
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
+        self._is_disconnected = True
         if self._upload is not None:
             self.services.tasks.spawn(self._abort_upload())
 

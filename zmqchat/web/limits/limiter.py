@@ -9,7 +9,6 @@ from zmqchat.web.limits.connections import ConnectionLimiter
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.events import EventLimiter
 from zmqchat.web.limits.proxies import Proxies
-from zmqchat.web.limits.read_turns import ReadTurns
 from zmqchat.web.limits.requests import RequestLimiter
 from zmqchat.web.limits.sign_ins import SignInLimiter
 
@@ -31,7 +30,6 @@ class Limiter:
         self.sockets = ConnectionLimiter(context, max_connections)
         self.events = EventLimiter(context)
         self.requests = RequestLimiter(context)
-        self.read_turns = ReadTurns()
         self.sign_ins = SignInLimiter(context)
 
     @property

@@ -6,6 +6,8 @@ import asyncio
 from collections.abc import Awaitable
 from typing import Any, TypeVar
 
+from tornado.web import Finish
+
 from zmqchat.web.rest.handler import ApiHandler
 
 Result = TypeVar("Result")
@@ -15,10 +17,10 @@ class CancellingHandler(ApiHandler):
     """Lets a client cancel a slow operation by aborting its request."""
 
     _work: asyncio.Future[Any] | None = None
+    _is_disconnected = False
 
     async def while_connected(self, work: Awaitable[Result]) -> Result:
         """Await ``work``. If the client disconnects, cancel it and end the request."""
-        self.end_turn()
         self._work = task = asyncio.ensure_future(work)
         if self._is_disconnected:
             task.cancel()
@@ -26,10 +28,11 @@ class CancellingHandler(ApiHandler):
             return await task
         except asyncio.CancelledError:
             if self._is_disconnected:
-                self.abandon()
+                raise Finish from None
             raise
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
+        self._is_disconnected = True
         if self._work is not None:
             self._work.cancel()

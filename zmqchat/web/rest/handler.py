@@ -16,10 +16,10 @@ from asyncio import Future
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from types import TracebackType
-from typing import Any, NoReturn, TypeVar
+from typing import Any, TypeVar
 
 import msgspec
-from tornado.web import Finish, HTTPError, RequestHandler
+from tornado.web import HTTPError, RequestHandler
 
 from zmqchat.chat.sessions.permissions import Identity, check_may_read
 from zmqchat.errors import ErrorCode, InvalidField, Limited, QueryTimeout, Refused, StoreUnavailable
@@ -36,7 +36,6 @@ from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.origins import ListedOrigin
 from zmqchat.web.auth.rights import Right, apply_scopes, check_right
-from zmqchat.web.limits.read_turns import Turn
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.redaction import without_texts
 from zmqchat.web.rest.services import Services
@@ -124,8 +123,6 @@ class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
     _field_and_reason: tuple[str | None, str | None] = (None, None)  # of a refusal
-    _is_disconnected = False
-    _turn: Turn | None = None
     is_monitoring = False  # if true, operators are not rate-limited
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
     auditors_may_post = False  # true only for searches, and changes to the caller's own account
@@ -162,34 +159,6 @@ class ApiHandler(ReadHandler):
         finally:
             if not self._is_agent:
                 await limiter.requests.throttle(self.request)
-        if self.request.method == "GET" and self._right is Right.AGENT:
-            await self._wait_for_turn()
-
-    async def _wait_for_turn(self) -> None:
-        if self._is_disconnected:
-            self.abandon()
-        self._turn = self.services.limiter.read_turns.request()
-        if not await self._turn:
-            self.abandon()
-
-    def end_turn(self) -> None:
-        """Call this before waiting for work that is shared, or has a queue of its own."""
-        if self._turn is not None:
-            self.services.limiter.read_turns.end(self._turn)
-
-    def abandon(self) -> NoReturn:
-        """End a request whose client has left. The status, as in nginx, is for logs and metrics."""
-        self.set_status(499, "Client Closed Request")
-        raise Finish from None
-
-    def on_finish(self) -> None:
-        self.end_turn()
-
-    def on_connection_close(self) -> None:
-        super().on_connection_close()
-        self._is_disconnected = True
-        if self._turn is not None and not self._turn.done():
-            self.end_turn()
 
     def skips_rate_limit(self) -> bool:
         """Whether the caller is exempt from the limit on requests per address."""

@@ -87,7 +87,6 @@ class StreamedHandler(ApiHandler):
             self._release()
 
     def on_finish(self) -> None:
-        super().on_finish()
         self._release()
 
     def _release(self) -> None:
