@@ -11,6 +11,19 @@ from zmqchat.web.assets.bundle import page_script
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 SEED = 7
+SLOW_LISTS = """{
+  const realFetch = fetch;
+  window.fetch = async (url, options) => {
+    const isList = String(url).includes("/api/conversations?");
+    if (isList) await new Promise((resolve) => setTimeout(resolve, 2000));
+    return realFetch(url, options);
+  };
+}"""
+
+
+def delay_lists(context):
+    """A desk that starts sends several requests for rows. Random faults rarely delay them all."""
+    context.add_init_script(SLOW_LISTS)
 
 
 class Defect(NamedTuple):
@@ -40,13 +53,13 @@ DEFECTS = {
     "false empty": Defect(  # lists are counted while they load
         'source.isLoaded?this.#formatTotal(list,filter,known):""',
         "formatCount(known.length)",
-        BrowserPlan(SEED, 0, ["reload", "delay-response"], ["note"], rounds=8),
+        BrowserPlan(SEED, 0, ["reload"], ["note"], rounds=2, prepare=delay_lists),
         r"(Anna|Ben) was shown (Waiting|All) 0",
     ),
     "read unseen": Defect(  # a hidden tab sends read marks
         "!isPageVisible()||!this.#isAtEnd()",
         "!this.#isAtEnd()",
-        BrowserPlan(SEED, 0, [], ["look-away", "answer"], rounds=6),
+        BrowserPlan(SEED, 0, [], ["look-away", "answer"], rounds=10),
         r"(Carla|David)'s page marked mk\d+x as read",
     ),
     "wrong mail": Defect(  # a letter gets a blind copy that is not on screen
@@ -98,8 +111,11 @@ def test_a_planted_defect_is_found(browser, tmp_path, violation):
         changed.append(defect.correct in script)
         route.fulfill(response=response, body=script.replace(defect.correct, defect.broken))
 
-    plan = defect.plan._replace(prepare=lambda context: context.route("**/*.js*", plant))
-    outcome = run_browsers(plan, browser, tmp_path)
+    def prepare(context):
+        context.route("**/*.js*", plant)
+        defect.plan.prepare(context)
+
+    outcome = run_browsers(defect.plan._replace(prepare=prepare), browser, tmp_path)
     assert any(changed), f"no script contains {defect.correct}"
     assert {one.kind for one in outcome.violations} == {violation}, outcome.report
     for one in outcome.violations:
