@@ -1,19 +1,8 @@
 """A change in the database wakes only the job that polls for it."""
 
-import msgspec
-import pytest
-
 from tests.chat.two_nodes import two_nodes
 from tests.support.client import until
 from zmqchat.protocol.mesh_frames import DatabaseChanged
-
-
-class PreviousFrame(msgspec.Struct, frozen=True, array_like=True):
-    """`DatabaseChanged` as 0.6 declares it."""
-
-
-def convert(frame, to):
-    return msgspec.msgpack.decode(msgspec.msgpack.encode(frame), type=to)
 
 
 async def take_woken(node):
@@ -35,12 +24,7 @@ async def test_change_wakes_only_its_job_on_each_node(tmp_path):
             assert await take_woken(here) == await take_woken(there) == [part.recheck.name]
 
 
-@pytest.mark.parametrize("frame", [PreviousFrame(), DatabaseChanged("a renamed job")])
-async def test_frame_of_another_release_wakes_all_jobs(tmp_path, frame):
+async def test_unknown_job_of_another_release_wakes_all_jobs(tmp_path):
     async with two_nodes(tmp_path) as (here, there, _):
-        here.bus.publish_control(convert(frame, DatabaseChanged))
+        here.bus.publish_control(DatabaseChanged("a renamed job"))
         assert await take_woken(there) == [task.name for task in there.polls._tasks]
-
-
-def test_previous_release_accepts_a_named_job():
-    assert convert(DatabaseChanged("check for edits"), PreviousFrame) == PreviousFrame()

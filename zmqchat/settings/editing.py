@@ -21,7 +21,6 @@ from zmqchat.config.cards import (
     Values,
     with_values,
 )
-from zmqchat.config.formats import is_app_origin
 from zmqchat.config.sections.group_chats import GroupChatSecret, GroupChatSecretError
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.settings.merging import (
@@ -42,7 +41,7 @@ from zmqchat.settings.sections import (
 )
 from zmqchat.settings.sso_guard import sso_problems
 from zmqchat.store.accounts import pictures, teams
-from zmqchat.store.db import audit_log, nodes
+from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.settings import stored_settings
@@ -257,7 +256,6 @@ class SettingsEdit:
             self._team_problems,
             self._item_problems,
             self._declared_problems,
-            self._upgrade_problems,
         ):
             if problems := list(check(card, changes)):
                 raise InvalidSetting(problems)
@@ -323,12 +321,6 @@ class SettingsEdit:
         for violation in card.section.check_change(card, changes, self.merged.config):
             yield make_problem(card.id, *violation)
 
-    def _upgrade_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
-        for path, addition in _list_gated_changes(card.id.section, changes):
-            if outdated := nodes.list_outdated(self._database, nodes.FeatureLevel.RELEASE_0_7):
-                text = f"upgrade these nodes before you add {addition}: {', '.join(outdated)}"
-                yield make_problem(card.id, path, "old_nodes", text)
-
     def _address_problems(self, card: Card, changes: Values) -> Iterator[SettingProblem]:
         if card.id.section == "webhook" and (url := changes.get("url")):
             if any(hook.url == url for hook in self.merged.webhooks.values()):
@@ -339,16 +331,6 @@ class SettingsEdit:
         server = None if getattr(card.config, "internal", False) else changes.get(key)
         if server and is_internal(server if "//" in server else f"//{server}"):
             yield make_problem(card.id, key, "internal_address", INTERNAL_ADDRESS_MESSAGE)
-
-
-def _list_gated_changes(section: str, changes: Values) -> Iterator[tuple[str, str]]:
-    """Yield the path and a description of each change that needs all nodes to be upgraded."""
-    # Upgrade from 0.6: its nodes ignore all of a site's origins if one is an app's, and they route
-    # without words and senders.
-    if section == "site" and any(map(is_app_origin, changes.get("origins", ()))):
-        yield "origins", "an app's origin"
-    if section == "team":
-        yield from ((path, path) for path in ("words", "senders") if changes.get(path))
 
 
 def _lock_problems(card: Card, values: Values) -> Iterator[SettingProblem]:

@@ -4,7 +4,6 @@ import pytest
 
 from tests.features.email.intake.shop import ANN, open_shop, verified
 from tests.support.accounts import error_of
-from zmqchat.store.db import nodes
 
 pytestmark = pytest.mark.long
 
@@ -52,15 +51,3 @@ async def test_an_unverified_mail_marks_the_record_of_a_verified_contact(tmp_pat
         assert not (await shop.call(f"{path}?record=1"))["record"]["unverified"]
         await shop.receive("Send it elsewhere", From=ANN)
         assert (await shop.call(f"{path}?record=1"))["record"]["unverified"]
-
-
-async def test_nothing_is_stored_while_an_old_node_runs(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
-    async with open_shop(tmp_path) as shop:
-        path = "/api/customers/shop:1"
-        assert error_of(await shop.ask(path, {"fields": {"a": 1}, "email": ANN})) == (
-            409,
-            "old_nodes",
-        )
-        assert error_of(await shop.ask(f"{path}/note", {"text": "a"})) == (409, "old_nodes")
-        assert await shop.call(path) == {"blocked": False}

@@ -7,7 +7,6 @@ from tests.support.shop import Shop
 from tests.web.world import world
 from zmqchat.client import Client, Refused, Token
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.store.db import nodes
 from zmqchat.store.messages import scheduled_lists
 
 WAITING = "/api/conversations?list=waiting"
@@ -70,15 +69,13 @@ async def test_the_receiver_must_be_a_possible_customer(tmp_path, db):
             await shop.call("/api/messages", NOTICE | {"receiver": name})
 
 
-async def test_refusals(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
+async def test_refusals(tmp_path):
     async with world(tmp_path) as here:
         shop = await with_question(here)
         for who, fields, error in (
             ("anna", {}, "forbidden"),
             ("carl", {"receiver": None}, "forbidden"),
             ("faq", {"clientId": "template:1"}, "bad_event"),
-            ("faq", {"delayMs": 3_600_000}, "old_nodes"),
         ):
             assert error_of(await shop.ask("/api/messages", NOTICE | fields, who))[1] == error
         assert len(await shop.history("carl")) == 1

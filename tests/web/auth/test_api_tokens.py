@@ -15,7 +15,7 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.accounts import accounts, api_tokens, report_tokens, scoped_tokens
-from zmqchat.store.db import audit_log, nodes
+from zmqchat.store.db import audit_log
 
 TOKENS = "/api/tokens"
 NEW = {"name": "laptop", "scopes": ["read"]}
@@ -89,12 +89,6 @@ async def test_refused_creations(tmp_path, monkeypatch):
         admin = await scoped(here.node, "laptop", "admin")
         assert (await refusal({}, admin))["reason"] == "missing_scope"
         assert (await refusal({}))["reason"] == "too_many_tokens"
-
-
-async def test_tokens_wait_for_old_nodes(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
-    async with world(tmp_path) as here:
-        assert error_of(await post(here, here["root"], TOKENS, NEW)) == (409, "old_nodes")
 
 
 async def test_a_token_ends_with_its_owners_access(tmp_path):

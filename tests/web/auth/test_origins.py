@@ -16,7 +16,6 @@ from zmqchat.config import Auth, Site
 from zmqchat.config.sections.teams import Routing, TeamConfig
 from zmqchat.features.installed import ROUTES
 from zmqchat.protocol.tokens import Purpose
-from zmqchat.store.db import nodes
 from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_RATE_LIMITED_RESPONSES
 
 SHOP = "https://shop.example"
@@ -194,15 +193,6 @@ async def test_a_packaged_app_acts_only_for_its_sites_customers(tmp_path):
         assert_readable(sent, APP)
         assert_forbidden(await ask_identity(here, APP, site="shop"), "`site` is 'shop'", APP)
         assert (await ask_identity(here, "ionic://localhost", site="new")).code == 403
-
-
-async def test_an_apps_origin_is_refused_while_an_old_node_runs(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
-    async with with_sites(tmp_path) as here:
-        data_of(await save_origins(here, UNKNOWN))
-        refused = await save_origins(here, UNKNOWN, APP)
-        (problem,) = json.loads(refused.body)["data"]["problems"]
-        assert (problem["path"], problem["reason"]) == ("origins", "old_nodes")
 
 
 async def test_open_mode_ignores_the_sites_origins(tmp_path, caplog):

@@ -18,7 +18,6 @@ from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import contacts
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -117,19 +116,12 @@ def merge_fields(record: StoredRecord, changes: FieldChanges) -> StoredRecord:
     return record._replace(fields_json=msgspec.json.encode(fields).decode())
 
 
-def check_nodes(database: Database) -> None:
-    # Upgrade from 0.6: its nodes would erase a customer without the record.
-    if outdated := nodes.list_outdated(database, nodes.FeatureLevel.RELEASE_0_7):
-        raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
-
-
 def _find_editable_key(transactions: Transactions, customer: str, viewer: Viewer) -> RecordKey:
     database = transactions.database
     for name in (customer, viewer.user):
         if transactions.erased_names.is_erased(database, name):
             raise Refused(ErrorCode.ERASED, repr(name))
     case_entries.check_access(database, viewer, customer)
-    check_nodes(database)
     if is_read_only(database, customer):
         text = "this thread came via another sender, so it cannot change the contact's record"
         raise Refused(ErrorCode.FORBIDDEN, text)

@@ -128,6 +128,6 @@ def _list_obstacles(database: Database, address: str, direction: Direction) -> I
     unready = pointers.list_unready_nodes(database, address)
     if unready and direction is Direction.BUCKET:
         yield (
-            "nothing moves until these nodes run this release with this files.store:"
+            "nothing moves until these nodes run with this files.store:"
             f" {', '.join(unready)}; restart them, or remove a dead one with zmqchat forget"
         )

@@ -118,7 +118,7 @@ class Mover:
         names = await self._store.read(pointers.list_unready_nodes, self._bucket.address)
         if names and names != self._unready_nodes:
             log.info(
-                "files.store: no file is moved until these nodes have this release and bucket: %s",
+                "files.store: no file is moved until these nodes have this bucket: %s",
                 ", ".join(names),
             )
         self._unready_nodes = names

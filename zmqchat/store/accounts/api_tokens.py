@@ -7,14 +7,13 @@ from typing import Annotated
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, InvalidField, NotApplicable, Refused
+from zmqchat.errors import InvalidField, NotApplicable
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import parse_name
 from zmqchat.protocol.scopes import MAX_TOKEN_DAYS, PERSONAL_TOKEN_DAYS, Scope
 from zmqchat.protocol.tokens import PROGRAM_LIFETIME_S, UserToken
 from zmqchat.store.accounts import accounts, bots, report_tokens, scoped_tokens
 from zmqchat.store.accounts.scoped_tokens import ApiToken
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.db.transactions import Transactions
@@ -56,9 +55,6 @@ def create(transactions: Transactions, new: NewApiToken, *, by: str | None = Non
 
 
 def _check_can_add(database: Database, user: str) -> None:
-    # Upgrade from 0.6: its nodes reject these tokens, and do not end them with their account.
-    if outdated := nodes.list_outdated(database, nodes.FeatureLevel.RELEASE_0_7):
-        raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
     if len(scoped_tokens.read(database, user)) >= MAX_TOKENS:
         raise NotApplicable(
             "too_many_tokens", f"{user!r} has {MAX_TOKENS} tokens; revoke one first"

@@ -38,6 +38,7 @@ _TABLE_FROM = {
     47: "schema_addition_3",
     56: "schema_addition_4",
     60: "schema_addition_5",
+    64: "schema_addition_6",
 }
 TABLES = tuple(_TABLE_FROM.values())
 # Listed as a migration in the first table, this mark stops every release. Old ones print it.

@@ -38,7 +38,6 @@ class FeatureLevel(enum.IntEnum):
     Add a member with the next number. Never change one: nodes of other releases read it too.
     """
 
-    RELEASE_0_6 = 10
     RELEASE_0_7 = 11
 
 
@@ -46,8 +45,8 @@ class FeatureLevel(enum.IntEnum):
 # a gate would close again whenever a later feature raises the level.
 FEATURE_LEVEL: int = max(FeatureLevel).value
 # The oldest release whose nodes can run beside this one.
-PREVIOUS_RELEASE = "0.6"
-PREVIOUS_LEVEL = FeatureLevel.RELEASE_0_6
+PREVIOUS_RELEASE = "0.7"
+PREVIOUS_LEVEL = FeatureLevel.RELEASE_0_7
 
 
 def register(

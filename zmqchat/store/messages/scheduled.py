@@ -24,7 +24,6 @@ from zmqchat.store.accounts import nonces
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
 from zmqchat.store.cases.case_history import ANSWERS_NOTHING
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.records import Draft
@@ -88,16 +87,8 @@ def add(
         ):
             return find(database, draft)
         _check_not_retired(database, draft)
-        if draft.is_interim:
-            _check_all_nodes_new(database)
         schedule = Schedule(due_at, node, max_scheduled, is_held, hold_if_answered)
         return insert(transactions, now_ms, draft, schedule)
-
-
-def _check_all_nodes_new(database: Database) -> None:
-    # Upgrade from 0.6: its nodes would deliver a scheduled notice as an answer.
-    if outdated := nodes.list_outdated(database, nodes.FeatureLevel.RELEASE_0_7):
-        raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))
 
 
 def insert(

@@ -122,13 +122,11 @@ def refuse_pointers(database: Database) -> None:
 
 def list_unready_nodes(database: Database, address: str) -> list[str]:
     """List the running nodes that could not read a file from this bucket."""
-    outdated = nodes.list_outdated(database, nodes.FeatureLevel.RELEASE_0_7)
-    others = (
+    return sorted(
         node.name
         for node in nodes.list_registered(database)
         if node.http and key_values.get(database, _node_key(node)) != _node_value(node, address)
     )
-    return sorted({*outdated, *others})
 
 
 def _node_key(node: NodeRecord) -> str:

@@ -2,8 +2,7 @@
 
 from tests.features.email.intake.shop import SALES, verified
 from tests.features.email.intake.threads import SALES_THREADS, open_threads, put, read_rows
-from tests.web.teams import configure, request
-from zmqchat.store.db import nodes
+from tests.web.teams import configure
 
 BANK = "tom@bank.example"
 QUOTE = (
@@ -30,13 +29,3 @@ async def test_the_first_message_selects_the_team(tmp_path):
         assert await team_of("Paid", Reply_To="li@home.example", **verified(BANK)) == "office"
         visitor = await shop.chat()
         assert (await read_rows(shop))[visitor]["case"]["team"] == "office"
-
-
-async def test_saving_waits_until_all_nodes_are_new(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
-    async with open_threads(tmp_path) as shop:
-        await configure(shop.here, "team/office", name="Office", words=[], pages=["/pay"])
-        for path in "words", "senders":
-            body = {"changes": {path: [BANK]}}
-            response = await request(shop.here, "root", "/api/settings/team/office", body)
-            assert b'"old_nodes"' in response.body

@@ -50,7 +50,7 @@ class TokensHandler(AuthHandler):
         """Without a cookie from a sign-in of the last 15 minutes, the reason is `sign_in_again`.
 
         Without `days`, a person's token lasts 90 days, and a bot's does not expire. Earlier tokens
-        stay valid. The request fails with `old_nodes` until all nodes are upgraded.
+        stay valid.
         """
         body = self.parse_body(NewApiToken)
         authenticator = self.sign_ins.authenticator

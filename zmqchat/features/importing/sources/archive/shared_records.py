@@ -59,7 +59,6 @@ def store_customer_record(
             report.skip(Skip.NO_CUSTOMER, path)
             return
         try:
-            customer_records.check_nodes(database)
             content = _convert_record(transactions, record)
         except Refused as refused:
             report.skip(Skip.LIMIT, f"{path}: {refused}")
