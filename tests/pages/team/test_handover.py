@@ -69,7 +69,7 @@ def test_the_palette_leads_to_snoozed_work_and_its_scheduled_answer(windows, sta
     page = staff.desk(windows, staff.hire("Lea", role=Role.ADMIN)).page
     search = SearchBox(page)
     search.wait_for_hit("hand over tom", "Tom")
-    search.open_first("holiday")
+    search.run_command("holiday")
     page.get_by_role("button", name="Hand over conversations…").click()
     with page.context.expect_page() as opened:
         page.get_by_role("dialog").get_by_role("link", name="Fay").click()

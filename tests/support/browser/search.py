@@ -53,6 +53,11 @@ class SearchBox:
         self.open().fill(text)
         self.field.press("Enter")
 
+    def run_command(self, text: str) -> None:
+        self.open().fill(text)
+        self.field.press("ArrowDown")
+        self.field.press("Enter")
+
     def hit(self, text: str) -> Locator:
         return self.result.get_by_role("option").filter(has_text=text)
 

@@ -60,7 +60,7 @@ export class Listbox {
 
   /**
    * @param {T[]} options
-   * @param {string} [selectedKey] by default, the first option is selected
+   * @param {string | null} [selectedKey] by default, the first option is selected; null selects none
    */
   show(options, selectedKey) {
     this.#options = options;
@@ -77,7 +77,7 @@ export class Listbox {
     if (this.#control instanceof HTMLInputElement) {
       this.#control.setAttribute("aria-expanded", String(options.length > 0));
     }
-    this.#select(Math.max(0, options.findIndex(({ key }) => key === selectedKey)));
+    this.#select(selectedKey === null ? -1 : Math.max(0, options.findIndex(({ key }) => key === selectedKey)));
   }
 
   /**
@@ -99,7 +99,7 @@ export class Listbox {
 
   /** @param {number} index */
   #select(index) {
-    const selected = this.#rows.at(index);
+    const selected = this.#rows[index];
     this.#index = index;
     for (const row of this.#rows) row.setAttribute("aria-selected", String(row === selected));
     if (selected) this.#control.setAttribute("aria-activedescendant", selected.id);
@@ -111,12 +111,12 @@ export class Listbox {
   /** @param {KeyboardEvent} event */
   #onKey(event) {
     const [selected, count] = [this.selected, this.#options.length];
-    if (!selected || event.altKey || !["ArrowDown", "ArrowUp", "Enter"].includes(event.key)) return;
+    if (count === 0 || event.altKey || !["ArrowDown", "ArrowUp", "Enter"].includes(event.key)) return;
     event.preventDefault();
     event.stopImmediatePropagation();
-    const step = event.key === "ArrowUp" ? -1 : 1;
-    if (event.key !== "Enter") this.#select((this.#index + step + count) % count);
-    else if (!event.repeat) this.#onPick(selected, event);
+    if (event.key === "ArrowDown") this.#select((this.#index + 1) % count);
+    else if (event.key === "ArrowUp") this.#select((this.#index > 0 ? this.#index : count) - 1);
+    else if (selected && !event.repeat) this.#onPick(selected, event);
   }
 }
 

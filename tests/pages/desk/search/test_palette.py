@@ -29,7 +29,7 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     page.route("**/api/search*", lambda route: route.abort())
     search.open_first("mark")
     expect(search.status).to_contain_text("Not loaded")
-    expect(search.selected).to_contain_text("Mark as done")
+    expect(search.selected).to_contain_text("Show all in the list")
     page.unroute("**/api/search*")
 
     held: list[Route] = []
@@ -37,7 +37,7 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     page.route("**/api/search*", lambda route, _request: held.append(route))
     search.field.press("Enter")
     wait_for(desk, 1, held)
-    expect(search.selected).to_contain_text("Mark as done")
+    expect(search.selected).to_contain_text("Show all in the list")
     held[0].continue_()
     expect(desk.selected).to_have_text("Tomas")
 
@@ -49,6 +49,40 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     expect(page.locator("#case-urgent")).to_have_attribute("title", "No longer urgent (Alt+X)")
     expect(desk.selected).to_have_text("Tomas")
     held[1].continue_()
+
+
+def test_a_word_that_names_a_command_is_searched(windows: Windows, staff: Staff) -> None:
+    for name, text in (("Ann", "hello"), ("Ben", "urgent order"), ("Cat", "my order is urgent")):
+        windows.peers.customer(staff.urls[0], name, text)
+    desk = staff.desk(windows, staff.hire("Olga", role=Role.ADMIN))
+    page, search = desk.page, SearchBox(desk.page)
+    desk.select("Ann")
+    desk.wait_for_actions()
+    search.wait_for_hit("urgent", "my order is urgent")
+    for word, count in (("urgent", 2), ("done", 0), ("order", 2)):
+        search.open_first(word)
+        expect(search.field).to_be_hidden()
+        expect(search.rows).to_have_count(count)
+    search.clear_button.click()
+
+    for text in ("f", "?"):  # too short to search for
+        search.open_first(text)
+        expect(search.field).to_have_value(text)
+        expect(search.selected).to_have_count(0)
+        search.field.press("ArrowDown")
+        expect(search.result.get_by_role("option").first).to_have_attribute("aria-selected", "true")
+
+    held: list[Route] = []
+    disable_timeouts(page)
+    page.route("**/api/search*", lambda route, _request: held.append(route))
+    search.field.fill("urgent")
+    search.field.press("ArrowDown")
+    wait_for(desk, 1, held)
+    held[0].continue_()
+    expect(search.hit("my order is urgent")).to_be_visible()
+    expect(search.selected).to_contain_text("Mark as urgent")
+    expect(search.selected).to_contain_text("Ann")
+    expect(page.locator("#case-done")).to_contain_text("Done")
 
 
 def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -> None:
@@ -66,22 +100,24 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     search.find("greta")
     expect(search.status).to_have_text("No results. Try fewer or shorter words.")
     search.wait_for_hit("label ret", "Add label: Returns")
-    search.field.press("Enter")
+    search.run_command("label ret")
     expect(search.field).to_be_hidden()
     search.wait_for_hit("label ret", "Remove label: Returns")
-    search.open_first("assign gre")
+    search.run_command("assign gre")
     expect(page.locator("#case-result")).to_have_text("Assigned Dora to Greta")
 
     desk.select("Cem")
     desk.wait_for_actions()
     search.find("mark as urgent")
+    search.field.press("ArrowDown")
     greta.request(f"/api/conversations/{cem.user}/case", {"act": "urgent"})
     expect(page.locator("#case-urgent")).to_have_attribute("title", "No longer urgent (Alt+X)")
     search.field.press("Enter")  # must not reverse what the colleague did
     expect(search.field).to_be_hidden()
     search.find("urgent")
+    search.field.press("ArrowDown")
     expect(search.selected).to_contain_text("No longer urgent")
-    search.open_first("snooze tomorrow")
+    search.run_command("snooze tomorrow")
     expect(page.locator("#case-result")).to_have_text("Snoozed: Cem")
 
 
@@ -98,16 +134,16 @@ def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staf
     search.find("")
     search.hit("Set yourself away").click()
     expect(page.locator("#away")).to_have_text("Away")
-    search.open_first("dark")
+    search.run_command("dark")
     expect(page.locator("html")).to_have_css("color-scheme", "dark")
-    search.open_first("online list")
+    search.run_command("online list")
     expect(page.locator("#online-tab")).to_have_attribute("aria-selected", "true")
 
     admin = staff.desk(windows, staff.hire("Olga", role=Role.ADMIN)).page
     search = SearchBox(admin)
     search.find("settings")
     offered = search.group("Commands").locator(".hit-name").all_text_contents()
-    search.open_first("opening hours")
+    search.run_command("opening hours")
     admin.wait_for_url("**/settings/hours")
     pages = admin.locator("#settings-nav a")
     expect(pages).to_have_count(10)

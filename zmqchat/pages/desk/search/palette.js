@@ -1,8 +1,7 @@
 /**
  * The palette: one field that finds customers, commands and messages. The focus stays in the field.
  *
- * Customers come before commands, and Enter waits for the server before it runs a command that the
- * agent has not selected. Enter after a customer's name therefore never changes anything.
+ * Once anything is typed, Enter runs a command only if the agent has selected it; see option-order.js.
  *
  * @typedef {import("../../ui/listbox.js").ListOption & {open: () => void}} SearchOption
  * @typedef {import("./search-groups.js").SearchResult} SearchResult
@@ -20,6 +19,7 @@ import { makeMatcher, tokenize } from "../../ui/search-text.js";
 import { makeKeycaps } from "../shortcuts.js";
 import { fetchEntries } from "../set-aside/entries.js";
 import { Matches } from "../state/matches.js";
+import { orderOptions } from "./option-order.js";
 import { findCustomers, findFilters, findSetAside, makeHit, textResult } from "./search-groups.js";
 import { describeSearch } from "./search-status.js";
 
@@ -39,7 +39,7 @@ export class Palette {
   /** @type {Listbox<SearchOption>} */
   #listbox;
   #query = "";
-  /** @type {SearchOption | undefined} */
+  /** @type {SearchOption | undefined} what Enter opens unless the agent selects another option */
   #first;
   #showsAllCommands = false;
   #hasSelected = false; // whether the agent has selected an option with the arrow keys
@@ -130,7 +130,7 @@ export class Palette {
       const { key, ctrlKey, metaKey } = event;
       if (isComposing(event)) return;
       if (key === "ArrowDown" || key === "ArrowUp") {
-        this.#hasSelected = this.#first !== undefined;
+        this.#hasSelected = !this.#listbox.element.hidden;
         this.#isOpenPending = false;
       } else if (key === "Enter" && (ctrlKey || metaKey)) {
         event.preventDefault();
@@ -196,11 +196,11 @@ export class Palette {
 
   #render() {
     const commands = (this.isOpen && this.commands?.find(this.#query, this.#showsAllCommands)) || [];
-    const options = tokenize(this.#query).length > 0 ? this.#buildOptions(commands) : commands;
+    const { options, first } = this.#buildOptions(commands);
     const selectedKey = this.#listbox.selected?.key;
     this.#hasSelected &&= options.some(({ key }) => key === selectedKey);
-    this.#first = options[0];
-    this.#listbox.show(options, this.#hasSelected ? selectedKey : undefined);
+    this.#first = first;
+    this.#listbox.show(options, this.#hasSelected ? selectedKey : (first?.key ?? null));
     this.#showStatus(options.filter(({ group }) => group).length);
   }
 
@@ -220,16 +220,16 @@ export class Palette {
 
   /**
    * @param {SearchOption[]} commands
-   * @returns {SearchOption[]} the list precedes the texts, unless there is only one to open
+   * @returns {{options: SearchOption[], first: SearchOption | undefined}}
    */
   #buildOptions(commands) {
     const { sources, matches } = this;
     const query = this.#query;
+    if (tokenize(query).length === 0) return { options: commands, first: query ? undefined : commands[0] };
     const findTexts = (/** @type {string} */ kind) =>
       matches.all.filter((match) => match.kind === kind).map((match) => textResult(match, matches.page?.words ?? query, sources));
     const named = [
       ...this.#toOptions("search.customers", findCustomers(query, matches.all, sources)),
-      ...commands,
       ...this.#toOptions("search.labels", findFilters(query, "label", sources)),
       ...this.#toOptions("search.teams", findFilters(query, "team", sources)),
     ];
@@ -240,9 +240,10 @@ export class Palette {
     ];
     const keys = make("span", "keys", ...makeKeycaps("Control+Enter"));
     const label = makeHit("list", make("span", "", t("palette.list_more")), [], keys);
-    const list = { key: "all", label, open: () => this.#listAll() };
-    if (isScoped(query)) return [list, ...named, ...texts];
-    return matches.all.length > 1 || matches.page?.next ? [...named, list, ...texts] : [...named, ...texts];
+    /** @type {SearchOption[]} */
+    const list = isSpecific(query) ? [{ key: "all", label, open: () => this.#listAll() }] : [];
+    const hasSeveral = matches.all.length > 1 || Boolean(matches.page?.next);
+    return orderOptions({ named, texts, commands, list, isScoped: isScoped(query), hasSeveral });
   }
 
   /**
