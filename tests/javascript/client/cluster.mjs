@@ -169,10 +169,12 @@ export class Cluster {
     return this.#world.now < this.limitedUntil;
   }
 
-  /** A site's token is the user's id, or "expired". */
+  /** A site's token is the user's id, optionally followed by a dot and claims, or "expired". */
   #identify(knownUser, { token: siteToken }) {
     if (siteToken === "expired") return refusal(401, "unauthenticated");
-    const user = siteToken ? `shop:${siteToken}` : (knownUser ?? `v-${++this.guestCount}`);
+    const user = siteToken
+      ? `shop:${siteToken.split(".")[0]}`
+      : (knownUser ?? `v-${++this.guestCount}`);
     const token = `token-${++this.#tokenCount}`;
     this.usersByToken.set(token, user);
     return success({ user, token });

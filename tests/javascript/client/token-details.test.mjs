@@ -5,8 +5,14 @@ import { World } from "./world.mjs";
 
 const MINUTE = 60_000;
 const BUSY = { status: 503, code: 0, error: "busy" };
+const TOKEN = makeToken({ email: "ada@home.example" });
 
-async function signIn(detailsResponse, token = "ada") {
+function makeToken(details, encoding = "base64url") {
+  const claims = JSON.stringify({ sub: "ada", name: "Ada 王 ???>>>", ...details });
+  return `ada.${Buffer.from(claims).toString(encoding)}.signature`;
+}
+
+async function signIn(detailsResponse, token = TOKEN) {
   const world = new World();
   world.cluster.detailsResponse = detailsResponse;
   const tab = await world.openTab({ getToken: () => token });
@@ -19,7 +25,7 @@ test("details are sent until a node has them, and again with a new identity", as
   const { world, cluster } = await signIn(BUSY);
   cluster.detailsResponse = null;
   await world.run(MINUTE);
-  assert.deepEqual(cluster.details, [{ user: "shop:ada", token: "ada" }]);
+  assert.deepEqual(cluster.details, [{ user: "shop:ada", token: TOKEN }]);
   cluster.usersByToken.clear();
   cluster.closeSockets(1012);
   await world.run(MINUTE);
@@ -30,6 +36,21 @@ test("a guest sends no details", async () => {
   const { cluster } = await signIn(null, null);
   assert.deepEqual(cluster.details, []);
 });
+
+for (const [details, isSent] of [
+  [{}, false],
+  [{ email: null, fields: null }, false],
+  [{ name: "email", other: { fields: {} } }, false],
+  [{ fields: { Plan: "gold" } }, true],
+  [{ fields: {} }, true],
+]) {
+  test(`a token with ${JSON.stringify(details)} is ${isSent ? "sent" : "not sent"}`, async () => {
+    for (const encoding of ["base64url", "base64"]) {
+      const { cluster } = await signIn(null, makeToken(details, encoding));
+      assert.equal(cluster.details.length, Number(isSent));
+    }
+  });
+}
 
 test("stopping ends the retries", async () => {
   const { world, tab } = await signIn(BUSY);

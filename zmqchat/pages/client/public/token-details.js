@@ -5,6 +5,8 @@ import { ChatApi } from "../chat-api.js";
 import { Credentials } from "../credentials.js";
 import { RateLimited, Refused, rethrowUnexpected } from "../rest.js";
 
+const BASE64_URL = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+
 export class TokenDetails {
   #nodes;
   #attempt = 0;
@@ -22,7 +24,8 @@ export class TokenDetails {
    */
   async send(identity, failures = 0) {
     this.cancel();
-    if (!identity.siteToken) return;
+    // A token without details would delete those that the site's back end has stored.
+    if (!identity.siteToken || !hasDetails(identity.siteToken)) return;
     const attempt = this.#attempt;
     // Not the chat's API: it renews a rejected identity, and each renewal would send again.
     const api = new ChatApi(this.#nodes, new Credentials(true));
@@ -49,6 +52,27 @@ export class TokenDetails {
     this.#attempt += 1;
     clearTimeout(this.#retryTimer);
   }
+}
+
+/** @param {string} token a JWT */
+function hasDetails(token) {
+  try {
+    const { email = null, fields = null } = JSON.parse(decodeBase64Url(token.split(".")[1]));
+    return email !== null || fields !== null;
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * Return one character per byte, like `atob`, which the client does not require of a runtime.
+ * @param {string} text
+ */
+function decodeBase64Url(text) {
+  const digits = [...text.replace(/=/g, "").replace(/\+/g, "-").replace(/\//g, "_")];
+  const bits = digits.map((digit) => BASE64_URL.indexOf(digit).toString(2).padStart(6, "0"));
+  const bytes = bits.join("").match(/.{8}/g) ?? [];
+  return bytes.map((byte) => String.fromCharCode(Number.parseInt(byte, 2))).join("");
 }
 
 /** @param {string} reason */
