@@ -40,8 +40,8 @@ const loads = [];
 requestStarted.subscribe((load) => void loads.push(load));
 
 const handlers = {
-  [KEY.WELCOME](data) {
-    feed.connected(data);
+  [KEY.WELCOME]() {
+    feed.connected();
     loads.push(inbox.reload());
   },
   [KEY.MESSAGE](data) {

@@ -79,7 +79,7 @@ export const typingTracker = new TypingTracker(account?.user ?? desk, render);
 /** @type {CustomerDetails} */
 export const details = new CustomerDetails(api, render, () => chat.messages);
 export const delivery = new DeliveryStatus(api, isReadOnly, renderWithThread);
-export const person = new Person(account && api, { roster, details, listFeed });
+export const person = new Person(account && api, { roster, details });
 person.onChange(render);
 export const away =
   account && !isReadOnly ? new AwayStatus(api, account.user, true, { isPaused, setPause }) : null;

@@ -50,7 +50,7 @@ const handlers = {
   [KEY.WELCOME]: ({ data }) => {
     alerts.connected(data.time);
     reportErrors(presence.follow(data.nodes[0], data.node));
-    listFeed.connected(data);
+    listFeed.connected();
     changes.connected(data.time);
     typingReporter.connected();
     away?.connected();

@@ -28,7 +28,7 @@ import { Preloads } from "./preloads.js";
 import { refreshAll } from "./resource.js";
 import { fillRoute } from "./routes.js";
 import { ChatApi } from "../client/chat-api.js";
-import { Refused, Unreachable, sendRequest } from "../client/rest.js";
+import { Unreachable, sendRequest } from "../client/rest.js";
 
 export const EXCERPT_CHARS = 200; // of a message in a list, whose rows show one line
 
@@ -157,14 +157,7 @@ export class Api extends ChatApi {
    * @param {string} path
    * @param {Record<string, any>} body
    */
-  async search(path, body) {
-    const request = { path, timeoutMs: SEARCH_TIMEOUT_MS, timeoutCode: "too_common" };
-    try {
-      return await this.requestAnyNode({ ...request, body });
-    } catch (error) {
-      if (!(error instanceof Refused && error.code === "method_not_allowed")) throw error;
-      // Upgrade from 0.6: its nodes have only the GET.
-      return this.request({ ...request, query: body });
-    }
+  search(path, body) {
+    return this.requestAnyNode({ path, body, timeoutMs: SEARCH_TIMEOUT_MS, timeoutCode: "too_common" });
   }
 }

@@ -41,8 +41,8 @@ export class TokensCard {
     this.element.id = "api-tokens";
     this.element.tabIndex = -1;
     this.tokens = keepLoaded(
-      () => nullIfNotFound(request(path)), // Upgrade from 0.6: its nodes lack the route
-      (tokens) => this.#show(tokens ?? []),
+      () => request(path),
+      (tokens) => this.#show(tokens),
     );
   }
 

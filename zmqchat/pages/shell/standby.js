@@ -63,7 +63,7 @@ export class Standby {
     if (key === KEY.WELCOME) {
       setServerTime(data.time);
       away?.connected();
-      badge?.connected(data, (event) => this.connection.send(event));
+      badge?.connected((event) => this.connection.send(event));
     } else if (key === KEY.LISTS && data.counts) {
       badge?.onCounts(data.counts);
     } else if (key === KEY.TEAM) {

@@ -43,13 +43,9 @@ export class WaitingBadge {
     this.#render();
   }
 
-  /**
-   * @param {{acceptsLists?: boolean}} welcome
-   * @param {(event: object) => boolean} send
-   */
-  connected({ acceptsLists }, send) {
-    if (acceptsLists) send({ key: KEY.LISTS, data: { counts: ["waiting"] } });
-    else this.#counts.forget("waiting");
+  /** @param {(event: object) => boolean} send */
+  connected(send) {
+    send({ key: KEY.LISTS, data: { counts: ["waiting"] } });
     this.reload();
   }
 

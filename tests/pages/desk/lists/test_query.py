@@ -5,7 +5,6 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.compat.releases import V0_6, by_release, unpack
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import DeskPage
 from tests.support.browser.phones import PHONE
@@ -102,21 +101,3 @@ def test_done_stays_in_the_list_and_stops_at_its_end(windows, staff, kind):
     expect(desk.selected).to_have_text(names[-1])
     if kind == "text":
         expect(search.rows.locator(".tag")).to_have_text(["Done", "Done"])
-
-
-def test_a_node_of_the_previous_release_still_finds_words(windows, start_cluster, tmp_path):
-    unpack(V0_6, source := tmp_path / V0_6)
-    upgraded = {"n1"}
-    staff = start_cluster(own_argv=by_release(source, upgraded), keep_ports=True)
-    windows.expect_outage()
-    windows.peers.customer(staff.urls[0], "Ann", "a refund")
-    desk = staff.desk(windows, staff.hire("Anna"))
-    upgraded.clear()
-    staff.cluster.stop("n1")
-    staff.cluster.start("n1")
-
-    search = SearchBox(desk.page)
-    search.list_all("refund")
-    expect(search.names).to_have_text(["Ann"])
-    desk.filter_by("Date", "Today")
-    expect(search.total).to_have_text("all nodes must be upgraded first")

@@ -62,7 +62,6 @@ export class Person {
    * @param {object} sources
    * @param {import("../state/roster.js").Roster} sources.roster
    * @param {import("../conversation/customer-details.js").CustomerDetails} sources.details
-   * @param {import("../state/list-feed.js").ListFeed} sources.listFeed
    */
   constructor(api, sources) {
     this.#api = api;
@@ -180,8 +179,8 @@ export class Person {
    */
   #mayChangeLinks(name, seq) {
     if (getCustomerChannel(name) !== "email") return seq === 1 && name === this.name;
-    const { roster, listFeed } = this.#sources;
-    return !listFeed.isLive || this.#lists(name) || this.#hasAddress(roster.summary(name).contact);
+    const { roster } = this.#sources;
+    return this.#lists(name) || this.#hasAddress(roster.summary(name).contact);
   }
 
   /** @param {string} name */

@@ -17,8 +17,6 @@ const MAX_ONLINE_ROWS = 2000;
 const MAX_ARRIVALS = 50;
 
 export class ListFeed {
-  // Upgrade from 0.6: its nodes send neither rows nor counts.
-  isLive = false;
   #inbox;
   #roster;
   #names;
@@ -42,9 +40,7 @@ export class ListFeed {
     this.#send = send;
   }
 
-  /** @param {{acceptsLists?: boolean}} welcome */
-  connected({ acceptsLists = false }) {
-    this.isLive = acceptsLists;
+  connected() {
     this.#requested = "";
     this.#request(false);
   }
@@ -56,7 +52,7 @@ export class ListFeed {
    */
   follow(online, showsOnline) {
     this.#request(showsOnline);
-    if (this.isLive && online === this.#includedOnline) return;
+    if (online === this.#includedOnline) return;
     this.#includedOnline = online;
     // A customer who returns may rise from the end of the queue.
     if (!showsOnline && !this.#inbox.hasMore(QUEUE)) return;
@@ -76,7 +72,6 @@ export class ListFeed {
 
   /** @param {string} name a conversation with a new message or case */
   expect(name) {
-    if (!this.isLive) return this.catchUp([name]);
     if (this.#awaited.has(name)) return;
     this.#awaited.add(name);
     setTimeout(() => {
@@ -104,12 +99,12 @@ export class ListFeed {
     const inbox = this.#inbox;
     const counts = [];
     for (const query of [QUEUE, MINE]) {
-      if (this.isLive && inbox.hasMore(query)) counts.push(query.list);
+      if (inbox.hasMore(query)) counts.push(query.list);
       else inbox.counts.forget(query.list);
     }
     // A full load drops rows, which the node sends again only after a new request.
     const state = [showsOnline, inbox.finishedLoads, ...counts].join();
-    if (!this.isLive || state === this.#requested) return;
+    if (state === this.#requested) return;
     this.#requested = state;
     this.#includedOnline = null;
     const online = showsOnline || inbox.hasMore(QUEUE);

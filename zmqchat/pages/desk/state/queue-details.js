@@ -72,7 +72,7 @@ export class QueueDetails {
       .filter((name) => usesMessenger(name) && (this.windows.get(name)?.seq ?? -1) < getSeq(name))
       .filter((name) => !feed.isAwaited(name))
       .slice(0, MAX_NAMES);
-    const hasRules = feed.isLive && this.#reportedVersion === this.#rulesVersion;
+    const hasRules = this.#reportedVersion === this.#rulesVersion;
     const isDue = !hasRules && performance.now() - this.#refreshedAt >= REFRESH_MS;
     if (stale.length === 0 && !isDue) return;
     const seqs = stale.map(getSeq);
@@ -92,8 +92,6 @@ export class QueueDetails {
       }
       this.#onChanged();
       if (rulesVersion !== this.#rulesVersion) await inbox.reload();
-      // Upgrade from 0.6: its nodes send no row whose closing window moves it up.
-      await inbox.include(heads.map(({ conversation }) => conversation));
     } finally {
       setTimeout(() => {
         this.#isPaused = false;

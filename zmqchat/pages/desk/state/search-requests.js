@@ -17,7 +17,7 @@
 
 import { plainText } from "../../chat/formatting/parse.js";
 import { serverNow } from "../../client/clock.js";
-import { nullIfNotFound, Refused } from "../../client/rest.js";
+import { nullIfNotFound } from "../../client/rest.js";
 
 const TEXT_PAGE_SIZE = 30;
 
@@ -53,7 +53,7 @@ export class SearchRequests {
     this.#running.add(removed);
     const request = nullIfNotFound(this.#api.search("/api/conversation-search", search));
     const response = await request.finally(() => this.#running.delete(removed));
-    if (response === null) return this.#findOnOldNode(search);
+    if (response === null) return makeEmptyPage(search.q); // the node runs without search
     const { rows, displayNames, ...page } = response.data;
     this.#names.update(displayNames);
     for (const row of rows) if (!removed.has(row.conversation)) this.#roster.merge(row);
@@ -75,26 +75,14 @@ export class SearchRequests {
   }
 
   /**
-   * Upgrade from 0.6: its nodes search only for words.
-   * @param {SearchArguments} search
-   */
-  #findOnOldNode({ q, before, filters = [], since, until, conversation }) {
-    if (filters.length > 0 || since || until || conversation) {
-      throw new Refused("this node cannot narrow a search", "old_nodes");
-    }
-    return this.#findTexts(q, before);
-  }
-
-  /**
    * Find customers, however long ago they wrote, and the newest messages and notes.
    * @param {string} q
-   * @param {string} [before]
    * @returns {Promise<MatchPage>}
    */
-  async #findTexts(q, before) {
-    const search = { q, before, limit: TEXT_PAGE_SIZE, named: TEXT_PAGE_SIZE };
+  async #findTexts(q) {
+    const search = { q, limit: TEXT_PAGE_SIZE, named: TEXT_PAGE_SIZE };
     const response = await nullIfNotFound(this.#api.search("/api/search", search));
-    const page = { matches: [], next: null, complete: true, words: q, time: serverNow() };
+    const page = makeEmptyPage(q);
     if (response === null) return page; // the node runs without search
     this.#names.update(response.displayNames);
     return {
@@ -104,6 +92,14 @@ export class SearchRequests {
       complete: response.complete,
     };
   }
+}
+
+/**
+ * @param {string} words
+ * @returns {MatchPage}
+ */
+function makeEmptyPage(words) {
+  return { matches: [], next: null, complete: true, words, time: serverNow() };
 }
 
 /**

@@ -9,7 +9,7 @@ import { KEY } from "../../client/protocol.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { chat, delivery, listFeed, renderers, reportErrors } from "../components.js";
+import { chat, delivery, renderers, reportErrors } from "../components.js";
 import { colleagueAnswers } from "./colleague-answers.js";
 import { dueText } from "./scheduled-list.js";
 import { plainText } from "../../chat/formatting/parse.js";
@@ -39,7 +39,7 @@ export class ColleagueScheduleList {
     });
     setInterval(() => {
       // The node misses an answer that was scheduled and cancelled between two of its checks.
-      const mayBeStale = !listFeed.isLive || this.#answers.length > 0;
+      const mayBeStale = this.#answers.length > 0;
       if (mayBeStale && !document.hidden) colleagueAnswers.refresh();
     }, POLL_MS);
     this.#render();

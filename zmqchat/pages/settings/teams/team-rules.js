@@ -43,7 +43,7 @@ export function makeRulesCard(team) {
   const senders = settingField(team, "senders", t("rules.senders"), linesControl(), {
     help: t("rules.senders_hint"),
   });
-  senders.hidden = getCards("mailbox").length === 0 && !team.values["senders"]?.length;
+  senders.hidden = getCards("mailbox").length === 0 && !team.values["senders"].length;
   return formCard(
     t("rules.title"),
     make("div", "", summary, ...makeChannelHints(team)),
@@ -74,7 +74,7 @@ function makeChannelHints(team) {
 
 /** @param {Card} team */
 export function describeRules({ values }) {
-  const { words = [], senders = [] } = values; // Upgrade from 0.6: its nodes return neither
+  const { words, senders } = values;
   const quoted = words.map((/** @type {string} */ word) => t("rules.word", { word }));
   const visitRules = [
     describeRule("rules.site_is", values["sites"].map(getSiteLabel)),
