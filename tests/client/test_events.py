@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import json
+import typing
 
 import msgspec
 import pytest
 
-from zmqchat.client.events import Event, Failure, decode, encode
+from zmqchat import client
+from zmqchat.client.events import Event, Failure, Welcome, decode, encode
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_frames as frames
 from zmqchat.protocol.cases import Case, Rating, Status
@@ -26,7 +28,7 @@ from zmqchat.protocol.client_events import (
 )
 from zmqchat.protocol.delivery import DeliveryReport, DeliveryState
 from zmqchat.protocol.event_decoder import decode_event
-from zmqchat.protocol.server_events import Head, PresenceChange, Welcome
+from zmqchat.protocol.server_events import Head, PresenceChange
 
 MESSAGE = Message("ab", 3, "u1", "u1", "desk", None, "hi", "2026-12-01", "c1", "text")
 CASE = Case(Status.OPEN, None, "anna", 7, 1)
@@ -118,3 +120,26 @@ def test_a_received_case_is_plain_data(adjusted):
     sent = Case(Status.OPEN, None, "anna", 7, 1, adjusted_deadline=adjusted or msgspec.UNSET)
     case = decode(frames.encode_case("ann", sent, None)).case
     assert json.loads(json.dumps(msgspec.structs.asdict(case)))["adjusted_deadline"] == adjusted
+
+
+def find_unset(annotation):
+    """Yield the fields that can be UNSET, also in nested types."""
+    for argument in typing.get_args(annotation):
+        yield from find_unset(argument)
+    if isinstance(annotation, type) and issubclass(annotation, msgspec.Struct):
+        for field in msgspec.structs.fields(annotation):
+            if field.default is msgspec.UNSET:
+                yield f"{annotation.__name__}.{field.name}"
+            yield from find_unset(field.type)
+
+
+def test_all_exported_types_are_plain_data():
+    assert list(find_unset(Head)) == ["Case.adjusted_deadline"]
+    exported = [one for one in vars(client).values() if isinstance(one, type)]
+    assert [field for one in exported for field in find_unset(one)] == []
+
+
+def test_an_omitted_flag_is_false():
+    row = {"clientId": "a", "receiver": "ann", "msg": "", "file": None, "customerWroteSince": True}
+    message = msgspec.convert(row, client.ScheduledMessage)
+    assert (message.customer_wrote_since, message.interim) == (True, False)

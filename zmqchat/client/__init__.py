@@ -8,6 +8,7 @@ from __future__ import annotations
 from zmqchat.client.bridge import Bridge, read_bridge_event
 from zmqchat.client.client import Client, MailThread
 from zmqchat.client.events import (
+    BridgeEvent,
     Case,
     CaseChange,
     CustomerChange,
@@ -22,15 +23,17 @@ from zmqchat.client.events import (
     NewSetAside,
     QueuePosition,
     Read,
+    Receipt,
+    ScheduledMessage,
     Storage,
     Team,
     TypingStatus,
     UnreadNotifications,
+    Welcome,
 )
 from zmqchat.client.logins import Account, Name, SiteUser, Token, Visitor
 from zmqchat.errors import Closed, ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.api_channel import (
-    BridgeEvent,
     BridgeFile,
     BridgeMessage,
     BridgeReceipt,
@@ -39,7 +42,7 @@ from zmqchat.protocol.api_channel import (
 from zmqchat.protocol.cases import CaseAction, Entry
 from zmqchat.protocol.client_events import Announcement, MarkRead, Message, Rate, Typing
 from zmqchat.protocol.delivery import DeliveryReport, FailureReason
-from zmqchat.protocol.server_events import PresenceChange, Receipt, ScheduledMessage, Welcome
+from zmqchat.protocol.server_events import PresenceChange
 
 # Aliases for programs that use the former names.
 Act = CaseAction

@@ -17,6 +17,7 @@ from collections.abc import Callable, Iterable
 import msgspec
 from msgspec.json import Decoder
 
+from zmqchat.client.events import Welcome
 from zmqchat.client.ordering import MessageOrder
 from zmqchat.client.rest import PAGE_SIZE, Rest, RestResponse
 from zmqchat.client.session import NodeSession
@@ -29,7 +30,6 @@ from zmqchat.protocol.client_events import (
     Role,
     iso_time,
 )
-from zmqchat.protocol.server_events import Welcome
 
 log = logging.getLogger(__name__)
 

@@ -19,6 +19,7 @@ from aiohttp import ClientTimeout
 from msgspec.json import Decoder
 
 from zmqchat.client.connection import retry_delay_s
+from zmqchat.client.events import BridgeEvent
 from zmqchat.client.logins import Token
 from zmqchat.client.rest import REQUEST_TIMEOUT_S, Rest, RestResponse
 from zmqchat.errors import ErrorCode, Limited, Refused, Unreachable
@@ -26,7 +27,6 @@ from zmqchat.protocol.api_channel import (
     BridgeBlock,
     BridgeDelivery,
     BridgeEdit,
-    BridgeEvent,
     BridgeFile,
     BridgeMessage,
     BridgeReceipt,

@@ -21,7 +21,7 @@ import msgspec
 from msgspec.json import Decoder
 
 from zmqchat.client.connection import retry_delay_s
-from zmqchat.client.events import Case, Event
+from zmqchat.client.events import Case, Event, Receipt, ScheduledMessage, Welcome
 from zmqchat.client.logins import Login
 from zmqchat.client.outbox import SendQueue
 from zmqchat.client.reconnecting import Reconnector
@@ -31,7 +31,6 @@ from zmqchat.client.transmitter import RECEIPT_DECODER, Transmitter
 from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import CaseAction, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
-from zmqchat.protocol.server_events import Receipt, ScheduledMessage, Welcome
 
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_QUEUED_EVENTS = 1000  # maximum events queued while the program is not reading

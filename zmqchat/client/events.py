@@ -14,7 +14,7 @@ import logging
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol import cases
+from zmqchat.protocol import api_channel, cases, server_events
 from zmqchat.protocol.cases import Entry
 from zmqchat.protocol.client_events import (
     Announcement,
@@ -30,7 +30,7 @@ from zmqchat.protocol.client_events import (
     Typing,
 )
 from zmqchat.protocol.delivery import DeliveryReport
-from zmqchat.protocol.server_events import Ack, DraftAuthor, Head, PresenceChange, Welcome
+from zmqchat.protocol.server_events import Ack, DraftAuthor, Head, PresenceChange
 
 log = logging.getLogger(__name__)
 
@@ -63,6 +63,32 @@ class Case(cases.Case, frozen=True):
     """The state of a case, as plain data: a field that the node omits is None."""
 
     adjusted_deadline: str | None = None  # type: ignore[assignment]
+
+
+class Welcome(server_events.Welcome):
+    """WELCOME, as plain data: a flag that the node omits is False."""
+
+    accepts_lists: bool = False
+
+
+class Receipt(server_events.Receipt, frozen=True):
+    """The state of a scheduled or held message, as plain data."""
+
+    interim: bool = False
+
+
+class ScheduledMessage(server_events.ScheduledMessage, frozen=True):
+    """A message that has not been delivered yet, as plain data."""
+
+    generated: bool = False
+    customer_wrote_since: bool = False
+    interim: bool = False
+
+
+class BridgeEvent(api_channel.BridgeEvent, frozen=True):
+    """The body of a webhook request to a bridge, as plain data."""
+
+    generated: bool = False
 
 
 class CaseChange(msgspec.Struct, frozen=True):

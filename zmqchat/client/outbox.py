@@ -14,10 +14,10 @@ from typing import NamedTuple
 from weakref import WeakValueDictionary
 
 from zmqchat.client.connection import retry_delay_s
+from zmqchat.client.events import Receipt
 from zmqchat.client.scheduling import ScheduleFields
 from zmqchat.errors import ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
-from zmqchat.protocol.server_events import Receipt
 
 MAX_IN_FLIGHT = 16  # maximum unacknowledged messages; a customer may send 20 per second
 RATE_LIMIT_DELAY_S = 1.0  # minimum delay after a rate limit error

@@ -9,13 +9,12 @@ from ssl import SSLContext
 
 from zmqchat.client.backfill import Backfill
 from zmqchat.client.connection import Connection, retry_delay_s
-from zmqchat.client.events import Erased, Event
+from zmqchat.client.events import Erased, Event, Welcome
 from zmqchat.client.logins import Login
 from zmqchat.client.rest import Rest, node_url
 from zmqchat.client.session import NodeSession
 from zmqchat.errors import CloseCode, Closed, Limited, Unreachable, may_reconnect
 from zmqchat.protocol.client_events import PROOF_PREFIX, PROTOCOL_V1, Message
-from zmqchat.protocol.server_events import Welcome
 
 log = logging.getLogger(__name__)
 

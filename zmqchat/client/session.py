@@ -9,10 +9,10 @@ from collections.abc import Callable
 from typing import Any
 
 from zmqchat.client.connection import Connection, retry_delay_s
-from zmqchat.client.events import Drain, Event, Failure, Pong, Resumed, decode, encode
+from zmqchat.client.events import Drain, Event, Failure, Pong, Resumed, Welcome, decode, encode
 from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.client_events import ClientEvent, Ping, Resume, ResumeHeads, Send
-from zmqchat.protocol.server_events import Ack, Welcome
+from zmqchat.protocol.server_events import Ack
 
 WELCOME_TIMEOUT_S = 5.0
 PING_TIMEOUT_S = 3.0

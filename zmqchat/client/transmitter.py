@@ -7,6 +7,7 @@ import asyncio
 import msgspec
 from msgspec.json import Decoder
 
+from zmqchat.client.events import Receipt
 from zmqchat.client.reconnecting import Reconnector
 from zmqchat.client.rest import RestResponse
 from zmqchat.client.scheduling import ScheduleFields
@@ -14,7 +15,7 @@ from zmqchat.errors import Refused, Unreachable
 from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.client_events import Message, Send
 from zmqchat.protocol.event_decoder import list_buttons
-from zmqchat.protocol.server_events import Ack, Receipt
+from zmqchat.protocol.server_events import Ack
 
 RECEIPT_DECODER = Decoder(RestResponse[Receipt])
 
