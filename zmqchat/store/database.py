@@ -20,6 +20,7 @@ import peewee
 from zmqchat.config import Config, Routing, TeamConfig
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.errors import Refused, StoreUnavailable
+from zmqchat.protocol.cases import Route
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.store.cases.closing import find_thanks
 from zmqchat.store.channels import notices
@@ -280,6 +281,11 @@ class Store:
     def set_routing(self, teams: Sequence[TeamConfig], routing: Routing) -> None:
         """Route new conversations by these settings, starting with the next batch."""
         self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
+
+    def select_team(self, site: str | None) -> str | None:
+        """Return the team that routing gives a conversation that the desk starts for a site."""
+        router = self._writer.router
+        return router.select_team("", Route(site=site or "")) if router else None
 
     def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
         """Set whether a case stays closed or snoozed when the customer only says thanks."""

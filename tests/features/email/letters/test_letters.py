@@ -8,11 +8,11 @@ from msgspec.structs import replace
 
 from tests.features.email.answers import shop as answering
 from tests.features.email.intake.shop import ANN, EVE, SALES, SUPPORT, TOM, open_shop
-from tests.features.email.reading.mails import file, multipart, part
+from tests.features.email.reading.mails import GIF, file, multipart, part
 from tests.support.client import DESK
 from tests.support.mail_servers.accounts import text_of
 from tests.web.one_node import one_node
-from zmqchat.config import Webhook
+from zmqchat.config import Routing, Webhook
 from zmqchat.features.backup import backup
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.letters import api
@@ -27,10 +27,12 @@ from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import conversation_lists, files, scheduled
 from zmqchat.store.models import (
+    ConversationTable,
     EventTable,
     FileTable,
     MessageTable,
     ScheduledMessageTable,
+    UserTable,
     fetch_rows,
     tables,
 )
@@ -385,11 +387,53 @@ async def test_the_files_of_an_attached_mail_are_listed(tmp_path):
         assert (await shop.texts(await shop.customer()))[1:] == ["a.eml", "bill.pdf"]
 
 
-async def test_letters_wait_for_a_person_after_a_loss(tmp_path):
-    def lose_commits(transactions):
-        with transactions.write():
-            claim_all_answers(transactions.database)
+def lose_commits(transactions):
+    with transactions.write():
+        claim_all_answers(transactions.database)
 
+
+@pytest.mark.parametrize("cause", ["delivery", "loss", "failure", "erasure"])
+async def test_the_note_about_a_new_mail_has_the_team_of_its_delivery(tmp_path, cause):
+    routing = Routing(visibility="teams", default_team="billing")
+    async with open_shop(tmp_path, routing=routing) as shop:
+        if cause != "erasure":  # a node applies the current routing
+            shop.store.set_routing([], Routing())
+        await write(shop, **NEW, deliverAt=shop.services.clock.now_ms() + 3_600_000)
+        shop.store.set_routing(shop.services.config.teams, routing)
+        if cause == "loss":
+            await shop.store.write(lose_commits)
+            await shop.services.chat.scheduled.recover()
+        elif cause == "erasure":
+            with open_database(shop.here.database) as transactions:
+                privacy.erase(transactions, DATA, "anna", desk=DESK)
+        else:
+            await change(
+                shop,
+                UserTable.update(disabled_at=1 if cause == "failure" else None).where(
+                    UserTable.name == "anna"
+                ),
+            )
+            await end_hold(shop)
+        query = ConversationTable.select(ConversationTable.team, ConversationTable.last_seq)
+        rows = await shop.store.read(fetch_rows, query)
+        assert rows == [("billing", int(cause == "delivery"))]
+
+
+async def test_only_a_draft_forwards_the_picture_of_an_earlier_mail(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        photo, own = file(GIF, "image/gif"), file(PDF, "application/pdf", "own.pdf")
+        await shop.receive(multipart("mixed", part("See"), photo))
+        await shop.receive(multipart("mixed", part("And?"), photo, own))
+        forward = await make_forward(shop, await shop.customer())
+        await write(shop, **forward)
+        draft = {"version": "desk.1", "content": {"kind": "forward", **forward}}
+        await shop.call("/api/drafts/b/send", draft, "anna")
+        for client_id, names in (("a", ["own.pdf"]), ("b", ["picture.gif", "own.pdf"])):
+            messages = await shop.messages(await end_hold(shop, client_id))
+            assert [one.file.name for one in messages if one.file] == names
+
+
+async def test_letters_wait_for_a_person_after_a_loss(tmp_path):
     async with open_shop(tmp_path) as shop:
         await shop.node.jobs.stop()  # so that the poll below is the node's first
         name, table = await receive(shop), ScheduledMessageTable

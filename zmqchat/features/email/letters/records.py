@@ -23,6 +23,7 @@ class HeldLetter(LetterFields, frozen=True, kw_only=True):
     # For the conversation of a new e-mail or a forward.
     site: str | None = None
     team: str | None = None
+    routed_team: str | None = None  # when it was written; an erasure cannot read the routing
     thread: str = ""
     # For a forward: the mail's first message, and the copies of its files.
     source_seq: int = 0

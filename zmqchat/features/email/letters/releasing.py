@@ -11,6 +11,7 @@ from zmqchat.features.email.letters.records import HeldLetter, decode
 from zmqchat.protocol.cases import ASSIGNMENT_ACTIONS
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.cases import case_entries, cases, references
 from zmqchat.store.cases.case_events import Forwarded, LetterSent
 from zmqchat.store.channels import addresses, contacts, routes
@@ -181,20 +182,27 @@ def _update_case(
     return [(customer, update) for update in updates if update]
 
 
-def fail(transactions: Transactions, author: str, client_id: str) -> cases.Updates:
+def fail(
+    transactions: Transactions, author: str, client_id: str, store: Store | None = None
+) -> cases.Updates:
     """Replace a letter with a note, exactly once."""
     database = transactions.database
     with transactions.write() as now_ms:
         due = scheduled.remove_undelivered(database, author, client_id)
         if due is None or due.letter is None:
             return []
-        note = to_note(transactions, now_ms, due, is_stopped=True)
+        note = to_note(transactions, now_ms, due, is_stopped=True, store=store)
         update = scheduled_answers.note_failure(transactions, now_ms, note)
         return [(note.draft.conversation, update)] if update else []
 
 
 def to_note(
-    transactions: Transactions, now_ms: int, due: DueMessage, *, is_stopped: bool
+    transactions: Transactions,
+    now_ms: int,
+    due: DueMessage,
+    *,
+    is_stopped: bool,
+    store: Store | None,
 ) -> DueMessage:
     """The `LetterNoter`. A new e-mail gets a conversation, and a stopped letter becomes a draft."""
     database = transactions.database
@@ -207,7 +215,9 @@ def to_note(
     if letter.kind == "new":
         customer = _create_customer(transactions, now_ms, letter)
         seqs = dict.fromkeys(("last_seq", "customer_read_seq", "desk_read_seq"), 0)
-        row = {"customer": customer, "team": letter.team, "updated_at": now_ms, **seqs}
+        # The note has the letter's text, so it needs the team that a delivery would select.
+        routed = store.select_team(get_customer_site(customer)) if store else letter.routed_team
+        row = {"customer": customer, "team": letter.team or routed, "updated_at": now_ms, **seqs}
         ConversationTable.insert(row).on_conflict_ignore().execute(database)
     to = letter.to if letter.kind == "forward" else ""
     lines = (to, letter.subject, due.draft.msg, *(one.name for one in letter.files))

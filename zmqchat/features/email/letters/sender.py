@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.messages.delivery import Delivery
@@ -30,7 +31,7 @@ class Letters:
         drafts: DraftRelay,
         teams: TeamDirectory,
     ) -> None:
-        self.to_note: LetterNoter = releasing.to_note
+        self.to_note: LetterNoter = functools.partial(releasing.to_note, store=store)
         self._store = store
         self._delivery = delivery
         self._cases = cases
@@ -58,7 +59,7 @@ class Letters:
                 released = await store.write(releasing.release, store, due)
         except Refused as refused:
             if not refused.code.retryable:
-                self._cases.publish_all(await store.write(releasing.fail, author, client_id))
+                self._cases.publish_all(await store.write(releasing.fail, author, client_id, store))
                 await self._announce_letter(author, client_id)
             raise
         return self._publish(released)
