@@ -25,6 +25,7 @@ from zmqchat.cli.common import (
 from zmqchat.cli.counts import format_count, format_counts
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
+from zmqchat.errors import ConfigError
 
 if TYPE_CHECKING:
     from zmqchat.store.db.transactions import Transactions
@@ -237,8 +238,7 @@ def erase(
     Exits with 1 if any data remains. Other people's texts that name the user are only counted.
     If an erasure is interrupted, run it again.
     """
-    from zmqchat.features.installed import DATA
-    from zmqchat.features.privacy import privacy, server_logs
+    from zmqchat.features.privacy import ownership, privacy
 
     if name is None and (email is None or linked):
         raise click.UsageError("expected --user NAME, or only --email ADDRESS")
@@ -250,31 +250,65 @@ def erase(
         names = [name] if name else []
         if name and not verify:
             names = _choose_conversations(transactions, name, linked=linked)
-        if email is not None:
-            names = _add_proven(transactions, names, email)
-        if not names:
-            click.echo("nothing to erase")
+        address = "" if email is None else ownership.parse_address(email)
+        if address:
+            names = _add_proven(transactions, names, address)
+        if name and name not in names:
+            _report_name_problem(transactions, config, name)
+        if not (names or yes or address in ownership.scan_addresses(transactions.database)):
+            click.echo("nothing to erase")  # and so nothing to confirm
             return SUCCESS
         persons = [privacy.identify(transactions, one) for one in names]
         if not verify:
-            if not confirm_action(f"Permanently erase {_describe(names)}?", yes=yes):
+            if not confirm_action(f"Permanently erase {_describe(names or [address])}?", yes=yes):
                 return ERROR
-            for one in reversed(names):  # after an interruption, the rest is still linked
-                rows = privacy.erase(transactions, DATA, one, desk=config.support.account)
-                click.echo(f"erased {one}: {format_counts(rows)}")
-        exit_code = max(_report_remaining(transactions, person) for person in persons)
-        if logs := server_logs.list_enabled(transactions.database):
-            click.echo("this covers the tables; the database server may keep copies in:", err=True)
-            for description in logs:
-                click.echo(f"  {description}", err=True)
+            _erase_all(transactions, config, names, address)
+        exit_code = max((_report_remaining(transactions, one) for one in persons), default=SUCCESS)
+        if address and ownership.find(transactions.database, [], address).proven:
+            click.echo(f"{address} has a new conversation; run the command again")
+            exit_code = ERROR
+        _report_server_logs(transactions)
     return exit_code
 
 
-def _add_proven(transactions: Transactions, names: list[str], email: str) -> list[str]:
+def _erase_all(transactions: Transactions, config: Config, names: list[str], address: str) -> None:
+    from zmqchat.features.installed import DATA
+    from zmqchat.features.privacy import privacy
+
+    for name in reversed(names):  # after an interruption, the rest is still linked
+        rows = privacy.erase(transactions, DATA, name, desk=config.support.account)
+        click.echo(f"erased {name}: {format_counts(rows)}")
+    if address and (rows := _without_zeros(privacy.erase_address(transactions, DATA, address))):
+        click.echo(f"erased {address}: {format_counts(rows)}")
+    elif not names:
+        click.echo("nothing to erase")
+
+
+def _report_server_logs(transactions: Transactions) -> None:
+    from zmqchat.features.privacy import server_logs
+
+    if logs := server_logs.list_enabled(transactions.database):
+        click.echo("this covers the tables; the database server may keep copies in:", err=True)
+        for description in logs:
+            click.echo(f"  {description}", err=True)
+
+
+def _report_name_problem(transactions: Transactions, config: Config, name: str) -> None:
+    from zmqchat.features.privacy import ownership
+    from zmqchat.settings.merging import read_settings
+
+    with contextlib.suppress(ConfigError):  # an unreadable secret must not prevent an erasure
+        config = read_settings(transactions, config).config
+    sites = None if config.auth.mode == "open" else {site.name for site in config.auth.sites}
+    if problem := ownership.find_name_problem(transactions.database, name, sites):
+        click.echo(f"warning: --user: {problem}", err=True)
+
+
+def _add_proven(transactions: Transactions, names: list[str], address: str) -> list[str]:
     """List an address's conversations on stderr; return the names that have data to erase."""
     from zmqchat.features.privacy import ownership, privacy
 
-    found = ownership.find(transactions.database, names, ownership.parse_address(email))
+    found = ownership.find(transactions.database, names, address)
     for name in found.proven:
         click.echo(f"included: {name}: owns the address", err=True)
     for name in found.unproven:

@@ -34,10 +34,10 @@ class Identifiers:
     """Recognises a person in free text, by name, e-mail address, phone number or handle.
 
     Texts are compared as in search, so case, accents and character width are ignored. Create this
-    before the person's account is deleted.
+    before the person's account is deleted. ``address`` stands in for that of a conversation.
     """
 
-    def __init__(self, database: Database, name: str) -> None:
+    def __init__(self, database: Database, name: str, address: str = "") -> None:
         account = accounts.find(database, name)
         details, edits = customer_profile.find_with_edits(database, name)
         self._name = name
@@ -46,7 +46,7 @@ class Identifiers:
         staff = accounts.list_agents(database, disabled=True) if self.is_staff else []
         self._staff: Mapping[str, str] = {user.name: user.display_name for user in staff}
         channel = addresses.find_by_customer(database, name)
-        address, handle = (channel.address, channel.handle) if channel else ("", "")
+        address, handle = (channel.address, channel.handle) if channel else (address, "")
         emails = {details.email, details.said.email, details.proven.email}
         emails.update(filter(is_email, (address, handle)))
         emails = (emails | {account.email if account else ""}) - {""}
@@ -151,6 +151,7 @@ class Person(NamedTuple):
     pseudonym: str  # replaces the name in rows that must remain
     identifiers: Identifiers
     since_ms: int = 0  # older rows have been searched already
+    address: str = ""  # set if only this e-mail address is erased; no row has ``name`` then
 
 
 def in_own_conversation(database: Database, person: Person, model: Any) -> Any:

@@ -33,9 +33,29 @@ def stored(db):
 
 def export_and_erase(db, name):
     with open_database(db.url) as transactions:
-        notes = [one["note"] for one in privacy.export(transactions, DATA, name) if "note" in one]
+        lines = list(privacy.export(transactions, DATA, name))
         privacy.erase(transactions, DATA, name, desk="super_admin")
-    return sorted(notes)
+    notes = [one["msg"] for one in lines if one.get("aboutCustomer")]
+    return sorted(notes + [one["note"] for one in lines if "note" in one])
+
+
+@pytest.mark.parametrize("name", ["v-paula", "anna"])
+async def test_the_manuals_filter_removes_the_notes_from_an_export(db, name):
+    async with customers(db) as shop:
+        await shop.store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
+        for one in (await shop.sender(), await shop.visitor("v-paula")):
+            await write(shop, one, "suspected fraud")
+            await shop.store.write(queries.set_fields, one, ANNA, {"Plan": "platinum"})
+        await shop.verify_by_site("v-paula")
+    with open_database(db.url) as transactions:
+        lines = list(privacy.export(transactions, DATA, name))
+    copy = [
+        one
+        for one in lines
+        if (one["kind"], one.get("type")) != ("case entry", "note") and not one.get("thirdParty")
+    ]
+    assert (str(lines).count("fraud"), str(copy).count("fraud")) == (2, 0)
+    assert str(copy).count("platinum") == (0 if name == "anna" else 2)
 
 
 async def test_only_a_proven_address_shares_records(db):

@@ -1,17 +1,25 @@
 """One request or command erases what is proven to be a person's, and lists the rest."""
 
 import asyncio
+import threading
 
 import pytest
 import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
+from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
 from tests.support.accounts import error_of
 from tests.support.client import eventually
 from zmqchat.cli.privacy import erase
-from zmqchat.store.db import nodes
+from zmqchat.features.backup import revocations
+from zmqchat.features.importing.loading import keys
+from zmqchat.features.installed import DATA
+from zmqchat.features.privacy import customer_requests, privacy
+from zmqchat.store.db.transactions import open_database
+from zmqchat.store.models import fetch_rows, table_name, tables
+from zmqchat.store.models.customer_records import CustomerRecordTable
+from zmqchat.store.models.incoming_mail import SenderRuleTable
 
 pytestmark = pytest.mark.long
 
@@ -47,20 +55,25 @@ async def test_request(tmp_path, db, start):
         for _ in range(2):
             result = await eventually(lambda: shop.call(path, REQUEST), lambda one: one["done"])
             assert result["unproven"] == [typist]
+            assert start == "unknown" or result["userProblem"] is None
             assert await list_names(shop) == {typist, stranger}
+
+
+async def run_command(shop, folder, *args):
+    config = {"nodes": [{"name": "n1", "http": "127.0.0.1:0"}], "database": shop.here.database}
+    (folder / "nodes.yaml").write_text(yaml.safe_dump(config))
+    args = ["--config", str(folder / "nodes.yaml"), "--email", ANN, *args]
+    return await asyncio.to_thread(CliRunner().invoke, erase, args, standalone_mode=False)
 
 
 async def test_command(tmp_path):
     async with open_shop(tmp_path) as shop:
         typist, stranger = await fill(shop)
-        config = {"nodes": [{"name": "n1", "http": "127.0.0.1:0"}], "database": shop.here.database}
-        (tmp_path / "nodes.yaml").write_text(yaml.safe_dump(config))
-        args = ["--config", str(tmp_path / "nodes.yaml"), "--email", ANN, "--yes"]
         for more, text in (
             ([], "no other data remains"),
             (["--user", "shop:42"], "nothing to erase"),
         ):
-            result = await asyncio.to_thread(CliRunner().invoke, erase, args + more)
+            result = await run_command(shop, tmp_path, "--yes", *more)
             assert text in result.output, result
             assert f"not included: {typist}" in result.output
             assert await list_names(shop) == {typist, stranger}
@@ -75,7 +88,108 @@ async def test_a_refusal_erases_nothing(tmp_path):
         assert len(await list_names(shop)) == 5
 
 
-async def test_it_waits_for_old_nodes(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_6.value)
+async def erase_by_request(shop, name="shop:none"):
+    path = f"/api/customers/{name}/erasure"
+    return await eventually(lambda: shop.call(path, REQUEST), lambda one: one["done"])
+
+
+async def schedule(shop, client_id, **fields):
+    letter = {"clientId": client_id, "mailbox": SUPPORT.id, "subject": "Offer", "msg": "Hello"}
+    later = {"deliverAt": shop.services.clock.now_ms() + 3_600_000}
+    await shop.call("/api/letters", letter | later | fields)
+
+
+async def leave_traces(shop):
+    """Store Ann's address wherever that needs no conversation of hers."""
+
+    def add_rows(transactions):
+        with transactions.write() as now_ms:
+            for row in (
+                SenderRuleTable.insert(
+                    mailbox=SUPPORT.id, sender=ANN, action="allow", is_spam=False, at=now_ms
+                ),
+                CustomerRecordTable.insert(customer="", address=ANN, changed_at=now_ms),
+            ):
+                row.execute(transactions.database)
+
+    await schedule(shop, "ann", to=ANN)
+    await schedule(shop, "tom", to=TOM, bcc=[ANN])
+    await shop.call("/api/drafts/d", {"version": "desk.1", "content": {"kind": "new", "to": ANN}})
+    await shop.receive(From=ANN, Subject="[SPAM] My new street")
+    await shop.receive(From=TOM, Cc=ANN)
+    await shop.call(f"/api/search?q={ANN}")
+    await shop.store.write(add_rows)
+    assert await shop.customer() is None
+    assert await shop.store.read(find_tables) >= {"scheduled_message", "letter", "incoming_mail"}
+
+
+def find_tables(database):
+    """Name the tables that have Ann's address, except in the originals of other people's mail."""
+    found = (one for one in tables() if ANN in str(fetch_rows(database, one.select())))
+    return set(map(table_name, found)) - {"mail_chunk"}
+
+
+@pytest.mark.parametrize("way", ["request", "command", "restore"])
+async def test_an_address_needs_no_conversation(tmp_path, db, way):
+    def restore():
+        with open_database(db.url) as transactions:
+            ((key,),) = revocations.read_erase_key(transactions.database)
+            ((name_hash, at_ms),) = revocations.read_erasures(transactions.database)
+            return [
+                revocations.reapply_erasures(transactions, key, [(name_hash, at)], DATA, "desk")
+                for at in (at_ms, at_ms + 1)  # the backup has the first erasure
+            ]
+
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await erase_by_request(shop)  # an earlier erasure does not cover later data
+        assert await shop.store.write(keys.find_erasure, ANN)
+        await leave_traces(shop)
+        if way == "request":
+            await erase_by_request(shop)
+        elif way == "command":
+            result = await run_command(shop, tmp_path, "--yes")
+            assert (result.return_value, f"erased {ANN}: " in result.output) == (0, True)
+        else:
+            assert await asyncio.to_thread(restore) == [0, 1]
+        assert await shop.store.read(find_tables) == set()
+        assert [one["clientId"] for one in await shop.call("/api/messages/scheduled")] == ["tom"]
+        assert await list_names(shop) == {await shop.customer(TOM)}
+        assert len(db.run("SELECT id FROM audit WHERE action = 'erase'")) == 1
+
+
+async def test_an_impossible_name_is_reported_and_the_address_erased(tmp_path):
     async with open_shop(tmp_path) as shop:
-        assert error_of(await shop.ask("/api/customers/carl/erasure", REQUEST))[1] == "old_nodes"
+        preview = await shop.call(f"/api/customers/4242/erasure?email={ANN}")
+        assert "expected SITE:ID" in preview["userProblem"]
+        await schedule(shop, "a", to=ANN)
+        assert (await erase_by_request(shop, "4242"))["userProblem"] == preview["userProblem"]
+        assert await shop.store.read(find_tables) == set()
+
+        assert (await run_command(shop, tmp_path)).output == "nothing to erase\n"
+        await schedule(shop, "b", to=ANN)
+        await run_command(shop, tmp_path)  # not confirmed
+        assert await shop.store.read(find_tables)
+        result = await run_command(shop, tmp_path, "--user", "4242", "--yes")
+        assert (result.return_value, result.stdout.split(":")[0]) == (0, f"erased {ANN}")
+        assert preview["userProblem"] in result.stderr
+
+
+@pytest.mark.parametrize("is_expired", [False, True])
+async def test_a_repeat_gets_the_result_of_a_slow_erasure(tmp_path, monkeypatch, is_expired):
+    async def finish():
+        tasks = list(running.values())
+        may_end.release()
+        await asyncio.gather(*tasks)
+
+    may_end, path = threading.Semaphore(0), "/api/customers/shop:none/erasure"
+    monkeypatch.setattr(privacy, "erase_address", lambda *_, **__: may_end.acquire(timeout=120))
+    monkeypatch.setattr(customer_requests, "ERASURE_WAIT_S", 0)
+    if is_expired:
+        monkeypatch.setattr(customer_requests, "RESULT_LIFETIME_S", 0)
+    async with open_shop(tmp_path) as shop:
+        running = shop.services.component(customer_requests.CustomerRequests)._erasures
+        assert not (await shop.call(path, REQUEST))["done"]
+        await finish()
+        repeat = await shop.call(path, REQUEST)
+        await finish()
+        assert repeat["done"] is not is_expired

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from zmqchat.features.backup.table_copy import Row, stream_rows
-from zmqchat.features.privacy import privacy
+from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import ErasedNames
@@ -35,7 +35,9 @@ def reapply_erasures(
     missing = {
         name_hash: at_ms
         for name_hash, at_ms in erasures
-        if not ErasureTable.select().where(ErasureTable.name_hash == name_hash).exists(database)
+        if not ErasureTable.select()
+        .where(ErasureTable.name_hash == name_hash, ErasureTable.erased_at >= at_ms)
+        .exists(database)
     }
     if not missing:
         return 0
@@ -43,13 +45,24 @@ def reapply_erasures(
     to_erase = {name for name in _read_names(database) if names.hash_name(name) in missing}
     for name in sorted(to_erase):
         privacy.erase(transactions, data, name, desk=desk)
+    count = len(to_erase)
+    if count < len(missing):
+        count += _erase_addresses(transactions, data, names, missing)
     # Also copy the erasures of people who are not in the backup, provided the hash keys match.
     if key == key_values.get(database, key_values.ERASE_KEY):
         with transactions.write():
             for name_hash, at_ms in missing.items():
                 row = ErasureTable.insert(name_hash=name_hash, erased_at=at_ms)
                 row.on_conflict_ignore().execute(database)
-    return len(to_erase)
+    return count
+
+
+def _erase_addresses(
+    transactions: Transactions, data: FeatureData, names: ErasedNames, hashes: Collection[str]
+) -> int:
+    stored = ownership.scan_addresses(transactions.database)
+    erased = {one for one in stored if names.hash_name(privacy.to_erased_name(one)) in hashes}
+    return sum(any(privacy.erase_address(transactions, data, one).values()) for one in erased)
 
 
 def _read_names(database: Database) -> Iterator[str]:

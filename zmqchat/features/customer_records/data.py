@@ -9,7 +9,8 @@ from peewee import fn
 
 from zmqchat.features.customer_records import queries
 from zmqchat.features.customer_records.queries import RecordKey
-from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
+from zmqchat.protocol.cases import NOTE
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.bulk import RowChange, scan
@@ -29,31 +30,43 @@ from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.person import Person, eraser_by_name
 
 
-def _export(database: Database, key: RecordKey) -> Iterator[Record]:
+def _export(database: Database, name: str, key: RecordKey) -> Iterator[Record]:
+    """The note has the form of a case's note, which shops filter out of a customer's copy."""
     record = queries.read(database, key)
     if not record.is_empty:
-        yield {"note": record.note, "fields": record.fields}
+        yield {"fields": record.fields}
+    if record.note:
+        yield {
+            "kind": "case entry",
+            "conversation": name,
+            "type": NOTE,
+            "agent": record.author or "",
+            "to": None,
+            "msg": record.note,
+            "createTime": None if record.noted_at is None else iso_time(record.noted_at),
+            "aboutCustomer": True,
+        }
 
 
 def _export_account(database: Database, name: str) -> Iterator[Record]:
-    return _export(database, RecordKey(name))
+    return _export(database, name, RecordKey(name))
 
 
 def _export_addresses(database: Database, name: str) -> Iterator[Record]:
     for address in list_owned(database, name):
-        for record in _export(database, RecordKey(address=address)):
+        for record in _export(database, name, RecordKey(address=address)):
             yield {"address": address} | record
 
 
 def _address_rows(database: Database, person: Person) -> Iterator[RowChange]:
-    for address in list_owned(database, person.name):
+    for address in list_to_erase(database, person):
         yield RowChange(CustomerRecordTable, queries.has_key(RecordKey(address=address)))
 
 
 def _export_written(database: Database, name: str) -> Iterator[Record]:
     table = CustomerRecordTable
     for _, note, at in scan(database, (table.note, table.noted_at), table.author == name):
-        yield {"note": note, "noteTime": iso_time(at)}
+        yield {"note": note, "noteTime": iso_time(at), "thirdParty": True}
 
 
 def _written_rows(_: Database, person: Person) -> Iterator[RowChange]:

@@ -50,6 +50,8 @@ def _block_imports(transactions: Transactions, person: Person) -> int:
         table.update(is_erased=True).where(table.name == person.name).execute(database)
         for address, channel in _list_addresses(database, person.name):
             keys.put_erasure(transactions, address, channel, now_ms)
+        if person.address:
+            keys.put_erasure(transactions, person.address, "", now_ms)
     return 0
 
 

@@ -10,7 +10,7 @@ import asyncio
 import contextlib
 import contextvars
 import logging
-from collections.abc import AsyncGenerator, Generator, Iterator, Sequence
+from collections.abc import AsyncGenerator, Collection, Generator, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -31,9 +31,10 @@ log = logging.getLogger(__name__)
 
 CHUNK_BYTES = 256 * 1024
 ERASURE_WAIT_S = scaled(2.0)  # shorter than the time after which pages try another node
+RESULT_LIFETIME_S = 3600  # a later request is no repeat, and must erase the address again
 
 
-class ErasurePreview(msgspec.Struct):
+class ErasurePreview(msgspec.Struct, rename="camel"):
     """The size of a customer's conversations; an e-mail contact can have many."""
 
     messages: int
@@ -42,13 +43,17 @@ class ErasurePreview(msgspec.Struct):
     # With `email`: the other conversations that are included, and those that are not.
     proven: list[str] | msgspec.UnsetType = msgspec.UNSET
     unproven: list[str] | msgspec.UnsetType = msgspec.UNSET
+    # With `email`: why no customer can have this name, or null.
+    user_problem: str | msgspec.UnsetType | None = msgspec.UNSET
 
 
-class ErasureProgress(msgspec.Struct):
+class ErasureProgress(msgspec.Struct, rename="camel"):
     """Whether an erasure is complete."""
 
     done: bool
     unproven: list[str] | msgspec.UnsetType = msgspec.UNSET  # with `email`; they are not erased
+    # With `email`: why no customer can have this name, or null.
+    user_problem: str | msgspec.UnsetType | None = msgspec.UNSET
 
 
 def check_is_customer(database: Database, name: str) -> None:
@@ -57,7 +62,9 @@ def check_is_customer(database: Database, name: str) -> None:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is not a customer")
 
 
-def preview(database: Database, name: str, address: str = "") -> ErasurePreview:
+def preview(
+    database: Database, name: str, address: str = "", sites: Collection[str] | None = None
+) -> ErasurePreview:
     check_is_customer(database, name)
     if not address:
         size = _measure(database, [name])
@@ -65,7 +72,8 @@ def preview(database: Database, name: str, address: str = "") -> ErasurePreview:
     proven, unproven = ownership.find(database, [name], address)
     has_chat = ConversationTable.select().where(ConversationTable.customer == name).exists(database)
     size = _measure(database, [name, *proven] if has_chat else proven)
-    return msgspec.structs.replace(size, proven=proven, unproven=unproven)
+    problem = ownership.find_name_problem(database, name, sites)
+    return msgspec.structs.replace(size, proven=proven, unproven=unproven, user_problem=problem)
 
 
 def _measure(database: Database, customers: list[str]) -> ErasurePreview:
@@ -122,19 +130,15 @@ class CustomerRequests:
         yield bytes(chunk)
 
     async def erase_person(self, name: str, address: str, admin: str) -> ErasureProgress:
-        """Erase an account, if it exists, and the conversations that own an address."""
-        exports = self._services.store.exports
-        found = await exports.read(ownership.find, [name], address)
-        try:
-            is_done = await self.erase(name, admin, address, found.proven)
-        except Refused as refused:
-            if refused.code is not ErrorCode.NOT_FOUND:
-                raise
-            is_done = True
-        if is_done and found.proven:  # more may have arrived since the erasure began
-            remaining = await exports.read(ownership.find, [name], address)
+        """Erase an account, if it exists, and all that an address owns."""
+        store = self._services.store
+        problem = await store.read(ownership.find_name_problem, name, store.site_names)
+        found = await store.exports.read(ownership.find, [name], address)
+        is_done = await self.erase(name, admin, address, found.proven)
+        if is_done:  # an e-mail may have arrived or left since the erasure began
+            remaining = await store.exports.read(ownership.find, [name], address)
             is_done = not remaining.proven
-        return ErasureProgress(is_done, found.unproven)
+        return ErasureProgress(is_done, found.unproven, problem)
 
     async def erase(
         self, name: str, admin: str, address: str = "", proven: Sequence[str] = ()
@@ -149,25 +153,38 @@ class CustomerRequests:
         await asyncio.wait([task], timeout=ERASURE_WAIT_S)
         if not task.done():
             return False
-        if self._erasures.get(key) is task:  # a failure is kept until a request has reported it
-            del self._erasures[key]
+        self._forget(key, task)  # a failure is kept until a request has reported it
         task.result()
         return True
 
-    async def _erase_in_turn(self, key: tuple[str, str], proven: Sequence[str], admin: str) -> None:
-        name, _ = key
-        async with self._one_erasure:
-            await asyncio.to_thread(self._erase, name, proven, admin)
-        del self._erasures[key]
+    def _forget(self, key: tuple[str, str], task: asyncio.Task[None]) -> None:
+        if self._erasures.get(key) is task:
+            del self._erasures[key]
 
-    def _erase(self, name: str, proven: Sequence[str], admin: str) -> None:
+    async def _erase_in_turn(self, key: tuple[str, str], proven: Sequence[str], admin: str) -> None:
+        name, address = key
+        async with self._one_erasure:
+            await asyncio.to_thread(self._erase, name, address, proven, admin)
+        if address:  # every run scans tables, so a repeat that ran again might never be done
+            loop = asyncio.get_running_loop()
+            loop.call_later(RESULT_LIFETIME_S, self._forget, key, self._erasures[key])
+        else:
+            del self._erasures[key]
+
+    def _erase(self, name: str, address: str, proven: Sequence[str], admin: str) -> None:
         data, desk = self._services.component(FeatureData), self._services.config.support.account
         with self._open(name) as transactions:
             for other in proven:
                 with contextlib.suppress(Refused):  # another request has erased it meanwhile
                     privacy.erase(transactions, data, other, desk=desk, by=admin)
-            if not transactions.erased_names.is_erased(transactions.database, name):
-                privacy.erase(transactions, data, name, desk=desk, by=admin)
+            try:
+                if not transactions.erased_names.is_erased(transactions.database, name):
+                    privacy.erase(transactions, data, name, desk=desk, by=admin)
+            except Refused as refused:
+                if not address or refused.code is not ErrorCode.NOT_FOUND:
+                    raise
+            if address:
+                privacy.erase_address(transactions, data, address, by=admin)
 
     @contextlib.contextmanager
     def _open(self, name: str) -> Iterator[Transactions]:

@@ -7,7 +7,6 @@ from typing import Literal
 
 import msgspec
 
-from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.privacy import customer_requests, ownership
 from zmqchat.features.privacy.customer_requests import (
     CustomerRequests,
@@ -17,7 +16,6 @@ from zmqchat.features.privacy.customer_requests import (
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import contacts
-from zmqchat.store.db import nodes
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
@@ -79,11 +77,15 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         scope=Scope.ERASE,
     )
     async def get(self, user: str) -> None:
-        """Without `email`, `conversations` is omitted if it is 1."""
+        """Without `email`, `conversations` is omitted if it is 1.
+
+        Only conversations are counted. An address can own other data, such as a scheduled e-mail.
+        """
         name = await self.checked_conversation(user)
         email = self.get_query_argument("email", None)
         address = "" if email is None else ownership.parse_address(email)
-        preview = self.services.store.exports.read(customer_requests.preview, name, address)
+        store = self.services.store
+        preview = store.exports.read(customer_requests.preview, name, address, store.site_names)
         self.respond(await self.while_connected(preview))
 
     @operation(
@@ -102,16 +104,18 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
 
         With `email`, so are that address's e-mails, and the chats that have verified it. `user`
         then need not exist. `unproven` lists the conversations that stay, because they are only
-        linked, or have the address without proof. Nodes before 0.7 ignore `email`.
+        linked, or have the address without proof.
 
-        If `done` is false, the erasure continues in the background. Repeat the request until it is
-        true; that also restarts an erasure that was interrupted.
+        The address's scheduled e-mails, drafts and set-aside mail are erased even if it has no
+        conversation. `userProblem` is null, or says why `user` cannot be a customer's name. If it
+        is missing, a node of 0.7 has responded, which skips an address without a conversation.
+
+        If `done` is false, the erasure continues in the background. Repeat the request within an
+        hour, until it is true; that also restarts an erasure that was interrupted.
         """
         name = await self.checked_conversation(user)
         email = self.parse_body(ErasureRequest).email
         address = "" if email is None else ownership.parse_address(email)
-        if address:
-            await self._check_all_nodes_new()
         await self.relay_or_take_over()
         requests = self.services.component(CustomerRequests)
         admin = self.caller.user
@@ -119,9 +123,3 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
             self.respond(await requests.erase_person(name, address, admin))
         else:
             self.respond(ErasureProgress(await requests.erase(name, admin)))
-
-    async def _check_all_nodes_new(self) -> None:
-        # Upgrade from 0.6: the request could be relayed to a node that ignores the address.
-        level = nodes.FeatureLevel.RELEASE_0_7
-        if outdated := await self.services.store.read(nodes.list_outdated, level):
-            raise Refused(ErrorCode.OLD_NODES, ", ".join(outdated))

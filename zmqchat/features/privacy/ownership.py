@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import re
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from zmqchat.errors import InvalidField
@@ -12,11 +13,18 @@ from zmqchat.features.persons import graph
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
-from zmqchat.store.channels import contacts
+from zmqchat.store.channels import contacts, notices
 from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.messages import customer_profile
-from zmqchat.store.models import CustomerDetailsTable
+from zmqchat.store.models import CustomerDetailsTable, ReadLogTable, ScheduledMessageTable
+from zmqchat.store.models.customer_records import CustomerRecordTable
+from zmqchat.store.models.incoming_mail import IncomingMailTable, SenderRuleTable
+from zmqchat.store.models.letters import LetterTable
+from zmqchat.store.models.sent_mail import SentMailTable
+
+_SEPARATORS = re.compile(r'\\.|[\s"<>,;:()]')  # also an escape in JSON
 
 
 class Ownership(NamedTuple):
@@ -53,6 +61,34 @@ def find(database: Database, names: list[str], address: str) -> Ownership:
 def is_customer(database: Database, name: str) -> bool:
     account = accounts.find(database, name)
     return account is None or account.role is Role.CUSTOMER
+
+
+def find_name_problem(database: Database, name: str, sites: Collection[str] | None) -> str | None:
+    """Return why no customer can have had a name. ``sites`` is None in open mode."""
+    problem = None if sites is None else notices.find_receiver_problem(database, name, sites)
+    if problem and not ErasedNames.read(database).is_erased(database, name):
+        return problem
+    return None
+
+
+def scan_addresses(database: Database) -> Iterator[str]:
+    """Yield the stored addresses that may have no conversation, with duplicates."""
+    mail = IncomingMailTable
+    sources = (
+        ([ScheduledMessageTable.letter], True),
+        ([LetterTable.content], True),
+        ([mail.address, mail.envelope], True),
+        ([mail.body], mail.aside_reason.is_null(False)),
+        ([SentMailTable.copies, SentMailTable.blind_copies], True),
+        ([SenderRuleTable.sender], True),
+        ([CustomerRecordTable.address], True),
+        ([ReadLogTable.detail], ReadLogTable.detail.is_null(False)),
+    )
+    for columns, where in sources:
+        for _, *texts in scan(database, columns, where):
+            for word in _SEPARATORS.split(" ".join(filter(None, texts))):
+                if "@" in word and (address := normalize_address(word.rstrip("."))):
+                    yield address
 
 
 def _find_entered(database: Database, address: str) -> Iterator[str]:

@@ -115,6 +115,26 @@ def erase(
     return dict(rows)
 
 
+def to_erased_name(address: str) -> str:
+    """Return the name in an address's tombstone. No account can have it, so it blocks none."""
+    return f"address\n{address}"
+
+
+def erase_address(
+    transactions: Transactions, data: FeatureData, address: str, *, by: str = OPERATOR
+) -> dict[str, int]:
+    """Erase what an e-mail address owns outside its conversations, after those were erased.
+
+    Return the number of rows by kind.
+    """
+    name = to_erased_name(address)
+    identifiers = Identifiers(transactions.database, name, address)
+    person = Person(name, transactions.erased_names.pseudonym(name), identifiers, address=address)
+    declared = in_order(PERSONAL_DATA, data.personal_data).values()
+    kinds = [kind for kind in declared if kind is not MESSAGE]  # a long scan for the name
+    return _erase_one(transactions, kinds, person, by, is_searched=False)
+
+
 def list_erased_with(database: Database, name: str) -> list[str]:
     """List the other conversations that an erasure includes, in the order of their erasure."""
     return [*channel_data.list_sources(database, name), *contacts.list_all(database, name)[:0:-1]]
@@ -129,7 +149,7 @@ def _erase_one(
     is_searched: bool,
 ) -> dict[str, int]:
     """``is_searched`` skips the table scans: another thread has the same name and address."""
-    database, name = transactions.database, person.name
+    database = transactions.database
     rows = {kind.name: 0 for kind in kinds}
     for kind in reversed(kinds):  # the account first, so that a team member adds no more rows
         rows[kind.name] += kind.prepare(transactions, person)
@@ -140,13 +160,21 @@ def _erase_one(
         rows[kind.name] += sum(change.apply_gradually(transactions) for change in changes)
     files.delete_discarded(transactions)  # while an interrupted erasure can still be repeated
     with transactions.exclusive() as now_ms:
-        tombstone = {"name_hash": transactions.erased_names.hash_name(name), "erased_at": now_ms}
-        ErasureTable.insert(tombstone).on_conflict_ignore().execute(database)
+        _add_tombstone(transactions, now_ms, person)
         for kind in kinds:
             rows[kind.name] += sum(change.apply(database) for change in kind.rows(database, recent))
             rows[kind.name] += kind.erase(database, recent)
-        audit_log.add(transactions, now_ms, AuditEntry("erase", by, subject=person.pseudonym))
+        if not person.address or any(rows.values()):
+            audit_log.add(transactions, now_ms, AuditEntry("erase", by, subject=person.pseudonym))
     return rows
+
+
+def _add_tombstone(transactions: Transactions, now_ms: int, person: Person) -> None:
+    database, table = transactions.database, ErasureTable
+    name_hash = transactions.erased_names.hash_name(person.name)
+    table.insert(name_hash=name_hash, erased_at=now_ms).on_conflict_ignore().execute(database)
+    if person.address:  # it can return, and a restore must repeat its latest erasure
+        table.update(erased_at=now_ms).where(table.name_hash == name_hash).execute(database)
 
 
 def count_remaining(

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from zmqchat.features.email.intake import set_aside
-from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.declarations import (
@@ -33,7 +33,7 @@ def _export_rules(database: Database, name: str) -> Iterator[Record]:
 
 
 def _erase_rules(database: Database, person: Person) -> int:
-    is_owned = SenderRuleTable.sender.in_(list_owned(database, person.name))
+    is_owned = SenderRuleTable.sender.in_(list_to_erase(database, person))
     return int(SenderRuleTable.delete().where(is_owned).execute(database))
 
 

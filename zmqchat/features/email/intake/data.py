@@ -9,7 +9,7 @@ from msgspec.json import decode
 from peewee import fn
 
 from zmqchat.features.email.intake import traces
-from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, is_chunk, list_deletions
 from zmqchat.features.email.intake.queries import decode_envelope, in_conversation
 from zmqchat.protocol.client_events import iso_time
@@ -34,10 +34,10 @@ _KIND = "received e-mail"
 _IS_COMPLETE = IncomingMailTable.mailbox != ""
 
 
-def _is_set_aside_for(database: Database, name: str) -> Any:
+def _is_set_aside_for(owned: list[str]) -> Any:
     """Match by verified addresses only: a visitor may have typed another person's."""
     table = IncomingMailTable
-    return table.address.in_(list_owned(database, name)) & table.seq.is_null()
+    return table.address.in_(owned) & table.seq.is_null()
 
 
 def _export(database: Database, name: str) -> Iterator[Record]:
@@ -58,8 +58,8 @@ def is_passed_on(database: Database, row_id: int, contact: str) -> bool:
 
 
 def _export_elsewhere(database: Database, name: str) -> Iterator[Record]:
-    yield from _read(database, _is_set_aside_for(database, name))
     table, owned = IncomingMailTable, list_owned(database, name)
+    yield from _read(database, _is_set_aside_for(owned))
     for address in owned:
         for row_id, *_ in traces.list_mails(database, address):
             if is_passed_on(database, row_id, address):
@@ -87,12 +87,12 @@ def _read(database: Database, where: Any) -> Iterator[Record]:
 
 def _erase(database: Database, person: Person) -> Iterator[RowChange]:
     yield from list_deletions(IncomingMailTable.customer == person.name)
-    yield from list_deletions(_is_set_aside_for(database, person.name))
+    yield from list_deletions(_is_set_aside_for(list_to_erase(database, person)))
 
 
 def _erase_notices(database: Database, person: Person) -> Iterator[RowChange]:
     table = IncomingMailTable
-    for address in () if person.since_ms else list_owned(database, person.name):
+    for address in () if person.since_ms else list_to_erase(database, person):
         for ids in batched(traces.list_notices(database, address)):
             yield from list_deletions(table.id.in_(ids) & table.aside_reason.is_null(False))
 

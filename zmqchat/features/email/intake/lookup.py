@@ -33,6 +33,7 @@ from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import ConversationTable, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
+from zmqchat.store.person import Person
 
 RECENT_ROUTES = 50  # searched for the thread of a reply
 RECENT_THREADS = 2 * MAX_WAITING_THREADS  # of a contact
@@ -228,3 +229,8 @@ def list_owned(database: Database, customer: str) -> list[str]:
         return [own.address] if own.address else []
     entered = list_addresses(*customer_profile.find_with_edits(database, customer))
     return [normalize_address(one.address) for one in entered if one.verified]
+
+
+def list_to_erase(database: Database, person: Person) -> list[str]:
+    """List the addresses that an erasure covers."""
+    return [person.address] if person.address else list_owned(database, person.name)

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import list_deletions
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
@@ -70,7 +70,7 @@ def erase(transactions: Transactions, person: Person) -> int:
     database = transactions.database
     return sum(
         _erase_address(transactions, address, person)
-        for address in list_owned(database, person.name)
+        for address in list_to_erase(database, person)
         if not _keeps_conversation(database, address, person.name)
     )
 

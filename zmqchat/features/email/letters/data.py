@@ -9,7 +9,7 @@ import msgspec
 
 from zmqchat.features.email.intake import traces
 from zmqchat.features.email.intake.data import is_passed_on
-from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import list_deletions
 from zmqchat.features.email.letters import draft_data, holding, releasing
 from zmqchat.features.email.letters.records import decode
@@ -129,18 +129,20 @@ def _erase(transactions: Transactions, person: Person) -> int:
 
 
 def _erase_elsewhere(transactions: Transactions, person: Person) -> int:
-    owned = list_owned(transactions.database, person.name)
+    owned = list_to_erase(transactions.database, person)
     return sum(_erase_address(transactions, address) for address in owned)
 
 
 def _erase_address(transactions: Transactions, address: str) -> int:
     database, column = transactions.database, ScheduledMessageTable.letter
     mails = {row_id for row_id, *_ in traces.list_mails(database, address)}
-    draft_data.erase_contact(transactions, address, mails)  # first, so that none is sent meanwhile
+    # Drafts are first, so that none is sent meanwhile.
+    row_count = draft_data.erase_contact(transactions, address, mails)
     for row in _list_held(database):
         letter = decode(row[2])
         if letter.kind != "answer" and (letter.to == address or letter.forward in mails):
             _discard(transactions, *row)
+            row_count += 1
 
     def remove(letter: dict[str, Any]) -> None:
         for key in ("cc", "bcc"):
@@ -148,8 +150,8 @@ def _erase_address(transactions: Transactions, address: str) -> int:
 
     is_named = column.contains(msgspec.json.encode(address).decode())
     for change in traces.rewrite(database, column, is_named, remove):
-        change.apply_gradually(transactions)
-    return _erase_copies(transactions, _list_copies_elsewhere(database, address))
+        row_count += change.apply_gradually(transactions)
+    return row_count + _erase_copies(transactions, _list_copies_elsewhere(database, address))
 
 
 DATA = FeatureData(

@@ -32,7 +32,7 @@ _SEPARATORS = re.compile(r"[\s<>,;]+")
 _Cleaner = Callable[[LetterContent], LetterContent | None]  # None erases the letter
 
 
-def erase_contact(transactions: Transactions, address: str, mails: Collection[int]) -> None:
+def erase_contact(transactions: Transactions, address: str, mails: Collection[int]) -> int:
     """Erase the letters to an address and the forwards of its mails; remove it from copies."""
 
     def is_named(typed: str) -> bool:
@@ -48,8 +48,8 @@ def erase_contact(transactions: Transactions, address: str, mails: Collection[in
 
     # A scheduled answer is cancelled only with its conversation, so its record must stay too.
     is_held_answer = (LetterTable.state == str(LetterState.HELD)) & (LetterTable.kind == "answer")
-    _clean_all(transactions, _HAS_CONTENT & ~is_held_answer, erase)
-    _clean_all(transactions, _HAS_CONTENT, remove_copies)
+    row_count = _clean_all(transactions, _HAS_CONTENT & ~is_held_answer, erase)
+    return row_count + _clean_all(transactions, _HAS_CONTENT, remove_copies)
 
 
 def erase_forwards(transactions: Transactions, customer: str, last_seq: int) -> None:
@@ -63,11 +63,14 @@ def erase_forwards(transactions: Transactions, customer: str, last_seq: int) -> 
     _clean_all(transactions, _HAS_CONTENT & (LetterTable.conversation == customer), clean)
 
 
-def _clean_all(transactions: Transactions, where: Any, clean: _Cleaner) -> None:
+def _clean_all(transactions: Transactions, where: Any, clean: _Cleaner) -> int:
+    row_count = 0
     for row_id, stored in scan(transactions.database, [LetterTable.content], where):
         content = decode_content(stored)
         if clean(content) != content:
             _clean_one(transactions, row_id, clean)
+            row_count += 1
+    return row_count
 
 
 def _clean_one(transactions: Transactions, row_id: int, clean: _Cleaner) -> None:
