@@ -237,7 +237,7 @@ def test_variables_end_the_doctors_warnings(monkeypatch):
 @pytest.mark.cluster
 def test_restore_in_a_new_volume_keeps_tokens_and_is_logged(started, tmp_path):
     zoe = asyncio.run(visitor(f"http://127.0.0.1:{started.port}"))
-    started.execute("backup", str(tmp_path / "move.backup"))
+    started.execute("backup", "--without-moved-files", str(tmp_path / "move.backup"))
     moved = Container(tmp_path)
     moved.execute("restore", "move.backup")
     with moved.running() as node:
