@@ -249,6 +249,7 @@ export class Palette {
   /**
    * @param {import("../../ui/i18n.js").Key} title
    * @param {SearchResult[]} results
+   * @returns {SearchOption[]}
    */
   #toOptions(title, results) {
     return results.slice(0, GROUP_ROWS).map(({ key, render, open }) => ({
