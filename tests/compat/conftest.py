@@ -7,6 +7,16 @@ from pathlib import Path
 import pytest
 
 from tests.compat.releases import LAST, RELEASES, unpack
+from tests.compat.write_stores import restore_bucket
+
+
+@pytest.fixture(scope="module")
+def stored_files(garage_server):
+    """The section ``files``, with a bucket that has the stores' moved files."""
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in garage_server.variables.items():
+            patch.setenv(name, value)
+        yield restore_bucket(garage_server.another())
 
 
 @pytest.fixture(scope="session")

@@ -70,6 +70,11 @@ class Day:
     async def act(self, who, customer, act, **fields):
         await self.post(who, f"/api/conversations/{customer}/case", act=act, **fields)
 
+    async def add_token(self, name, *scopes, **fields):
+        body = {"name": name, "scopes": scopes, **fields}
+        created = data_of(await self._request("root", "/api/tokens", body))
+        self.people[name] = bearer(created["user"], created["token"])
+
     async def receive_mail(self, customer, text):
         self.wait(30)
         token = data_of(await self._request("root", "/api/mailboxes/trade/token", {}))["token"]

@@ -1,4 +1,4 @@
-"""The letters in the databases of 0.5 and 0.6, and the e-mails that they must become."""
+"""The letters in the databases from 0.5 on, and the e-mails that they must become."""
 
 import contextlib
 
@@ -21,7 +21,7 @@ RECIPIENTS = {
     "undo-forward": "orders@mill.example",
     "undo-new": "orders@mill.example",
 }
-# The database of 0.6 also has these.
+# From 0.6 on, they also have these.
 PENDING = "pending-new"  # within its time for Undo
 DRAFTS = {
     "draft-answer": "uma@home.example",
@@ -33,9 +33,9 @@ ALL_RECIPIENTS = RECIPIENTS | DRAFTS | {PENDING: "orders@mill.example"}
 
 
 @contextlib.asynccontextmanager
-async def expecting_mails(db, folder, keys):
+async def expecting_mails(db, folder, keys, **file):
     """Run this version for the letters' author. Exactly these letters must leave."""
-    file = {"database": db.url, "mail": Mail(internal=True), "messenger_urls": NO_MESSENGERS}
+    file |= {"database": db.url, "mail": Mail(internal=True), "messenger_urls": NO_MESSENGERS}
     with Sink() as sink:
         async with admin_node(folder, **file) as shop:
             smtp = {"smtp_server": f"127.0.0.1:{sink.port}", "smtp_security": "none"}
@@ -81,13 +81,13 @@ async def send_draft(call, key):
     await call(f"/api/drafts/{key}/send", body | {"deliverAt": 1})
 
 
-async def check_letters_leave(db, folder, keys):
+async def check_letters_leave(db, folder, keys, **file):
     """They become due while no node runs; then their author sends the drafts among them.
 
     The held letter keeps waiting for her.
     """
     db.run("UPDATE scheduled_message SET due_at = 1 WHERE letter IS NOT NULL AND NOT is_held")
-    async with expecting_mails(db, folder, set(keys) - {HELD}) as shop:
+    async with expecting_mails(db, folder, set(keys) - {HELD}, **file) as shop:
         for key in DRAFTS.keys() & keys:
             await send_draft(shop.call, key)
         await eventually(lambda: list_letters(shop), lambda left: left.keys() == {HELD})

@@ -14,19 +14,18 @@ PARAMETERS = {
     "mailbox": "trade",
     "id": "draft-answer",
 }
-# When the stores were written. The 31st has a bot's handover, which only 0.6 counted as an answer
-# without `counting`; test_same_day.py compares that with 0.5.
-DAYS = "from=2026-12-20&to=2026-12-30"
-PERIODS = [DAYS, "from=2026-12-20&to=2026-12-31&counting=team"]
+DAYS = "from=2026-12-20&to=2026-12-31"  # when the stores were written
+PERIODS = [DAYS, f"{DAYS}&counting=team"]
 FIGURES = ("conversations", "target", "unanswered", "wait")
 QUERIES = {
     "/api/conversations": [f"list={name}" for name in ("waiting", "snoozed", "mine", "all")],
+    "/api/customers/{user}": ["", "record=1"],
     "/api/letter-defaults": ["mailbox=trade"],
     "/api/numbers": [DAYS],
     "/api/numbers/conversations": [f"{one}&figure={name}" for one in PERIODS for name in FIGURES],
     "/api/numbers/groups": [f"{one}&by={by}" for one in PERIODS for by in ("agent", "channel")],
     "/api/numbers/now": ["", "counting=team"],
-    "/api/numbers/overview": PERIODS,
+    "/api/numbers/overview": [*PERIODS, f"{DAYS}&counting=team&incoming=1"],
     "/api/ratings": [DAYS],
     "/api/search": ["q=Leuchte", "q=blue"],
 }

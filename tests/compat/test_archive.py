@@ -34,7 +34,8 @@ def exported(request, tmp_path_factory):
     old.run("UPDATE file SET name = REPLACE(name, 'png', 'txt'), type = 'text/plain'")
     old.run("UPDATE message SET file = REPLACE(file, 'image/png', 'text/plain')")
     old.run("UPDATE message SET file = REPLACE(file, 'png', 'txt')")
-    config.write_text(f"database: {old.url}\nnodes: [{NODE}]\n")
+    files = request.getfixturevalue("stored_files") if request.param in RELEASES[6:] else {}
+    config.write_text(f"database: {old.url}\nnodes: [{NODE}]\nfiles: {files}\n")
     run(source, "-m", "zmqchat", "export", "--all", f"--config={config}", f"--output={path}")
     return old, path
 

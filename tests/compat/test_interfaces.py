@@ -15,6 +15,8 @@ from tests.support.processes import ROOT
 from zmqchat import config
 from zmqchat.config.printing import shared_hashes
 
+pytestmark = pytest.mark.programs("git")
+
 Schema = dict[str, Any]
 
 

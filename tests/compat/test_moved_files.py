@@ -6,7 +6,7 @@ import zipfile
 
 import pytest
 
-from tests.compat.releases import by_release, run
+from tests.compat.releases import V0_6, by_release, run, unpack
 from tests.features.file_store.moving import find_pointer, opened_with, send_file
 from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.features.backup import backup
@@ -22,9 +22,11 @@ async def send(db):
         return await send_file(store, "ann")
 
 
-def test_it_refuses_the_data_until_the_files_are_back(db, garage, tmp_path, last_release):
+def test_it_refuses_the_data_until_the_files_are_back(db, garage, tmp_path):
+    unpack(V0_6, source := tmp_path / V0_6)
+
     def old(*argv):
-        return run(last_release, "-m", "zmqchat", *map(str, argv))
+        return run(source, "-m", "zmqchat", *map(str, argv))
 
     def refusal(*argv):
         with pytest.raises(subprocess.CalledProcessError) as failed:
@@ -32,7 +34,7 @@ def test_it_refuses_the_data_until_the_files_are_back(db, garage, tmp_path, last
         return failed.value.stdout + failed.value.stderr
 
     file, content = asyncio.run(send(db))
-    own_argv = by_release(last_release, [])
+    own_argv = by_release(source, [])
     with ClusterProcesses(tmp_path, nodes=1, own_argv=own_argv, database=db.url) as cluster:
         asyncio.run(garage.move(db.url))
         assert find_pointer(db, file) is None

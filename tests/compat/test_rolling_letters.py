@@ -100,14 +100,18 @@ def upgrade(cluster, upgraded, node):
     cluster.start(node)
 
 
-async def test_letters_arrive_whole_and_programs_get_the_same_responses(tmp_path, last_release):
+async def test_letters_arrive_whole_and_programs_get_the_same_responses(
+    tmp_path, last_release, stored_files, garage_server
+):
     restore(db := TempSqlite(tmp_path), LAST)
     # The mailbox is the only outside service here.
     db.run("DELETE FROM shop_setting WHERE section IN ('mail', 'sso', 'assist', 'orders')")
     db.run("DELETE FROM device")
     upgraded = set()
-    own_argv = by_release(last_release, upgraded)
-    cluster = ClusterProcesses(tmp_path, own_argv=own_argv, database=db.url, **FILE)
+    own_argv = by_release(last_release, upgraded, **garage_server.variables)
+    cluster = ClusterProcesses(
+        tmp_path, own_argv=own_argv, database=db.url, files=stored_files, **FILE
+    )
     with Sink() as sink, cluster:
         anna = Agent(cluster, await sign_in(cluster.urls[0], "anna"))
         mailbox = {"enabled": True, "imap_server": None, "smtp_security": "none"}

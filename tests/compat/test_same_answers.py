@@ -18,7 +18,7 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 
 @pytest.fixture(scope="module")
-def cluster(tmp_path_factory, last_release):
+def cluster(tmp_path_factory, last_release, stored_files, garage_server):
     """n1 runs the last release, and n2 this version."""
     folder = tmp_path_factory.mktemp("mixed")
     db = TempSqlite(folder)
@@ -26,7 +26,8 @@ def cluster(tmp_path_factory, last_release):
     file = {"auth": {"mode": "accounts"}, "mail": {"internal": True}, "sso": {"internal": True}}
     file |= {"assist": {"internal": True}, "orders": {"internal": True}}
     file["messenger_urls"] = NO_MESSENGERS
-    own_argv = by_release(last_release, {"n2"})
+    file["files"] = stored_files
+    own_argv = by_release(last_release, {"n2"}, **garage_server.variables)
     with ClusterProcesses(folder, own_argv=own_argv, database=db.url, **file) as started:
         yield started
 
@@ -51,6 +52,24 @@ async def test_every_read_gives_the_same_answer(cluster):
     for _ in range(5):
         found = {path: places for path in found if (places := await compare(path))}
     assert not found, "\n".join(place for places in found.values() for place in places)
+
+
+async def test_both_versions_serve_a_moved_file(cluster):
+    admin = await sign_in(cluster.urls[0], "anna")
+    found = data_of(
+        await ask(
+            f"{cluster.urls[0]}/api/conversation-search",
+            admin,
+            {"q": "Wes"},
+            **{"X-XSRF-Token": admin.xsrf},
+        )
+    )
+    (wes,) = (one["conversation"] for one in found["matches"])
+    for url in cluster.urls:
+        file = data_of(await ask(f"{url}/chatMsg/getHistoryChat/{wes}", admin))[1]["file"]
+        assert (
+            await ask(f"{url}/api/files/{wes}/{file['id']}", admin)
+        ).body == b"a file in the bucket"
 
 
 @pytest.mark.parametrize("command", ["config show", "db status", "user list", "token list"])

@@ -17,6 +17,20 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 CLOCKS = {"succeededAt"}  # a health record adds the time since it was queued, which is not stopped
 
 
+async def use_scoped_tokens(day):
+    await day.add_token("crm", "read", "send")
+    await day.add_token("laptop", "read", "draft", user="anna")
+    await day.write("kim", "Has my order left?")
+    await day.answer("crm", "kim", "It has shipped.", interim=True)
+    await day.answer(
+        "crm", "kim", "It has arrived.", interim=True, delayMs=86_400_000, clientId="c"
+    )
+    await day.post("crm", "/api/customers/kim", fields={"Plan": "pro", "Trial": None})
+    await day.post("anna", "/api/customers/kim/note", text="Free shipping")
+    await day.post("laptop", "/api/conversations/kim/entries", msg="Order 4711")
+    await day.answer("laptop", "kim", "Yes.", status=403)
+
+
 async def answer_questions(day):
     await day.write("ada", "Do you have the blue lamp?", clientId="a")
     await day.write("ada", "Do you have the blue lamp?", clientId="a")
@@ -95,12 +109,13 @@ async def compare(release, folder, play):
 
 async def test_every_change_and_read_gives_the_same_values(tmp_path):
     async def play(day):
-        for part in (answer_questions, organise_work, use_bot, handle_mail):
+        for part in (use_scoped_tokens, answer_questions, organise_work, use_bot, handle_mail):
             await part(day)
         day.wait(60)
         await eventually(
             lambda: day.ask("root", "/api/search?q=moved"), lambda got: "jon" in str(got)
         )
+        await day.post("crm", "/api/conversation-search", q="parcel", filters=["status:open"])
         reads = {
             path: await day.ask("root", path) for path in sorted(released_reads(day.customers))
         }

@@ -14,22 +14,30 @@ from typing import Any, NamedTuple
 import pytest
 
 from tests.compat.letters import ALL_RECIPIENTS, check_letters_leave
-from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, unpack
-from tests.compat.write_stores import UPGRADED_FROM, fill, restore
+from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, unpack
+from tests.compat.write_stores import OBJECTS, UPGRADED_FROM, fill, restore, restore_bucket
 from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.backup import backup
+from zmqchat.features.customer_records import queries as records
 from zmqchat.features.installed import DATA
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.search.service import Search
 from zmqchat.protocol.client_events import Recipients, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes, Visit
-from zmqchat.store.accounts import absence, access_checks, accounts, passwords, report_tokens
+from zmqchat.store.accounts import (
+    absence,
+    access_checks,
+    accounts,
+    passwords,
+    report_tokens,
+    scoped_tokens,
+)
 from zmqchat.store.cases import case_entries, wait_marks
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects import dialect_from_url
-from zmqchat.store.db.migrate import migrate
+from zmqchat.store.db.migrate import has_moved_files_mark, migrate
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import (
@@ -39,6 +47,7 @@ from zmqchat.store.messages import (
     scheduled_lists,
 )
 from zmqchat.store.models import tables
+from zmqchat.store.objects import pointers, sealing
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.writer import logins
 
@@ -73,6 +82,7 @@ CUSTOMERS = {
     ],
 }
 CUSTOMERS[V0_6] = [*CUSTOMERS[V0_5], "uma@home.example", "orders@mill.example", "Vic"]
+CUSTOMERS[V0_7] = [*CUSTOMERS[V0_6], "Wes"]
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
 Rows = dict[str, list[dict[str, Any]]]
@@ -168,7 +178,7 @@ async def test_accounts_are_preserved(old: Old) -> None:
         signed_out = await store.read(access_checks.signed_out_since, 0)
         ended = {one for one in signed_out if "challenge" not in one}
         # The node of an upgraded store has purged older records, and ended expired sign-ins.
-        if old.release == V0_6:
+        if old.release in (V0_6, V0_7):
             assert {"a sign-in of 0.6", "push-sam's sign-in"} <= ended
         elif old.release in UPGRADED_FROM:
             assert "sam's sign-in" in ended
@@ -259,19 +269,38 @@ async def test_wait_marks_and_report_tokens_of_0_6_are_readable(old: Old) -> Non
         assert {mark.kind for mark in marks} == {"arrival", "follow_up", "restart", "snooze"}
 
 
+@pytest.mark.parametrize("old", [V0_7], indirect=True)
+async def test_tokens_records_and_moved_files_of_0_7_are_readable(old: Old) -> None:
+    async with store_of(old) as store:
+        tokens = {(one.user, one.name): one.scopes for one in await store.read(scoped_tokens.read)}
+        assert tokens == {
+            ("helper", "helper"): ("read", "send"),
+            ("anna", "laptop"): ("read", "draft"),
+        }
+        names = {one.display_name: one.name for one in await store.read(accounts.read)}
+        for customer in (names["Wes"], names["uma@home.example"]):
+            record = await store.read(records.read, await store.read(records.find_key, customer))
+            assert (record.note, record.author) == ("Free shipping", "anna")
+            assert record.fields == {"Plan": "pro"}
+        (pointer,) = await store.read(lambda database: list(pointers.list_pointers(database)))
+        sealed = bytes.fromhex((OBJECTS / pointer.name).read_text())
+        assert sealing.unseal(pointer, 0, sealed) == b"a file in the bucket"
+        assert await store.read(has_moved_files_mark)
+
+
 @pytest.mark.long
-@pytest.mark.usefixtures("mail_servers")  # skips the test if they are missing
 async def test_the_last_release_works_with_newer_tables(
-    make_db: Callable[[Path], TempDatabase], tmp_path: Path
+    make_db: Callable[[Path], TempDatabase], tmp_path: Path, garage
 ) -> None:
     """During an upgrade its nodes stay ready and store everything, despite newer migrations."""
     db = make_db(tmp_path)
     restore(db, UPGRADED_FROM[LAST])
     migrate(dialect_from_url(db.url))
-    fill(db, LAST)
+    fill(db, LAST, tmp_path / "objects")
+    restore_bucket(garage, tmp_path / "objects")
     query = "SELECT msg FROM message WHERE 'mia' IN (sender, receiver) ORDER BY seq"
     assert [text for (text,) in db.run(query)] == TEXTS
-    await check_letters_leave(db, tmp_path, ALL_RECIPIENTS)
+    await check_letters_leave(db, tmp_path, ALL_RECIPIENTS, files=garage.config.files)
 
 
 @pytest.mark.long
@@ -282,6 +311,7 @@ async def test_the_last_release_works_with_newer_tables(
         (V0_4, "features.backup", ["shipping"]),
         (V0_5, "features.backup", ["shipping"]),
         (V0_6, "features.backup", ["shipping"]),
+        (V0_7, "features.backup", ["shipping"]),
     ],
 )
 def test_a_released_backup_is_restored(
@@ -310,6 +340,14 @@ def test_a_released_backup_is_restored(
         assert list(db.run(letters)) == saved.run(letters) != []
     if release in RELEASES[5:]:
         for columns in ("state, content FROM letter", "kind, since, at, start FROM wait_mark"):
+            query = f"SELECT {columns} ORDER BY id"
+            assert list(db.run(query)) == saved.run(query) != []
+    if release in RELEASES[6:]:
+        for columns in (
+            "scopes FROM scoped_token",
+            "note, fields_json FROM customer_record",
+            "object, secret FROM file",
+        ):
             query = f"SELECT {columns} ORDER BY id"
             assert list(db.run(query)) == saved.run(query) != []
     with open_database(db.url) as transactions:

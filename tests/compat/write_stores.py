@@ -16,13 +16,15 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.compat.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, unpack
+from tests.compat.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, unpack
 from tests.store.stores import TempDatabase, TempMysql, TempSqlite
+from tests.support.buckets import Garage
 from tests.support.databases import MariaServer
 
 STORES = Path(__file__).parent / "stores"
+OBJECTS = STORES / "objects"  # the encrypted moved files of all stores, in hexadecimal
 # These releases continue the database of an earlier one, as an upgraded installation does.
-UPGRADED_FROM = {V0_4: V0_3, V0_5: V0_4, V0_6: V0_5}
+UPGRADED_FROM = {V0_4: V0_3, V0_5: V0_4, V0_6: V0_5, V0_7: V0_6}
 # The stores have an unfinished download, which a node would request from the real WhatsApp.
 NO_MESSENGERS = {"whatsapp": "http://127.0.0.1:1"}
 
@@ -34,6 +36,9 @@ def restore(db: TempDatabase, release: str) -> None:
     statements.append("UPDATE node SET http = '';")  # another program may have their ports now
     if release in RELEASES[5:]:  # its drafts would expire as the stored database ages
         statements.append(f"UPDATE letter SET updated_at = {time.time_ns() // 1_000_000};")
+    if release in RELEASES[6:]:  # so would its personal token
+        expiry = time.time_ns() // 1_000_000 + 86_400_000
+        statements.append(f"UPDATE scoped_token SET expires_at = {expiry} WHERE expires_at > 0;")
     if isinstance(db, TempSqlite):
         with db._connection() as connection:
             connection.executescript("\n".join(["BEGIN;", *statements, "COMMIT;"]))
@@ -42,6 +47,13 @@ def restore(db: TempDatabase, release: str) -> None:
     with db.server.connection(db.name) as connection, connection.cursor() as cursor:
         for statement in statements:
             cursor.execute(statement)
+
+
+def restore_bucket(garage: Garage, objects: Path = OBJECTS) -> dict[str, Any]:
+    """Upload the moved files. Return the section ``files`` that a store needs from 0.7 on."""
+    for file in objects.iterdir():
+        garage.bucket.upload(file.name, bytes.fromhex(file.read_text()))
+    return garage.files
 
 
 def _dump_sqlite(db: TempSqlite) -> Iterator[str]:
@@ -85,19 +97,20 @@ def _one_line(sql: str) -> str:
     return " ".join(sql.split())
 
 
-def fill(db: TempDatabase, release: str) -> None:
+def fill(db: TempDatabase, release: str, objects: Path) -> None:
     """Have a release write every kind of record, with its own package and test helpers."""
+    objects.mkdir(exist_ok=True)
     script = Path(__file__).with_name(f"fill_{release}.py")
     with tempfile.TemporaryDirectory() as source:
         unpack(release, Path(source), ".")
         env = {**os.environ, "PYTHONPATH": source}
-        subprocess.run([sys.executable, script, db.url], env=env, cwd=source, check=True)
+        subprocess.run([sys.executable, script, db.url, objects], env=env, cwd=source, check=True)
 
 
 def _write(release: str, db: TempDatabase, kind: str, dump: Callable[[Any], Iterator[str]]) -> None:
     if release in UPGRADED_FROM:
         restore(db, UPGRADED_FROM[release])
-    fill(db, release)
+    fill(db, release, OBJECTS)
     (STORES / f"{release}.{kind}.sql").write_text("\n".join([*dump(db), ""]), encoding="utf-8")
 
 

@@ -255,9 +255,11 @@ def test_earlier_releases_refuse_a_half_restored_database(shop, tmp_path, releas
         assert done.returncode
         return done.stdout + done.stderr
 
-    assert "half_restored_run_the_restore_again" in read_refusal("node", "--name", "n1")
+    knows_the_mark = release in RELEASES[6:]
+    cause = "is half restored" if knows_the_mark else "half_restored_run_the_restore_again"
+    assert cause in read_refusal("node", "--name", "n1")
     if release != V0_1:  # it had no backups
-        assert "newer" in read_refusal("backup", "new")
+        assert (cause if knows_the_mark else "newer") in read_refusal("backup", "new")
 
 
 def test_copy_of_a_killed_restore_is_deleted_by_the_next(tmp_path, monkeypatch):
