@@ -8,7 +8,7 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.compat.releases import V0_6, unpack
+from tests.compat.releases import LAST, unpack
 from tests.support.accounts import PASSWORD
 from tests.support.client import eventually, until
 from tests.support.processes import PATIENCE_S
@@ -108,7 +108,7 @@ def differences(ours, theirs):
     return {kind: (ours[kind], theirs[kind]) for kind in ours | theirs if differs(kind)}
 
 
-@pytest.fixture(params=["checkout", V0_6])
+@pytest.fixture(params=["checkout", LAST])
 def build(request, tmp_path):
     if not simulated_desks.is_installed():
         pytest.skip(simulated_desks.MISSING)
@@ -116,8 +116,8 @@ def build(request, tmp_path):
         pytest.skip("chromium is missing")
     if request.param == "checkout":
         return CHECKOUT
-    unpack(V0_6, tmp_path / V0_6)
-    return Build(V0_6, source=str(tmp_path / V0_6))
+    unpack(LAST, tmp_path / LAST)
+    return Build(LAST, source=str(tmp_path / LAST))
 
 
 async def test_a_simulated_desk_sends_what_chromium_sends(build, server, mail_servers, tmp_path):
