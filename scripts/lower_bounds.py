@@ -1,7 +1,4 @@
-"""Prints constraints.txt with the users' dependencies at their lower bounds in setup.cfg.
-
-`scripts/test --oldest` runs this before it installs anything, so it needs only Python.
-"""
+"""Prints constraints that pin the users' dependencies to their lower bounds in setup.cfg."""
 
 import configparser
 import re
@@ -25,13 +22,11 @@ def package_of(requirement: str) -> str:
 
 
 def oldest_constraints() -> list[str]:
-    lines = (ROOT / "constraints.txt").read_text(encoding="utf-8").splitlines()
-    pins = {package_of(line): line for line in lines if not line.startswith("#")}
-    for requirement in read_requirements():
-        if bound := re.search(r">=([\w.]+)", requirement):
-            package = package_of(requirement)
-            pins[package] = f"{package}=={bound[1]}"
-    return list(pins.values())
+    return [
+        f"{package_of(requirement)}=={bound[1]}"
+        for requirement in read_requirements()
+        if (bound := re.search(r">=([\w.]+)", requirement))
+    ]
 
 
 if __name__ == "__main__":

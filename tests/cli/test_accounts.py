@@ -12,6 +12,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
+import click
 import pytest
 
 from tests.cli.runner import CommandResult, Run
@@ -66,10 +67,20 @@ def at_a_terminal(monkeypatch: pytest.MonkeyPatch) -> Callable[..., list[str]]:
     def answers(*given: str) -> list[str]:
         left, asked = list(given), list[str]()
 
+        printed = []
+
+        def echo(text=None, *, nl=True, **options):
+            if nl:
+                click.echo(text, **options)
+            else:  # click 8.2 prints the question itself, and prompts with a space
+                printed.append(text)
+
         def ask(question: str) -> str:
-            asked.append(question)
+            asked.append("".join(printed) + question)
+            printed.clear()
             return left.pop(0)
 
+        monkeypatch.setattr("click.termui.echo", echo)
         for name in ("visible_prompt_func", "hidden_prompt_func"):
             monkeypatch.setattr(f"click.termui.{name}", ask)
         monkeypatch.setattr(sys, "stdin", io.StringIO())

@@ -15,12 +15,10 @@ s3 =
 suggest =
 test = pytest>=8
 """
-PINS = "# tested\nhttp_ece==1.5\nPyMySQL==1.2.4\npytest==9\ntzdata==2026.6\n"
 
 
 def test_only_the_dependencies_of_users_are_lowered(tmp_path, monkeypatch):
     (tmp_path / "setup.cfg").write_text(SETUP)
-    (tmp_path / "constraints.txt").write_text(PINS)
     monkeypatch.setattr(lower_bounds, "ROOT", tmp_path)
-    oldest = ["http-ece==1.2", "pymysql==1.2", "pytest==9", "tzdata==2026.6"]
+    oldest = ["http-ece==1.2", "pymysql==1.2"]
     assert lower_bounds.oldest_constraints() == oldest

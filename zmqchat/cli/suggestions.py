@@ -35,14 +35,16 @@ class SuggestingGroup(click.Group):
         return super().resolve_command(ctx, args)
 
     def _find_meant(self, name: str) -> list[str]:
-        """Find our word for a command, or the groups that have it."""
+        """Find our word for a command, the groups that have it, or a similar name."""
         if name in _COMMANDS:
             return [_COMMANDS[name]]
-        return [
+        in_groups = [
             f"{group.name} {name}"
             for group in self.commands.values()
             if isinstance(group, click.Group) and name in group.commands
         ]
+        visible = [other for other, command in self.commands.items() if not command.hidden]
+        return in_groups or difflib.get_close_matches(name, visible)
 
     def invoke(self, ctx: click.Context) -> Any:
         try:
