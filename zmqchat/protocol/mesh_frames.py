@@ -174,7 +174,7 @@ class DatabaseChanged(msgspec.Struct, frozen=True, array_like=True):
     error.
     """
 
-    job: str = ""  # the name of the job that polls for the change; 0.6 omits and ignores it
+    job: str = ""  # the name of the job that polls for the change
 
 
 Control = (
