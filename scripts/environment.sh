@@ -52,6 +52,27 @@ make_venv() {
     echo "$wanted" >"$VENV/installed${extra:+-$extra}"
 }
 
+# use_node: put Playwright's Node.js on the PATH, whose version constraints.txt pins. Fails if it
+# cannot run here. The machine's npm keeps the Node.js that it was packaged for.
+use_node() {
+    local node npm machine_path=${PATH//"$VENV/bin:"/}
+    node=$(echo "$VENV"/lib/python*/site-packages/playwright/driver/node)
+    PATH=$VENV/bin:$machine_path
+    if ! "$node" --version &>/dev/null; then
+        rm -f "$VENV/bin/node" "$VENV/bin/npm"
+        echo "${0##*/}: Node.js cannot start; on Debian it needs: apt-get install libatomic1" >&2
+        return 1
+    fi
+    [[ $VENV/bin/node -ef $node ]] || ln -sf "$node" "$VENV/bin/node"
+    if npm=$(PATH=$machine_path command -v npm); then
+        # Renamed into place, since a test may be running the previous one.
+        printf '#!/usr/bin/env bash\nPATH=%q exec %q "$@"\n' "$machine_path" "$npm" >"$VENV/npm.$$"
+        chmod +x "$VENV/npm.$$" && mv "$VENV/npm.$$" "$VENV/bin/npm"
+    else
+        rm -f "$VENV/bin/npm"
+    fi
+}
+
 # npm_install FOLDER: install the folder's locked packages into .venv, unless they are up to date.
 npm_install() {
     local target=$PROJECT/.venv/${1##*/}

@@ -25,6 +25,7 @@ import threading
 import time
 import traceback
 import zlib
+from collections import Counter
 from collections.abc import Callable, Coroutine, Generator, Iterator
 from pathlib import Path
 from typing import Any, TypeVar
@@ -37,15 +38,15 @@ from xdist.scheduler import LoadFileScheduling
 from tests.cli.runner import run
 from tests.compat.releases import NO_HISTORY
 from tests.store.fixtures import db, make_db, reused_mysql, unmigrated_db
+from tests.support import isolation, mysql
 from tests.support import mail_servers as mail
-from tests.support import mysql
 from tests.support.buckets import garage, garage_server
 from tests.support.cluster_processes import shared_pids
 from tests.support.databases import MISSING, MariaServer, MysqlServer, Server, is_installed
 from tests.support.jobs import repeated_jobs
 from tests.support.linux import IS_LINUX
 from tests.support.model import model_dir, with_model
-from tests.support.processes import PATIENCE_S, read_thread_files
+from tests.support.processes import PATIENCE_S, ROOT, read_thread_files
 from tests.support.scheduling import prefer_throughput
 from zmqchat.node_process import GC_THRESHOLDS
 from zmqchat.web.monitoring import disk_space
@@ -78,6 +79,8 @@ LONG_FEATURES = re.compile(
 )
 LONG_FILE = re.compile(r"^pytestmark = .*\bmark\.(cluster|long|large)\b", re.MULTILINE)
 BROWSER_WORKERS = 2
+SLOWEST_FILES_SHOWN = 15
+REQUIRES_ALL = bool(os.environ.get("ZMQCHAT_REQUIRE_ALL"))
 # Started late, one of these would run alone at the end: with --all, for up to half an hour.
 LONGEST_FILES = (
     "tests/cli/server/test_restic.py",
@@ -247,7 +250,11 @@ def pytest_configure(config: pytest.Config) -> None:
         except mysql.FetchError as error:
             raise pytest.UsageError(str(error)) from None
     # No test contacts a public server, and every process would load the public CAs twice.
-    os.environ["SSL_CERT_FILE"] = os.devnull
+    # The file is not empty, since the S3 client refuses to start without an authority.
+    os.environ["SSL_CERT_FILE"] = str(ROOT / "tests/support/unused-authority.pem")
+    os.environ["PATH"] = f"{isolation.VENV_PROGRAMS}:{isolation.MACHINE_PATH}"  # for its Node.js
+    os.environ["TZ"] = "UTC"
+    time.tzset()
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -354,6 +361,36 @@ def _freeze_objects() -> None:
 # -- external programs -- -----------------------------------------------------------------------
 
 
+def _is_quick(item: pytest.Item) -> bool:
+    return not any(map(item.get_closest_marker, ("long", "large")))
+
+
+def _declared_programs(item: pytest.Function) -> set[str]:
+    declared = {name for marker in item.iter_markers("programs") for name in marker.args}
+    if "browser" in item.fixturenames:
+        declared |= {"chromium", "node"}  # Playwright runs in Node.js
+    return declared
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_protocol(item: pytest.Function) -> Generator[None, object, object]:
+    """Isolate a quick test together with its fixtures, of any scope."""
+    if not _is_quick(item):
+        return (yield)
+    with isolation.isolated(_declared_programs(item)):
+        return (yield)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Function) -> None:
+    declared = _declared_programs(item)
+    if _is_quick(item) and (others := declared - isolation.QUICK_PROGRAMS):
+        pytest.fail(f"mark this test as long, since it needs {', '.join(sorted(others))}")
+    for program in sorted(declared):
+        if not isolation.locate(program):
+            pytest.skip(f"{program} is missing")
+
+
 @pytest.fixture(scope="session")
 def server_type(request: pytest.FixtureRequest) -> type[Server]:
     """The kind of database server that is tested: MariaDB or, with ``--mysql``, MySQL."""
@@ -400,10 +437,22 @@ def pytest_runtest_makereport(
     if report.skipped and not hasattr(report, "wasxfail"):
         reason = report.longrepr[2] if isinstance(report.longrepr, tuple) else str(report.longrepr)
         _skipped.append(reason.removeprefix("Skipped: "))
-        if os.environ.get("ZMQCHAT_REQUIRE_ALL") and NO_HISTORY not in reason:
+        if REQUIRES_ALL and NO_HISTORY not in reason:
             report.outcome = "failed"
             report.longrepr = f"{reason}, and nothing may be skipped here"
     return report
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """Print the files that took longest, with their fixtures."""
+    seconds = Counter()
+    for report in itertools.chain(*terminalreporter.stats.values()):
+        if isinstance(report, pytest.TestReport):
+            seconds[report.fspath] += report.duration
+    if len(seconds) > SLOWEST_FILES_SHOWN:
+        terminalreporter.section(f"slowest files, of {seconds.total():.0f}s in all workers")
+        for file, duration in seconds.most_common(SLOWEST_FILES_SHOWN):
+            terminalreporter.line(f"{duration:.0f}s {file}")
 
 
 def pytest_sessionfinish() -> None:

@@ -4,6 +4,8 @@ import shutil
 import subprocess
 import sys
 
+import pytest
+
 from tests.support.processes import ROOT
 
 
@@ -17,6 +19,7 @@ def test_the_command_on_windows_points_to_wsl():
     assert "use WSL" in line
 
 
+@pytest.mark.programs("git")
 def test_a_checkout_on_windows_changes_no_script_or_picture(tmp_path):
     files = [ROOT / "scripts/install", ROOT / "zmqchat/pages/icons/badge.png"]
     for file in (ROOT / ".gitattributes", *files):

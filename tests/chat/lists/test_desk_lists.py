@@ -153,6 +153,7 @@ async def erase(here, name):
     await here.node.jobs.run("check for revoked sessions")
 
 
+@pytest.mark.programs("node")
 async def test_untouched_desks_ask_nothing(tmp_path):
     async with long_queue(tmp_path) as (here, desks):
         program = await connected(here.url, here["faq"])
@@ -172,6 +173,7 @@ async def test_untouched_desks_ask_nothing(tmp_path):
 
 @pytest.mark.long
 @pytest.mark.parametrize("seed", range(2))
+@pytest.mark.programs("node")
 async def test_desks_end_like_fresh_ones(tmp_path, monkeypatch, seed):
     rng = random.Random(seed)
     gate = asyncio.Event()

@@ -217,9 +217,9 @@ async def test_replica_that_is_catching_up_is_neither_read_nor_a_loss(db):
 
 
 @contextlib.asynccontextmanager
-async def before_move(tmp_path):
+async def before_move(tmp_path, server_type):
     """Yield a store, a function that moves its address to a copy, and that copy."""
-    with MariaServer(tmp_path / "old") as first, MariaServer(tmp_path / "new") as second:
+    with server_type(tmp_path / "old") as first, server_type(tmp_path / "new") as second:
         old = TempMysql(first)
         new = TempMysql(second)
         migrate(dialect_from_url(new.url))
@@ -229,7 +229,7 @@ async def before_move(tmp_path):
                 yield store, lambda: link.redirect(second.port), new
 
 
-async def test_write_that_began_before_a_move_is_no_loss(tmp_path, monkeypatch):
+async def test_write_that_began_before_a_move_is_no_loss(tmp_path, server_type, monkeypatch):
     began = threading.Event()
     moved = threading.Event()
 
@@ -239,7 +239,7 @@ async def test_write_that_began_before_a_move_is_no_loss(tmp_path, monkeypatch):
         put_value(transactions)
 
     monkeypatch.setattr(RARE_PROBES, 0)
-    async with before_move(tmp_path) as (store, move, new):
+    async with before_move(tmp_path, server_type) as (store, move, new):
         writing = asyncio.create_task(store.write(put_after_move))
         await asyncio.to_thread(began.wait, PATIENCE_S)
         move()

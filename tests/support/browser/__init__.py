@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import contextlib
-import shutil
+import os
 from collections.abc import Iterator
 
 from playwright.sync_api import Browser, expect, sync_playwright
 
+from tests.support.isolation import MACHINE_PATH, locate
 from tests.support.processes import PATIENCE_S
 
 ARGUMENTS = (
@@ -24,19 +25,18 @@ ARGUMENTS = (
     "--disable-sync",
     "--site-per-process",  # isolate cross-site frames, as desktop browsers do
 )
-# The headless shell is the same browser without its windows, and starts pages in half the time.
-PROGRAMS = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 
 
 @contextlib.contextmanager
 def chromium() -> Iterator[Browser | None]:
     """Start the system's Chromium; None if there is none."""
-    program = next(filter(None, map(shutil.which, PROGRAMS)), None)
+    program = locate("chromium")
     if program is None:
         yield None
         return
     expect.set_options(timeout=PATIENCE_S * 1000)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=program, args=list(ARGUMENTS))
+        env = os.environ | {"PATH": MACHINE_PATH}  # distributions start it with a shell script
+        browser = playwright.chromium.launch(executable_path=program, args=list(ARGUMENTS), env=env)
         yield browser
         browser.close()

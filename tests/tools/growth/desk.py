@@ -19,8 +19,9 @@ from aiosmtpd.smtp import SMTP
 from playwright.async_api import Browser, BrowserContext, async_playwright
 
 from tests.support.accounts import PASSWORD, ask, data_of, sign_in
-from tests.support.browser import ARGUMENTS, PROGRAMS
+from tests.support.browser import ARGUMENTS
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.isolation import locate
 from tests.support.ports import free_ports
 from tests.support.processes import PATIENCE_S
 from tests.tools.bench.servers import BenchError
@@ -139,7 +140,7 @@ async def _open_desk(
 
 
 async def measure(store: Path, folder: Path, runs: int) -> Samples:
-    program = next(filter(None, map(shutil.which, PROGRAMS)), None)
+    program = locate("chromium")
     if program is None:
         raise BenchError("Chromium is missing; scripts/test --long installs it")
     async with async_playwright() as playwright:

@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 from playwright.sync_api import sync_playwright
 
-from tests.support.browser import PROGRAMS
+from tests.support.isolation import locate
 from tests.tools.screenshots.pictures import PICTURES, capture
 from tests.tools.screenshots.studio import SCALE, open_studio
 
@@ -39,7 +39,7 @@ def main(names: tuple[str, ...], folder: Path) -> None:
     for program, package in TOOLS.items():
         if shutil.which(program) is None:
             raise missing(program, package)
-    chromium = next(filter(None, map(shutil.which, PROGRAMS)), None)
+    chromium = locate("chromium")
     if chromium is None:
         raise missing("Chromium", "chromium")
     folder.mkdir(parents=True, exist_ok=True)

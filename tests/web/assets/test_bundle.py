@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -40,20 +39,13 @@ MODULES = {
 }
 
 
-def node() -> str:
-    """Find the Node.js executable."""
-    program = shutil.which("node")
-    if program is None:
-        pytest.skip("node is missing")
-    return program
-
-
 def run(folder: Path, script: str) -> str:
     """Run a module and return its output."""
-    done = subprocess.run([node(), folder / script], capture_output=True, text=True, check=True)
+    done = subprocess.run(["node", folder / script], capture_output=True, text=True, check=True)
     return done.stdout
 
 
+@pytest.mark.programs("node")
 def test_bundle_behaves_like_its_modules(tmp_path: Path) -> None:
     """Modules run in the same order and once each."""
     (tmp_path / "package.json").write_text('{"type": "module"}')
@@ -74,6 +66,7 @@ def test_bundle_behaves_like_its_modules(tmp_path: Path) -> None:
     assert run(tmp_path, "whole.js") == apart
 
 
+@pytest.mark.programs("node")
 def test_modules_in_nested_folders_are_bundled(tmp_path: Path) -> None:
     texts = {
         "main.js": 'import{row}from"./desk/lists/rows.js";console.log(row)',
@@ -120,11 +113,12 @@ def list_misread(folder: Path, tmp_path: Path) -> list[str]:
     }
     (tmp_path / "files.json").write_text(json.dumps(files))
     script = Path(__file__).with_name("compare.cjs")
-    argv = [node(), script, typescript, tmp_path / "files.json"]
+    argv = ["node", script, typescript, tmp_path / "files.json"]
     return subprocess.check_output(argv, text=True).splitlines()
 
 
 @pytest.mark.long
+@pytest.mark.programs("node")
 def test_minifying_keeps_the_syntax_tree_of_each_script(tmp_path: Path) -> None:
     """The minifier and the bundler use regular expressions, which valid code can mislead."""
     assert len(list(PAGES_DIR.rglob("*.js"))) > 100
@@ -132,6 +126,7 @@ def test_minifying_keeps_the_syntax_tree_of_each_script(tmp_path: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.programs("node")
 def test_the_comparison_notices_an_altered_nested_template(tmp_path: Path) -> None:
     """The minifier takes the inner template for code, and removes its spaces."""
     (tmp_path / "flat.js").write_text("const label = `${count} waiting`;")
@@ -148,11 +143,12 @@ def test_modules_that_import_each_other_are_refused() -> None:
 
 @pytest.mark.parametrize("entry", ENTRIES)
 @pytest.mark.long
+@pytest.mark.programs("node")
 def test_each_page_has_a_complete_bundle(entry: str, tmp_path: Path) -> None:
     """Only translations are loaded separately."""
     served = tmp_path / "served.mjs"
     served.write_bytes(page_script(entry, version()))
-    checked = subprocess.run([node(), "--check", served], capture_output=True, text=True)
+    checked = subprocess.run(["node", "--check", served], capture_output=True, text=True)
     assert checked.returncode == 0, checked.stderr
     left = re.findall(r"\bimport\b(?![-?]|\.js).{0,9}", served.read_text())  # only the keyword
     assert set(left) <= {"import(new URL("}

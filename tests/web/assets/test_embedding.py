@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -45,15 +44,13 @@ def test_the_python_example(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> 
     assert vouched(make("42", "Zoé")) == ("shop", "42", "Zoé")
 
 
+@pytest.mark.programs("node")
 def test_the_javascript_example(tmp_path: Path) -> None:
     """A node accepts the token that it creates."""
-    node = shutil.which("node")
-    if node is None:
-        pytest.skip("needs node")
     (tmp_path / "shop.secret").write_text(SECRET + "\n")
     program = block("js", "createHmac") + 'process.stdout.write(chatToken("42", "Zoé"));\n'
     (tmp_path / "token.mjs").write_text(program, encoding="utf-8")
-    run = subprocess.run([node, "token.mjs"], capture_output=True, text=True, cwd=tmp_path)
+    run = subprocess.run(["node", "token.mjs"], capture_output=True, text=True, cwd=tmp_path)
     assert run.stderr == ""
     assert vouched(run.stdout) == ("shop", "42", "Zoé")
 

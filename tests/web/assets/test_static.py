@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import itertools
 import json
-import shutil
 import subprocess
 from pathlib import Path
 
@@ -61,15 +60,13 @@ for (const [path, source] of Object.entries(JSON.parse(fs.readFileSync(0, "utf8"
 """
 
 
+@pytest.mark.programs("node")
 def test_minified_scripts_are_still_valid() -> None:
     """A broken script is added as a negative control."""
-    node = shutil.which("node")
-    if node is None:
-        pytest.skip("node is missing")
     sources = {str(path): read_minified(path).decode() for path in SCRIPTS} | {
         "broken.js": "let one=;"
     }
-    command = [node, "--experimental-vm-modules", "--eval", PARSE_MODULES]
+    command = ["node", "--experimental-vm-modules", "--eval", PARSE_MODULES]
     checked = subprocess.run(command, input=json.dumps(sources), capture_output=True, text=True)
     assert checked.stdout == "broken.js: SyntaxError\n", checked.stderr
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from tests.compat.releases import LAST
+from tests.support.release_commits import RELEASES
 from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster import comparison
@@ -30,7 +30,9 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
 
 @click.command()
 @click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(NAMES)}.")
-@click.option("--build", default=LAST, help="A commit or virtual environment. [the last release]")
+@click.option(
+    "--build", default=RELEASES[-1], help="A commit or virtual environment. [the last release]"
+)
 @click.option("--alone", is_flag=True, help="Measure no other build.")
 @click.option("--all-large", is_flag=True, help="Give the other build the 500 desks too.")
 @click.option("--runs", type=click.IntRange(1), help="Number of alternations. [3]")

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import shutil
 import time
 from collections.abc import AsyncIterator
 
 from playwright.async_api import Browser, Page, async_playwright
 
-from tests.support.browser import ARGUMENTS, PROGRAMS
+from tests.support.browser import ARGUMENTS
 from tests.support.browser.sites import Website, who
+from tests.support.isolation import locate
 from tests.support.processes import PATIENCE_S
 from tests.tools.bench.cluster.installation import Installation
 from tests.tools.bench.cluster.turns import Load
@@ -22,7 +22,7 @@ _READING_S = 3.5  # on each page; release 0.6 reports the visit again after 3 s
 
 
 def find_chromium() -> str | None:
-    return next(filter(None, map(shutil.which, PROGRAMS)), None)
+    return locate("chromium")
 
 
 @contextlib.asynccontextmanager

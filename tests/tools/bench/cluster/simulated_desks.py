@@ -6,12 +6,12 @@ import asyncio
 import contextlib
 import itertools
 import json
-import shutil
 from asyncio.subprocess import PIPE, Process
 from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any, Protocol
 
+from tests.support.isolation import locate
 from tests.support.processes import PATIENCE_S, ROOT
 from tests.tools.bench.servers import BenchError
 
@@ -28,7 +28,7 @@ class Desk(Protocol):
 
 
 def is_installed() -> bool:
-    return shutil.which("node") is not None and (ROOT / ".venv/desks/installed").exists()
+    return locate("node") is not None and (ROOT / ".venv/desks/installed").exists()
 
 
 class DeskProcess:
@@ -64,7 +64,7 @@ class DeskProcess:
 
 @contextlib.asynccontextmanager
 async def run_desks() -> AsyncIterator[DeskProcess]:
-    command = ("node", *_HEAP, str(_PROGRAM))
+    command = (locate("node"), *_HEAP, str(_PROGRAM))
     process = await asyncio.create_subprocess_exec(*command, stdin=PIPE, stdout=PIPE)
     desks = DeskProcess(process)
     try:
