@@ -280,6 +280,9 @@ def _erase_all(transactions: Transactions, config: Config, names: list[str], add
         click.echo(f"erased {name}: {format_counts(rows)}")
     if address and (rows := _without_zeros(privacy.erase_address(transactions, DATA, address))):
         click.echo(f"erased {address}: {format_counts(rows)}")
+        if not names:  # otherwise each name's report counts them
+            person = privacy.identify_address(transactions, address)
+            _report_mentions(_without_zeros(privacy.count_mentions(transactions, person)))
     elif not names:
         click.echo("nothing to erase")
 
@@ -313,6 +316,8 @@ def _add_proven(transactions: Transactions, names: list[str], address: str) -> l
         click.echo(f"included: {name}: owns the address", err=True)
     for name in found.unproven:
         click.echo(f"not included: {name}: not proven to be the same person", err=True)
+    if found.unproven:
+        click.echo("check those conversations, and erase the person's with --user NAME", err=True)
     stored = [name for name in names if any(privacy.count_remaining(transactions, name).values())]
     return stored + found.proven
 
@@ -329,14 +334,18 @@ def _report_remaining(transactions: Transactions, person: Person) -> int:
         click.echo(f"table {table}: {name} still appears in {format_count(count, 'row')}")
     for table, count in orphans.items():
         click.echo(f"table {table}: {format_count(count, 'orphaned row')}")
-    for table, count in mentions.items():
-        found = format_count(count, "row")
-        click.echo(f"table {table}: the name, address or number appears in {found} of others")
+    _report_mentions(mentions)
     if mentions:
         click.echo(f"these rows were not changed; no other data remains for {name}")
     elif not remaining:
         click.echo(f"no data remains for {name}")
     return ERROR if remaining or orphans else SUCCESS
+
+
+def _report_mentions(mentions: dict[str, int]) -> None:
+    for table, count in mentions.items():
+        found = format_count(count, "row")
+        click.echo(f"table {table}: the name, address or number appears in {found} of others")
 
 
 def _without_zeros(counts: dict[str, int]) -> dict[str, int]:

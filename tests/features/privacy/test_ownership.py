@@ -16,6 +16,7 @@ from zmqchat.features.backup import revocations
 from zmqchat.features.importing.loading import keys
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import customer_requests, privacy
+from zmqchat.store.db.erased_names import erased_since
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.models import fetch_rows, table_name, tables
 from zmqchat.store.models.customer_records import CustomerRecordTable
@@ -143,6 +144,7 @@ async def test_an_address_needs_no_conversation(tmp_path, db, way):
     async with open_shop(tmp_path, database=db.url) as shop:
         await erase_by_request(shop)  # an earlier erasure does not cover later data
         assert await shop.store.write(keys.find_erasure, ANN)
+        assert not await shop.store.read(erased_since, 0)  # no desk reloads for nothing
         await leave_traces(shop)
         if way == "request":
             await erase_by_request(shop)
@@ -152,6 +154,7 @@ async def test_an_address_needs_no_conversation(tmp_path, db, way):
         else:
             assert await asyncio.to_thread(restore) == [0, 1]
         assert await shop.store.read(find_tables) == set()
+        assert await shop.store.read(erased_since, 0)
         assert [one["clientId"] for one in await shop.call("/api/messages/scheduled")] == ["tom"]
         assert await list_names(shop) == {await shop.customer(TOM)}
         assert len(db.run("SELECT id FROM audit WHERE action = 'erase'")) == 1
@@ -174,8 +177,8 @@ async def test_an_impossible_name_is_reported_and_the_address_erased(tmp_path):
         assert preview["userProblem"] in result.stderr
 
 
-@pytest.mark.parametrize("is_expired", [False, True])
-async def test_a_repeat_gets_the_result_of_a_slow_erasure(tmp_path, monkeypatch, is_expired):
+@pytest.mark.parametrize("since", ["nothing", "an hour", "a new e-mail"])
+async def test_a_repeat_gets_the_result_of_a_slow_erasure(tmp_path, monkeypatch, since):
     async def finish():
         tasks = list(running.values())
         may_end.release()
@@ -184,12 +187,14 @@ async def test_a_repeat_gets_the_result_of_a_slow_erasure(tmp_path, monkeypatch,
     may_end, path = threading.Semaphore(0), "/api/customers/shop:none/erasure"
     monkeypatch.setattr(privacy, "erase_address", lambda *_, **__: may_end.acquire(timeout=120))
     monkeypatch.setattr(customer_requests, "ERASURE_WAIT_S", 0)
-    if is_expired:
+    if since == "an hour":
         monkeypatch.setattr(customer_requests, "RESULT_LIFETIME_S", 0)
     async with open_shop(tmp_path) as shop:
         running = shop.services.component(customer_requests.CustomerRequests)._erasures
         assert not (await shop.call(path, REQUEST))["done"]
         await finish()
+        if since == "a new e-mail":
+            await schedule(shop, "new", to=ANN)
         repeat = await shop.call(path, REQUEST)
         await finish()
-        assert repeat["done"] is not is_expired
+        assert repeat["done"] is (since == "nothing")

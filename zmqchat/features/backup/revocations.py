@@ -8,7 +8,7 @@ from zmqchat.features.backup.table_copy import Row, stream_rows
 from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.erased_names import ErasedNames
+from zmqchat.store.db.erased_names import ErasedNames, to_silent
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.models import ErasureTable, SignOutTable, columns_with_names, tables
@@ -60,8 +60,11 @@ def reapply_erasures(
 def _erase_addresses(
     transactions: Transactions, data: FeatureData, names: ErasedNames, hashes: Collection[str]
 ) -> int:
-    stored = ownership.scan_addresses(transactions.database)
-    erased = {one for one in stored if names.hash_name(privacy.to_erased_name(one)) in hashes}
+    def is_erased(address: str) -> bool:
+        name_hash = names.hash_name(privacy.to_erased_name(address))
+        return name_hash in hashes or to_silent(name_hash) in hashes
+
+    erased = set(filter(is_erased, ownership.scan_addresses(transactions.database)))
     return sum(any(privacy.erase_address(transactions, data, one).values()) for one in erased)
 
 

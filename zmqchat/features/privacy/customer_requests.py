@@ -135,9 +135,8 @@ class CustomerRequests:
         problem = await store.read(ownership.find_name_problem, name, store.site_names)
         found = await store.exports.read(ownership.find, [name], address)
         is_done = await self.erase(name, admin, address, found.proven)
-        if is_done:  # an e-mail may have arrived or left since the erasure began
-            remaining = await store.exports.read(ownership.find, [name], address)
-            is_done = not remaining.proven
+        if is_done:  # data may have been added since the erasure began
+            is_done = not await store.exports.read(ownership.needs_erasure, name, address)
         return ErasureProgress(is_done, found.unproven, problem)
 
     async def erase(

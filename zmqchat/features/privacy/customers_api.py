@@ -100,6 +100,8 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
     async def post(self, user: str) -> None:
         """Deletes what `zmqchat erase` deletes; team members and bots are refused.
 
+        `confirm` must be `"erase"`.
+
         If an e-mail address has threads, all its conversations are erased, in every mailbox.
 
         With `email`, so are that address's e-mails, and the chats that have verified it. `user`

@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from zmqchat.errors import InvalidField
 from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.letters.records import decode
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.persons import graph
 from zmqchat.protocol.client_events import Role
@@ -17,7 +18,7 @@ from zmqchat.store.channels import contacts, notices
 from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import ErasedNames
-from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages import conversations, customer_profile
 from zmqchat.store.models import CustomerDetailsTable, ReadLogTable, ScheduledMessageTable
 from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable, SenderRuleTable
@@ -69,6 +70,17 @@ def find_name_problem(database: Database, name: str, sites: Collection[str] | No
     if problem and not ErasedNames.read(database).is_erased(database, name):
         return problem
     return None
+
+
+def needs_erasure(database: Database, name: str, address: str) -> bool:
+    """Whether a person has an account, a conversation or a scheduled e-mail."""
+    if accounts.find(database, name) or conversations.last_seq(database, name):
+        return True
+    column = ScheduledMessageTable.letter
+    letters = (decode(text) for _, text in scan(database, [column], column.is_null(False)))
+    if any(letter.kind != "answer" and letter.to == address for letter in letters):
+        return True
+    return bool(find(database, [name], address).proven)
 
 
 def scan_addresses(database: Database) -> Iterator[str]:

@@ -29,6 +29,7 @@ from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.erased_names import to_silent
 from zmqchat.store.db.records import LOOK_BACK_MS, AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.declarations import FeatureData, PersonalData, Record, in_order
@@ -120,6 +121,12 @@ def to_erased_name(address: str) -> str:
     return f"address\n{address}"
 
 
+def identify_address(transactions: Transactions, address: str) -> Person:
+    name = to_erased_name(address)
+    identifiers = Identifiers(transactions.database, name, address)
+    return Person(name, transactions.erased_names.pseudonym(name), identifiers, address=address)
+
+
 def erase_address(
     transactions: Transactions, data: FeatureData, address: str, *, by: str = OPERATOR
 ) -> dict[str, int]:
@@ -127,9 +134,7 @@ def erase_address(
 
     Return the number of rows by kind.
     """
-    name = to_erased_name(address)
-    identifiers = Identifiers(transactions.database, name, address)
-    person = Person(name, transactions.erased_names.pseudonym(name), identifiers, address=address)
+    person = identify_address(transactions, address)
     declared = in_order(PERSONAL_DATA, data.personal_data).values()
     kinds = [kind for kind in declared if kind is not MESSAGE]  # a long scan for the name
     return _erase_one(transactions, kinds, person, by, is_searched=False)
@@ -160,18 +165,25 @@ def _erase_one(
         rows[kind.name] += sum(change.apply_gradually(transactions) for change in changes)
     files.delete_discarded(transactions)  # while an interrupted erasure can still be repeated
     with transactions.exclusive() as now_ms:
-        _add_tombstone(transactions, now_ms, person)
+        if not person.address:
+            _add_tombstone(transactions, now_ms, person)
         for kind in kinds:
             rows[kind.name] += sum(change.apply(database) for change in kind.rows(database, recent))
             rows[kind.name] += kind.erase(database, recent)
+        if person.address:
+            _add_tombstone(transactions, now_ms, person, is_silent=not any(rows.values()))
         if not person.address or any(rows.values()):
             audit_log.add(transactions, now_ms, AuditEntry("erase", by, subject=person.pseudonym))
     return rows
 
 
-def _add_tombstone(transactions: Transactions, now_ms: int, person: Person) -> None:
+def _add_tombstone(
+    transactions: Transactions, now_ms: int, person: Person, *, is_silent: bool = False
+) -> None:
     database, table = transactions.database, ErasureTable
     name_hash = transactions.erased_names.hash_name(person.name)
+    if is_silent:
+        name_hash = to_silent(name_hash)
     table.insert(name_hash=name_hash, erased_at=now_ms).on_conflict_ignore().execute(database)
     if person.address:  # it can return, and a restore must repeat its latest erasure
         table.update(erased_at=now_ms).where(table.name_hash == name_hash).execute(database)

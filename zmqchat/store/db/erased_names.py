@@ -18,6 +18,7 @@ from zmqchat.store.db.records import Erasure
 from zmqchat.store.models import ErasureTable, fetch_rows
 
 PSEUDONYM_CHARS = 8  # how much of the hash appears in a pseudonym
+_SILENT = "x"  # replaces the first digit of a hash
 
 
 class ErasedNames:
@@ -53,10 +54,16 @@ def _select_erasure(name_hash: str) -> Any:
     return ErasureTable.select(ErasureTable.name_hash).where(ErasureTable.name_hash == name_hash)
 
 
+def to_silent(name_hash: str) -> str:
+    """Mark an erasure that found nothing: a restore repeats it, but no client has to reload."""
+    return _SILENT + name_hash[1:]
+
+
 def erased_since(database: Database, since_ms: int) -> list[Erasure]:
     """List erasures at ``since_ms`` or later, oldest first; see `accounts.changed_since`."""
     query = ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at).order_by(
         ErasureTable.erased_at
     )
     recent = query.where(ErasureTable.erased_at >= since_ms)
-    return [Erasure(*row) for row in fetch_rows(database, recent)]
+    erasures = (Erasure(*row) for row in fetch_rows(database, recent))
+    return [one for one in erasures if not one.name_hash.startswith(_SILENT)]
