@@ -147,7 +147,7 @@ async def _resume_with_live_messages(folder: Path, monkeypatch: pytest.MonkeyPat
         read = node.services.store.read
 
         async def interrupted(function: Any, *arguments: Any) -> Any:
-            if function not in (conversations.last_seq, conversations.read_range):
+            if function not in (resume.read_position, conversations.read_range):
                 return await read(function, *arguments)
             await say_live()
             answer = await read(function, *arguments)

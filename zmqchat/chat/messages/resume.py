@@ -14,7 +14,6 @@ from collections.abc import Collection
 
 from zmqchat.chat.messages.edits import split_for_reading
 from zmqchat.chat.messages.trace import Step, Trace
-from zmqchat.chat.sessions.event_filter import may_access
 from zmqchat.chat.sessions.hub import PAGE_EVENTS, Outbox, Session, encode_page
 from zmqchat.chat.sessions.permissions import check_is_agent, check_may_read
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
@@ -26,8 +25,10 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store.accounts import read_log
 from zmqchat.store.database import Store
 from zmqchat.store.db import erased_names
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import PAGE_BYTES
 from zmqchat.store.db.records import LOOK_BACK_MS, ConversationState
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations, earlier_texts
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.tasks import Tasks
@@ -40,7 +41,9 @@ MAX_HEADS = 1000
 # ones are sent. To get older edits, a client must open the conversation.
 MAX_EDIT_AGE_MS = 24 * 3600 * 1000
 MAX_QUEUED = 100  # maximum pending resume requests per session
-MAX_CONCURRENT_READS = 2  # leaves the remaining database threads free for other requests
+MAX_CONCURRENT_READS = 2  # of pages, which can be large
+# Of a conversation's position. Most resumes need only that, and live messages wait for it.
+MAX_CONCURRENT_LOOKUPS = 8
 # Rate limit per read slot, so that encoding does not starve the event loop.
 BYTES_PER_S = 32 * 1024 * 1024
 INITIAL_READ_SIZE = 16  # messages in the first read; later reads grow until they fill a page
@@ -68,6 +71,8 @@ class ResumeService:
         self._queues: dict[Session, _Queue] = {}
         self._workers: dict[Session, asyncio.Task[None]] = {}
         self._read_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
+        self._lookup_slots = asyncio.Semaphore(MAX_CONCURRENT_LOOKUPS)
+        self._heads_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
         self._tasks = Tasks()
 
     def request(self, session: Session, event: Resume | ResumeHeads) -> None:
@@ -116,7 +121,9 @@ class ResumeService:
     # One conversation.
 
     async def _resume(self, session: Session, conversation: str, after_seq: int) -> None:
-        catch_up = CatchUp(self._store, self._read_slots, session, conversation, after_seq)
+        catch_up = CatchUp(
+            self._store, self._lookup_slots, self._read_slots, session, conversation, after_seq
+        )
         config = self._settings.config
         is_team_member = config.auth.mode != "open" and session.identity.role in (
             Role.AGENT,
@@ -143,7 +150,7 @@ class ResumeService:
         heads: list[Head] | None = None
         time_ms = since_ms
         try:
-            async with self._read_slots:
+            async with self._heads_slots:
                 # Read the time first, so that the next request misses nothing.
                 now_ms = await self._store.time_ms()
                 earliest_ms = max(0, since_ms - LOOK_BACK_MS)
@@ -175,10 +182,10 @@ class ResumeService:
         """Send the edits in all visible conversations; return False if some were left out."""
         if not session.v1:
             return True
-        async with self._read_slots:
+        async with self._heads_slots:
             edits = await self._store.read(earlier_texts.edited_since, since_ms, MAX_MISSED + 1)
         ids = [edit.message for edit in edits if now_ms - edit.at_ms <= MAX_EDIT_AGE_MS]
-        await _send_edits(self._store, self._read_slots, session, set(ids))
+        await _send_edits(self._store, self._heads_slots, session, set(ids))
         return len(ids) == len(edits) <= MAX_MISSED
 
     def _respond(self, session: Session, response: bytes, *, complete: bool) -> None:
@@ -192,6 +199,7 @@ class CatchUp:
     def __init__(
         self,
         store: Store,
+        lookup_slots: asyncio.Semaphore,
         read_slots: asyncio.Semaphore,
         session: Session,
         conversation: str,
@@ -199,6 +207,7 @@ class CatchUp:
     ) -> None:
         self.sent_seq = after_seq  # the client has all messages up to this seq
         self._store = store
+        self._lookup_slots = lookup_slots
         self._read_slots = read_slots
         self._session = session
         self._conversation = conversation
@@ -213,16 +222,19 @@ class CatchUp:
         """
         resuming = self._session.resuming
         resuming[self._conversation] = True
-        edited_ids = await self._find_edited()
+        edits_up_to = self.sent_seq if self._session.v1 else 0
         while resuming[self._conversation]:
-            # Clear the flag before reading the head. A live message that arrives later sets the
-            # flag again, which forces another pass.
-            resuming[self._conversation] = False
-            async with self._read_slots:
-                head = await self._store.read(conversations.last_seq, self._conversation)
-                # Check access after reading the head, to cover every message up to the head.
-                if not await may_access(self._store, self._session.viewer, self._conversation):
-                    head = 0  # treat it like a conversation that does not exist
+            async with self._lookup_slots:
+                # Clear the flag before reading the head. A live message that arrives later sets
+                # the flag again, which forces another pass.
+                resuming[self._conversation] = False
+                viewer = self._session.viewer
+                head, edited_ids = await self._store.read(
+                    read_position, self._conversation, viewer, edits_up_to
+                )
+            if viewer != self._session.viewer:  # the agent's access changed during the read
+                resuming[self._conversation] = True
+                continue
             if not 0 <= head - self.sent_seq <= MAX_MISSED:
                 return False  # too many were missed, or the client's seq is from another database
             if log_access and (edited_ids or self.sent_seq < head):
@@ -233,19 +245,10 @@ class CatchUp:
             await _send_edits(self._store, self._read_slots, self._session, edited_ids)
             if len(edited_ids) > MAX_MISSED:
                 return False
-            edited_ids = []
+            edits_up_to = 0
             while self.sent_seq < head:
                 await self._send_page(head)
         return True
-
-    async def _find_edited(self) -> list[int]:
-        """Return the ids of edited messages of which the client may have an outdated version."""
-        if not (self._session.v1 and self.sent_seq):
-            return []
-        async with self._read_slots:
-            return await self._store.read(
-                earlier_texts.list_edited_ids, self._conversation, self.sent_seq, MAX_MISSED + 1
-            )
 
     async def _send_page(self, head: int) -> None:
         first, last = self.sent_seq + 1, min(head, self.sent_seq + self._read_size)
@@ -266,6 +269,19 @@ class CatchUp:
         for event in page:
             self._session.push(event)
         self.sent_seq = last
+
+
+def read_position(
+    database: Database, conversation: str, viewer: Viewer, edits_up_to: int
+) -> tuple[int, list[int]]:
+    """Return the head, and the ids of the edited messages up to the seq ``edits_up_to``."""
+    head = conversations.last_seq(database, conversation)
+    # Check access after reading the head, to cover every message up to the head.
+    if viewer.restricted and not conversations.is_visible(database, conversation, viewer):
+        return 0, []  # like a conversation that does not exist
+    if not edits_up_to:
+        return head, []
+    return head, earlier_texts.list_edited_ids(database, conversation, edits_up_to, MAX_MISSED + 1)
 
 
 async def _send_edits(
