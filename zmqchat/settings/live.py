@@ -16,6 +16,7 @@ from zmqchat.store.accounts import teams
 from zmqchat.store.accounts.staff_cache import StaffCache
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.read_order import Urgency, reading_as
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.settings import stored_settings
 from zmqchat.store.settings.stored_settings import StoredSettings
@@ -104,9 +105,10 @@ class LiveSettings:
             if self._applied_read >= needed_read and not is_staff_stale:
                 return
             self._started_reads += 1
-            teams_in_use, stored, staff = await self._store.read(
-                self._read_snapshot, is_staff_stale=is_staff_stale
-            )
+            with reading_as(Urgency.CHAT):  # agents who connect wait for this lock
+                teams_in_use, stored, staff = await self._store.read(
+                    self._read_snapshot, is_staff_stale=is_staff_stale
+                )
             is_changed = stored != self._stored and self._apply(stored)
             # The cache returns the same object only while accounts and settings are unchanged.
             if staff is not self.teams.staff or teams_in_use != self._teams_in_use:

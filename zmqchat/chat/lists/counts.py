@@ -15,6 +15,7 @@ from zmqchat.chat.sessions.hub import Session
 from zmqchat.protocol.client_events import CountedList
 from zmqchat.protocol.client_frames import lists_frame
 from zmqchat.store.database import Store
+from zmqchat.store.db.read_order import Urgency, reading_as
 from zmqchat.store.db.visibility import Viewer, may_see
 from zmqchat.store.messages import list_filters
 from zmqchat.store.messages.list_filters import CountGroup
@@ -57,7 +58,8 @@ class CountSender:
         try:
             while self._is_stale and self._viewers:
                 self._is_stale = False
-                await read_with_retry(self._count)
+                with reading_as(Urgency.LIST):
+                    await read_with_retry(self._count)
                 await asyncio.sleep(RECOUNT_S)
         finally:
             self.is_busy = False

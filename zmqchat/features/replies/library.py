@@ -12,6 +12,7 @@ from zmqchat.features.replies.records import Reply, Section
 from zmqchat.i18n.catalogues import closest_tags
 from zmqchat.store.database import Store
 from zmqchat.store.db import key_values
+from zmqchat.store.db.read_order import Urgency, reading_as
 
 
 class Library:
@@ -47,8 +48,10 @@ class Library:
         async with self._lock:
             if self._is_loaded and revision == self._revision:
                 return
-            replies = await self._store.read(queries.read)
-            if (sections := await self._store.read(queries.read_sections)) != self._sections:
+            with reading_as(Urgency.ACTION):  # customers wait for this lock too
+                replies = await self._store.read(queries.read)
+                sections = await self._store.read(queries.read_sections)
+            if sections != self._sections:
                 self._sections = sections
             if _without_uses(replies) != _without_uses(self._replies):
                 self._replies, self._articles = replies, _articles_by_site(replies)

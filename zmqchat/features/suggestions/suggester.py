@@ -15,6 +15,7 @@ from zmqchat.features.suggestions.model.embedder import Embedder, ModelUnavailab
 from zmqchat.features.suggestions.question_text import essence, keywords, passages
 from zmqchat.features.suggestions.questions import NO_REPLY, AskedQuestion
 from zmqchat.store.database import Store
+from zmqchat.store.db.read_order import Urgency, reading_as
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 
 if TYPE_CHECKING:
@@ -105,7 +106,8 @@ class Suggester:
                 from zmqchat.features.suggestions.vectors import ranker  # noqa: PLC0415 - an extra
 
                 created = await ranker.VectorRanker.create(self._store, self._embedder)
-                await created.load_examples()
+                with reading_as(Urgency.ACTION):  # for all who wait for the lock
+                    await created.load_examples()
                 self._ranker = created
             return self._ranker
 

@@ -21,6 +21,7 @@ from zmqchat.errors import QueryTimeout, StoreUnavailable
 from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects.base import Database, Dialect, ErrorKind, error_text, retry_delays_s
 from zmqchat.store.db.link import DatabaseLink
+from zmqchat.store.db.read_order import ReadOrder, Urgency, current_requester
 from zmqchat.tasks import is_cancelled
 
 POOL_SIZE = 4
@@ -60,6 +61,7 @@ class DatabaseThreadPool:
         # Include driver errors, since peewee does not always wrap them (e.g. while fetching rows).
         self._errors: tuple[type[Exception], ...] = (peewee.PeeweeException, *dialect.errors)
         self._read_pool = ThreadPoolExecutor(POOL_SIZE, "store-read", lower_priority)
+        self._read_order = ReadOrder(POOL_SIZE)
         self._write_pool = ThreadPoolExecutor(POOL_SIZE, "store-write")
         self._slow_threads: list[ThreadPoolExecutor] = []
         self._slow_connections = self.connections.branch()
@@ -70,7 +72,12 @@ class DatabaseThreadPool:
         A query that took too long raises `QueryTimeout`.
         """
         await self.check_link()
-        return await self._run_in(self._read_pool, work)
+        requester = current_requester()
+        if requester is None or requester.urgency is Urgency.CHAT:
+            return await self._run_in(self._read_pool, work)
+        async with self._read_order.admit(requester):
+            await self.check_link()  # it may have failed during the wait
+            return await self._run_in(self._read_pool, work)
 
     async def probe(self) -> None:
         """Send a query, even while other calls fail fast."""
@@ -87,6 +94,8 @@ class DatabaseThreadPool:
         Temporary errors other than `QueryTimeout` are retried for ``retry_for_s``, without blocking
         a thread in between.
         """
+        if requester := current_requester():
+            requester.has_written = True
         return await self._retry(lambda: self._run_in(self._write_pool, work), retry_for_s)
 
     async def write_separately(self, work: Callable[[], _Result], retry_for_s: float) -> _Result:

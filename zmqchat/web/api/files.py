@@ -51,7 +51,6 @@ class FileUploadHandler(ApiHandler):
     _upload: Upload | None = None
     _chunk_count = 0
     _error: Refused | StoreUnavailable | None = None
-    _is_disconnected = False
     _uploader = ""
 
     async def prepare(self) -> None:
@@ -163,7 +162,6 @@ class FileUploadHandler(ApiHandler):
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
-        self._is_disconnected = True
         if self._upload is not None:
             self.services.tasks.spawn(self._abort_upload())
 

@@ -8,6 +8,7 @@ from typing import Any, TypeVar
 
 from tornado.web import Finish
 
+from zmqchat.store.db.read_order import set_requester
 from zmqchat.web.rest.handler import ApiHandler
 
 Result = TypeVar("Result")
@@ -17,11 +18,11 @@ class CancellingHandler(ApiHandler):
     """Lets a client cancel a slow operation by aborting its request."""
 
     _work: asyncio.Future[Any] | None = None
-    _is_disconnected = False
 
     async def while_connected(self, work: Awaitable[Result]) -> Result:
         """Await ``work``. If the client disconnects, cancel it and end the request."""
         self._work = task = asyncio.ensure_future(work)
+        set_requester(self._requester, task)
         if self._is_disconnected:
             task.cancel()
         try:
@@ -33,6 +34,5 @@ class CancellingHandler(ApiHandler):
 
     def on_connection_close(self) -> None:
         super().on_connection_close()
-        self._is_disconnected = True
         if self._work is not None:
             self._work.cancel()

@@ -19,7 +19,7 @@ from types import TracebackType
 from typing import Any, TypeVar
 
 import msgspec
-from tornado.web import HTTPError, RequestHandler
+from tornado.web import Finish, HTTPError, RequestHandler
 
 from zmqchat.chat.sessions.permissions import Identity, check_may_read
 from zmqchat.errors import ErrorCode, InvalidField, Limited, QueryTimeout, Refused, StoreUnavailable
@@ -30,6 +30,7 @@ from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.tokens import BadToken
 from zmqchat.store.accounts import read_log
 from zmqchat.store.db import audit_log
+from zmqchat.store.db.read_order import Requester, Urgency, set_requester
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
@@ -39,6 +40,7 @@ from zmqchat.web.auth.rights import Right, apply_scopes, check_right
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.redaction import without_texts
 from zmqchat.web.rest.services import Services
+from zmqchat.web.rest.urgency import find_urgency, is_read_only
 from zmqchat.web.server.compression import compress_in_thread
 from zmqchat.web.server.http import EXPOSED_HEADERS, close_connection
 
@@ -46,6 +48,7 @@ log = logging.getLogger(__name__)
 _throttled_log = RateLimitedLog(log)
 
 MAX_DIGITS = 19  # the length of the largest BIGINT
+CLIENT_CLOSED = 499  # as in nginx; this status appears only in logs and metrics
 
 _SURROGATE = re.compile(rb"\\u[dD][89a-fA-F]")  # one half of a surrogate pair
 ASSET_HEADERS = {"X-Content-Type-Options": "nosniff"}
@@ -123,7 +126,8 @@ class ApiHandler(ReadHandler):
     """Base class of REST handlers: responses and errors are JSON."""
 
     _field_and_reason: tuple[str | None, str | None] = (None, None)  # of a refusal
-    is_monitoring = False  # if true, operators are not rate-limited
+    _is_disconnected = False
+    is_monitoring = False  # if true, operators are not rate-limited, and reads do not wait
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
     auditors_may_post = False  # true only for searches, and changes to the caller's own account
 
@@ -135,6 +139,21 @@ class ApiHandler(ReadHandler):
         self.identity: Identity | None = None  # the authenticated caller, if any
         self.listed_origin: ListedOrigin | None = None  # set if a site's own page is calling
         self._operation = (operations or {}).get(str(self.request.method))
+        self._requester = Requester(self._find_urgency())
+
+    def _find_urgency(self) -> Urgency:
+        if self.is_monitoring:
+            return Urgency.CHAT
+        if self._operation is None:  # a page
+            return Urgency.ACTION
+        return find_urgency(self._operation, self.identity)
+
+    def on_connection_close(self) -> None:
+        super().on_connection_close()
+        self._is_disconnected = True
+        if self._operation is not None and is_read_only(self._operation):
+            self._requester.drop_reads(Finish)
+            self.set_status(CLIENT_CLOSED, "Client Closed Request")
 
     @property
     def _right(self) -> Right:
@@ -146,6 +165,7 @@ class ApiHandler(ReadHandler):
         set_security_headers(self)
 
     async def prepare(self) -> None:
+        set_requester(self._requester)
         self._check_origin()
         if self.request.method == "OPTIONS":
             return
@@ -199,6 +219,7 @@ class ApiHandler(ReadHandler):
             if self.listed_origin is None and self._is_command():
                 return
             self.identity = await self.identify()
+            self._requester.urgency = self._find_urgency()
             if self.listed_origin is not None and self.identity is not None:
                 self.listed_origin.check_identity(self.identity)
             self._apply_scopes()
