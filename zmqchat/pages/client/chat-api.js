@@ -9,6 +9,7 @@
  * @typedef {import("./rest.js").Auth} Auth
  */
 
+import { pauseAfterTimeout } from "./backoff.js";
 import { download, filesPath, upload } from "./files.js";
 import { RefusalDetector } from "./refusal-detector.js";
 import {
@@ -19,6 +20,7 @@ import {
   QueryTimeout,
   RateLimited,
   Refused,
+  TimedOut,
   Unreachable,
   sendOnce,
 } from "./rest.js";
@@ -48,7 +50,7 @@ export class ChatApi {
    */
   async getSocketAddress(user) {
     const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
-    const { data: address } = await this.request({ path });
+    const { data: address } = await this.request({ path, isUrgent: true });
     return this.wantsBatches ? `${address}${address.includes("?") ? "&" : "?"}batch=1` : address;
   }
 
@@ -91,7 +93,7 @@ export class ChatApi {
    */
   async history(conversation, range = {}, limit = HISTORY_PAGE_SIZE) {
     const path = `/chatMsg/getHistoryChat/${encodeURIComponent(conversation)}`;
-    const result = await this.request({ path, query: { ...range, limit } });
+    const result = await this.request({ path, query: { ...range, limit }, isUrgent: true });
     return { messages: result.data, hasMore: result.hasMore };
   }
 
@@ -162,9 +164,24 @@ export class ChatApi {
     return this.requestAnyNode(request);
   }
 
-  /** @param {RestRequest} request one that does no harm if several nodes receive it */
+  /**
+   * A load pauses before it returns to an address at which it has just timed out.
+   * @param {RestRequest} request one that does no harm if several nodes receive it
+   */
   requestAnyNode(request) {
-    return this.withCredentials((node, auth) => sendOnce(node, request, auth), request.signal);
+    const mayWait = !request.body && !request.isUrgent;
+    /** @type {Set<string>} */
+    const slowNodes = new Set();
+    let pauses = 0;
+    return this.withCredentials(async (node, auth) => {
+      if (slowNodes.delete(node)) await pauseAfterTimeout(pauses++, request.signal);
+      try {
+        return await sendOnce(node, request, auth);
+      } catch (error) {
+        if (mayWait && error instanceof TimedOut) slowNodes.add(node);
+        throw error;
+      }
+    }, request.signal);
   }
 
   /**

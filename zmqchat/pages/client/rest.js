@@ -1,8 +1,9 @@
 /**
- * Sends one REST request to one node. The request can fail in seven ways:
+ * Sends one REST request to one node. The request can fail in eight ways:
  *
  * `Refused`: the node rejected the request, and so would any other node.
  * `Unreachable`: no usable response; try another node, or retry later.
+ * `TimedOut`: the page or a proxy stopped waiting; the node may be dead, or only busy.
  * `BadGateway`: a proxy could not reach a node; a load balancer may pick another one next time.
  * `ProxyRefused`: a proxy or firewall rejected it. That says nothing about the user or the data, so
  *   loads and connections retry. Only a change or a queued item turns it into `Refused`.
@@ -20,6 +21,7 @@
  * @property {object} [body] if present, the request is a POST
  * @property {boolean} [keepalive] whether the request continues after the page has closed
  * @property {AbortSignal} [signal] cancels the request, which then throws like a timeout
+ * @property {boolean} [isUrgent] a chat waits for this load, so it is repeated without a pause
  * @property {number} [timeoutMs]
  * @property {string} [timeoutCode] if set, a timeout throws `Refused` with this code. This prevents
  *   a retry on another node, which would only add to the database load.
@@ -36,6 +38,7 @@ const NOT_FOUND = 404;
 const TOO_MANY_REQUESTS = 429;
 const SERVER_ERROR = 500;
 const GATEWAY_STATUSES = [502, 503];
+const GATEWAY_TIMEOUT = 504;
 const RETRY_STATUSES = [408, 421, 425]; // HTTP lets a client repeat the request after these
 export const PROXY_REFUSED = "proxy_refused";
 export const MAX_BALANCER_RETRIES = 4;
@@ -90,6 +93,8 @@ export class ProxyRefused extends Unreachable {
 export function isProxyRefusal(error) {
   return error instanceof Refused && error.code === PROXY_REFUSED;
 }
+
+export class TimedOut extends Unreachable {}
 
 export class BadGateway extends Unreachable {}
 
@@ -169,6 +174,7 @@ export function checkResponse(node, status, result, headers) {
     throw new RateLimited(text, Number(headers.get("Retry-After")) || 0);
   }
   if (!isFromNode && GATEWAY_STATUSES.includes(status)) throw new BadGateway(`${node}: ${text}`);
+  if (status === GATEWAY_TIMEOUT) throw new TimedOut(`${node}: ${text}`);
   if (status >= 500) throw new Unreachable(`${node}: ${text}`);
   if (result?.code === 1) return result;
   if (isFromNode) throw new Refused(text, code, result.data, result);
@@ -235,7 +241,8 @@ async function fetchJson(url, request, { credentials, headers }) {
     if (timeoutCode !== undefined && controller.signal.aborted) {
       throw new Refused(`${url.origin}: request timed out`, timeoutCode);
     }
-    throw new Unreachable(`${url.origin}: ${error}`, { isAmbiguous: !controller.signal.aborted });
+    if (controller.signal.aborted) throw new TimedOut(`${url.origin}: ${error}`);
+    throw new Unreachable(`${url.origin}: ${error}`, { isAmbiguous: true });
   } finally {
     clearTimeout(timer);
     const isSlow = performance.now() - startTime > RESPONSE_TIMEOUT_MS * 0.9; // timers are not exact
