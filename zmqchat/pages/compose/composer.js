@@ -21,6 +21,8 @@ export class Composer {
   hooks = { maySend: () => true, onChanged: () => {} };
   /** @type {Letter | null} set while the box shows a letter, whose editor gets all input */
   letter = null;
+  /** After a script error in the editor, the screen may show other recipients than a send would use. */
+  isBroken = false;
   /** @type {import("./drafts.js").Origin | undefined} saved with the text, until that is empty */
   origin;
   /**

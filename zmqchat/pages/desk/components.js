@@ -9,6 +9,7 @@ import { deskPath } from "../shell/address.js";
 import { CustomerDetails } from "./conversation/customer-details.js";
 import { DeliveryStatus } from "./conversation/delivery.js";
 import { byId } from "../ui/dom.js";
+import { isolate } from "../ui/isolate.js";
 import { AnswerGuard } from "./writing/answer-guard.js";
 import { CaseRequests } from "./state/case-requests.js";
 import { CaseEntries } from "./conversation/entries.js";
@@ -52,7 +53,7 @@ import { conversationClosed, conversationErased, conversationOpened, requestStar
 /** @type {(() => void)[]} called shortly after any change */
 export const renderers = [];
 export const renderPace = new RenderPace(() => {
-  for (const renderer of renderers) renderer();
+  for (const renderer of renderers) isolate(renderer);
 });
 export const render = () => renderPace.request();
 api.wantsBatches = true;

@@ -132,7 +132,7 @@ function watchComposer() {
   let hadContent = false;
   chat.composer.hooks = {
     maySend: () => {
-      if (actionPause.blocksSending) return false;
+      if (actionPause.blocksSending || chat.composer.isBroken) return false;
       if (isSeparate()) return internalText.maySend();
       if (lacksRecipient()) {
         answerSomebodyElse();

@@ -144,6 +144,9 @@ function update(id) {
     if (letter) draw(letter, previous);
     else if (shown) close();
     if (previous && previous.id !== letter?.id && id !== letter?.id) onLeft(previous);
+  } catch (error) {
+    chat.composer.isBroken = true;
+    throw error;
   } finally {
     isUpdating = false;
   }

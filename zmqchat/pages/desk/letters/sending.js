@@ -56,7 +56,7 @@ function hasDefaults() {
 /** Return whether the open letter is complete, and show what it lacks. */
 export async function checkLetter() {
   updateEditor();
-  if (!commitAddresses()) return false;
+  if (chat.composer.isBroken || !commitAddresses()) return false;
   const letter = getOpenLetter();
   if (!letter || !isEditable(letter) || waiting.has(letter.id)) return false;
   const { id } = letter;

@@ -3,6 +3,8 @@
  * and must not depend on the order in which listeners run.
  */
 
+import { isolate } from "../../ui/isolate.js";
+
 /** @template Value */
 class Signal {
   /** @type {((value: Value) => Promise<void> | void)[]} */
@@ -20,7 +22,7 @@ class Signal {
 
   /** @param {Value} value */
   emit(value) {
-    const results = this.#listeners.map((listener) => listener(value));
+    const results = this.#listeners.map((listener) => isolate(() => listener(value)));
     for (const result of results) if (result) requestStarted.emit(result);
   }
 }
