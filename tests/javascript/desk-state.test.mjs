@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { ChangeSync } from "../../zmqchat/pages/desk/state/changes.js";
 import { Presence } from "../../zmqchat/pages/desk/state/presence.js";
 import {
   isUnanswered,
@@ -16,29 +15,6 @@ function skipDelays(context) {
     setImmediate(callback);
   });
 }
-
-// Each request starts at the time of the previous reply.
-test("desk requests only changes after reconnect", () => {
-  const log = [];
-  const changes = new ChangeSync({
-    send: ({ data }) => {
-      log.push(["asked", data.since]);
-      return true;
-    },
-    onHeads: (heads) => log.push(["changed", heads.length]),
-    onReload: () => log.push(["read all"]),
-  });
-  changes.connected(10);
-  changes.disconnected();
-  changes.connected(20);
-  changes.onResponse({ heads: [{}, {}], time: 30, complete: true });
-  changes.onResponse({ heads: [{}], time: 99, complete: true });
-  changes.disconnected();
-  changes.connected(40);
-  changes.onResponse({ heads: [], time: 50, complete: false });
-  changes.disconnected();
-  assert.deepEqual(log, [["read all"], ["asked", 10], ["changed", 2], ["asked", 30], ["read all"]]);
-});
 
 // Changes during a load are applied after it, stale ones are ignored, and a gap reloads.
 test("presence applies changes in version order", async (context) => {
@@ -234,4 +210,17 @@ test("an expired message leaves the roster", () => {
   roster.finishFullLoad();
   const actual = [before, roster.hasExpired("ann"), roster.summary("ann").newest];
   assert.deepEqual(actual, [false, true, null]);
+});
+
+test("a read mark during a full load does not stand in for its row", () => {
+  const roster = new Roster();
+  const list = (conversation) =>
+    roster.merge({ conversation, lastSeq: 2, deskReadSeq: 0, lastMessage: null });
+  for (const name of ["hidden", "listed"]) list(name);
+  roster.startFullLoad(true);
+  for (const name of ["hidden", "listed"]) roster.markReadByDesk(name, 2);
+  assert.equal(roster.isReloaded("listed"), false);
+  list("listed");
+  assert.deepEqual(roster.finishFullLoad(), ["hidden"]);
+  assert.equal(roster.unreadCount("listed"), 0);
 });

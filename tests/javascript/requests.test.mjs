@@ -10,7 +10,12 @@ import {
   Unreachable,
 } from "../../zmqchat/pages/client/rest.js";
 import { Changes, OutcomeUnknown } from "../../zmqchat/pages/net/changes.js";
-import { refreshAll, refreshMissed, Resource } from "../../zmqchat/pages/net/resource.js";
+import {
+  markMissed,
+  refreshAll,
+  refreshMissed,
+  Resource,
+} from "../../zmqchat/pages/net/resource.js";
 
 const lost = (count) => Array.from({ length: count }, () => new Unreachable("timeout"));
 
@@ -216,4 +221,15 @@ test("a second reconnect repeats the loads that began before it", async (context
   }
   assert.equal(reloads.length, 6);
   assert.ok(resources.every(({ data }) => data === "new"));
+});
+
+test("missed resources wait for the call, and those without events are left out", async (context) => {
+  const { resources, reloads, started } = await openSeveral(context);
+  resources[3].hasEvents = false;
+  const reloadRest = markMissed(resources[0]);
+  resources[2].refresh();
+  assert.equal(await started(), "c");
+  reloadRest();
+  for (const { resolve } of reloads) resolve("new");
+  assert.equal(await started(), "cab");
 });

@@ -75,7 +75,7 @@ def test_a_customer_resumes_or_else_reloads(windows: Windows, urls: list[str]) -
 
 
 def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[str]) -> None:
-    """Conversations started meanwhile are listed; only the top of the list is reloaded."""
+    """Conversations started meanwhile are listed; only the first page of each list is reloaded."""
     passes = all_except(Key.MESSAGE, Key.CASE)
     traffic = Traffic(lets_in=lambda wire, event: wire.number > 1 or passes(wire, event))
     windows.peers.customer(urls[0], "Clarissa", "hello")
@@ -93,10 +93,10 @@ def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[s
     )
     traffic.wires[0].close()
     expect(desk.person("Clemens")).to_be_visible()
-    (asked,) = [data for data in traffic.sent(Key.RESUME) if "since" in data]
-    assert asked["since"] > 0
-    newest = re.compile(r"/api/conversations\?only=.*&limit=50$")
-    assert [request.url for request in read if not newest.search(request.url)] == []
+    assert traffic.sent(Key.RESUME) == []
+    lists = re.findall(r"\?list=(\w+)", " ".join(request.url for request in read))
+    assert set(lists) == {"waiting", "mine", "all"}
+    assert [request.url for request in read if "before=" in request.url] == []
 
 
 def test_edits_are_loaded_without_resume(page: Page) -> None:

@@ -83,19 +83,6 @@
  * @property {number} upTo the seq up to which all messages have been sent
  * @property {boolean} complete false if the conversation must be reloaded
  *
- * @typedef {object} DeskChanges `data` of RESUME for the desk.
- * @property {ChangedHead[]} heads
- * @property {number} time the value to pass as `since` in the next request
- * @property {boolean} complete false if the list must be reloaded
- *
- * @typedef {object} ChangedHead A conversation with newer messages.
- * @property {string} conversation
- * @property {number} seq the newest message's seq
- * @property {number} customerRead seq of the last message that the customer has read
- * @property {number} deskRead seq of the last message that an agent has read
- * @property {string} updatedAt ISO 8601
- * @property {Case} case
- *
  * @typedef {object} Case A conversation's handling state; the higher version wins.
  * @property {"open" | "done"} status
  * @property {string | null} waitingSince ISO 8601, time of the first unanswered message

@@ -3,7 +3,6 @@
 import { leaveIfSignedOut, leavePage, onDisabled, requireSignIn } from "../shell/agent.js";
 import { ActionPause } from "./actions/action-pause.js";
 import { AwayStatus } from "../shell/away.js";
-import { ChangeSync } from "./state/changes.js";
 import { Checklist } from "./status/checklist.js";
 import { deskPath } from "../shell/address.js";
 import { CustomerDetails } from "./conversation/customer-details.js";
@@ -194,22 +193,6 @@ export const alerts = new MessageAlerts({
   onOpen: (name) => name && navigation.open(name), // a failed service has no conversation
   getUrl: deskPath,
 });
-export const changes = new ChangeSync({
-  send: (event) => connection.send(event),
-  onHeads: (heads) => {
-    for (const head of heads) roster.onHeadChange(head);
-    const changed = heads.map(({ conversation }) => conversation);
-    listFeed.catchUp(changed);
-    // Only the list says whether a customer waits again because an answer failed.
-    const answered = changed.filter((name) => roster.summary(name).newest?.sender === desk);
-    reportErrors(inbox.catchUp(answered.filter((name) => roster.summary(name).case?.waitingSince)));
-    render();
-  },
-  onReload: () => {
-    reportErrors(inbox.reload());
-    search.refresh(); // edits and erasures may have been missed
-  },
-});
 
 /** @type {(() => import("../chat/timeline.js").ExtraRow[])[]} the thread's rows that are not messages */
 export const rowSources = [() => entries.extraRows];
@@ -219,6 +202,7 @@ const session = startSession(account?.user ?? desk, {
   isOwn: (message) => ownMessages.has(message),
   addReceipts: (messages) => {
     delivery.addReceipts(chat.name, messages);
+    answerGuard.followEdits(chat.messages);
     if (!isReadOnly) suggestions.follow(chat.messages); // this runs whenever the thread changes
   },
   onErased: (conversation) => removal.onErased(conversation),
@@ -228,10 +212,8 @@ const session = startSession(account?.user ?? desk, {
     return isReadOnly && event.key === KEY.READ ? null : event;
   },
   onRead: markReadByDesk,
-  onDisconnected: () => {
-    changes.disconnected();
-    away?.disconnected();
-  },
+  onDisconnected: () => away?.disconnected(),
+  resyncsItself: true,
   onEnded: (closeKind, cause) => {
     if (!account || cause === "signed_out") return; // the sign-out button handles the redirect
     if (closeKind === "banned") onDisabled(account.user);
@@ -259,20 +241,7 @@ requestStarted.subscribe((request) => void reportErrors(request));
 export const navigation = new Navigation({ chat, lists, panes, search, select });
 /** @type {RemovalHandler} */
 export const removal = new RemovalHandler(
-  {
-    api,
-    caseRequests,
-    chat,
-    entries,
-    inbox,
-    lists,
-    mentions,
-    noteForm,
-    presence,
-    roster,
-    search,
-    team,
-  },
+  { api, caseRequests, chat, lists, noteForm, presence, roster },
   { user: account?.user ?? desk, close: closeConversation, onChanged: render },
 );
 

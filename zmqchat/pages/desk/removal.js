@@ -30,15 +30,10 @@ export class RemovalHandler {
    * @param {import("../net/api.js").Api} components.api
    * @param {import("./state/case-requests.js").CaseRequests} components.caseRequests
    * @param {import("../chat/chat.js").Chat} components.chat
-   * @param {import("./conversation/entries.js").CaseEntries} components.entries
-   * @param {import("./state/inbox.js").Inbox} components.inbox
    * @param {import("./lists/lists.js").Lists} components.lists
-   * @param {import("./status/mentions.js").Mentions | null} components.mentions
    * @param {import("./writing/note-form.js").NoteForm} components.noteForm
    * @param {import("./state/presence.js").Presence} components.presence
    * @param {import("./state/roster.js").Roster} components.roster
-   * @param {import("./search/search.js").Search} components.search
-   * @param {import("./state/team.js").Team | null} components.team
    * @param {object} options
    * @param {string} options.user the signed-in agent's account
    * @param {() => void} options.close closes the open conversation
@@ -62,17 +57,6 @@ export class RemovalHandler {
     if (this.#components.chat.name === conversation) this.#close();
     conversationErased.emit(conversation);
     this.removeFromLists([conversation]);
-  }
-
-  /** Reload everything: a customer or a colleague was erased, and the node does not say which. */
-  async onUnknownErased() {
-    const { chat, entries, inbox, mentions, presence, search, team } = this.#components;
-    chat.reopen();
-    search.refresh();
-    forgetResult(null);
-    const others = [entries.open(chat.name), mentions?.reload(), team?.reload(true)];
-    await Promise.all([inbox.reload(true).then(() => presence.reload()), ...others]);
-    this.removeUnlisted();
   }
 
   /**

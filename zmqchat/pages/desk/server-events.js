@@ -1,26 +1,22 @@
 /** Dispatches server events to the desk's components. */
 
-import { currentAccount } from "../net/account.js";
 import { KEY } from "../client/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
-import { allowInterruption } from "../compose/unload-guard.js";
-import { showForRole } from "../shell/app-header.js";
 import { onConnectedChange } from "../shell/connected.js";
 import { byId } from "../ui/dom.js";
 import { reloadEditorQuestions } from "./writing/reply-dialog.js";
 import {
+  account,
   alerts,
   answerGuard,
   attention,
   away,
-  changes,
   chat,
   delivery,
   details,
   directory,
   entries,
   inbox,
-  isReadOnly,
   listFeed,
   markReadByDesk,
   mentions,
@@ -41,17 +37,19 @@ import {
   typingReporter,
   typingTracker,
 } from "./components.js";
+import { Resync } from "./resync.js";
 import { messageEdited } from "./state/signals.js";
 
 const RETENTION_RELOAD_MS = 6 * 3600_000; // no event reports that texts and names have expired
+
+const resync = new Resync({ account, chat, entries, inbox, mentions, presence, removal, roster, search, team });
 
 /** @type {Record<number, (event: any) => void>} */
 const handlers = {
   [KEY.WELCOME]: ({ data }) => {
     alerts.connected(data.time);
-    reportErrors(presence.follow(data.nodes[0], data.node));
     listFeed.connected();
-    changes.connected(data.time);
+    resync.connected(data);
     typingReporter.connected();
     away?.connected();
     attention.connected(data);
@@ -96,8 +94,9 @@ const handlers = {
   // The agent has lost access to one conversation, their access or the connected features have
   // changed, or an import has ended.
   [KEY.HIDDEN]: ({ data }) => {
-    if (data.conversation === null) reportErrors(onAccessChanged());
-    else removal.onHidden(data.conversation);
+    if (data.conversation !== null) return removal.onHidden(data.conversation);
+    reportErrors(resync.run());
+    mentions?.reload(); // only a new connection is told of unread notifications
   },
   [KEY.CUSTOMER]: ({ data }) => {
     names.update({ [data.conversation]: data.displayName });
@@ -116,11 +115,8 @@ const handlers = {
     if (roster.getFailure(data.conversation)) render();
     roster.markReadByCustomer(data.conversation, data.seq);
   },
-  [KEY.RESUME]: ({ data }) => {
-    if (data.heads) changes.onResponse(data);
-  },
   [KEY.ERASED]: ({ data }) => {
-    if (data.conversation === null) reportErrors(removal.onUnknownErased());
+    if (data.conversation === null) reportErrors(resync.onUnknownErased());
     else removal.onErased(data.conversation);
     reportErrors(details.onErased());
     reloadEditorQuestions();
@@ -129,14 +125,15 @@ const handlers = {
 
 export function handleServerEvents() {
   observers.push({ onEvent: (/** @type {any} */ { data }) => renderPace.countEvent(data?.conversation === chat.name) });
-  observers.push({ onEvent: (event) => handlers[event.key]?.(event), onState: showConnection }, person);
-  showConnection({ name: "connecting" });
+  observers.push({ onEvent: (event) => handlers[event.key]?.(event), onState }, person);
+  onState({ name: "connecting" });
   onConnectedChange(render);
-  setInterval(() => reportErrors(inbox.reload()), RETENTION_RELOAD_MS);
+  setInterval(() => reportErrors(resync.run()), RETENTION_RELOAD_MS);
 }
 
 /** @param {import("../client/connection.js").State} state */
-function showConnection(state) {
+function onState(state) {
+  resync.onState(state);
   byId("no-websocket", HTMLElement).hidden = !("isBlocked" in state && state.isBlocked);
   // Without a connection, the agent is not available to customers.
   if (away) byId("away", HTMLElement).hidden = state.name !== "online";
@@ -152,18 +149,4 @@ function onOtherMessage(message, answersOpenChat) {
   const causesWarning = answerGuard.onMessage(message, answersOpenChat);
   const needsAuthor = sender === desk && (causesWarning || conversation === chat.name);
   if (needsAuthor) reportErrors(ownMessages.reload(conversation));
-}
-
-/** Reload everything that depends on the agent's teams and role. */
-async function onAccessChanged() {
-  search.refresh();
-  setup?.refresh();
-  const reloaded = Promise.all([inbox.reload(), presence.reload()]);
-  const pruned = reloaded.then(() => removal.removeUnlisted());
-  const loads = [pruned, directory?.reload(), mentions?.reload()];
-  for (const load of [...loads, entries.open(chat.name)]) reportErrors(load);
-  const current = await currentAccount();
-  if (Boolean(current.auditor) === isReadOnly) return showForRole(current);
-  allowInterruption();
-  location.reload();
 }

@@ -14,14 +14,34 @@ const PARALLEL_RELOADS = 2;
 
 /** @type {Set<Resource<any, any>>} */
 const openResources = new Set();
-/** @type {Set<Resource<any, any>>} those that have begun no load since `refreshAll` */
+/** @type {Set<Resource<any, any>>} those that have begun no load since they became stale */
 let staleResources = new Set();
 
 /** Reload everything on the page, after a reconnect or a change with an unknown outcome. */
 export function refreshAll() {
+  markStale([...openResources])();
+}
+
+/**
+ * Mark what has failed or may have missed an event.
+ * @param {Resource<any, any>} [first]
+ * @returns {() => void} reloads those that have begun no load in the meantime
+ */
+export function markMissed(first) {
+  const missed = [...openResources].filter(
+    (one) => one.hasEvents || one.error || staleResources.has(one),
+  );
+  return markStale(first ? [...missed, first] : missed);
+}
+
+/** @param {Resource<any, any>[]} resources */
+function markStale(resources) {
+  const stale = new Set(resources.reverse()); // the last opened are on screen
   staleResources.clear(); // an earlier call may be waiting for a dead node
-  staleResources = new Set([...openResources].reverse()); // the last opened are on screen
-  for (let count = 0; count < PARALLEL_RELOADS; count += 1) refreshInTurn(staleResources);
+  staleResources = stale;
+  return () => {
+    for (let count = 0; count < PARALLEL_RELOADS; count += 1) refreshInTurn(stale);
+  };
 }
 
 /** @param {Set<Resource<any, any>>} resources is emptied */

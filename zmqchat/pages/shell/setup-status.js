@@ -40,7 +40,7 @@ export class SetupStatus {
     byId("restore-confirm", HTMLElement).addEventListener("click", () => this.#confirmRestore());
   }
 
-  /** Load for the first time. `refreshAll` covers later connections. */
+  /** Load for the first time. It reloads with the other resources after a reconnect. */
   start() {
     if (this.#status.key === null) this.refresh();
   }

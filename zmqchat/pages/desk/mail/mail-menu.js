@@ -7,9 +7,10 @@ import { Resource } from "../../net/resource.js";
 import { linkedFilter } from "../../shell/address.js";
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { account, chat, isReadOnly, panes, renderWithThread } from "../components.js";
-import { getChannelHint } from "../conversation/channels.js";
+import { account, chat, isReadOnly, panes, renderWithThread, roster } from "../components.js";
+import { getChannelHint, getCustomerChannel } from "../conversation/channels.js";
 import { SetAside } from "../set-aside/set-aside.js";
+import { listsResynced } from "../state/signals.js";
 import { resumeMail, writeMail } from "../letters/open-letter.js";
 
 const opener = byId("mail-new", HTMLButtonElement);
@@ -39,13 +40,18 @@ export function activateMailMenu() {
   let usesMail = opener.dataset.mailboxes === "yes";
   const wasWriting = history.state?.pane === "chat" && chat.name === null && panes.setAside === null;
   if (usesMail && wasWriting && !isReadOnly) resumeMail();
+  listsResynced.subscribe(() => {
+    if (usesMail || account === null) return;
+    usesMail = roster.names.some((name) => getCustomerChannel(name) === "email");
+    if (usesMail) mailboxes.open("");
+  });
   observers.push({
     onEvent: ({ key, data }) => {
       const isMail = () => key === KEY.SET_ASIDE || (key === KEY.MESSAGE && getChannelHint(data) === "email");
       const isFirstMail = !usesMail && account !== null && isMail();
-      const mayHaveChanged = (key === KEY.WELCOME && mailboxes.key === null) || (key === KEY.HIDDEN && data.conversation === null);
+      const isFirstConnection = key === KEY.WELCOME && mailboxes.key === null;
       usesMail ||= isFirstMail;
-      if (isFirstMail || (usesMail && mayHaveChanged)) mailboxes.open("");
+      if (isFirstMail || (usesMail && isFirstConnection)) mailboxes.open("");
     },
   });
 }

@@ -38,7 +38,7 @@ export class OrderLookup {
   /** @param {() => void} onChanged */
   constructor(onChanged) {
     this.#onChanged = onChanged;
-    this.#orders = new Resource((lookUp) => lookUp(), onChanged);
+    this.#orders = new Resource((lookUp) => lookUp(), onChanged, { hasEvents: false });
     conversationOpened.subscribe(() => this.follow("", []));
     conversationClosed.subscribe(() => this.follow("", []));
   }

@@ -26,7 +26,7 @@ import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { Resource } from "../../net/resource.js";
 import { getCustomerChannel } from "../conversation/channels.js";
-import { conversationClosed, conversationOpened } from "../state/signals.js";
+import { conversationClosed, conversationOpened, listsResynced } from "../state/signals.js";
 
 const RELOAD_DELAY_MS = 1000; // a burst of mail causes one request per second
 const PAGE_SIZE = 50;
@@ -68,6 +68,11 @@ export class Person {
     this.#sources = sources;
     conversationOpened.subscribe((name) => this.open(name));
     conversationClosed.subscribe(() => this.open(null));
+    listsResynced.subscribe(() => {
+      if (this.#paged.heads.length === 0) return;
+      this.#paged = { heads: [], hasMore: true };
+      for (const listener of this.#listeners) listener();
+    });
   }
 
   /** The open conversation. */

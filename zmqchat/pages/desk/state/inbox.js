@@ -60,6 +60,8 @@ export class Inbox {
   #wanted = new Set();
   /** @type {Set<string>} the rows that `include` has requested */
   #included = new Set();
+  /** @type {(() => void)[]} */
+  #waiters = [];
   #loader = new CoalescedLoad(() => this.#load(), () => this.#onChanged());
   #catchUpLoader = new CoalescedLoad(() => this.#loadNamed(this.#wanted));
 
@@ -102,6 +104,11 @@ export class Inbox {
     this.#newestRanges = new ListRanges();
     this.#discardOld ||= discardOld;
     return this.#loader.request();
+  }
+
+  /** @returns {Promise<void>} resolves when a full load next finishes, whoever started it */
+  waitForLoad() {
+    return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
   /** Whether a full load has finished. */
@@ -267,6 +274,7 @@ export class Inbox {
     this.finishedLoads += 1;
     this.#pageLoaders.clear();
     this.#included.clear();
+    for (const resolve of this.#waiters.splice(0)) resolve();
     this.#hooks.onLoaded?.(removed);
     this.#onChanged();
   }

@@ -24,6 +24,7 @@ class LabelDirectory {
     () => {
       for (const watcher of this.watchers) watcher();
     },
+    { hasEvents: false },
   );
 
   /** @returns {Label[]} sorted by name */
@@ -48,7 +49,7 @@ class LabelDirectory {
     return this.#resource.error;
   }
 
-  /** Load for the first time. `refreshAll` covers later connections. */
+  /** Load for the first time. */
   start() {
     if (this.#resource.key === null) this.reload();
   }

@@ -3,14 +3,13 @@
  *
  * Presence is tracked elsewhere. Merging keeps the higher value of each counter, so a stale list
  * that arrives after an event does no harm, and all desks converge. After a full load, any
- * conversation missing from the loaded list is removed, unless an event mentioned it during the
- * load.
+ * conversation missing from the loaded list is removed, unless it got a message or a case
+ * change during the load.
  *
  * The read mark is the seq of the last message that any agent has read.
  *
  * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {import("../../client/protocol.js").Head} Head
- * @typedef {import("../../client/protocol.js").ChangedHead} ChangedHead
  * @typedef {import("../../client/protocol.js").Case} Case
  *
  * @typedef {object} Summary
@@ -52,6 +51,8 @@ export class Roster {
   #summaries = new Map();
   /** @type {Map<string, Summary> | null} everything received since the full load began */
   #staged = null;
+  /** @type {Set<string>} staged rows with only a read mark or an edit, which a reconnect repeats */
+  #unconfirmed = new Set();
   #discardOld = false;
   /** @type {string[] | null} */
   #sorted = null;
@@ -71,13 +72,14 @@ export class Roster {
    */
   startFullLoad(discardOld = false) {
     this.#staged = new Map();
+    this.#unconfirmed.clear();
     this.#hidden.clear();
     this.#discardOld = discardOld;
   }
 
   /** @param {string} name whether the running full load has it */
   isReloaded(name) {
-    return this.#staged?.has(name) ?? false;
+    return Boolean(this.#staged?.has(name)) && !this.#unconfirmed.has(name);
   }
 
   /**
@@ -85,6 +87,7 @@ export class Roster {
    * @returns {string[]} the removed conversations
    */
   finishFullLoad() {
+    for (const name of this.#unconfirmed) this.#staged?.delete(name);
     const [current, staged] = [this.#summaries, this.#staged ?? this.#summaries];
     const removed = [...current.keys()].filter((name) => !staged.has(name));
     this.#summaries = staged;
@@ -180,15 +183,6 @@ export class Roster {
     else this.#failures.delete(name);
   }
 
-  /** @param {ChangedHead} head */
-  onHeadChange(head) {
-    const { conversation, seq, deskRead, updatedAt } = head;
-    // Case actions also change `updatedAt`, but are not messages.
-    const lastTime = seq > this.summary(conversation).lastSeq ? updatedAt : "";
-    const summary = { lastSeq: seq, deskReadSeq: deskRead, lastTime, case: head.case };
-    this.#update(conversation, summary);
-  }
-
   /** @param {import("../../client/protocol.js").CaseChange} change */
   onCaseChange(change) {
     this.#update(change.conversation, { case: change.case });
@@ -206,7 +200,7 @@ export class Roster {
 
   /** @param {Message} message */
   onEdit(message) {
-    if (this.has(message.conversation)) this.#update(message.conversation, describeMessage(message));
+    this.#amend(message.conversation, describeMessage(message));
   }
 
   /**
@@ -214,7 +208,7 @@ export class Roster {
    * @param {number} seq
    */
   markReadByDesk(conversation, seq) {
-    if (this.has(conversation)) this.#update(conversation, { deskReadSeq: seq });
+    this.#amend(conversation, { deskReadSeq: seq });
   }
 
   /** @param {string} name */
@@ -270,6 +264,18 @@ export class Roster {
   }
 
   /**
+   * Update a known row. A running full load must still find it.
+   * @param {string} name
+   * @param {Partial<Summary>} summary
+   */
+  #amend(name, summary) {
+    if (!this.has(name)) return;
+    const isMissing = this.#staged !== null && !this.isReloaded(name);
+    this.#update(name, summary);
+    if (isMissing) this.#unconfirmed.add(name);
+  }
+
+  /**
    * @param {string} name
    * @param {Partial<Summary>} summary
    */
@@ -277,6 +283,7 @@ export class Roster {
     if (this.#hidden.has(name)) return;
     this.#summaries.set(name, mergeSummaries(this.summary(name), summary));
     if (this.#staged) {
+      this.#unconfirmed.delete(name);
       this.#staged.set(name, mergeSummaries(this.#staged.get(name) ?? EMPTY, summary));
     }
     this.#sorted = null;

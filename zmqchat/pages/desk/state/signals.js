@@ -42,6 +42,9 @@ export const conversationErased = new Signal();
 /** @type {Signal<import("../../client/protocol.js").Message>} A message was edited or withdrawn. */
 export const messageEdited = new Signal();
 
+/** @type {Signal<void>} The lists have reloaded after a gap, in which any event may have been missed. */
+export const listsResynced = new Signal();
+
 /** @type {Signal<void>} The text or the files in the message field have changed. */
 export const answerChanged = new Signal();
 

@@ -41,7 +41,7 @@ export class TeamDirectory {
     return this.#resource.error;
   }
 
-  /** Load for the first time. `refreshAll` covers later connections. */
+  /** Load for the first time. `Resync` covers later connections. */
   start() {
     if (this.#resource.key === null) this.reload();
   }

@@ -19,6 +19,7 @@ export class Team {
   #available = new Set();
   /** @type {Set<string>} agents who are available or left only recently */
   #recentlyActive = new Set();
+  #discardsOld = false;
   #currentUser;
   #names;
   #resource;
@@ -34,7 +35,7 @@ export class Team {
   constructor(currentUser, names, fetchTeam, onChanged) {
     this.#currentUser = currentUser;
     this.#names = names;
-    this.#resource = new Resource(fetchTeam, () => this.#merge());
+    this.#resource = new Resource(() => this.#load(fetchTeam), () => this.#merge());
     this.#onChanged = onChanged;
   }
 
@@ -79,16 +80,28 @@ export class Team {
     await this.reload();
   }
 
-  /** @param {boolean} [discardOld] whether to forget colleagues who are no longer listed */
-  async reload(discardOld = false) {
-    await this.#resource.open("");
-    if (!discardOld) return;
-    this.#colleagues.clear();
-    this.#merge();
+  reload() {
+    return this.#resource.open("");
+  }
+
+  /** With the next load, forget the colleagues who are no longer listed: they may be erased. */
+  discardOld() {
+    this.#discardsOld = true;
+  }
+
+  /** @param {() => Promise<Colleague[]>} fetchTeam */
+  async #load(fetchTeam) {
+    const replaces = this.#discardsOld; // a load that is already running may still list them
+    return { colleagues: await fetchTeam(), replaces };
   }
 
   #merge() {
-    for (const colleague of this.#resource.data ?? []) this.#colleagues.set(colleague.user, colleague);
+    const { data, error } = this.#resource;
+    if (data?.replaces && !error) {
+      this.#colleagues.clear();
+      this.#discardsOld = false;
+    }
+    for (const colleague of data?.colleagues ?? []) this.#colleagues.set(colleague.user, colleague);
     this.#names.setTeam([...this.#colleagues.values()]);
     this.#onChanged();
   }

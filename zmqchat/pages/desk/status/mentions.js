@@ -53,10 +53,13 @@ export class Mentions {
     const bell = this.#bell;
     const isLinked = link !== null && bell.since === Infinity;
     bell.since = Math.min(bell.since, time);
-    // The node reports unread notifications, but not those that were read in the meantime.
-    if (isLinked || bell.items.length > 0) await bell.reload();
+    if (isLinked) await bell.reload();
     const item = isLinked && bell.items.find(({ entry }) => entry === Number(link[2]));
     if (item) this.#options.onOpen(item, link?.[1] === "reply");
+  }
+
+  get resource() {
+    return this.#bell.stored;
   }
 
   /** @returns {BellItem[]} oldest first; excludes the kinds that need no reply from this agent */

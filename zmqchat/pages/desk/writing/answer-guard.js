@@ -62,6 +62,14 @@ export class AnswerGuard {
     this.#take(conversation, ({ seq }) => seqs.includes(seq));
   }
 
+  /** @param {Message[]} thread it may have edits whose events this page has missed */
+  followEdits(thread) {
+    for (const { id, version = 0 } of this.#unseen) {
+      const current = thread.find((message) => message.id === id);
+      if (current && (current.version ?? 0) > version) this.onEdit(current);
+    }
+  }
+
   /** @param {Message} edited an edited or withdrawn message */
   onEdit(edited) {
     const isSame = (/** @type {Message} */ { id }) => id === edited.id;

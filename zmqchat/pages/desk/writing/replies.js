@@ -62,7 +62,7 @@ export class ReplyPicker {
    * @param {() => Promise<void>} options.openEditor resolves when the editor closes
    */
   constructor(api, field, { setText, names, customer, suggested, onInserted, openEditor }) {
-    this.#saved = new Resource(async () => (await nullIfNotFound(fetchReplies(api))) ?? [], () => this.#onLoaded());
+    this.#saved = new Resource(async () => (await nullIfNotFound(fetchReplies(api))) ?? [], () => this.#onLoaded(), { hasEvents: false });
     this.#field = field;
     this.#setText = setText;
     this.#getNames = names;
