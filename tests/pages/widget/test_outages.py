@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import signal
 
 import pytest
@@ -36,7 +37,7 @@ def test_the_frame_is_covered_while_it_loads(windows: Windows, shop: Website) ->
 def test_widget_retries_requests_that_a_proxy_fails(windows: Windows, shop: Website) -> None:
     windows.expect_outage()
     widget = open_page(windows, shop.origin + shop.page())
-    for pattern, times in (("**/widget-look.js?*", 2), ("**/api/identity", None)):
+    for pattern, times in ((re.compile("widget-look"), 2), ("**/api/identity", None)):
         widget.page.route(pattern, lambda route: route.fulfill(status=502), times=times)
     with widget.page.expect_response(lambda one: "widget-look" in one.url and one.ok):
         widget.page.reload()
