@@ -29,6 +29,7 @@ from zmqchat.web.assets.static import (
     PageFileHandler,
     PageScriptHandler,
 )
+from zmqchat.web.assets.widget_admission import WidgetAdmission
 from zmqchat.web.chat_socket import ChatSocketHandler
 from zmqchat.web.openapi import OpenApiHandler
 from zmqchat.web.request_metrics import RequestMetrics
@@ -130,6 +131,7 @@ def make_app(
         origins=services.access.origins,
         versions=versions,
         site_origins=SiteOrigins(services),
+        widget_admission=WidgetAdmission(services),
         log_function=on_response,  # there is no access log
     )
     app.add_transform(Compression)

@@ -35,10 +35,11 @@ import {
   usesAccounts,
 } from "../chat/session.js";
 import { activatePreferencesMenu, closePreferencesMenu } from "../ui/preferences-menu.js";
-import { tabStorage } from "../ui/browser/storage.js";
+import { browserStorage, tabStorage } from "../ui/browser/storage.js";
 import { whenFrameVisible } from "../ui/browser/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { saveOwnEmail } from "./own-email.js";
+import { LAST_MESSAGE_KEY } from "./ownership.js";
 import { untilAnswered, whileStarting } from "./starting.js";
 import { downloadTranscript } from "./transcript.js";
 import { RatingForm, resetRating } from "./rating.js";
@@ -382,6 +383,7 @@ async function clearUserData(user) {
   resetContactForm();
   resetFollowUp();
   resetRating();
+  browserStorage.set(LAST_MESSAGE_KEY, "");
   clearLocalData(user);
   await signIn.forget();
 }

@@ -12,9 +12,21 @@
 
 import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { rethrowUnexpected } from "../client/rest.js";
+import { browserStorage } from "../ui/browser/storage.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
 import { AnswerPreview } from "./answer-preview.js";
+import { LAST_MESSAGE_KEY } from "./ownership.js";
 import { getOpeningSeqs, UnreadCounter } from "./unread.js";
+
+/**
+ * On later pages, a widget with a recent message connects even to a busy node.
+ * @param {Message[]} messages
+ */
+function storeLastMessageTime(messages) {
+  const time = Math.max(...messages.map(({ createTime }) => Date.parse(createTime)));
+  const stored = Number(browserStorage.get(LAST_MESSAGE_KEY));
+  if (time > stored) browserStorage.set(LAST_MESSAGE_KEY, String(time));
+}
 
 export class HostEvents {
   #host;
@@ -88,6 +100,7 @@ export class HostEvents {
   /** @param {Message[]} messages in order */
   #addMessages(messages) {
     for (const message of messages) this.#unread.add(message);
+    storeLastMessageTime(messages);
     this.reportUnread();
     const answer = messages.filter(({ sender }) => sender === this.#desk).pop();
     if (answer === undefined) return;

@@ -14,6 +14,7 @@ export const IDENTITY_KEY = "zmqchat-identity"; // as in ui/browser/storage.js
 export const ID_KEY = "person"; // the `id` that was passed to `identify`
 export const OWNER_KEY = "owner"; // the token's account, also while its user writes as a guest
 export const SIGNED_IN_PREFIX = "signed-in/"; // former guests, until the desk has been notified
+export const LAST_MESSAGE_KEY = "zmqchat-last-message"; // its time, in milliseconds since 1970
 const GUEST_PREFIX = "guest/"; // a guest's data, beside that of a user who may still return
 
 /**
@@ -220,7 +221,7 @@ export class UserStorage {
     if (guest) this.write("browser", SIGNED_IN_PREFIX + guest, identity);
   }
 
-  /** @private */
+  /** Store the token's account, so that a sign-out in another tab ends the claim. */
   markOwner() {
     const account = accountOf(this.user);
     if (!account) return;

@@ -38,18 +38,21 @@ function parseSettings(raw) {
  * @param {{src: string, nonce?: string}} script the widget's tag
  * @param {string} path
  * @param {(tag: any) => void} onLoad
+ * @param {() => void} onError
  * @param {number} retries a load balancer may pick another node for each
  */
-function loadScript({ src, nonce }, path, onLoad, retries = 2) {
+function loadScript({ src, nonce }, path, onLoad, onError = () => {}, retries = 2) {
   const tag = make("script");
   tag.nonce = nonce;
   tag.onload = () => onLoad(tag);
-  tag.onerror = () => retries && loadScript({ src, nonce }, path, onLoad, retries - 1);
+  tag.onerror = () =>
+    retries ? loadScript({ src, nonce }, path, onLoad, onError, retries - 1) : onError();
   try {
     tag.src = new URL(path, src).href;
     document.head.appendChild(tag).remove();
   } catch {
     // The page requires Trusted Types. The chat works without these scripts.
+    onError();
   }
 }
 

@@ -12,6 +12,7 @@ import {
   belongsTo,
   ID_KEY,
   IDENTITY_KEY,
+  LAST_MESSAGE_KEY,
   OWNER_KEY,
   SIGNED_IN_PREFIX,
   UserStorage,
@@ -30,6 +31,9 @@ import { PageUser } from "./page-user.js";
   const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
   const OPEN_KEY = "open"; // storage key; set while the chat is open in this tab
   const LANGUAGE_KEY = "zmqchat-language"; // storage key of the visitor's own choice
+  const UNSENT_PREFIX = "zmqchat-unsent/"; // as in compose/page-unsent-storage.js
+  const ACTIVE_MS = 7 * 24 * 3600 * 1000; // an answer may follow this long after any message
+  const TIMEOUT_MS = 6000; // for a node's response
   const POLL_MS = 3000; // polling interval for URL and title changes
   /** @type {Record<string, any>} */
   const LOOKS = {}; // appearance by site, filled in by the server
@@ -54,6 +58,10 @@ import { PageUser } from "./page-user.js";
   let isBlank = false; // whether the frame has yet to render its content
   let isOpen = false;
   let isHidden = false; // whether the site has called `hide`
+  let isAdmitted = false; // whether this page may load the frame of a closed chat
+  let isDeferred = false; // whether the frame is waiting for that
+  let waits = 0; // responses with `waitMs`
+  let admissionTimer = 0;
   let unread = 0;
   let attempts = 0;
   let nodeIndex = 0; // selects the frame's origin from ORIGINS
@@ -101,18 +109,46 @@ import { PageUser } from "./page-user.js";
     loadAppearance();
   }
 
-  /** Load the appearance and texts, unless the site and languages are unchanged. */
+  /**
+   * Load the appearance and texts, unless the site and languages are unchanged. A busy node adds
+   * `waitMs`. Without a response, the frame loads anyway, since it can fail over to other nodes.
+   */
   function loadAppearance() {
     const query = `${siteQuery()}&host=${location.origin}&browser=${navigator.languages}`;
     if (query === lastQuery || !root.isConnected) return;
     lastQuery = query;
-    loadScript(script, `/widget-look.js?${query}`, (tag) => {
+    const onLoad = (/** @type {any} */ tag) => {
       if (query !== lastQuery) return;
       phrases = tag.texts || phrases;
       Object.assign(LOOKS, tag.looks);
       configure({});
+      if (tag.waitMs) wait(tag.waitMs);
+      else admit();
       render();
+    };
+    scheduleAdmission(TIMEOUT_MS, admit);
+    loadScript(script, `/widget-look.js?${query}`, onLoad, admit);
+  }
+
+  /** @param {number} delay @param {() => void} action */
+  function scheduleAdmission(delay, action) {
+    clearTimeout(admissionTimer);
+    admissionTimer = setTimeout(action, delay);
+  }
+
+  function admit() {
+    isAdmitted = true;
+    if (isDeferred) load();
+  }
+
+  /** @param {number} delay */
+  function wait(delay) {
+    waits += 1;
+    scheduleAdmission(delay * (0.75 + Math.random() / 2), () => {
+      lastQuery = "";
+      if (isDeferred) load();
     });
+    if (isDeferred) load();
   }
 
   /** @param {number} count */
@@ -163,7 +199,9 @@ import { PageUser } from "./page-user.js";
       load();
       return;
     }
+    const identity = localData.all()[IDENTITY_KEY];
     if (storage.claim(pageUser.current, settings.site)) unload();
+    if (identity !== localData.all()[IDENTITY_KEY]) isAdmitted = true; // another person
     if (isOpen) rememberOpen();
     post("identify", { who: pageUser.toMessage() });
     restore();
@@ -255,6 +293,15 @@ import { PageUser } from "./page-user.js";
     return keys.some((key) => key === IDENTITY_KEY || key.startsWith(SIGNED_IN_PREFIX));
   }
 
+  /** Whether a token would expire, an answer may follow, or a message is unsent. */
+  function isUrgent() {
+    const user = pageUser.current;
+    if (waits > 2 && user && user.token && !user.getToken) return true;
+    const values = storage.all("browser");
+    if (Date.now() - Number(values[LAST_MESSAGE_KEY]) < ACTIVE_MS) return true;
+    return Object.keys(values).some((key) => key.startsWith(UNSENT_PREFIX));
+  }
+
   function load() {
     if (frame || !root.isConnected) return;
     if (pageUser.isPending) {
@@ -264,6 +311,10 @@ import { PageUser } from "./page-user.js";
     }
     if (!isOpen && !needsFrame()) return;
     if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
+    isDeferred = !isOpen && !isAdmitted && !isUrgent();
+    if (isDeferred && waits && storage.isCurrent()) storage.markOwner();
+    if (isDeferred) return loadAppearance();
+    isAdmitted = true; // retries do not wait
     frame = make("iframe");
     frame.allow = "fullscreen"; // for videos
     const query = siteQuery();
@@ -271,7 +322,7 @@ import { PageUser } from "./page-user.js";
     frame.src = `${origin()}/chat?${query}#widget`;
     frame.onload = sendHello;
     panel.prepend(frame);
-    expectResponse(6000);
+    expectResponse(TIMEOUT_MS);
     render();
   }
 
@@ -279,6 +330,7 @@ import { PageUser } from "./page-user.js";
     clearTimeout(timer);
     if (frame) frame.remove();
     frame = null;
+    isDeferred = false;
     isReady = false;
     error = "";
     setUnread(0);
@@ -432,6 +484,7 @@ import { PageUser } from "./page-user.js";
     const hasGuestLeft = chatKey === IDENTITY_KEY && !text && storage.hidesUser();
     if (hasGuestLeft && frame) endChat();
     else if (chatKey) post("elsewhere", { key: chatKey, text });
+    if (isDeferred && chatKey === LAST_MESSAGE_KEY) load();
   });
 
   // A page restored from the back/forward cache may have an outdated user or open state.

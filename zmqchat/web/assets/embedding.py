@@ -12,6 +12,7 @@ from zmqchat.store.settings import sightings
 from zmqchat.web.assets.html_pages import PageHandler, render_page, site_appearances
 from zmqchat.web.assets.localization import Localizer
 from zmqchat.web.assets.static import SCRIPT_TYPE, FileHandler, version
+from zmqchat.web.assets.widget_admission import WidgetAdmission
 from zmqchat.web.assets.widget_bundle import card_script, widget_script
 from zmqchat.web.auth.origins import NO_SITE, list_site_origins
 from zmqchat.web.rest.services import Services
@@ -20,6 +21,7 @@ from zmqchat.web.rest.services import Services
 # stale copy for up to a week while they revalidate it.
 WIDGET_CACHE_CONTROL = "public, max-age=3600, stale-while-revalidate=604800"
 LAST_SEEN_INTERVAL_S = 60.0
+DEFERRED_WAIT_MS = 30_000  # long, since every deferred page that is still open asks again
 
 
 class SiteOrigins:
@@ -99,7 +101,10 @@ class WidgetCardHandler(_SiteScriptHandler):
 
 
 class WidgetLookHandler(_SiteScriptHandler):
-    """``/widget-look.js?site=NAME&host=ORIGIN&lang=TAGS``: the current appearance and texts."""
+    """``/widget-look.js?site=NAME&host=ORIGIN&lang=TAGS``: the current appearance and texts.
+
+    A busy node adds ``waitMs``: a closed widget then loads no frame, and asks again later.
+    """
 
     async def get(self) -> None:
         site = self.get_query_argument("site", NO_SITE)
@@ -113,6 +118,9 @@ class WidgetLookHandler(_SiteScriptHandler):
             site_origins.record_last_seen(name, self.get_query_argument("host", ""))
         texts = self._texts(next(iter(appearances), NO_SITE))
         script = f"document.currentScript.texts={texts};document.currentScript.looks="
+        admission: WidgetAdmission = self.settings["widget_admission"]
+        if not admission.admit():
+            script = f"document.currentScript.waitMs={DEFERRED_WAIT_MS};{script}"
         self._send(script + json.dumps(appearances), "no-store")
 
 

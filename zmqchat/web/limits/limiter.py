@@ -1,4 +1,4 @@
-"""A node's limiters: one each for connections, events, requests and sign-ins."""
+"""A node's limiters: one each for connections, events, requests, sign-ins and page views."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from zmqchat.config import Limits
 from zmqchat.web.limits.connections import ConnectionLimiter
 from zmqchat.web.limits.context import LimitContext
 from zmqchat.web.limits.events import EventLimiter
+from zmqchat.web.limits.page_views import PageViewLimiter
 from zmqchat.web.limits.proxies import Proxies
 from zmqchat.web.limits.requests import RequestLimiter
 from zmqchat.web.limits.sign_ins import SignInLimiter
@@ -31,6 +32,7 @@ class Limiter:
         self.events = EventLimiter(context)
         self.requests = RequestLimiter(context)
         self.sign_ins = SignInLimiter(context)
+        self.page_views = PageViewLimiter(now())
 
     @property
     def connections(self) -> int:

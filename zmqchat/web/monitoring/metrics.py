@@ -137,6 +137,8 @@ class NodeCollector(Collector):
         yield _gauge("zmqchat_connections", "Open client connections", limiter.connections)
         help_text = "Requests, events and connections rejected by a limit"
         yield _counter("zmqchat_limited", help_text, limiter.rejection_counts, "limit")
+        help_text = "Page views with the widget; after a deferred one, a closed chat connects later"
+        yield _counter("zmqchat_widget_views", help_text, limiter.page_views.counts, "result")
 
     def _collect_outbound(self) -> Iterator[Metric]:
         """Yield the metrics of webhooks, e-mails and alerts, labelled by receiver."""

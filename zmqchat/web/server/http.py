@@ -171,6 +171,7 @@ class Server(HTTPServer):
         self._limiter = limiter
         self._certificate = certificate
         self._all_closed = asyncio.Event()
+        self._backlog_since: dict[socket.socket, float] = {}  # by listener, until it is drained
         self._lingering = LingeringSockets()
         self._lingering_proxies = LingeringSockets()  # other clients cannot displace these
         gen_log.addFilter(_should_log)
@@ -228,6 +229,7 @@ class Server(HTTPServer):
             try:
                 connection, address = listener.accept()
             except BlockingIOError:
+                self._backlog_since.pop(listener, None)
                 return
             except ConnectionAbortedError:
                 continue
@@ -239,6 +241,8 @@ class Server(HTTPServer):
                 self._pause(listener, ACCEPT_BACKOFF_S)
                 return
             self._admit(connection, str(address[0]), address)
+        now = self._limiter.now()
+        self._limiter.page_views.record_wait(self._backlog_since.setdefault(listener, now), now)
 
     def _pause(self, listener: socket.socket, seconds: float) -> None:
         loop = asyncio.get_running_loop()

@@ -1,0 +1,46 @@
+"""Measures a node's queues for the `PageViewLimiter`, while page views are frequent."""
+
+from __future__ import annotations
+
+import contextlib
+
+from zmqchat.errors import StoreUnavailable
+from zmqchat.store.db.read_order import Urgency, reading_as
+from zmqchat.web.rest.services import Services
+
+PROBE_INTERVAL_S = 0.1
+
+
+class WidgetAdmission:
+    """Sends a probe through the queues of a new chat: the event loop, reads and writes.
+
+    The probe writes nothing. The HTTP server reports the queue of unaccepted connections, which
+    can stay empty behind a proxy.
+    """
+
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._views = services.limiter.page_views
+        self._limiter = services.limiter
+        self._is_probing = False
+        self._probed_at = self._limiter.now() - PROBE_INTERVAL_S
+
+    def admit(self) -> bool:
+        """Return whether this page view may connect its closed widget."""
+        now = self._limiter.now()
+        if self._is_probing:
+            self._views.record_wait(self._probed_at, now)
+        elif self._views.is_above_floor and now >= self._probed_at + PROBE_INTERVAL_S:
+            self._is_probing = True
+            self._probed_at = now
+            self._services.tasks.spawn(self._probe())
+        return self._views.admit(now)
+
+    async def _probe(self) -> None:
+        try:
+            with contextlib.suppress(StoreUnavailable), reading_as(Urgency.ACTION):
+                await self._services.store.time_ms()  # a query, since success counts as a response
+                await self._services.store.write(lambda _: None)
+        finally:
+            self._is_probing = False
+        self._views.record_wait(self._probed_at, self._limiter.now())
