@@ -6,12 +6,14 @@ import sys
 import pytest
 
 from tests.support import databases, mail_servers
+from tests.support.balancers import require_program
 from tests.support.processes import PATIENCE_S, ROOT
 from tests.tools.bench import report
 from tests.tools.bench.builds import Build
 from tests.tools.bench.cluster import comparison, simulated_desks
 from tests.tools.bench.cluster.page_views import find_chromium
 from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.storms.figures import summarize
 from tests.tools.bench.cluster.turns import net_costs
 
 
@@ -32,6 +34,34 @@ def test_a_desk_costs_the_difference_between_two_installations():
     assert row.endswith("one queue | 5.00 | 0.50 | 0.10 | 40 → 12.00 |")
 
 
+def test_unfinished_work_counts_with_its_time_so_far():
+    records = [
+        {"kind": "message", "at": 101, "acked": 102, "connected": True},
+        {"kind": "message", "at": 102, "acked": 110, "end": 111, "connected": True},
+        {"kind": "message", "at": 103, "acked": 104, "end": 120, "connected": False},
+        {"kind": "catch_up", "at": 101, "user": "ann"},
+        {"kind": "new_chat", "at": 101},
+        {"kind": "new_chat", "at": 102, "end": 103},
+    ]
+    figures = summarize(records, start=100, window_s=20, end=160)
+    assert (figures["held"], figures["delivery_p95_s"]) == (1, 59)
+    assert (figures["caught_up_s"], figures["new_chats_percent"]) == (60, 50)
+
+
+def test_the_calm_after_a_storm_does_not_improve_its_figures():
+    slow = {"kind": "message", "at": 1, "end": 9, "connected": False}
+    records = [slow, *[slow | {"at": 30, "end": 30}] * 100]
+    assert summarize(records, start=0, window_s=20, end=60)["delivery_p95_s"] == 8
+
+
+def test_a_storm_has_a_ratio_unless_the_other_build_has_zero():
+    zeros = dict.fromkeys(comparison.STORM_TITLES, 0)
+    run = {"old_kill": zeros | {"held": 8}, "kill": zeros | {"held": 2}}
+    table = "\n".join(comparison.storm_tables([run], Build("old")))
+    assert "after their ACK | 8 | 2 | 0.25 |" in table
+    assert "| reassignments | 0 | 0 | - |" in table
+
+
 def test_sizing_adds_the_conversations_to_the_idle_cost():
     figures = {"idle_cores": 0.1, "cpu_ms_each": 360}
     figures |= {"idle_database_cores": 0.05, "database_cpu_ms_each": 36}
@@ -48,7 +78,7 @@ def test_sizing_adds_the_conversations_to_the_idle_cost():
     ("only", "row"),
     [
         ("shared", "per open desk"),
-        ("teams,reconnect", "6 agents against 4"),
+        ("teams", "6 agents against 4"),
         ("notes", "statements per note"),
         ("messages", "CPU ms per message"),
         ("views", "per page view"),
@@ -60,8 +90,23 @@ def test_a_scenario_prints_its_row(only, row, tmp_path):
             pytest.skip(needed.MISSING)
     if not find_chromium():
         pytest.skip("chromium is missing")
-    options = ("--quick", "--alone", f"--only={only}", f"--folder={tmp_path}")
+    assert row in run_quickly(only, tmp_path)
+
+
+@pytest.mark.large
+@pytest.mark.parametrize("storms", [("kill", "restart", "reload"), ("surge",)], ids="-".join)
+def test_storms_heal_and_print_their_tables(storms, tmp_path):
+    require_program("caddy")
+    for needed in (databases, simulated_desks):
+        if not needed.is_installed():
+            pytest.skip(needed.MISSING)
+    output = run_quickly(",".join(storms), tmp_path)
+    assert output.count("at the time limit | - | 0 |") == len(storms), output
+
+
+def run_quickly(only, folder):
+    options = ("--quick", "--alone", f"--only={only}", f"--folder={folder}")
     command = (sys.executable, "-m", "tests.tools.bench.cluster", *options)
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=3 * PATIENCE_S)
     assert done.returncode == 0, done.stderr
-    assert row in done.stdout
+    return done.stdout

@@ -71,7 +71,7 @@ def backups(folders: Folders) -> list[Run]:
 
 
 def cluster(folders: Folders) -> list[Run]:
-    plan = Plan(only=("teams", "reconnect", "messages", "views"), runs=RUNS)
+    plan = Plan(only=("teams", "messages", "views"), runs=RUNS)
     bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
     for name in plan.only:
         bench.run(name)

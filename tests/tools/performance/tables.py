@@ -55,11 +55,6 @@ TABLES: dict[str, Rows] = {
             "{messages.cpu_ms_each} ms of CPU time",
         ),
         ("a page view of a signed-in customer, on two nodes", "{views.cpu_ms_each} ms"),
-        ("a desk that reconnects", "{reconnect.cpu_ms_each} ms"),
-        (
-            "500 desks that reconnect at once",
-            "{reconnect.seconds with range} s until all have reloaded",
-        ),
         ("an idle connection", "{connects.kib_per_connection} KiB"),
         (
             "two idle nodes with SQLite",

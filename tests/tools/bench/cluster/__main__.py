@@ -14,10 +14,13 @@ from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster import comparison
 from tests.tools.bench.cluster.scenarios import NAMES, ClusterBench, Plan
+from tests.tools.bench.cluster.storms.run import StormPlan
 from tests.tools.bench.workspace import workspace
 
 _QUICK = Plan(runs=1, seconds=1, nodes=2, team_size=2, teams=3)
 _QUICK = _QUICK._replace(untouched=5, chats=5, closed=2, warm_up=200)
+_QUICK_STORMS = StormPlan(desks=4, widgets=8, storm_teams=2, storm_chats=2)
+_QUICK = _QUICK._replace(storms=_QUICK_STORMS._replace(storm_seconds=4, surge_seconds=4))
 _FOLDER = click.Path(path_type=Path, file_okay=False)
 
 
@@ -44,13 +47,23 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
 @click.option("--untouched", type=click.IntRange(1), help="Desks in the shared queue. [40]")
 @click.option("--waiting", type=click.IntRange(0), help="Backlog in each queue. [0]")
 @click.option("--warm-up", type=click.IntRange(0), help="Messages before steady and burst. [20000]")
+@click.option("--desks", type=click.IntRange(1), help="In kill, restart and reload. [100]")
+@click.option("--widgets", type=click.IntRange(1), help="In these, at least one per desk. [400]")
+@click.option("--storm-teams", type=click.IntRange(1), help="In these; 1 is one queue. [4]")
+@click.option("--storm-chats", type=click.IntRange(1), help="Chats with timed messages. [8]")
+@click.option("--storm-seconds", type=click.FloatRange(2), help="Timed part of a failover. [20]")
+@click.option("--surge-seconds", type=click.FloatRange(2), help="Length of the surge. [45]")
+@click.option("--surge-factor", type=click.FloatRange(0.1), help="Times the capacity. [3]")
+@click.option("--heal-seconds", type=click.FloatRange(0), help="Time limit after either. [60]")
 @click.option("--profile", type=_FOLDER, help="Record a node's stacks there, with py-spy.")
 @click.option("--quick", is_flag=True, help="One tiny run, as a smoke test.")
 @click.option("--folder", type=_FOLDER, help="Database folder.")
 def main(build: str, alone: bool, quick: bool, folder: Path | None, **options: Any) -> None:
     """Measure what working agents and their customers cost a cluster on this machine."""
     given = {name: value for name, value in options.items() if value is not None}
-    plan = (_QUICK if quick else Plan())._replace(**given)
+    sizes = {name: given.pop(name) for name in StormPlan._fields if name in given}
+    plan = _QUICK if quick else Plan()
+    plan = plan._replace(storms=plan.storms._replace(**sizes), **given)
     if plan.profile and not shutil.which("py-spy"):
         raise click.BadParameter("py-spy is not on the PATH", param_hint="--profile")
     with workspace(folder) as own:
@@ -65,6 +78,7 @@ def main(build: str, alone: bool, quick: bool, folder: Path | None, **options: A
     print(", ".join(f"{key} {value}" for key, value in machine.items()), end="\n\n")
     print(*report.table(result), sep="\n")
     print(*comparison.table(bench.runs, plan, other), "", sep="\n")
+    print(*comparison.storm_tables(bench.runs, other), sep="\n")
     print(*comparison.sizing(result, plan), sep="\n")
     if wrong := failures + report.faults(result):
         sys.exit("\n".join(wrong))

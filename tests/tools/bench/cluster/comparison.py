@@ -10,11 +10,25 @@ from typing import NamedTuple
 
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.storms.figures import HELD_S, NEW_CHAT_S
+from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.report import Run, Summary
 
 Formula = Callable[[Run, Build], float]  # raises `KeyError` if a scenario has not run
 
 PACES = (6, 12, 30)  # conversations per agent and hour
+STORM_TITLES = {
+    "held": f"messages between connected people that arrive over {HELD_S} s after their ACK",
+    "delivery_p95_s": "seconds from *Send* to the other screen, p95, the reconnect included",
+    "failed_checks": "failed readiness checks of the remaining nodes",
+    "reassigned": "reassignments",
+    "nobody_here": "customers who are told that nobody is here",
+    "caught_up_s": "seconds until all desks have their open chat, queue, counts, role and bell",
+    "new_chats_percent": f"new chats within {NEW_CHAT_S} s, %",
+    "awaited_answer_s": "seconds until an awaited answer reaches a closed widget, at most",
+    "widgets_online_percent": "closed widgets that got online, %",
+    "unfinished": "messages, connections and desks that still wait at the time limit",
+}
 
 
 class Row(NamedTuple):
@@ -70,22 +84,36 @@ def _rows(plan: Plan) -> list[Row]:
             "messages per second in a burst", "windowed", "", _figure("windowed", "messages_per_s")
         ),
         row("CPU ms per page view of a signed-in customer", "views", "online_"),
-        row(f"CPU ms per desk when {large} reconnect at once", "reconnect", "reloaded_"),
     ]
 
 
 def table(runs: Sequence[Run], plan: Plan, other: Build) -> Iterator[str]:
     """Markdown, with the median and the range of the runs."""
-    yield f"| | {other.name} | This checkout | Ratio | Median latency, ms |"
-    yield "|---|---|---|---|---|"
-    for row in _rows(plan):
-        if not (ours := _evaluate(row.value, runs, CHECKOUT)):
-            continue
+    rows = [row for row in _rows(plan) if _evaluate(row.value, runs, CHECKOUT)]
+    if rows:
+        yield f"| | {other.name} | This checkout | Ratio | Median latency, ms |"
+        yield "|---|---|---|---|---|"
+    for row in rows:
+        ours = _evaluate(row.value, runs, CHECKOUT)
         theirs = _evaluate(row.value, runs, other)
         ratios = _evaluate(_ratio(row.value, row.value, other), runs, CHECKOUT)
         latencies = (_median(_evaluate(row.latency, runs, one)) for one in (other, CHECKOUT))
         cells = (row.title, *map(_spread, (theirs, ours, ratios)), " → ".join(latencies))
         yield f"| {' | '.join(cells)} |"
+
+
+def storm_tables(runs: Sequence[Run], other: Build) -> Iterator[str]:
+    for storm in (name for name in (*FAILOVERS, "surge") if name in runs[0]):
+        yield f"| {storm} | {other.name} | This checkout | Ratio |"
+        yield "|---|---|---|---|"
+        for name, title in STORM_TITLES.items():
+            if name == ("caught_up_s" if storm == "surge" else "awaited_answer_s"):
+                continue
+            value = _figure(storm, name)
+            theirs, ours = (_evaluate(value, runs, build) for build in (other, CHECKOUT))
+            ratios = _evaluate(_ratio(value, value, other), runs, CHECKOUT) if all(theirs) else []
+            yield f"| {title} | {' | '.join(map(_spread, (theirs, ours, ratios)))} |"
+        yield ""
 
 
 def sizing(result: Summary, plan: Plan) -> Iterator[str]:
@@ -130,4 +158,4 @@ def _median(values: Sequence[float]) -> str:
 
 
 def _format(value: float) -> str:
-    return f"{value:,.0f}" if value >= 20 else f"{value:.2f}"
+    return f"{value:,.0f}" if value >= 20 or isinstance(value, int) else f"{value:.2f}"

@@ -7,6 +7,7 @@ import contextlib
 import functools
 import math
 import os
+import shutil
 import subprocess
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable
@@ -15,7 +16,7 @@ from typing import Any, NamedTuple, Self, TypeVar
 
 from tests.support.accounts import PASSWORD, Person, ask, data_of, sign_in, visitor
 from tests.support.cluster_processes import ClusterProcesses
-from tests.support.databases import Server
+from tests.support.databases import MariaServer, Server
 from tests.support.mail_servers import MailServers
 from tests.support.processes import read_thread_files
 from tests.tools.bench.builds import Build
@@ -26,8 +27,9 @@ from tests.tools.bench.servers import BenchError
 
 T = TypeVar("T")
 
+SHOP = "https://shop.example"
 _AT_ONCE = 20  # while setting up
-_DESKS_PER_PROCESS = 125
+DESKS_PER_PROCESS = 125
 _UNINDEXED = (
     "SELECT (SELECT count(*) FROM message) - (SELECT coalesce(sum(seq), 0) FROM search_mark)"
 )
@@ -61,7 +63,27 @@ class Shape(NamedTuple):
         return member + team + 1
 
     def route(self, number: int) -> dict[str, str]:
-        return {"page": f"https://shop.example/{self.team(number)}/help"}
+        return {"page": f"{SHOP}/{self.team(number)}/help"}
+
+    def team_settings(self) -> dict[str, Any]:
+        if self.teams == 1:
+            return {}
+        teams = [self.team(number) for number in range(self.teams)]
+        return {
+            "teams": [{"id": one, "name": one, "pages": [f"/{one}/"]} for one in teams],
+            # Mail matches no page, so the first team gets it.
+            "routing": {"visibility": "teams", "default_team": teams[0]},
+        }
+
+
+class CopiedServer(MariaServer):
+    """Each installation has its own server, for separate counters. Copying saves seconds."""
+
+    def install(self) -> None:
+        template = self.folder.parents[1] / "empty-database"
+        if not template.exists():
+            MariaServer(template).install()
+        shutil.copytree(template, self.folder)
 
 
 class Installation:
@@ -82,7 +104,7 @@ class Installation:
     @contextlib.asynccontextmanager
     async def running(self, folder: Path, **keys: Any) -> AsyncIterator[Self]:
         """``keys`` go to nodes.yaml."""
-        self._create_database()
+        create_staff(self.build, self.shape, self._url)
         self.cluster = ClusterProcesses(
             folder,
             nodes=self.shape.nodes,
@@ -92,11 +114,11 @@ class Installation:
         with self.cluster, self._server.connection(self._url.rpartition("/")[2]) as self._link:
             await self._add_history()
             async with contextlib.AsyncExitStack() as stack:
-                count = math.ceil(self.shape.desks / _DESKS_PER_PROCESS)
+                count = math.ceil(self.shape.desks / DESKS_PER_PROCESS)
                 self._generators = [
                     await stack.enter_async_context(run_desks()) for _ in range(count)
                 ]
-                self.desks = await _map_numbers(self._open_desk, self.shape.desks)
+                self.desks = await map_numbers(self._open_desk, self.shape.desks)
                 yield self
             self.cluster.kill(*self.cluster.nodes)
 
@@ -136,29 +158,19 @@ class Installation:
             "database_connections": self.query("SHOW GLOBAL STATUS LIKE 'Max_used_connections'"),
         }
 
-    def _create_database(self) -> None:
-        teams = map(self.shape.team, range(self.shape.desks + self.shape.absent))
-        command = self.build.command((staff.__file__, self._url, PASSWORD, *teams))
-        subprocess.run(command, check=True)
-
     def _settings(self) -> dict[str, Any]:
         settings: dict[str, Any] = {"database": self._url, "auth": {"mode": "accounts"}}
         if self.mailbox:
             mailbox = self.mailbox.settings(since="2020-01-01", conversation_per="thread")
             settings["mailboxes"] = [mailbox]
-        if self.shape.teams > 1:
-            teams = [self.shape.team(number) for number in range(self.shape.teams)]
-            settings["teams"] = [{"id": one, "name": one, "pages": [f"/{one}/"]} for one in teams]
-            # Mail matches no page, so the first team gets it.
-            settings["routing"] = {"visibility": "teams", "default_team": teams[0]}
-        return settings
+        return settings | self.shape.team_settings()
 
     async def _add_history(self) -> None:
-        self.earlier = await _map_numbers(self._add_question, self.shape.closed * self.shape.teams)
+        self.earlier = await map_numbers(self._add_question, self.shape.closed * self.shape.teams)
         await self.await_index()
         with self._link.cursor() as cursor:
             cursor.execute(_CLOSE_YESTERDAY)
-        await _map_numbers(self._add_question, self.shape.waiting * self.shape.teams)
+        await map_numbers(self._add_question, self.shape.waiting * self.shape.teams)
 
     async def _add_question(self, number: int) -> Person:
         customer = await visitor(self.url(number), f"Customer {number}")
@@ -178,8 +190,15 @@ class Installation:
         return desk
 
 
-async def _map_numbers(work: Callable[[int], Awaitable[T]], count: int) -> list[T]:
-    slots = asyncio.Semaphore(_AT_ONCE)
+def create_staff(build: Build, shape: Shape, url: str) -> None:
+    teams = map(shape.team, range(shape.desks + shape.absent))
+    subprocess.run(build.command((staff.__file__, url, PASSWORD, *teams)), check=True)
+
+
+async def map_numbers(
+    work: Callable[[int], Awaitable[T]], count: int, at_once: int = _AT_ONCE
+) -> list[T]:
+    slots = asyncio.Semaphore(at_once)
 
     async def run(number: int) -> T:
         async with slots:

@@ -131,16 +131,3 @@ class Messages(OpenChats):
     async def _step(self, agent: int, lap: int) -> None:
         write = self.people.ask if (agent + lap) % 2 else self.people.answer
         await write(self.installation.desks[agent], self._customers[agent])
-
-
-class Reconnects(Load):
-    """All desks lose their connections at once."""
-
-    may_reconnect = True
-
-    async def run(self) -> int:
-        desks = self.installation.desks
-        latencies = self.people.latencies
-        latencies["online"] = await asyncio.gather(*(desk("reconnect") for desk in desks))
-        latencies["reloaded"] = await asyncio.gather(*(desk("awaitReload") for desk in desks))
-        return len(desks)

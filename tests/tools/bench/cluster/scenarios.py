@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import json
 import math
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -22,16 +21,17 @@ from tests.support.browser.sites import SECRET, shop_server
 from tests.support.mail_servers import MailServers
 from tests.tools.bench import scenarios
 from tests.tools.bench.builds import CHECKOUT, Build
-from tests.tools.bench.cluster.installation import Installation, Shape
-from tests.tools.bench.cluster.loads import KINDS, Conversations, Messages, Notes, Reconnects
+from tests.tools.bench.cluster.installation import CopiedServer, Installation, Shape
+from tests.tools.bench.cluster.loads import KINDS, Conversations, Messages, Notes
 from tests.tools.bench.cluster.page_views import PageViews, run_chromium
+from tests.tools.bench.cluster.storms.run import FAILOVERS, StormPlan, Storms
 from tests.tools.bench.cluster.turns import Load, take_turns
 from tests.tools.bench.load import Figures
 from tests.tools.bench.report import Run
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
 
-NAMES = ("steady", "burst", "shared", "notes", "messages", "views", "teams", "reconnect")
+NAMES = ("steady", "burst", "shared", "notes", "messages", "views", "teams", *FAILOVERS, "surge")
 PEERS = (Build("socketio_search"), Build("socketio_spaced"))
 _NOTES_PER_S = 4
 _MIN_IDLE_S = 5  # the interval of the recovery poll
@@ -54,20 +54,15 @@ class Plan(NamedTuple):
     warm_up: int = Settings().warm_up  # messages before ``steady`` and ``burst``
     all_large: bool = False
     profile: Path | None = None
+    storms: StormPlan = StormPlan()
+
+    @property
+    def failovers(self) -> list[str]:
+        return [name for name in FAILOVERS if name in self.only]
 
     def count(self, rate: float, multiple: int = 1) -> int:
         """The number of units in one turn."""
         return math.ceil(self.seconds * rate / multiple) * multiple
-
-
-class _CopiedServer(databases.MariaServer):
-    """Each installation has its own server, for separate counters. Copying saves seconds."""
-
-    def install(self) -> None:
-        template = self.folder.parents[1] / "empty-database"
-        if not template.exists():
-            databases.MariaServer(template).install()
-        shutil.copytree(template, self.folder)
 
 
 class ClusterBench:
@@ -86,8 +81,29 @@ class ClusterBench:
             self._relay("steady", [*self._builds, *PEERS])
         elif name == "burst":
             self._relay("windowed", list(self._builds))
-        elif name != "reconnect" or "teams" not in self._plan.only:  # they share 500 desks
+        elif name == "surge":
+            uvloop.run(self._storms([name]))
+        elif name not in FAILOVERS:
             uvloop.run(self._run_with_desks(name))
+        elif name == self._plan.failovers[0]:  # the others share its installations
+            _require_mariadb()
+            uvloop.run(self._storms(self._plan.failovers))
+
+    async def _storms(self, names: Sequence[str]) -> None:
+        builds = list(self._builds)
+        storms = Storms(self._plan.storms, self._folder, self._log, is_surge="surge" in names)
+        async with storms:
+            await storms.start(builds)
+            for name in names:
+                measured: list[Run] = [{} for _ in self.runs]
+                for run in measured:
+                    for build in builds:
+                        label = build.label(name)
+                        run[label] = await storms.measure(name, build)
+                        self._log_figures(label, run[label])
+                    builds.reverse()
+                for run, found in zip(self.runs, measured, strict=True):
+                    run.update(found)
 
     def _relay(self, name: str, builds: list[Build]) -> None:
         settings = Settings(seconds=self._plan.seconds, warm_up=self._plan.warm_up)
@@ -101,15 +117,13 @@ class ClusterBench:
         self._record(measured)
 
     async def _run_with_desks(self, name: str) -> None:
-        if not databases.is_installed():
-            raise BenchError("MariaDB is missing; scripts/test --long installs it")
+        _require_mariadb()
         by_name = {
             "shared": self._shared,
             "notes": self._notes,
             "messages": self._messages,
             "views": self._views,
             "teams": self._teams,
-            "reconnect": self._teams,
         }
         async with self._stack:
             await by_name[name]()
@@ -129,16 +143,13 @@ class ClusterBench:
     async def _teams(self) -> None:
         plan, mail = self._plan, self._start_mail()
         shape = Shape(plan.nodes, 2 * plan.team_size, 2, closed=plan.closed, waiting=plan.waiting)
-        small = await self._start(shape, mail=mail) if "teams" in plan.only else []
+        small = await self._start(shape, mail=mail)
         shape = shape._replace(agents=plan.teams * plan.team_size, teams=plan.teams)
         large = await self._start(shape, () if plan.all_large else [CHECKOUT], mail)
-        if small:
-            count = plan.count(plan.rate, len(KINDS))
-            loads = [("teams_small", Conversations(one, count, plan.rate)) for one in small]
-            loads += [("teams_large", Conversations(one, count, plan.rate)) for one in large]
-            await self._measure(loads)
-        if "reconnect" in plan.only:
-            await self._measure([("reconnect", Reconnects(one)) for one in large])
+        count = plan.count(plan.rate, len(KINDS))
+        loads = [("teams_small", Conversations(one, count, plan.rate)) for one in small]
+        loads += [("teams_large", Conversations(one, count, plan.rate)) for one in large]
+        await self._measure(loads)
 
     async def _notes(self) -> None:
         plan = self._plan
@@ -181,7 +192,7 @@ class ClusterBench:
         for build in builds or self._builds:
             self._log(f"starting {build.name or 'this checkout'}: {shape}")
             folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(dir=self._folder)))
-            server = self._stack.enter_context(_CopiedServer(folder / "database"))
+            server = self._stack.enter_context(CopiedServer(folder / "database"))
             running = Installation(build, shape, server, mail).running(folder, **keys)
             started.append(await self._stack.enter_async_context(running))
         return started
@@ -202,11 +213,19 @@ class ClusterBench:
         for label, own_runs in measured.items():
             for run, figures in zip(self.runs, own_runs, strict=True):
                 run[label] = figures
-                # A run that is interrupted prints no table.
-                self._log(f"{label}: {json.dumps({k: round(v, 2) for k, v in figures.items()})}")
+                self._log_figures(label, figures)
+
+    def _log_figures(self, label: str, figures: Figures) -> None:
+        """A run that is interrupted prints no table."""
+        self._log(f"{label}: {json.dumps({k: round(v, 2) for k, v in figures.items()})}")
 
     def _log(self, text: str) -> None:
         click.echo(f"{time.monotonic() - self._started_at:4.0f} s  {text}", err=True)
+
+
+def _require_mariadb() -> None:
+    if not databases.is_installed():
+        raise BenchError("MariaDB is missing; scripts/test --long installs it")
 
 
 @contextlib.contextmanager

@@ -17,14 +17,15 @@ from tests.tools.bench.servers import BenchError
 
 MISSING = "Node.js or the packages of the simulated desks are missing"
 _PROGRAM = Path(__file__).parent / "desks" / "main.mjs"
-_TIMEOUT_S = 3 * PATIENCE_S  # 500 desks that reconnect can saturate two cores for two minutes
+_TIMEOUT_S = 3 * PATIENCE_S  # hundreds of desks can saturate the machine
+_MAX_LINE_BYTES = 2**26
 _HEAP = ("--max-old-space-size=8192", "--max-semi-space-size=64")
 
 
 class Desk(Protocol):
     """Calls a method of the class in ``desks/desk.mjs``."""
 
-    async def __call__(self, method: str, *arguments: str) -> Any: ...
+    async def __call__(self, method: str, *arguments: object) -> Any: ...
 
 
 def is_installed() -> bool:
@@ -41,7 +42,7 @@ class DeskProcess:
         self._pending: dict[int, asyncio.Future[Any]] = {}
         self.reader = asyncio.create_task(self._read())
 
-    async def call(self, user: str, method: str, *arguments: str) -> Any:
+    async def call(self, user: str, method: str, *arguments: object) -> Any:
         assert self._process.stdin is not None
         number = next(self._ids)
         result = self._pending[number] = asyncio.Future()
@@ -63,9 +64,11 @@ class DeskProcess:
 
 
 @contextlib.asynccontextmanager
-async def run_desks() -> AsyncIterator[DeskProcess]:
-    command = (locate("node"), *_HEAP, str(_PROGRAM))
-    process = await asyncio.create_subprocess_exec(*command, stdin=PIPE, stdout=PIPE)
+async def run_desks(program: Path = _PROGRAM) -> AsyncIterator[DeskProcess]:
+    command = (locate("node"), *_HEAP, str(program))
+    process = await asyncio.create_subprocess_exec(
+        *command, stdin=PIPE, stdout=PIPE, limit=_MAX_LINE_BYTES
+    )
     desks = DeskProcess(process)
     try:
         yield desks

@@ -17,8 +17,6 @@ _COSTS = ("cpu_ms", "database_cpu_ms", "statements", "desk_requests", "desk_byte
 class Load:
     """Work of one kind on one installation. Costs are reported per unit, such as a note."""
 
-    may_reconnect = False
-
     def __init__(self, installation: Installation) -> None:
         self.installation = installation
         self.people = People(installation)
@@ -96,15 +94,13 @@ def _describe_turn(load: Load, busy: Figures) -> Figures:
         for name, seconds in sorted(load.people.latencies.items())
         for percentile in ("p50_ms", "max_ms")
     }
-    # Otherwise they are faults: an overloaded cluster looks cheap, since desks merge requests.
-    failures = "failed_requests" if load.may_reconnect else "errors"
-    connects = "connects" if load.may_reconnect else "disconnects"
     return figures | {
         "seconds": busy["seconds"],
         "generator_cores": busy["generator_cpu_ms"] / 1000 / busy["seconds"],
         **load.installation.read_peaks(),
-        failures: busy["desk_failures"],
-        connects: busy["desk_connects"],
+        # These are faults: an overloaded cluster looks cheap, since desks merge requests.
+        "errors": busy["desk_failures"],
+        "disconnects": busy["desk_connects"],
     }
 
 

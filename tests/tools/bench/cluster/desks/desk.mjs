@@ -7,7 +7,6 @@ import { Network } from "./network.mjs";
 
 const POLL_MS = 20;
 const QUIET_MS = 100;
-const RELOADED_MS = 3000; // longer than the pause before a retry
 const UNATTENDED_RENDER_MS = 2000;
 const ATTENDED_S = 2; // after the agent's last step
 const SETUP_GAP_S = 3; // the setup is over once no desk has opened for this long
@@ -37,7 +36,7 @@ function compile(bundle, names) {
 }
 
 /** Seconds on the clock of Python's `time.monotonic`. */
-function now() {
+export function now() {
   return Number(process.hrtime.bigint()) / 1e9;
 }
 
@@ -52,11 +51,10 @@ export class Desk {
   #names;
   #lastStepAt = -Infinity;
   #sentBeforeFill = 0;
-  #cutAtMs = 0;
   #onRender = new Set();
-  #onOnline = () => {};
 
-  async start(origin, cookie) {
+  /** `watch` may wrap the page's `fetch` and `WebSocket`. */
+  async start(origin, cookie, watch = (globals) => globals) {
     lastStartAt = now();
     const url = `${origin}/desk`;
     // A busy process may reuse a connection that the node has just closed.
@@ -64,7 +62,7 @@ export class Desk {
     this.network = new Network(origin, cookie);
     const window = {
       ...createGlobals(await page.text(), url),
-      ...this.network.globals,
+      ...watch(this.network.globals),
       importTexts,
     };
     Object.assign(window, { window, globalThis: window, top: window, parent: window });
@@ -80,14 +78,13 @@ export class Desk {
   }
 
   async #attach(use) {
-    const { names, observers } = await use("chat/session.js");
+    const { names } = await use("chat/session.js");
     this.#names = names;
     this.#components = await use("desk/components.js");
     this.#components.renderers.push(() => {
       for (const listener of this.#onRender) listener();
     });
     this.#slowUnattendedRenders();
-    observers.push({ onEvent() {}, onState: ({ name }) => name === "online" && this.#onOnline() });
   }
 
   /** One process cannot render hundreds of pages after each event. It still handles each at once. */
@@ -163,25 +160,6 @@ export class Desk {
       count = network.pending > 0 ? -1 : network.sent.length;
       await sleep(QUIET_MS);
     } while (count !== network.sent.length);
-  }
-
-  /** Return the seconds until the desk is online. */
-  async reconnect() {
-    this.#cutAtMs = performance.now();
-    await new Promise((resolve) => {
-      this.#onOnline = resolve;
-      this.network.cut();
-    });
-    return (performance.now() - this.#cutAtMs) / 1000;
-  }
-
-  /** Return the seconds from `reconnect` to the last response. */
-  async awaitReload() {
-    const { network } = this;
-    while (network.pending > 0 || performance.now() - network.lastEndMs < RELOADED_MS) {
-      await sleep(QUIET_MS);
-    }
-    return (network.lastEndMs - this.#cutAtMs) / 1000;
   }
 
   listSent() {

@@ -12,12 +12,11 @@ export class Network {
   failures = 0; // requests that timed out or met an overloaded node
   connects = 0;
   pending = 0;
-  lastEndMs = 0; // of a request
-  socket = null;
-  #agent = new Agent({ keepAlive: true, maxSockets: 6 });
+  #agent;
   #headers;
 
-  constructor(origin, cookie) {
+  constructor(origin, cookie, localAddress) {
+    this.#agent = new Agent({ keepAlive: true, maxSockets: 6, localAddress });
     this.#headers = { Origin: origin, Cookie: cookie, "Accept-Encoding": "gzip" };
   }
 
@@ -25,8 +24,8 @@ export class Network {
     const network = this;
     class PageSocket extends WebSocket {
       constructor(address, protocols) {
-        super(address, protocols, { headers: network.#headers });
-        network.socket = this;
+        const { localAddress } = network.#agent.options;
+        super(address, protocols, { headers: network.#headers, localAddress });
         network.connects += 1;
         this.on("error", () => {}); // the page handles the close that follows
         this.on("message", (data) => {
@@ -42,10 +41,10 @@ export class Network {
     return { WebSocket: PageSocket, fetch: (address, options) => this.#fetch(address, options) };
   }
 
-  /** Break all connections, as a restarting load balancer does. */
-  cut() {
-    this.socket.terminate();
-    for (const idle of Object.values(this.#agent.freeSockets).flat()) idle.destroy();
+  /** Abort all requests. */
+  close() {
+    for (const queued of Object.values(this.#agent.requests).flat()) queued.destroy();
+    this.#agent.destroy();
   }
 
   async #fetch(address, options = {}) {
@@ -61,7 +60,6 @@ export class Network {
       throw error;
     } finally {
       this.pending -= 1;
-      this.lastEndMs = performance.now();
     }
   }
 
@@ -77,12 +75,13 @@ export class Network {
     outgoing.end(body);
     const [incoming] = await once(outgoing, "response");
     const raw = Buffer.concat(await incoming.toArray());
-    const content = incoming.headers["content-encoding"] ? gunzipSync(raw) : raw;
+    const text = async () => String(incoming.headers["content-encoding"] ? gunzipSync(raw) : raw);
     return {
       status: incoming.statusCode,
       ok: incoming.statusCode < 300,
       headers: { get: (name) => incoming.headers[name.toLowerCase()] ?? null },
-      json: async () => JSON.parse(content),
+      text,
+      json: async () => JSON.parse(await text()),
     };
   }
 }

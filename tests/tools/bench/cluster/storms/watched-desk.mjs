@@ -1,0 +1,163 @@
+/** A simulated desk whose progress is read from its traffic, so that all builds are judged alike. */
+
+import { Desk } from "../desks/desk.mjs";
+import { begin, count, finish, KEY, now } from "./records.mjs";
+
+const QUIET_MS = 3000; // longer than the pause between an idle desk's renders
+const ESSENTIAL = [
+  /^RESUME/,
+  /^\/chatMsg\/getHistoryChat\/shop/,
+  /^\/api\/conversations\/shop[^/]+\/entries$/,
+  /^\/api\/conversations (waiting|mine)$/,
+  /^\/api\/(conversation-count|me|notifications)$/,
+];
+
+/** Lasts from a disconnect until each essential load that the desk then makes has succeeded once. */
+class CatchUp {
+  #loaded = new Set();
+  #pending = new Set();
+  #isWelcomed = false;
+  #lastAt;
+  #timer;
+
+  constructor(user) {
+    this.record = begin("catch_up", { user });
+  }
+
+  reset(isWelcomed) {
+    this.#isWelcomed = isWelcomed;
+    this.#loaded.clear();
+    this.#pending = new Set();
+    this.#lastAt = now();
+    this.#finishWhenQuiet();
+  }
+
+  /** Return a function to call with the outcome. */
+  onLoad(name) {
+    if (this.record.end || this.#loaded.has(name)) return;
+    const isEssential = ESSENTIAL.some((pattern) => pattern.test(name));
+    const pending = this.#pending.add(name);
+    this.#finishWhenQuiet();
+    return (isLoaded) => {
+      if (pending !== this.#pending || (isEssential && !isLoaded) || !pending.delete(name)) return;
+      if (isLoaded) this.#loaded.add(name);
+      if (isEssential) this.#lastAt = now();
+      this.#finishWhenQuiet();
+    };
+  }
+
+  /** Any load may be followed by an essential one. */
+  #finishWhenQuiet() {
+    clearTimeout(this.#timer);
+    this.record.pending = [...this.#pending];
+    if (this.#pending.size > 0 || !this.#isWelcomed) return;
+    this.#timer = setTimeout(() => Object.assign(this.record, { end: this.#lastAt }), QUIET_MS);
+  }
+}
+
+/** All guests share a name, or their arrivals would keep a catch-up from ending. */
+function nameLoad({ pathname, searchParams }) {
+  const isPartial = searchParams.has("only") || searchParams.has("conversation");
+  const path = pathname.replace(/\/v-[^/]+/, "/guest");
+  return [path, searchParams.get("list"), isPartial && "rows"].filter(Boolean).join(" ");
+}
+
+export class WatchedDesk {
+  page = new Desk();
+  incoming = new Map(); // the records of messages on their way here, by text
+  #outgoing = new Map(); // by text, and by client id
+  #resumes = new Map();
+  #socket = null; // once it is welcomed
+  #catchUp;
+  #offline;
+  #user;
+
+  get isOnline() {
+    return this.#socket !== null;
+  }
+
+  start(origin, user, cookie) {
+    this.#user = user;
+    return this.page.start(origin, cookie, ({ WebSocket, fetch }) => ({
+      WebSocket: this.#watchSockets(WebSocket),
+      fetch: (address, options) => this.#fetch(fetch, new URL(address, origin), options),
+    }));
+  }
+
+  write(text, record) {
+    this.#outgoing.set(text, record);
+    this.page.fill("text", text);
+    this.page.click("send");
+  }
+
+  #watchSockets(WebSocket) {
+    const desk = this;
+    return class extends WebSocket {
+      constructor(...values) {
+        super(...values);
+        this.on("close", () => desk.#onClose(this));
+        this.on("message", (text) => {
+          if (this.readyState === WebSocket.OPEN) desk.#onEvent(this, JSON.parse(text));
+        });
+      }
+
+      close(...values) {
+        desk.#onClose(this);
+        super.close(...values);
+      }
+
+      send(text) {
+        desk.#onSend(JSON.parse(text));
+        super.send(text);
+      }
+    };
+  }
+
+  #onClose(socket) {
+    if (socket !== this.#socket) return;
+    this.#socket = null;
+    this.#offline = begin("offline");
+    if (!this.#catchUp || this.#catchUp.record.end) this.#catchUp = new CatchUp(this.#user);
+    this.#catchUp.reset(false);
+  }
+
+  #onSend({ key, data }) {
+    if (key === KEY.MESSAGE) this.#outgoing.set(data.clientId, this.#outgoing.get(data.msg));
+    if (key !== KEY.RESUME) return;
+    const name = `RESUME ${data.conversation ?? ""}`;
+    this.#resumes.set(name, this.#catchUp?.onLoad(name));
+  }
+
+  #onEvent(socket, { key, data }) {
+    if (key === KEY.WELCOME) {
+      this.#socket = socket;
+      finish(this.#offline);
+      this.#catchUp?.reset(true);
+    }
+    if (key === KEY.RESUME) this.#resumes.get(`RESUME ${data.conversation ?? ""}`)?.(true);
+    if (key === KEY.MESSAGE) this.#onMessage(data);
+    const own = (key === KEY.MESSAGE || key === KEY.ACK) && this.#outgoing.get(data.clientId);
+    if (own) own.acked ??= now();
+  }
+
+  #onMessage({ msg }) {
+    const record = this.incoming.get(msg);
+    if (this.incoming.delete(msg)) this.page.see("log", msg).then(() => finish(record));
+  }
+
+  async #fetch(fetch, url, options) {
+    const onOutcome = this.#catchUp?.onLoad(nameLoad(url));
+    let response;
+    try {
+      response = await fetch(url, options);
+      if (response.ok && url.pathname.includes("/getHistoryChat/")) {
+        for (const message of (await response.json()).data) this.#onMessage(message);
+      }
+      return response;
+    } finally {
+      const isLoaded = response?.status < 429;
+      count("desk_request", { failed: !isLoaded });
+      onOutcome?.(isLoaded);
+    }
+  }
+}
