@@ -18,7 +18,7 @@ from zmqchat.store.db.records import Erasure
 from zmqchat.store.models import ErasureTable, fetch_rows
 
 PSEUDONYM_CHARS = 8  # how much of the hash appears in a pseudonym
-_SILENT = "x"  # replaces the first digit of a hash
+_SILENT = "-"  # replaces the first digit of a hash
 
 
 class ErasedNames:
