@@ -20,7 +20,7 @@ import { getOpeningSeqs, UnreadCounter } from "./unread.js";
 
 /**
  * On later pages, a widget with a recent message connects even to a busy node.
- * @param {Message[]} messages
+ * @param {{createTime: string}[]} messages
  */
 function storeLastMessageTime(messages) {
   const time = Math.max(...messages.map(({ createTime }) => Date.parse(createTime)));
@@ -46,6 +46,7 @@ export class HostEvents {
       this.#connectedAt = welcome.time;
       this.#unreadLoaded = this.#loadUnread(welcome);
     },
+    [KEY.ACK]: (ack) => storeLastMessageTime([ack]), // the page may be left before the echo
     [KEY.MESSAGE]: (message) => {
       this.#addMessages([message]);
       this.#reportMessage(message);

@@ -312,7 +312,9 @@ import { PageUser } from "./page-user.js";
     if (!isOpen && !needsFrame()) return;
     if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
     isDeferred = !isOpen && !isAdmitted && !isUrgent();
-    if (isDeferred && waits && storage.isCurrent()) storage.markOwner();
+    // A stored identity has its owner already, or is that of a guest in another tab.
+    if (isDeferred && waits && !localData.all()[IDENTITY_KEY] && storage.isCurrent())
+      storage.markOwner();
     if (isDeferred) return loadAppearance();
     isAdmitted = true; // retries do not wait
     frame = make("iframe");
