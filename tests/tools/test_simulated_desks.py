@@ -24,7 +24,7 @@ pytestmark = pytest.mark.long
 MENU_OF = {"case-take": "#case-more", "send-done": "#send-more"}
 REPEATED_BY_TIMER = (f"EVENT {Key.TYPING}", "GET /api/conversations/ID/scheduled")
 # On a busy machine, one desk alone may wait in vain for a row or a pong.
-AFTER_TIMEOUT = ("GET /api/conversations only", f"EVENT {Key.RESUME}")
+AFTER_TIMEOUT = ("GET /api/conversations only", "GET /api/me", f"EVENT {Key.RESUME}")
 
 
 class BrowserDesk:
