@@ -17,6 +17,7 @@ from tests.support.wheels import install_release
 from tests.tools.bench.alternation import alternate
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster.scenarios import PEERS, ClusterBench, Plan
+from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.load import Figures
 from tests.tools.bench.report import Run
 from tests.tools.bench.servers import BenchError
@@ -71,7 +72,7 @@ def backups(folders: Folders) -> list[Run]:
 
 
 def cluster(folders: Folders) -> list[Run]:
-    plan = Plan(only=("teams", "messages", "views"), runs=RUNS)
+    plan = Plan(only=("teams", "messages", "views", *FAILOVERS, "surge"), runs=RUNS)
     bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
     for name in plan.only:
         bench.run(name)

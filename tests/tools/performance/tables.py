@@ -6,8 +6,9 @@ import re
 from collections.abc import Mapping, Sequence
 
 from tests.support.processes import ROOT
-from tests.tools.bench.cluster.comparison import sizing_table
+from tests.tools.bench.cluster.comparison import STORM_TITLES, sizing_table
 from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.report import Summary
 from tests.tools.faults.promises import PROMISES
 
@@ -32,6 +33,8 @@ _TEAMS = ("teams_small", "teams_large")
 _DATABASES = ("sqlite", "mariadb")
 _MOVED = ("backups_few_moved", "backups_many_moved")
 _MESHES = ("direct", "forwarder")
+_FAILOVER_FIGURES = ("delivery_p95_s", "held", "new_chats_percent", "reassigned", "caught_up_s")
+_SURGE_FIGURES = ("new_chats_percent", "awaited_answer_s", "widgets_online_percent")
 
 TABLES: dict[str, Rows] = {
     "speed": (
@@ -64,6 +67,15 @@ TABLES: dict[str, Rows] = {
             "a burst on these, with a webhook for every message",
             "{webhook.messages_per_cpu_s} messages per CPU second",
         ),
+    ),
+    "failovers": (
+        ("Failover", "Killed node", "Planned restart", "Proxy's reload"),
+        *(_row(STORM_TITLES[name], FAILOVERS, name) for name in _FAILOVER_FIGURES),
+    ),
+    "surge": (
+        ("Surge", "Result"),
+        ("page views per second", "{surge.views_per_s}"),
+        *(_row(STORM_TITLES[name], ["surge"], name) for name in _SURGE_FIGURES),
     ),
     "desk": (
         ("Step", "Sequential round trips", "Time"),
