@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import enum
+import socket
 from collections.abc import AsyncIterator, Iterator
-from contextlib import suppress
+from contextlib import asynccontextmanager, suppress
 from http import HTTPStatus
 
 import aiohttp
@@ -53,7 +54,7 @@ async def _post(url: str, tls: Tls, size: int) -> _Outcome | int:
     headers = {"Content-Length": str(size)}
     with suppress(aiohttp.ClientError, OSError):
         async with (
-            aiohttp.ClientSession() as session,
+            _open_session() as session,
             asyncio.timeout(TIMEOUT_S),
             session.post(
                 url, data=_spaces(size), headers=headers, ssl=ssl_context, allow_redirects=False
@@ -65,6 +66,25 @@ async def _post(url: str, tls: Tls, size: int) -> _Outcome | int:
             if status >= HTTPStatus.BAD_REQUEST and status not in _PASSING_STATUSES:
                 return status
     return _Outcome.UNKNOWN
+
+
+@asynccontextmanager
+async def _open_session() -> AsyncIterator[aiohttp.ClientSession]:
+    """Discard unsent data at the end: asyncio would keep the socket open until it is sent."""
+    sockets: list[socket.socket] = []
+
+    def create_socket(address: aiohttp.AddrInfoType) -> socket.socket:
+        sockets.append(socket.socket(*address[:3]))
+        return sockets[-1]
+
+    connector = aiohttp.TCPConnector(socket_factory=create_socket)
+    async with aiohttp.ClientSession(connector=connector) as session:
+        try:
+            yield session
+        finally:
+            for one in sockets:
+                with suppress(OSError):  # it is closed already
+                    one.shutdown(socket.SHUT_RDWR)
 
 
 async def _spaces(size: int) -> AsyncIterator[bytes]:
