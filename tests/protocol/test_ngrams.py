@@ -75,6 +75,7 @@ def test_other_texts_lack_a_token(q: str, text: str) -> None:
 
 
 @given(few.filter(str.strip), few, few)
+@example(".  A", "", "")
 def test_substring_matches_its_text(part: str, before: str, after: str) -> None:
     try:
         wanted = SearchQuery.parse(part)

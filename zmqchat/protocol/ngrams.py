@@ -127,7 +127,7 @@ class SearchQuery(NamedTuple):
             raise InvalidField("q", "expected letters, digits or symbols")
         if all(map(str.isalnum, parts)):
             raise InvalidField("q", "expected more than single letters or digits")
-        return cls((), (re.compile(r"\s?".join(map(re.escape, parts))),))
+        return cls((), (re.compile(r"\s*".join(map(re.escape, parts))),))
 
     @property
     def selective_runs(self) -> list[str]:
