@@ -105,10 +105,9 @@ FILLERS = (
 PATIENT = hypothesis.settings(
     deadline=None, suppress_health_check=[hypothesis.HealthCheck.too_slow]
 )
-hypothesis.settings.register_profile("zmqchat", PATIENT)
-hypothesis.settings.register_profile("ci", PATIENT, derandomize=True)
+hypothesis.settings.register_profile("zmqchat", PATIENT, derandomize=True)
 hypothesis.settings.register_profile("fuzz", PATIENT, max_examples=2000)
-hypothesis.settings.load_profile("ci" if os.environ.get("CI") else "zmqchat")
+hypothesis.settings.load_profile("zmqchat")
 
 
 # In debug mode, recording the stack for each callback would take a third of the test time.
