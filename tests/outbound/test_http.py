@@ -2,10 +2,12 @@
 
 import asyncio
 import contextlib
+import socket
 
 import pytest
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
+from tornado.iostream import IOStream
 
 from zmqchat.outbound.http import CheckedHttpClient, HttpFailure
 from zmqchat.outbound.multipart import encode_form
@@ -80,3 +82,23 @@ async def test_cancelling_a_long_poll_closes_its_connection():
         poll = asyncio.create_task(fetch(url))
         await closed.wait()
     assert poll.cancelled()
+
+
+async def test_a_cancelled_request_closes_its_connection_at_any_step(monkeypatch):
+    streams = []
+
+    def record(*args, **options):
+        streams.append(IOStream(*args, **options))
+        return streams[-1]
+
+    monkeypatch.setattr("tornado.tcpclient.IOStream", record)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        for steps in range(12):
+            request = asyncio.create_task(fetch(f"http://127.0.0.1:{silent.getsockname()[1]}"))
+            while not (streams or request.done()):  # noqa: ASYNC110 - each iteration counts
+                await asyncio.sleep(0)
+            for _ in range(steps):
+                await asyncio.sleep(0)
+            request.cancel()
+            await asyncio.wait([request])
+            assert streams.pop().closed(), f"cancelled after {steps} event-loop iterations"

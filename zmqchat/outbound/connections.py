@@ -40,6 +40,21 @@ class _Resolved(Resolver):
         return self._checked
 
 
+class _RecordingTcpClient(TCPClient):
+    """Lists its streams: Tornado leaves one open if its caller is cancelled as it connects."""
+
+    def __init__(self, resolver: Resolver) -> None:
+        super().__init__(resolver)
+        self.streams: list[IOStream] = []
+
+    def _create_stream(
+        self, *args: Any, **options: Any
+    ) -> tuple[IOStream, asyncio.Future[IOStream]]:
+        stream, connected = super()._create_stream(*args, **options)
+        self.streams.append(stream)
+        return stream, connected
+
+
 async def open_connection(
     target: Address, resolver: CheckedResolver, proxy: OutgoingProxy, tls: ssl.SSLContext | None
 ) -> HttpConnection:
@@ -74,8 +89,13 @@ async def open_connection(
 
 
 async def _connect(address: Address, resolver: Resolver, name: str) -> IOStream:
+    client = _RecordingTcpClient(resolver)
     try:
-        return await TCPClient(resolver).connect(*address)
+        return await client.connect(*address)
+    except asyncio.CancelledError:
+        for stream in client.streams:
+            stream.close()
+        raise
     except OSError as error:
         raise OSError(f"cannot connect to {name}: {describe(error)}") from error
 
