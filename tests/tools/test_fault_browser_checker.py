@@ -110,6 +110,13 @@ def test_a_replaced_letter_leaves_only_if_it_is_sent_again(texts, expected):
     assert [one.kind for one in check_mails([*sends, replaced], mails)] == expected
 
 
+def test_an_answer_replaces_no_forward():
+    letters = [ON_SCREEN | {"forwarded": "Where is it?"}, ON_SCREEN | {"text": "mk20x"}]
+    sends = [SEND._replace(subject=json.dumps(one)) for one in letters]
+    replaced = Observation("Anna", "replaced", f"{MARK} mk20x")
+    assert list(check_mails([*sends, replaced], [Letter.of(**one) for one in letters])) == []
+
+
 @pytest.mark.parametrize(
     ("customers", "expected"),
     [

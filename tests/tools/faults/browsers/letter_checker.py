@@ -60,7 +60,8 @@ def _check_replaced(
     observations: Sequence[Observation], mails: Sequence[Letter]
 ) -> Iterator[Violation]:
     """A text's last mark names its Send: an agent adds one before she sends a draft again."""
-    sends = {mail.text.rpartition(" ")[2] for mail in mails}
+    # A conversation may open with an unfinished forward, which no answer replaces.
+    sends = {mail.text.rpartition(" ")[2] for mail in mails if not mail.forwarded}
     for one in observations:
         if one.event == "replaced":
             stuck, replacement = one.subject.split()
