@@ -54,7 +54,9 @@ def test_a_surge_is_deferred_only_as_far_and_as_long_as_needed(factor):
 
 
 @pytest.mark.parametrize("queue", ["read", "write"])
-async def test_a_waiting_store_defers_views_without_new_connections(tmp_path, monkeypatch, queue):
+async def test_a_waiting_store_defers_views_without_new_connections(
+    tmp_path, monkeypatch, caplog, queue
+):
     async with one_node(tmp_path) as node:
         services = node.services
         url = f"{node.record.url}/widget-look.js"
@@ -82,3 +84,4 @@ async def test_a_waiting_store_defers_views_without_new_connections(tmp_path, mo
         assert "currentScript.looks=" in script
         deferred = {"result": "deferred"}
         assert services.registry.get_sample_value("zmqchat_widget_views_total", deferred) == 1
+        assert "page views: node is overloaded" in caplog.text

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 
 from zmqchat.errors import StoreUnavailable
+from zmqchat.log import RateLimitedLog
 from zmqchat.store.db.read_order import Urgency, reading_as
 from zmqchat.web.rest.services import Services
 
@@ -22,6 +24,7 @@ class WidgetAdmission:
         self._services = services
         self._views = services.limiter.page_views
         self._limiter = services.limiter
+        self._log = RateLimitedLog(logging.getLogger(__name__))
         self._is_probing = False
         self._probed_at = self._limiter.now() - PROBE_INTERVAL_S
 
@@ -34,7 +37,10 @@ class WidgetAdmission:
             self._is_probing = True
             self._probed_at = now
             self._services.tasks.spawn(self._probe())
-        return self._views.admit(now)
+        is_admitted = self._views.admit(now)
+        if not is_admitted:
+            self._log.warn("node is overloaded, closed widgets will connect later", "page views")
+        return is_admitted
 
     async def _probe(self) -> None:
         try:
