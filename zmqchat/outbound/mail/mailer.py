@@ -142,6 +142,12 @@ class Mailer:
     def base_url(self) -> str:
         return self._settings.config.mail.url or self._cluster.peers.own.url
 
+    def page_url(self, site: str, language: str) -> str:
+        """Return the URL of the page behind the links in e-mails."""
+        values = {"site": self._settings.config.find_site(site) and site, "lang": language}
+        query = urlencode({name: value for name, value in values.items() if value})
+        return f"{self.base_url}/mail" + (f"?{query}" if query else "")
+
     def branding(self, site: str = "") -> Branding:
         """Return a site's branding.
 
@@ -403,13 +409,10 @@ class Mailer:
         customer = first.conversation
         address_key = customer_profile.address_key(self._store.name_hash, to)
         open_token, unsubscribe_token = self._make_tokens(first, content, address_key)
-        config = self._settings.config
         site = get_customer_site(customer) or visit.site
         language, t = visit.used_language, self.translator(customer, visit)
         # If the customer's language is unknown, the page falls back to the browser's language.
-        values = {"site": config.find_site(site) and site, "lang": language and t.language}
-        query = urlencode({name: value for name, value in values.items() if value})
-        page = f"{self.base_url}/mail" + (f"?{query}" if query else "")
+        page = self.page_url(site, language and t.language)
         mail = build_answer_email(
             content._replace(reads_replies=origin.reads_replies),
             sender=origin.gateway.server.sender,
