@@ -20,7 +20,7 @@ ADDRESS = {"address": "support@shop.example"}
 ENTRY = {"id": "support", **ADDRESS}
 VALUES = {"imap_server": "imap.invalid:993", "smtp_server": "smtp.invalid:587", **ADDRESS}
 NEW_KEYS = {"conversation_per": "thread", "aliases": ["info@shop.example"], "away_reply": True}
-NEW_KEYS |= {"signature": "{agent}\n4 Mill Lane", "sent_folder": True}
+NEW_KEYS |= {"signature": "{agent}\n4 Mill Lane", "sent_folder": True, "ask_for_rating": True}
 
 
 class Installation:

@@ -166,6 +166,7 @@ MAILBOX = {
     "aliases": ["orders@shop.example"],
     "signature": "{agent}\n4 Mill Lane",
     "sent_folder": True,
+    "ask_for_rating": True,
     "away_reply": True,
 }
 # These have their own tests below.

@@ -75,6 +75,7 @@ FILE_TOKEN_LIFETIME_S = 10 * 60
 PROGRAM_LIFETIME_S = 100 * 365 * 24 * 3600  # in effect, valid until revoked
 COMMAND_LIFETIME_S = 60
 COMMAND_SCHEME = "Command"  # Authorization scheme for command tokens
+RATING_ROLE = "rating"  # marks a rating token for readers that cannot verify it
 
 ALGORITHM = "HS256"
 _HEADER = base64.urlsafe_b64encode(b'{"alg":"HS256","typ":"JWT"}') + b"."  # needs no padding
@@ -99,6 +100,7 @@ class Purpose(enum.StrEnum):
     DEVICE = "device"  # exempts a known device from sign-in delays caused by other devices
     SSO = "sso"  # a single sign-on attempt in progress
     MAIL = "mail"  # identifies a customer who follows a link in an e-mail to the address `jti`
+    RATING = "rating"  # rating one answer; `sub` is its id, and `role` is `RATING_ROLE`
     TYPED_ADDRESS = "typed address"  # held by the browser in which the address `jti` was entered
     COMMAND = "command"  # authenticates CLI commands to nodes
     PASSWORD_RESET = "password reset"  # nosec B105 # noqa: S105 - from the link in an e-mail

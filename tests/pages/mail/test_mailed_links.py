@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import time
 from urllib.parse import urlsplit
 
 import pytest
@@ -18,8 +19,9 @@ from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.tokens import Purpose, Tokens
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.channels import rating_tokens
 from zmqchat.store.db import nodes
-from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages import conversations, customer_profile
 from zmqchat.store.models import EventTable
 from zmqchat.store.notifications import alert_preferences
 
@@ -138,6 +140,30 @@ def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows
     expect(page.locator("#text")).to_have_value("My draft")
     assert page.evaluate("localStorage.getItem('zmqchat-identity')") is None
     assert "My draft" not in page.evaluate("JSON.stringify({...localStorage})")
+    assert page.context.cookies() == []
+
+
+def test_the_link_of_a_reply_can_only_rate(windows, staff):
+    ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
+    staff.peer(windows, staff.hire("Anna")).say("It left today.", to=ina.user)
+    ina.sees("It left today.")
+    with staff.transactions() as transactions:
+        database = transactions.database
+        cases.act(transactions, ina.user, Close(("anna", "Anna")))
+        (answer,) = conversations.read_page(database, ina.user, before=None, limit=1).messages
+        claims = rating_tokens.make_claims(answer, int(time.time() * 1000))
+        token = Tokens(nodes.cluster_secret(transactions), "test").make(Purpose.RATING, claims)
+        page = windows.page(f"{staff.urls[0]}/mail#rate={token}&rating=bad")
+        expect(page.get_by_role("button", name="Not really", pressed=True)).to_be_visible()
+        expect(page.get_by_role("button")).to_have_text(["It helped", "Not really", "Send"])
+        page.get_by_role("textbox").fill("Too late")
+        assert cases.find_rating(database, ina.user) is None
+        page.get_by_role("button", name="Send").click()
+        expect(page.locator("#result")).to_contain_text("We have your comment")
+        rating = cases.find_rating(database, ina.user)
+    assert (rating.kind, rating.msg) == ("bad", "Too late")
+    expect(page.get_by_role("button")).to_have_count(0)
+    assert page.evaluate("localStorage.getItem('zmqchat-identity')") is None
     assert page.context.cookies() == []
 
 

@@ -205,6 +205,7 @@ def test_threads_aliases_and_sender_rules(windows, start):
     page.get_by_label("Signature").fill("{agent}, Wool & Yarn\n4 Mill Lane")
     expect(page.get_by_text("{agent} becomes the name")).to_be_visible()
     page.get_by_role("switch", name="away reply").check()
+    page.get_by_role("switch", name="Ask for a rating").check()
     for label, text, shown in (
         ("Another address of yours", "trade", "can have 20 aliases"),
         ("Another address of yours", "b@shop.example", "already has this address"),
@@ -224,6 +225,7 @@ def test_threads_aliases_and_sender_rules(windows, start):
         expect(page.get_by_text(address)).to_have_count(0)
 
     wanted = {"conversation_per": "thread", "away_reply": True, "aliases": ["trade@shop.example"]}
+    wanted["ask_for_rating"] = True
     wanted["signature"] = "{agent}, Wool & Yarn\n4 Mill Lane"
     assert wanted.items() <= stored(page, "mailbox", "a").items()
     page.reload()

@@ -174,6 +174,12 @@ class MailboxConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Copy answers to the Sent folder, and show the answers that mail programs file there."
         " It needs imap_server.",
     ] = False
+    ask_for_rating: Annotated[
+        bool,
+        EDITABLE,
+        "Add thumbs for a rating to an answer that closes its conversation, unless it has Cc or"
+        " Bcc.",
+    ] = False
 
     @property
     def channel(self) -> str:

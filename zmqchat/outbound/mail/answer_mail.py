@@ -3,7 +3,7 @@
 A visitor can type another person's address, and must not be able to write to that person in the
 name of the desk. A chat mail therefore has the customer's own words only for a verified address.
 
-A *reply* to an e-mail has the same answers, its mailbox's signature, and no links.
+A *reply* to an e-mail has the same answers, its mailbox's signature, and no link to the chat.
 """
 
 from __future__ import annotations
@@ -90,12 +90,13 @@ class AnswerContent(NamedTuple):
     attachments: Mapping[str, bytes] = {}  # by file id; other files are only named
     is_verified: bool = False  # whether the address is known to be the customer's
     questions: Sequence[Message] = ()  # the customer's messages before the answers
-    asks_for_rating: bool = False
+    asks_for_rating: bool = False  # in a chat mail, whose thumbs use its sign-in link
     reads_replies: bool = False
     signature: str = ""  # the mailbox's; otherwise the names of the author and the shop
     quote: QuotedText | None = None
     written: Sequence[Message] | None = None  # if set, only their texts precede the signature
     signs: bool = True  # with `written`: whether the signature is added
+    rating_link: str = ""  # for the thumbs of a reply
 
 
 class _Block(NamedTuple):
@@ -184,6 +185,8 @@ class _Writer:
             yield from texts
             if content.signs:
                 yield from self._sign_below(texts[-1].text if texts else "")
+            if content.rating_link:
+                yield self._thumbs(content.rating_link)
             if content.quote:
                 yield self._quote(content.quote)
             return
@@ -195,11 +198,13 @@ class _Writer:
                 yield from self._answer(answer)
             agent, is_edited = _signer(group[0])
             yield self.sign(agent, is_edited=is_edited, is_last=group is groups[-1])
+        if content.rating_link:
+            yield self._thumbs(content.rating_link)
         if self._links is None:
             return
         yield _Block("--", _RULE)
         if content.asks_for_rating:
-            yield self._thumbs(self._links)
+            yield self._thumbs(self._links.open, f"&seq={content.answers[-1].seq}")
         yield from self._footer(self._links)
         if content.is_verified and content.questions:
             text = "\n".join(_truncate(question.msg) for question in content.questions)
@@ -255,16 +260,13 @@ class _Writer:
             lines.append(self._link(shop, website) if website else self._line(shop))
         return _paragraph(lines[first_line:])
 
-    def _thumbs(self, links: ChatLinks) -> _Block:
+    def _thumbs(self, link: str, suffix: str = "") -> _Block:
         thumbs = [
-            self._link(f"{sign} {self._t(key)}", self._rating_url(links, rating), _THUMB_STYLE)
+            self._link(f"{sign} {self._t(key)}", f"{link}&rating={rating}{suffix}", _THUMB_STYLE)
             for rating, (sign, key) in _THUMBS.items()
         ]
         row = _Block("\n".join(one.text for one in thumbs), " ".join(one.html for one in thumbs))
         return _paragraph([self._line(self._t("answer_mail.rate")), row])
-
-    def _rating_url(self, links: ChatLinks, rating: Rating) -> str:
-        return f"{links.open}&rating={rating}&seq={self._content.answers[-1].seq}"
 
     def _footer(self, links: ChatLinks) -> Iterator[_Block]:
         t = self._t

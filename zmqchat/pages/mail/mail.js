@@ -3,7 +3,7 @@
  * scanners open every link.
  *
  * The fragment holds the token: "open" continues a conversation, or rates it if there is also a
- * "rating"; "stop" unsubscribes a customer, and "stop-alerts" an agent.
+ * "rating"; "rate" can only rate; "stop" unsubscribes a customer, and "stop-alerts" an agent.
  *
  * @typedef {import("../ui/i18n.js").Key} Key
  */
@@ -25,7 +25,8 @@ const COMPLETE_TOKEN = /^[\w-]+\.[\w-]+\.[\w-]{43}/; // a JSON Web Token with an
 
 const link = new URLSearchParams(location.hash.slice(1));
 const isForAgent = link.has("stop-alerts");
-const mail = link.get("open");
+const canOnlyRate = link.has("rate");
+const mail = link.get(canOnlyRate ? "rate" : "open");
 const website = byId("website", HTMLAnchorElement);
 let rating = link.get("rating");
 
@@ -47,6 +48,7 @@ for (const choice of ["good", "bad"]) {
   byId(`rate-${choice}`, HTMLElement).addEventListener("click", () => choose(choice));
 }
 for (const button of document.querySelectorAll(".to-open")) {
+  button.toggleAttribute("hidden", canOnlyRate);
   button.addEventListener("click", () => {
     showStep("open");
     byId("open", HTMLElement).querySelector("button")?.focus();
@@ -58,10 +60,11 @@ byId("result-chat", HTMLElement).addEventListener("click", () => {
   location.assign(isOnSite ? website.href : `/${location.search}`);
 });
 
-const step = ["open", "stop", "stop-alerts"].find((name) => COMPLETE_TOKEN.test(link.get(name) ?? ""));
-if (!step) showResult("mail.unusable", "chat");
-else if (step === "open" && link.get("seq") && (rating === "good" || rating === "bad")) {
-  choose(rating);
+const step = ["rate", "open", "stop", "stop-alerts"].find((name) => COMPLETE_TOKEN.test(link.get(name) ?? ""));
+const thumb = rating === "good" || rating === "bad" ? rating : null;
+if (!step || (canOnlyRate && !thumb)) showResult("mail.unusable", "chat");
+else if (thumb && (canOnlyRate || (step === "open" && link.get("seq")))) {
+  choose(thumb);
   showStep("rate");
 } else showStep(step);
 
@@ -95,8 +98,9 @@ function choose(choice) {
 
 async function sendRating() {
   const msg = byId("comment", HTMLTextAreaElement).value.trim();
+  const seq = canOnlyRate ? undefined : Number(link.get("seq"));
   try {
-    await post("/api/mail/rating", { mail, seq: Number(link.get("seq")), rating, msg });
+    await post("/api/mail/rating", { mail, seq, rating, msg });
     showResult(msg ? "rating.sent" : "rating.thanks", "open");
   } catch (error) {
     if (!(error instanceof Refused && error.code === "forbidden")) throw error;
@@ -132,8 +136,8 @@ function showStep(id) {
 function showResult(text, next) {
   const title = byId("result-title", HTMLElement);
   title.textContent = t(text);
-  byId("result-open", HTMLElement).hidden = next !== "open";
-  byId("result-chat", HTMLElement).hidden = next !== "chat" || isForAgent;
+  byId("result-open", HTMLElement).hidden = next !== "open" || canOnlyRate;
+  byId("result-chat", HTMLElement).hidden = next !== "chat" || isForAgent || canOnlyRate;
   const hasConversation = isOnSite || (text === "mail.unusable" && loadIdentity() !== null);
   byId("result-chat", HTMLElement).textContent = t(hasConversation ? "mail.to_chat" : "mail.new_chat");
   showStep("result");

@@ -39,6 +39,7 @@ class FeatureLevel(enum.IntEnum):
     """
 
     RELEASE_0_7 = 11
+    RATING_LINKS = 12
 
 
 # The level that this node registers. A plain int, so that mypy rejects it in `list_outdated`: such

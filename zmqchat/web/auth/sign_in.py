@@ -312,6 +312,11 @@ class SignIns:
             raise Refused(ErrorCode.UNAUTHENTICATED, reason)
         return MailLink(identity, token.jti)
 
+    def check_rating_link(self, link: str, request: HTTPServerRequest) -> UserToken:
+        """Return the claims of a rating link, or raise `Refused`. They identify no user."""
+        self._limiter.requests.check_new_identity(request)
+        return self._read_mail_token(Purpose.RATING, link, request)
+
     def open_mail_link(self, link: MailLink, request: HTTPServerRequest) -> IdentityGrant:
         identity = link.identity
         self.audit_trail.record("opened_by_mail", identity.user, request)

@@ -212,3 +212,17 @@ async def test_an_answer_is_filed_after_the_clock_was_set_back(tmp_path, box, an
         await shop.store.write(date_ahead)
         await until_filed(shop)
         assert len(sent.files()) == 1
+
+
+async def test_the_copy_has_no_rating_link(tmp_path, box, ann):
+    sent = add_folder(box)
+    async with answered_shop(tmp_path, box, ann, ask_for_rating=True) as shop:
+        (customer,) = await column(shop, ConversationTable.customer)
+        await shop.post(f"/api/conversations/{customer}/case", act="done")
+        await shop.post("/api/messages", receiver=customer, msg="On the left.")
+        await shop.wait_for_states(customer, "sent", "sent")
+        await until_filed(shop)
+        received = await asyncio.to_thread(ann.await_mails, 2)
+        assert sum("Did this help?" in str(one) for one in received) == 1
+        assert ["Did this help?" in str(one) for one in sent.mails()] == [False, False]
+        assert await shop.texts() == ["Where?", "Here.", "On the left."]

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 
 from zmqchat.config import MailboxConfig
 from zmqchat.errors import InvalidField, NotApplicable
-from zmqchat.features.email.answers import contents, quotes, sent_mails, threads
+from zmqchat.features.email.answers import contents, quotes, rating_links, sent_mails, threads
 from zmqchat.features.email.answers.origin import MailboxOrigin
 from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
 from zmqchat.i18n.translator import Translator
@@ -166,6 +166,11 @@ class MailboxChannel:
                 t = await quotes.read_translator(services, first.message.conversation)
                 content = await contents.read(services, first.route, answers)
                 content = content._replace(attachments=files)
+                link = await rating_links.make(services, self._mailbox, handover, t.language)
+                if link and self._mailbox.sent_folder:  # the team must not rate its own answers
+                    copy = await asyncio.to_thread(self._build, origin, first, content, t)
+                    origin.sent_copy = copy.text
+                content = content._replace(rating_link=link)
                 built = await asyncio.to_thread(self._build, origin, first, content, t)
             return built
 

@@ -54,6 +54,7 @@ class MailboxOrigin(MailOrigin):
         self._route = handover.answers[0].route if handover else ReplyRoute()
         self._marked = SentMail("", "", mailbox.id, "")
         self._is_key_new = False
+        self.sent_copy = b""  # for the Sent folder, if it differs from the e-mail
         self._alias = alias
         route = self._route
         self.copies = tuple(one for one in route.copies if not self.refuses(one))
@@ -147,7 +148,7 @@ class MailboxOrigin(MailOrigin):
         if (letter := self._route.letter) and letter.subject:
             await self._store.write(routes.keep_subject, sent.customer, self._route, letter.subject)
         if self._handover is not None:
-            first, raw = self._handover.answers[0], (await build()).text
+            first, raw = self._handover.answers[0], self.sent_copy or (await build()).text
             step = await sent_copies.prepare(self._store, self._mailbox, first, sent.key, raw)
             await self._handover.begin(step)
 

@@ -14,6 +14,7 @@ from zmqchat.features.email.intake.placement import Placement
 from zmqchat.features.email.intake.queries import decode_envelope
 from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.mail import ReplyContext
+from zmqchat.features.email.text.sent_texts import letters_of
 from zmqchat.outbound.mail.answer_mail import ChatLinks, build_answer_email
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import get_customer_site
@@ -28,7 +29,7 @@ _LINKS = ChatLinks("https://-", "https://-", "")  # links are not compared
 
 
 async def read_context(
-    services: Services, placement: Placement, customer: str | None
+    services: Services, placement: Placement, customer: str | None, body: str
 ) -> ReplyContext | None:
     """``customer`` is the conversation that the mail replies to, or else the writer's, if any."""
     store, sent, writer = services.store, placement.sent, placement.contact
@@ -49,13 +50,16 @@ async def read_context(
     )
     if sent is not None:
         texts = await store.read(sent_mails.read_texts, sent)
-        return replace(context, sent=texts, sent_body=await _rebuild(services, sent, messages))
+        sent_body = await _rebuild(services, sent, messages, body)
+        return replace(context, sent=texts, sent_body=sent_body)
     latest = await store.read(sent_mails.list_for, customer, 1)
-    sent_bodies = [await _rebuild(services, one, messages) for one in latest]
+    sent_bodies = [await _rebuild(services, one, messages, body) for one in latest]
     return replace(context, earlier=[*sent_bodies, *context.earlier])
 
 
-async def _rebuild(services: Services, sent: SentMail, recent: Sequence[Message]) -> str:
+async def _rebuild(
+    services: Services, sent: SentMail, recent: Sequence[Message], reply: str
+) -> str:
     """Return the text of a mail that we sent, with all paragraphs that it may have had."""
     store, mailer = services.store, services.outbound.mailer
     answers = await store.read(_list_messages, sent.customer, list(sent.attempts))
@@ -63,9 +67,13 @@ async def _rebuild(services: Services, sent: SentMail, recent: Sequence[Message]
         return ""
     details = await store.read(customer_profile.find, sent.customer)
     t = mailer.translator(sent.customer, details.visit)
+    content = await contents.read_sent(services, sent, answers[::-1])
+    # Thumbs that the mail did not have would hide a "Yes" that is typed into its quote.
+    if sent.is_reply and await asyncio.to_thread(_quotes, reply, t("answer_mail.rate")):
+        content = content._replace(rating_link=_LINKS.open)
     mail = await asyncio.to_thread(
         build_answer_email,
-        await contents.read_sent(services, sent, answers[::-1]),
+        content,
         sender="-",
         to="-",
         t=t,
@@ -78,6 +86,10 @@ async def _rebuild(services: Services, sent: SentMail, recent: Sequence[Message]
         asked = (one for one in reversed(recent) if not one.agent and one.seq < answers[0].seq)
         texts += [t("answer_mail.question"), *(_shorten(one.msg) for one in asked)]
     return "\n".join(texts)
+
+
+def _quotes(reply: str, text: str) -> bool:
+    return letters_of(text) in letters_of(reply)
 
 
 def _list_messages(database: Database, customer: str, seqs: Sequence[int] = ()) -> list[Message]:

@@ -232,7 +232,8 @@ class Intake:
             mail = mail if with_files else quota.without_files(mail)
             return Prepared(arrival._replace(mail=mail), original={}, content=None)
         answered = placement.sent.customer if placement.sent else placement.customer
-        if mail.body and (context := await read_context(self._services, placement, answered)):
+        body = mail.body
+        if body and (context := await read_context(self._services, placement, answered, body)):
             mail = await self.parser.fold_again(mail, context)
             names = f"{context.names} {context.other_names}"
         mail = mail if with_files else quota.without_files(mail)

@@ -7,7 +7,7 @@ import contextlib
 
 import msgspec
 
-from zmqchat.protocol.tokens import UserToken, to_revocation_key
+from zmqchat.protocol.tokens import RATING_ROLE, UserToken, to_revocation_key
 
 MAX_LINKS = 100
 
@@ -30,4 +30,5 @@ class QuotedLinks:
             with contextlib.suppress(ValueError, msgspec.DecodeError):
                 data = base64.urlsafe_b64decode(token.split(".")[-2] + "==")
                 claims = msgspec.json.decode(data, type=UserToken)
-                self.found[QuotedLink(to_revocation_key(token), claims.jti)] = None
+                if claims.role != RATING_ROLE:  # a rating link signs nobody in
+                    self.found[QuotedLink(to_revocation_key(token), claims.jti)] = None

@@ -1,4 +1,4 @@
-"""Removes our sign-in links and tokens from text, in whatever form a mail returns them.
+"""Removes our sign-in links, rating links and tokens from text, however a mail returns them.
 
 Mail programs break a link over quoted lines, and scanners wrap it in their own URL. The search
 therefore runs on *views* of the text: each has no gaps, and one level of escapes less than the
@@ -32,7 +32,7 @@ _ONE_TIME_LINK = re.compile(r"/sign-in(?:\?invited)?[#*]link=?[\w-]{32}", re.ASC
 # What precedes a token. Proofpoint writes "_" for "/", or "*" for "#". A "=" at the end of a line
 # looks like a soft line break, and is missing in the views.
 _LINK_START = re.compile(
-    r"[/_](?:mail(?:\?[\w=&;.%-]{0,200})?[#*](?:open|stop(?:-alerts)?)"
+    r"[/_](?:mail(?:\?[\w=&;.%-]{0,200})?[#*](?:open|rate|stop(?:-alerts)?)"
     r"|sign-in(?:\?invited)?[#*](?:link|reset)"
     r"|api[/_]mail[/_]stop(?:-alerts)?\?token)(?:=(?=[\w-]{8})|(?=eyJ))",
     re.ASCII,
@@ -102,6 +102,7 @@ _ENCODED_START = _in_base64(
     f"J9.{_CLAIMS_START}",
     f"J9%2E{_CLAIMS_START}",
     "#open=ey",
+    "#rate=ey",
     "-in#link=",
     "invited#link=",
     "%23link%3D",

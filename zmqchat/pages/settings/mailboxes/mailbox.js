@@ -97,6 +97,9 @@ function makeAnswersCard(card) {
     settingField(card, "away_reply", t("messenger.away_reply"), switchControl(), {
       help: `${t("messenger.away_reply_hint")} ${t("mailbox.away_hint")}`,
     }),
+    settingField(card, "ask_for_rating", t("mailbox.rating"), switchControl(), {
+      help: t("mailbox.rating_hint", { button: t("composer.send_done") }),
+    }),
     ...(card.values["imap_server"] ? [sentFolder] : []),
   );
 }

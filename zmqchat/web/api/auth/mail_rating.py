@@ -10,16 +10,17 @@ from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import MAX_NUMBER, Rate
 from zmqchat.protocol.event_decoder import validate_rate
 from zmqchat.store.cases import cases
+from zmqchat.store.channels import rating_tokens
 from zmqchat.web.api.auth.sign_in import AuthHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import operation
 
 
-class MailRating(msgspec.Struct):
-    """A rating, with the token from the e-mail's link and the seq of the e-mail's last answer."""
+class MailRating(msgspec.Struct, kw_only=True):
+    """A rating, with the token from the e-mail's link. A chat mail's link also has a seq."""
 
     mail: str
-    seq: Annotated[int, msgspec.Meta(ge=1, le=MAX_NUMBER)]
+    seq: Annotated[int, msgspec.Meta(ge=1, le=MAX_NUMBER)] | msgspec.UnsetType = msgspec.UNSET
     rating: Rating
     msg: str = ""
 
@@ -39,9 +40,18 @@ class MailRatingHandler(AuthHandler):
         """It is `forbidden` if the conversation is open again, or has a later answer."""
         body, services = self.parse_body(MailRating), self.services
         rate = validate_rate(Rate(body.rating, body.msg))
-        customer = (await self.sign_ins.check_mail_link(body.mail, self.request)).identity.user
+        customer, seq = await self._find_answer(body)
         services.limiter.requests.check_customer_update(customer)
         comment = services.store.mask(rate.msg)
-        change = await services.store.write(cases.rate, customer, rate.rating, comment, body.seq)
+        change = await services.store.write(cases.rate, customer, rate.rating, comment, seq)
         services.chat.cases.publish(customer, *change)
         self.respond(None)
+
+    async def _find_answer(self, body: MailRating) -> tuple[str, int]:
+        """Return the conversation and the seq of the answer that is rated."""
+        if body.seq is not msgspec.UNSET:
+            link = await self.sign_ins.check_mail_link(body.mail, self.request)
+            return link.identity.user, body.seq
+        claims = self.sign_ins.check_rating_link(body.mail, self.request)
+        answer = await self.services.store.read(rating_tokens.read_answer, claims)
+        return answer.conversation, answer.seq
