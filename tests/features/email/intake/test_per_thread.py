@@ -166,3 +166,24 @@ async def test_answers_go_neither_to_a_list_nor_to_the_shops_website(tmp_path):
             name = await put(shop, "Tent", **headers)
             assert (await shop.route(name)).to == "", headers
             assert (await shop.mails(name))[0]["suggested"]["address"] == ANN
+
+
+@pytest.mark.long
+async def test_a_longer_subject_needs_references_and_a_participant(tmp_path):
+    async with open_threads(tmp_path) as shop:
+        tent = await put(shop, "Tent")
+        key = await shop.sent_key(tent)
+        assert await put(shop, "Re: Tent - URGENT", key, content="Thanks") == tent
+        assert (await shop.texts(tent))[-1] == "Re: Tent - URGENT\n\nThanks"
+        assert await put(shop, "Re: Tent bag") != tent
+        assert await put(shop, "Re: Tent - URGENT", key, From=EVE) != tent
+        pegs = await put(shop, "Tent pegs", key, Message_ID="<p@x>")
+        assert await put(shop, "Re: Tent pegs", key, In_Reply_To="<p@x>") == pegs != tent
+
+
+@pytest.mark.long
+async def test_a_longer_subject_keeps_its_thread_in_a_conversation_per_sender(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(Subject="Tent", Message_ID="<t@x>")
+        await shop.receive(Subject="Re: Tent - URGENT", In_Reply_To="<t@x>")
+        assert (await shop.route()).first_seq == 1

@@ -44,3 +44,34 @@ def test_prefixes_and_tags_change_no_subject(subject, earlier, is_changed):
 )
 def test_a_subject_alone_needs_a_reply_prefix(subject, earlier, expected):
     assert subjects.replies_to(subject, earlier) is expected
+
+
+@pytest.mark.parametrize(
+    ("subject", "earlier", "is_new"),
+    [
+        ("Re: Broken pole - URGENT", "Broken pole", False),
+        ("Re: broken  pole (#4471)", "Broken pole", False),
+        ("SUP-123 Broken pole", "Broken pole", False),
+        ("Re: Broken poles", "Broken pole", True),
+        ("Re: Unbroken pole", "Broken pole", True),
+        ("Re: Invoice (was: Broken pole)", "Broken pole", True),
+        ("Facture (était : Broken pole)", "Broken pole", True),
+        ("Case 00123: Re: Pole", "Pole", False),
+        ("Pole bag", "Pole", True),
+        ("Store: Pole bag", "Pole", True),
+        ("Re: Order 17-2", "Order 17", True),
+        ("Re: Order 171", "Order 17", True),
+        ("Re: Bill (was: Pole) now", "Bill (was: Pole)", False),
+        ("Invoice", "?", True),
+        ("回复：订单很急", "订单", False),
+        ("订单发票", "订单", True),
+        ("加急帐篷杆坏了", "帐篷杆坏了", False),
+        ("回复：订单171", "订单17", True),
+        ("回复：发票（原：订单）", "订单", True),
+        ("Re: ポールの破損について", "ポールの破損", False),
+        ("Re: เสาหักด่วน", "เสาหัก", False),
+        ("Re: कमी है", "कम", True),
+    ],
+)
+def test_added_words_start_no_matter(subject, earlier, is_new):
+    assert subjects.is_new_matter(subject, [earlier]) is is_new

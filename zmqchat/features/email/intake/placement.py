@@ -104,7 +104,10 @@ class Placement(NamedTuple):
 
 def place(arrival: Arrival, facts: MailFacts) -> Aside | Placement:
     """Join the first thread that the mail continues and its writer is part of, or start one."""
-    for target in filter(None, (facts.answered, *facts.referred, facts.same_subject)):
+    proven = [one for one in (facts.answered, *facts.referred) if one]
+    if arrival.is_per_thread:  # "Re: Tent pegs" belongs to "Tent pegs" rather than to "Tent"
+        proven.sort(key=lambda one: _has_new_subject(arrival.mail, one))
+    for target in filter(None, (*proven, facts.same_subject)):
         if _continues(arrival, target) and (writer := _find_participant(arrival, facts, target)):
             return _screen(arrival, facts, _join(arrival, facts, target, writer), target)
     return _screen(arrival, facts, _start(arrival, facts), None)
@@ -112,15 +115,23 @@ def place(arrival: Arrival, facts: MailFacts) -> Aside | Placement:
 
 def _continues(arrival: Arrival, target: MailTarget) -> bool:
     """Whether a reply still has the conversation's mailbox and matter."""
-    is_new_matter = arrival.is_per_thread and _has_new_subject(arrival.mail, target)
+    subject = arrival.mail.subject
+    may_split = arrival.is_per_thread and not is_away_subject(subject)
+    is_new_matter = may_split and subjects.is_new_matter(subject, _list_subjects(target))
     return target.channel in arrival.channels and not is_new_matter
 
 
 def _has_new_subject(mail: Mail, target: MailTarget) -> bool:
+    """Added words count, so that they reach the message's text and the search."""
+    known = _list_subjects(target)
+    return subjects.is_changed(mail.subject, known) and not is_away_subject(mail.subject)
+
+
+def _list_subjects(target: MailTarget) -> list[str]:
     known = [route.subject for route in target.routes if route.channel]
     if target.is_chat or target.subject is not None:  # the subject of a chat mail is not stored
         known.append(target.subject or "")
-    return subjects.is_changed(mail.subject, known) and not is_away_subject(mail.subject)
+    return known
 
 
 def _find_participant(arrival: Arrival, facts: MailFacts, target: MailTarget) -> MailAddress | None:

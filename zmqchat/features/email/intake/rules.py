@@ -75,8 +75,10 @@ def find_parent(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
 
 
 def find_first_seq(mail: Mail, routes: Sequence[ReplyRoute], *, answers_us: bool) -> int:
-    """Return where a mail's thread starts, or 0. A changed subject starts a new thread."""
-    alike = [route for route in routes if not subjects.is_changed(mail.subject, [route.subject])]
+    """Return where a mail's thread starts, or 0. A replaced subject starts a new thread."""
+    known = {route.subject for route in routes}
+    same = {one for one in known if not subjects.is_new_matter(mail.subject, [one])}
+    alike = [one for one in routes if one.subject in same]
     unreferenced = (
         route
         for route in alike
