@@ -91,7 +91,7 @@ def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_ser
     click(page, "Test again")
     expect(page.get_by_role("heading", name="The test passed")).to_be_focused()
     values = stored(page, "mailbox", mailbox_id(page))
-    assert (values["enabled"], values["plus_addressing"], values["team"]) == (True, True, "sales")
+    assert (values["enabled"], values["plus_addressing"], values["team"]) == (True, False, "sales")
     assert values["conversation_per"] == "thread"
     click(page, "Close")
     expect(page.locator(".channel-status")).to_have_text(["Working", "Working"])

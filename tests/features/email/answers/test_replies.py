@@ -30,6 +30,8 @@ async def test_an_answer_is_a_complete_threaded_reply_without_links(tmp_path, ma
         root, own, parent = mail["References"].split()
         assert (root, parent) == ("<a@b>", question["Message-ID"])
         key = mail["Reply-To"].addresses[0].username.partition("+")[2]
+        names = [mail[header].addresses[0].display_name for header in ("From", "Reply-To")]
+        assert names[0] == names[1] != ""
         assert key in own
         assert key in mail["Message-ID"]
         assert base64.b64decode(mail["Thread-Index"])[:-5] == base64.b64decode(INDEX)

@@ -37,6 +37,8 @@ async def test_a_working_mailbox_passes_and_its_test_mails_open_nothing(tmp_path
             "plusAddressing": True,
             "checkingServer": None,
         }
+        result = await shop.post(TEST, plusAddressing=False)
+        assert (result["ok"], result["plusAddressing"]) == (True, False)
         box.put(make_mail("after"))
         await shop.change(enabled=True, since="2020-01-01")
         await shop.expect("before", "after")

@@ -88,7 +88,8 @@ class MailboxOrigin(MailOrigin):
         threads.set_references(mail, thread, reply_keys.to_reference(key, sender))
         takes_plus = self._mailbox.plus_addressing and not self._alias  # an alias was not tested
         if takes_plus and (address := reply_keys.to_address(key, sender)):
-            mail.set_raw("Reply-To", address)
+            encoded_name = dict(mail.raw_items())["From"].removesuffix(f"<{sender}>")
+            mail.set_raw("Reply-To", f"{encoded_name}<{address}>")
         self._marked = SentMail(
             key=key,
             customer=customer,

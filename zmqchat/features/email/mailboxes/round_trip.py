@@ -66,14 +66,21 @@ class MailboxTestResult(msgspec.Struct, rename="camel"):
 
 
 class RoundTrip:
-    """One test. A second mail goes to ``name+key@domain``, to find out whether that works."""
+    """One test. A second mail can go to ``name+key@domain``, to test that address."""
 
     def __init__(
-        self, services: Services, mailbox: MailboxConfig, language: str, *, tests_sent_folder: bool
+        self,
+        services: Services,
+        mailbox: MailboxConfig,
+        language: str,
+        *,
+        tests_sent_folder: bool,
+        tests_plus_address: bool,
     ) -> None:
         self._services = services
         self._mailbox = mailbox
         self._tests_sent_folder = tests_sent_folder
+        self._tests_plus_address = tests_plus_address
         self._t = StaffTranslator(language)
         self._accounts = services.component(MailAccounts)
         self._gateway = self._accounts.gateway(mailbox.id)
@@ -126,8 +133,9 @@ class RoundTrip:
                 await self._send(key)
             async with self._step("receive"):
                 self._result.checking_server = await self._wait_for(imap, key)
-            with contextlib.suppress(MailboxError, TimeoutError):
-                await self._try_plus_address(imap)
+            if self._tests_plus_address:
+                with contextlib.suppress(MailboxError, TimeoutError):
+                    await self._try_plus_address(imap)
 
     async def _send(self, key: str) -> None:
         """Send through the gateway, which records the server's health."""

@@ -20,10 +20,11 @@ from zmqchat.web.rest.services import Services
 
 
 class MailboxTestOptions(msgspec.Struct, rename="camel"):
-    """The language of the test mails, and whether to test the Sent folders too."""
+    """The language of the test mails, and whether to test the Sent folders and a plus address."""
 
     language: Annotated[str, msgspec.Meta(max_length=35)] = "en"
     sent_folder: bool = False
+    plus_addressing: bool = True
 
 
 class MailboxToken(msgspec.Struct):
@@ -58,13 +59,19 @@ class MailboxTestHandler(ApiHandler):
         `plusAddressing` and `checkingServer` are values for the settings `plus_addressing` and
         `trusted_server`. Without an IMAP server, only the connection to the SMTP server is tested.
 
+        With `plusAddressing: false`, only one e-mail is sent, and that result is false.
+
         With `sentFolder: true`, a mailbox that has `sent_folder` on also fails if a Sent folder is
         missing or cannot be opened.
         """
         options = self.parse_body(MailboxTestOptions) if self.request.body else MailboxTestOptions()
         mailbox = await _find(self.services, mailbox_id)
         test = RoundTrip(
-            self.services, mailbox, options.language, tests_sent_folder=options.sent_folder
+            self.services,
+            mailbox,
+            options.language,
+            tests_sent_folder=options.sent_folder,
+            tests_plus_address=options.plus_addressing,
         )
         result = await test.run()
         if result.ok:

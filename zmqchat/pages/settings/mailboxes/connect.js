@@ -147,10 +147,12 @@ export class ConnectPage {
 
   async #runTest() {
     const card = this.#card;
-    const options = { language: currentLanguage(), sentFolder: true };
+    // A test never turns this on: other help desks take each such address for a new customer.
+    const plusAddressing = Boolean(card.values["plus_addressing"] && card.values["imap_server"]);
+    const options = { language: currentLanguage(), sentFolder: true, plusAddressing };
     /** @type {TestResult} */
     const result = await request(`/api/mailboxes/${card.item}/test`, options, TIMEOUT_MS);
-    if (result.ok && card.values["imap_server"]) await this.#change({ plus_addressing: result.plusAddressing });
+    if (result.ok && plusAddressing && !result.plusAddressing) await this.#change({ plus_addressing: false });
     await (result.ok ? this.#turnOn(result) : this.#showResult(result));
   }
 
