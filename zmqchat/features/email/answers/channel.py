@@ -180,7 +180,9 @@ class MailboxChannel:
         self, origin: MailboxOrigin, first: QueuedAnswer, content: AnswerContent, t: Translator
     ) -> OutgoingMail:
         customer, route = first.message.conversation, first.route
-        to, cc = smtp_address(clean_email(route.to)), _to_smtp(origin.copies)
+        contact = smtp_address(clean_email(route.to))  # replies, limits and erasure go by it
+        to = smtp_address(clean_email(route.tagged_to or route.to))
+        cc = _to_smtp(origin.copies)
         # A forger must not be able to send a text of theirs through the away reply.
         is_away = get_announced_opening(first.message) is not None
         mail = build_answer_email(
@@ -201,7 +203,7 @@ class MailboxChannel:
             mail["Auto-Submitted"] = "auto-replied"
             mail["X-Auto-Response-Suppress"] = "OOF, AutoReply"
         threads.set_parent(mail, route, self._services.clock.now_ms())
-        origin.mark(mail, str(first.row), to, content.answers)
+        origin.mark(mail, str(first.row), contact, content.answers)
         return OutgoingMail(to, mail.as_bytes(), (*cc, *_to_smtp(origin.blind_copies)))
 
 

@@ -30,6 +30,16 @@ def to_stored(address: str) -> str:
     return clean_email(plain) if is_email(plain) else plain
 
 
+def list_untagged(address: str) -> list[str]:
+    """List the addresses to which this one adds a tag.
+
+    >>> list_untagged("help+eu+17@desk.example")
+    ['help@desk.example', 'help+eu@desk.example']
+    """
+    local, _, domain = address.rpartition("@")
+    return [f"{local[:index]}@{domain}" for index, char in enumerate(local) if char == "+"]
+
+
 class OwnAddresses:
     """The shop's addresses, also with a ``+`` and any text before the ``@``."""
 
@@ -38,10 +48,7 @@ class OwnAddresses:
 
     def __contains__(self, address: str) -> bool:
         """``address`` is spelled as in a parsed `Mail`."""
-        local, _, domain = address.rpartition("@")
-        tags = local.split("+")
-        bases = ("+".join(tags[: count + 1]) for count in range(len(tags)))
-        return any(f"{base}@{domain}" in self._addresses for base in bases)
+        return not self._addresses.isdisjoint((address, *list_untagged(address)))
 
     def has_domain(self, address: str) -> bool:
         """Whether an address is at one of the shop's own domains, or at a subdomain."""

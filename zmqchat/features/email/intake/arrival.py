@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from zmqchat.config.first_message import FirstMessage
 from zmqchat.config.sections.mailboxes import MailboxConfig
-from zmqchat.features.email.answers.own_addresses import OwnAddresses, can_send_to
+from zmqchat.features.email.answers.own_addresses import OwnAddresses, can_send_to, list_untagged
 from zmqchat.features.email.intake import rules
 from zmqchat.features.email.intake.sender_rules import SenderAction
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailKind
@@ -43,6 +43,8 @@ class Arrival(NamedTuple):
     def writer(self) -> MailAddress | None:
         """The customer, if the mail starts a thread; None if no address can be answered."""
         sender, named = self.mail.sender, self.reply_address
+        if self.tagged_sender:
+            return sender
         if named and (self.is_per_thread or self.is_from_website or sender is None):
             return named
         if sender is None or sender.address in self.own:
@@ -70,6 +72,16 @@ class Arrival(NamedTuple):
         is_sender = mail.sender is not None and mail.sender.address == address
         is_person = not (is_ours or is_no_reply(address) or address in mail.list_addresses)
         return named[0] if is_person and not is_sender else None
+
+    @property
+    def tagged_sender(self) -> str:
+        """The address in ``Reply-To`` if it only adds a tag to the sender's, as help desks do."""
+        sender, named = self.mail.sender, self.reply_address
+        if not (sender and named and self.is_per_thread) or self.is_from_website:
+            return ""
+        is_relay = is_no_reply(sender.address) or sender.address in self.mail.list_addresses
+        is_tagged = sender.address in list_untagged(named.address)
+        return named.address if is_tagged and not is_relay else ""
 
     def move_to(self, channel: str) -> Arrival:
         """Give a reply to the mailbox of its conversation, if it went there too."""

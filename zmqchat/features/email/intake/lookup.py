@@ -8,6 +8,7 @@ from typing import Any, NamedTuple
 
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.own_addresses import list_untagged
 from zmqchat.features.email.answers.sent_mails import SentMail
 from zmqchat.features.email.intake import queries, rules, sender_rules, staff_mail, subjects
 from zmqchat.features.email.intake.arrival import Arrival
@@ -59,7 +60,7 @@ def complete(database: Database, arrival: Arrival) -> Arrival:
     sender, named, mailbox_id = arrival.mail.sender, arrival.reply_address, arrival.mailbox.id
     is_verified = bool(arrival.check(sender))
     rule = None
-    if sender and named:
+    if sender and named and not arrival.tagged_sender:
         rule = sender_rules.find_relayed_action(
             database, mailbox_id, sender.address, named.address, is_verified=is_verified
         )
@@ -86,6 +87,8 @@ def find_place(database: Database, arrival: Arrival) -> Aside | Placement:
     people = {
         one.address for one in (writer, None if arrival.is_from_website else mail.sender) if one
     }
+    if arrival.tagged_sender:  # it may be a blocked contact itself
+        people.add(arrival.tagged_sender)
     facts = MailFacts(
         sent,
         answered,
@@ -143,7 +146,10 @@ def _read_referred(
     if not (ids := [*mail.in_reply_to, *reversed(mail.references)][: 2 * rules.MAX_REFERENCES]):
         return
     writers = [one.address for one in (mail.sender, arrival.writer) if one]
+    if arrival.tagged_sender:
+        writers.append(arrival.tagged_sender)
     others = [one for one in rules.list_recipients(mail) if one not in arrival.own]
+    others += [base for one in others for base in list_untagged(one)]
     people = list(dict.fromkeys((*writers, *others[: 2 * MAX_COPIES])))
     names = _list_by_id(database, ids, None if of_anyone else people)
     found = [addresses.find_by_customer(database, one) for one in names]
@@ -178,7 +184,8 @@ def _add_contact(database: Database, arrival: Arrival, facts: MailFacts, address
         return facts
     via, same = rules.get_via(mail, arrival.writer), None
     answers_chat = facts.answered is not None and facts.answered.is_chat
-    if subjects.is_reply(mail.subject) and not (via or arrival.is_from_website or answers_chat):
+    may_be_relayed = via or arrival.is_from_website or arrival.tagged_sender
+    if subjects.is_reply(mail.subject) and not (may_be_relayed or answers_chat):
         same = _find_by_subject(database, mail.subject, recent, per_sender)
     return facts._replace(
         same_subject=same,

@@ -48,6 +48,11 @@ class MailTarget(NamedTuple):
     def is_chat(self) -> bool:
         return not get_customer_channel(self.customer)
 
+    def is_recipient_of(self, mail: Mail) -> bool:
+        """Whether a mail also went to the customer, perhaps with a tag that they asked for."""
+        tagged = (route.tagged_to for route in self.routes if route.to == self.to)
+        return not {self.to, *tagged}.isdisjoint(rules.list_recipients(mail))
+
 
 class MailFacts(NamedTuple):
     """What is stored about a mail's thread and writer; see `lookup`."""
@@ -142,8 +147,10 @@ def _find_participant(arrival: Arrival, facts: MailFacts, target: MailTarget) ->
         return None
     if sender.address == target.to:
         return sender
-    if target.to in rules.list_recipients(mail) and sender.address in _list_named(target, sent):
+    if target.is_recipient_of(mail) and sender.address in _list_named(target, sent):
         return sender
+    if arrival.tagged_sender:  # a conversation's contact can itself be the tagged address
+        writer = arrival.reply_address
     # A marketplace or a second account passes the customer's reply on.
     is_passed_on = not target.is_chat and (sent is not None or sender.address == target.via)
     return writer if is_passed_on and writer and writer.address == target.to else None
@@ -198,7 +205,7 @@ def _start(arrival: Arrival, facts: MailFacts) -> Placement:
         and not is_recipient
         and (
             contact.address in _list_named(facts.answered, sent)
-            or facts.answered.to in rules.list_recipients(mail)
+            or facts.answered.is_recipient_of(mail)
         )
     )
     # Probably the customer's other address. A key alone must not link a forged one.
@@ -270,12 +277,23 @@ def _make_route(
         named = (*sent_copies, *(one for route in same for one in route.offered_copies))
         offered = tuple(one for one in named if rules.is_left_out(one, recent))
         copies = tuple(one for one in sent_copies if one not in offered)
-    previous = ReplyRoute(target.channel, target.to, copies, offered)
+    tagged_to = _choose_tagged(arrival, target, thread)
+    previous = ReplyRoute(target.channel, target.to, copies, offered, tagged_to=tagged_to)
     address = writer.address if writer else ""
     is_verified = bool(arrival.check(writer))
     route = rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified)
     alias = find_alias(arrival.move_to(target.channel).mailbox, rules.list_recipients(mail))
     return replace(route, first_seq=first_seq, sender=alias)
+
+
+def _choose_tagged(arrival: Arrival, target: MailTarget, thread: ReplyRoute | None) -> str:
+    """Only the customer changes a thread's tag, and not with mail that fails the sender check."""
+    sender = arrival.mail.sender
+    is_customer = sender is not None and sender.address == target.to
+    is_doubtful = bool(target.customer) and arrival.check(sender) is False
+    if is_customer and not is_doubtful:
+        return arrival.tagged_sender
+    return thread.tagged_to if thread else ""
 
 
 def _screen(

@@ -80,7 +80,7 @@ def place(
         return None
     if arrival.is_in_sent or arrival.check(sender):
         for target in targets:
-            if target.is_proven and target.to in rules.list_recipients(mail):
+            if target.is_proven and target.is_recipient_of(mail):
                 return _place_answer(mail, sender, author, target)
     own = next((one for one in targets if one.channel in arrival.channels), None)
     if own is None or mail.kind is MailKind.FORWARD:  # it may pass on a new question
@@ -164,9 +164,10 @@ def record_bounce(database: Database, report: MailReport, id_hash: str) -> SentM
         table.id_hash == id_hash, MessageTable.agent.is_null(False)
     )
     for customer, mailbox, first, last in fetch_rows(database, query.limit(1)):
-        to = routes.find_for_answers(database, customer, [first]).get(first, ReplyRoute()).to
-        attempts = dict.fromkeys(range(first, last + 1), 1) if to in failed else {}
-        return SentMail("", customer, mailbox, to, attempts=attempts)
+        route = routes.find_for_answers(database, customer, [first]).get(first, ReplyRoute())
+        has_failed = route.to in failed or route.tagged_to in failed
+        attempts = dict.fromkeys(range(first, last + 1), 1) if has_failed else {}
+        return SentMail("", customer, mailbox, route.to, attempts=attempts)
     return None
 
 
