@@ -55,6 +55,7 @@ from zmqchat.store.cases import (
     cases,
     duplicates,
     repeats,
+    separate_replies,
     topics,
     visitor_sign_in,
 )
@@ -220,6 +221,9 @@ class Driver:
 
     def answer_forward(self, forward: str) -> None:
         self._in_transaction(handovers.answer_forward, forward)
+
+    def reply_separately(self, customer: str, other: str) -> None:
+        self._in_transaction(separate_replies.record, customer, other)
 
     def import_question(self, customer: str, text: str, asked_ms: int) -> None:
         waiting = history(customer, asked_ms, text, team="sales")

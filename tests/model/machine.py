@@ -602,6 +602,13 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         is_needed = any(ms > added_ms for ms in (*target.asked_ms, *target.queued_ms))
         require(not is_needed, "reopening a duplicate ended another wait", target)
 
+    @event(1, customer=customers)
+    def colleague_replies_separately(self, customer):
+        self.customer_writes(OTHER[customer], "question", by_mail=True)
+        before = self.product.views()
+        self.product.reply_separately(customer, OTHER[customer])
+        require(self.product.views() == before, "a pointer changed a case", before)
+
     @event(2, customer=customers)
     def chat_continues_by_mail(self, customer):
         record = self.records[customer]

@@ -99,6 +99,13 @@ class ReferenceReason(enum.StrEnum):
     FORWARDED = "forwarded"
     FORWARD_ANSWERED = "forward_answered"
     FORWARD_FAILED = "forward_failed"
+    # A reply from another address is in a conversation of its own.
+    SEPARATE_REPLY = "separate_reply"  # in the conversation that it replies to
+    REPLIES_TO = "replies_to"  # in its own
+
+
+# Their entries only point to a conversation: no matter has moved, and no agent has acted.
+SEPARATE_REPLY_REASONS = (ReferenceReason.SEPARATE_REPLY.value, ReferenceReason.REPLIES_TO.value)
 
 
 class RequeueReason(enum.StrEnum):

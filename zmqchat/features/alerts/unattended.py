@@ -8,7 +8,12 @@ from typing import Any, NamedTuple
 
 from peewee import JOIN, SQL, Case, fn
 
-from zmqchat.protocol.cases import AssignmentReason, CaseAction, ReferenceReason
+from zmqchat.protocol.cases import (
+    SEPARATE_REPLY_REASONS,
+    AssignmentReason,
+    CaseAction,
+    ReferenceReason,
+)
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.case_history import is_notice
@@ -186,6 +191,7 @@ def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int,
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
     # Neither a contact's further thread nor a duplicate means that an agent is answering.
     passive = [str(AssignmentReason.SAME_CONTACT), str(ReferenceReason.HAS_DUPLICATE)]
+    passive += SEPARATE_REPLY_REASONS
     manual = in_this_wait & entry.reason.is_null()
     manual &= entry.added_reason.is_null() | entry.added_reason.not_in(passive)
     columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.assignee)

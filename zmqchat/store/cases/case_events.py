@@ -339,6 +339,12 @@ class ForwardFailed(Event, frozen=True):
     authors: tuple[str, ...]
 
 
+class RepliedSeparately(Event, frozen=True):
+    """A reply from another address is in its own conversation. Both get this event."""
+
+    is_source: bool
+
+
 # Timers and accounts. A decision is ignored if the case has changed since it was made.
 
 

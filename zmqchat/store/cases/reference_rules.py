@@ -103,6 +103,12 @@ def _forward_failed(case: CaseState, event: events.ForwardFailed, now_ms: int) -
     return Change(_expire_snooze(case, now_ms), entry, notices)
 
 
+def _replied_separately(case: CaseState, event: events.RepliedSeparately, _now_ms: int) -> Change:
+    """The reply waits in its own conversation, so neither case changes."""
+    reason = ReferenceReason.SEPARATE_REPLY if event.is_source else ReferenceReason.REPLIES_TO
+    return Change(case, NewEntry(NOTE, SYSTEM_AUTHOR, reason=reason))
+
+
 RULES: Final[steps.Rules] = {
     events.DuplicateAdded: _duplicate_added,
     events.DuplicateRemoved: _duplicate_removed,
@@ -115,4 +121,5 @@ RULES: Final[steps.Rules] = {
     events.SourceMoved: _source_moved,
     events.ForwardAnswered: _forward_answered,
     events.ForwardFailed: _forward_failed,
+    events.RepliedSeparately: _replied_separately,
 }

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
-from zmqchat.protocol.cases import ClosingReason, ReferenceReason
+from zmqchat.protocol.cases import SEPARATE_REPLY_REASONS, ClosingReason, ReferenceReason
 from zmqchat.store.cases import cases, wait_marks
 from zmqchat.store.cases.case_events import DuplicateAdded, Event, RedirectedHere, SnoozeDue
 from zmqchat.store.db.dialects.base import Database
@@ -75,6 +75,10 @@ def has_reason(reason: ClosingReason | ReferenceReason) -> Any:
 def list_visible(database: Database, customer: str, viewer: Viewer) -> list[Pointer]:
     """List the pointers that a viewer may follow. A duplicate brings its own duplicates along."""
     found, seen = read(database, customer, visible(viewer)), {customer}
+    if len(found) >= MAX_REFERENCES:  # outsiders' replies must not displace a duplicate
+        is_reply = CaseEntryTable.added_reason.in_(SEPARATE_REPLY_REASONS)
+        replies = [one for one in found if one.reason in SEPARATE_REPLY_REASONS]
+        found = (read(database, customer, visible(viewer), ~is_reply) + replies)[:MAX_REFERENCES]
     is_duplicate = has_reason(ReferenceReason.HAS_DUPLICATE)
     for pointer in found:  # it grows
         room = MAX_REFERENCES - len(found)

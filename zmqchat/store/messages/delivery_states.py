@@ -13,6 +13,7 @@ from peewee import fn
 
 from zmqchat.protocol.cases import (
     NOTE,
+    SEPARATE_REPLY_REASONS,
     ArticleReason,
     CaseAction,
     HoldReason,
@@ -228,7 +229,7 @@ def _find_last_decision(database: Database, row: ConversationTable) -> str | Non
         (kind == str(CaseAction.ASSIGN)) & (entry.author == SYSTEM_AUTHOR[0])
     )
     is_remark = added_reason.in_(
-        [str(one) for one in (*ArticleReason, *HoldReason, *VisitorReason)]
+        [str(one) for one in (*ArticleReason, *HoldReason, *VisitorReason, *SEPARATE_REPLY_REASONS)]
     )
     is_remark |= added_reason == str(RequeueReason.COPY_FAILED)
     query = entry.select(entry.added_reason).where(

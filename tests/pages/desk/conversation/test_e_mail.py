@@ -358,3 +358,16 @@ def test_a_shop_with_only_the_chat_sees_and_requests_nothing_new(windows, mailin
     expect(desk.bubble("Hello").locator(".note")).to_be_empty()
     expect(desk.page.locator(":is(#route, #mail-new, .route-hint):visible")).to_have_count(0)
     assert [url for url in requests if re.search("/api/.*(mail|letter)", url)] == []
+
+
+def test_a_separate_reply_is_one_click_away(windows, staff, mailbox, mail_servers):
+    una, bob = mail_servers.account("una"), mail_servers.account("bob")
+    first = una.send(mailbox.address, "A pole broke.", from_=f"Una Firm <{una.address}>")
+    desk = open_desk(windows, staff, "Una Firm")
+    desk.sees("A pole broke.")
+    sender = f"Bob Firm <{bob.address}>"
+    mailbox.put(bob.compose_reply(first, "The green one.", from_=sender, cc=mailbox.address))
+    expect(desk.log).to_contain_text("A reply arrived in a separate conversation")
+    desk.log.get_by_role("button", name="Bob Firm").click()
+    desk.sees("The green one.")
+    expect(desk.log.locator(".references button")).to_have_text("Una Firm")

@@ -100,6 +100,7 @@ class Placement(NamedTuple):
     is_linked: bool = False  # with the conversation of ``sent``; otherwise the desk offers that
     is_other_person: bool = False  # the writer is not the customer of ``sent``: offer no link
     answer: StaffAnswer | None = None  # ``route`` is then that of the mail which it answers
+    replies_to: str | None = None  # another contact's conversation, which gets a pointer
 
     @property
     def other_sender(self) -> str:
@@ -177,6 +178,7 @@ def _join(arrival: Arrival, facts: MailFacts, target: MailTarget, writer: MailAd
         target.customer,
         joins=True,
         continues_chat=is_continued and writer.address == target.to,
+        replies_to=_find_other_contact(arrival, [facts.answered], {writer.address, target.to}),
     )
 
 
@@ -223,7 +225,18 @@ def _start(arrival: Arrival, facts: MailFacts) -> Placement:
         continues_chat=chat is not None,
         is_linked=(is_recipient and writer == mail.sender) or is_second_address,
         is_other_person=is_other_person,
+        replies_to=_find_other_contact(
+            arrival, [facts.answered, *facts.referred], {contact.address}
+        ),
     )
+
+
+def _find_other_contact(
+    arrival: Arrival, targets: Sequence[MailTarget | None], own: Collection[str]
+) -> str | None:
+    """Return the conversation whose matter a mail continues, unless its address is in ``own``."""
+    first = next((one for one in targets if one and _continues(arrival, one)), None)
+    return first.customer if first and first.to not in own else None
 
 
 def _find_continued_chat(arrival: Arrival, facts: MailFacts) -> MailTarget | None:

@@ -28,7 +28,7 @@ from zmqchat.features.persons import links
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
-from zmqchat.store.cases import wait_marks
+from zmqchat.store.cases import separate_replies, wait_marks
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.cases import CaseUpdate
 from zmqchat.store.cases.thanks import THANKS_SUFFIX
@@ -141,6 +141,8 @@ def commit(
         _link(transactions, now_ms, arrival, placement, customer)
         is_new = first.seq == 1 or placement.continues_chat
         updates = _hand_over(transactions, now_ms, placement, customer) if is_new else []
+        if placement.replies_to:
+            updates += separate_replies.record(transactions, now_ms, placement.replies_to, customer)
         if first.seq > 1 and not route.is_automated:
             updates += handovers.answer_forward(transactions, now_ms, customer)
         stored += away_reply.add(store, config, now_ms, arrival, customer, route)

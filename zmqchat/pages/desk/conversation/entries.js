@@ -78,6 +78,8 @@ const REASON_LABELS = Object.freeze({
   forwarded_from: "entry.forwarded_from",
   forward_answered: "entry.forward_answered",
   forward_failed: "entry.forward_failed",
+  separate_reply: "entry.separate_reply",
+  replies_to: "entry.replies_to",
   copy_failed: "entry.copy_failed",
 });
 

@@ -45,7 +45,7 @@ export function activateOneHistory() {
     followConversation();
     references.follow();
     absenceNotes.follow();
-    return [...rows.map((row) => references.addLinks(row)), ...absenceNotes.rows];
+    return [...references.extend(rows), ...absenceNotes.rows];
   };
   observers.push({ onEvent: (event) => [references, absenceNotes, ...histories.values()].forEach((one) => one.onEvent(event)) });
   person.onChange(followLinks);

@@ -15,7 +15,9 @@ import { make, replaceElement } from "../../ui/dom.js";
 import { entries, navigation } from "../components.js";
 import { listMailActions } from "../mail/other-customer.js";
 
+const SEPARATE_REPLY_REASONS = ["separate_reply", "replies_to"];
 const REASONS = [
+  ...SEPARATE_REPLY_REASONS,
   "duplicate",
   "has_duplicate",
   "continued",
@@ -76,10 +78,22 @@ export class References {
   }
 
   /**
+   * Add the links. A separate reply is shown only to agents who can open the other conversation.
+   * @param {ExtraRow[]} rows
+   */
+  extend(rows) {
+    const hidden = entries.all
+      .filter(({ reason = "" }) => SEPARATE_REPLY_REASONS.includes(reason))
+      .filter(({ id }) => !this.all.some(({ entry }) => entry === id))
+      .map(({ id }) => `entry ${id}`);
+    return rows.filter(({ key }) => !hidden.includes(key)).map((row) => this.#addLinks(row));
+  }
+
+  /**
    * @param {ExtraRow} row
    * @returns {ExtraRow}
    */
-  addLinks(row) {
+  #addLinks(row) {
     if (this.#lastEntry === 0) return row;
     const targets = this.all.filter(({ entry }) => row.key === `entry ${entry}`);
     const decorate = (/** @type {HTMLElement} */ item) => {
@@ -108,7 +122,8 @@ async function loadReferences(user) {
 
 /** @param {Reference} reference */
 function makeLink({ conversation, reason, subject, displayName }) {
-  const text = (!/^(redirected|forward)/.test(reason) && subject) || displayName;
+  const isOtherPerson = /^(redirected|forward)/.test(reason) || SEPARATE_REPLY_REASONS.includes(reason);
+  const text = (!isOtherPerson && subject) || displayName;
   const link = make("button", "quiet", make("bdi", "", text));
   link.value = conversation;
   link.onclick = () => navigation.openForReply(conversation);
