@@ -60,7 +60,7 @@ def complete(database: Database, arrival: Arrival) -> Arrival:
     sender, named, mailbox_id = arrival.mail.sender, arrival.reply_address, arrival.mailbox.id
     is_verified = bool(arrival.check(sender))
     rule = None
-    if sender and named and not arrival.tagged_sender:
+    if sender and named:
         rule = sender_rules.find_relayed_action(
             database, mailbox_id, sender.address, named.address, is_verified=is_verified
         )

@@ -145,7 +145,8 @@ def add_answer(
     event = ScheduledAnswerSent(Answer(now_ms, author), written_at, asked_at)
     update = cases.apply_if_exists(transactions, now_ms, customer, event)
     results = [DeliveryResult(one.message.seq, DeliveryState.SENT) for one in stored]
-    if receipts.has_key(database, _to_bounce_key(mail.message_id, route.to)):
+    keys = (_to_bounce_key(mail.message_id, to) for to in (route.to, route.tagged_to) if to)
+    if any(receipts.has_key(database, key) for key in keys):
         failed = (DeliveryState.FAILED, FailureReason.REFUSED)
         results = [DeliveryResult(one.seq, *failed) for one in results]
     recorded = delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)

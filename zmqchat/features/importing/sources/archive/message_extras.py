@@ -130,6 +130,7 @@ class _Writer:
         route = ReplyRoute(
             channel=one_line(old.channel),
             to=one_line(old.to),
+            tagged_to=one_line(old.tagged_to),
             copies=tuple(map(one_line, old.copies[:MAX_COPIES])),
             offered_copies=tuple(map(one_line, old.offered_copies[: limits.MAX_ADDRESSES])),
             subject=self._clean_line(old.subject, limits.MAX_SUBJECT_CHARS),
