@@ -122,7 +122,8 @@ async function loadReferences(user) {
 
 /** @param {Reference} reference */
 function makeLink({ conversation, reason, subject, displayName }) {
-  const isOtherPerson = /^(redirected|forward)/.test(reason) || SEPARATE_REPLY_REASONS.includes(reason);
+  const isOtherPerson =
+    /^(redirected|forward)/.test(reason) || SEPARATE_REPLY_REASONS.includes(reason);
   const text = (!isOtherPerson && subject) || displayName;
   const link = make("button", "quiet", make("bdi", "", text));
   link.value = conversation;
