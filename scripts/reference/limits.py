@@ -12,6 +12,7 @@ from zmqchat.features.assist import completions, context, discovery, endpoint, s
 from zmqchat.features.email.answers import channel as replies_by_mail
 from zmqchat.features.email.answers import letter_size, sent_mails
 from zmqchat.features.email.intake import content, storing
+from zmqchat.features.email.layout.records import MAX_IMAGES, MAX_LAYOUT_BYTES
 from zmqchat.features.email.letters import content as letter_content
 from zmqchat.features.email.letters import draft_expiry, drafting, rows, versions
 from zmqchat.features.email.mailboxes import posted_mail
@@ -146,6 +147,8 @@ SECTIONS = {
         " shortened",
         "addresses in a header": f"{mail.MAX_ADDRESSES}; further ones are ignored",
         "ids in `References`": f"{mail.MAX_REFERENCES}; the first and the newest count",
+        "layout of a mail": f"{MAX_LAYOUT_BYTES // 1000} kB and {MAX_IMAGES:,} pictures; with more,"
+        " the desk shows plain text",
         "Message-ID or Thread-Index": f"{_chars(mail.MAX_ID_CHARS)}; a longer one is ignored",
         "new text": f"{content.MAX_TEXT_MESSAGES} messages; the rest is only in the original",
         "folded or complete text at the desk": f"{_chars(storing.MAX_STORED_CHARS)}; the rest is"

@@ -35,6 +35,7 @@ def sign(content):
     [
         ("View this message in your browser.", "Cancel it", "Cancel it", True),
         ("Red\n> Red\n> or not?", "Blue<blockquote>Red<br>or not?", "Red\n\nBlue", False),
+        ("1. a cap", "<ol type=a><li>a cap", "a. a cap", False),
         ("&nbsp;", "Cancel it", "Cancel it", False),
         ("Cancel", "Cancel it", "Cancel it", False),
         ("Please cancel it", "Scanned", "Please cancel it\n\nScanned", False),

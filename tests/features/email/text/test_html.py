@@ -20,6 +20,9 @@ EXAMPLES = {
         "<ol start=3><li>Tent<ul><li>green<li><p>large</ul><li>Pole</ol>",
         "3. Tent\n  - green\n\n  - large\n\n4. Pole",
     ),
+    "letters": ("<ol type=A><li>Tent<li value=27>Pole", "A. Tent\nAA. Pole"),
+    "Roman numbers": ("<ol start=14 style=list-style-type:lower-roman><li>Tent", "xiv. Tent"),
+    "raised digits": ("19<sup>9<b>9</b></sup>, 1<sup>st</sup>, m<sup>2</sup>", "19^99, 1st, m2"),
     "blocks by style": ("<a style=display:block>A</a>B</p>C", "A\nB\nC"),
     "link": (
         '<a href="https://a.example/?b=1&amp;c=>">order</a>',

@@ -5,14 +5,17 @@ from __future__ import annotations
 import dataclasses
 import hashlib
 import itertools
+import re
 from collections.abc import Mapping
 
 from zmqchat.config import Config
 from zmqchat.errors import Refused
 from zmqchat.features.email.intake.context import list_picture_hashes
 from zmqchat.features.email.intake.records import RefusedFile, RepeatedPicture
-from zmqchat.features.email.reading.limits import TEXT_CONTINUES, describe_problem
-from zmqchat.features.email.reading.mail import Mail, MailFile
+from zmqchat.features.email.layout.records import ONLY_LINK, Layout, LayoutSource, Markup
+from zmqchat.features.email.reading.limits import MAX_LOGO_BYTES, TEXT_CONTINUES, describe_problem
+from zmqchat.features.email.reading.mail import Mail, MailFile, MailKind
+from zmqchat.features.email.text.html import split_hidden
 from zmqchat.protocol.client_events import File
 from zmqchat.protocol.file_types import ProgramRefused
 from zmqchat.protocol.names import is_blank, one_line
@@ -22,9 +25,10 @@ from zmqchat.store.database import Store
 from zmqchat.web.uploads.received_file import describe_refusal, store_received_file
 
 MAX_TEXT_MESSAGES = 4  # per mail; the original has the rest
-MAX_LOGO_BYTES = 10_000
 MAX_BANNER_BYTES = 200_000  # of a picture that counts as a logo when it is repeated
 MORE_IS_FOLDED = "[more text is folded]"
+# A quoted line, a rule, or a line of a copied header.
+_QUOTE = re.compile(r"^>|^[-_]{5}|^[\w* ]{1,20}[:\uff1a] ", re.MULTILINE)
 _UNOPENED = {
     "winmail.dat": "is a package of Outlook with files or text; open it with a winmail.dat viewer",
     "smime.p7m": "is an encrypted or signed e-mail; open the original in a mail program",
@@ -42,6 +46,15 @@ class Content:
     repeated: dict[str, RepeatedPicture] = dataclasses.field(default_factory=dict)  # by hash
     is_thanks: bool = False  # the text needs no answer
     uploader: str = ""  # of the files
+    heading: str = ""  # the lines before the text that name its sender and subject
+    layout: Layout | None = None
+    pictures: list[int] = dataclasses.field(default_factory=list)  # seqs, in the mail's order
+
+    def to_layout_source(self, markup: Markup, body: str) -> LayoutSource:
+        """Call this before files are added."""
+        text = "\n".join(part for part in self.parts if isinstance(part, str))
+        start = len(self.heading) if text.startswith(self.heading) else 0
+        return LayoutSource(markup, body, text, start)
 
 
 def make_text(mail: Mail, *, has_new_subject: bool) -> str:
@@ -54,6 +67,11 @@ def make_text(mail: Mail, *, has_new_subject: bool) -> str:
     return text + "".join(
         f"\n\n[not read: {name} {note}]" for name, note in _UNOPENED.items() if name in names
     )
+
+
+def has_quote(mail: Mail) -> bool:
+    """Whether more is folded than a phone's last line or hidden text."""
+    return mail.kind is MailKind.REPLY and bool(_QUOTE.search(split_hidden(mail.folded)[0]))
 
 
 def is_logo(file: MailFile, mail: Mail, max_bytes: int = MAX_LOGO_BYTES) -> bool:
@@ -75,9 +93,11 @@ def make_content(
     says_thanks = text == mail.text and not other_sender and is_thanks(mail.words, names)
     if mail.folded and not says_thanks and is_thanks(text, names):
         text += f"\n\n{MORE_IS_FOLDED}"  # no rule and no agent takes it for a mere thank-you
-    pieces = split_into_messages(f"[from {other_sender}]\n\n{text}" if other_sender else text)
+    heading = f"[from {other_sender}]\n\n" if other_sender else ""
+    pieces = split_into_messages(heading + text)
     content = Content([*itertools.islice(pieces, MAX_TEXT_MESSAGES)] or ["[no text]"])
     content.is_thanks = says_thanks
+    content.heading = f"{heading}{mail.subject}\n\n" if has_new_subject else heading
     if next(pieces, None):
         content.parts.append(TEXT_CONTINUES)
     return content
@@ -100,7 +120,9 @@ async def add_files(
     logos = [file for file in mail.attachments if is_logo(file, mail, MAX_BANNER_BYTES)]
     sender = mail.sender
     used = await store.read(list_picture_hashes, sender.address) if logos and sender else set[str]()
-    for file in sorted(mail.attachments, key=lambda file: file not in logos):
+    placed = {one.file for one in content.layout.list_pictures()} if content.layout else set()
+    seqs: dict[int, int] = {}  # by the index of the attachment
+    for index, file in sorted(enumerate(mail.attachments), key=lambda one: one[1] not in logos):
         seq, size = len(content.parts), len(file.content)
         name = one_line(store.mask(file.name))
         if file in logos:
@@ -111,7 +133,7 @@ async def add_files(
             if digest in content.logos.values():
                 continue
             content.logos[seq] = digest
-            if digest in used or is_logo(file, mail):
+            if digest in used or (is_logo(file, mail) and index not in placed):
                 content.folded.append(seq)
         try:
             part: str | File = await store_received_file(
@@ -122,3 +144,17 @@ async def add_files(
             is_program = isinstance(refused, ProgramRefused)
             content.refused.append(RefusedFile(seq, name, size, refused.code, is_program))
         content.parts.insert(seq, part)
+        if seq not in content.folded:
+            seqs[index] = seq
+    _place_pictures(content, mail, seqs)
+
+
+def _place_pictures(content: Content, mail: Mail, seqs: Mapping[int, int]) -> None:
+    shown = [file.index for file in mail.markup.files.values()] if mail.markup else []
+    others = [
+        index for index, file in enumerate(mail.attachments) if file.mime.startswith("image/")
+    ]
+    content.pictures = [seqs[index] for index in dict.fromkeys(shown + others) if index in seqs]
+    for picture in content.layout.list_pictures() if content.layout else ():
+        if picture.file >= 0:
+            picture.file = seqs.get(picture.file, ONLY_LINK)

@@ -26,12 +26,13 @@ from zmqchat.features.email.intake import (
     storing,
 )
 from zmqchat.features.email.intake.arrival import Arrival, make_arrival
-from zmqchat.features.email.intake.content import add_files, make_content
+from zmqchat.features.email.intake.content import Content, add_files, make_content
 from zmqchat.features.email.intake.context import read_context
 from zmqchat.features.email.intake.placement import Aside, Placement
 from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter
 from zmqchat.features.email.intake.storing import Committed, IntakeResult, Prepared
+from zmqchat.features.email.layout.records import Layout
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailProblem
 from zmqchat.features.email.reading.worker import MailParser
 from zmqchat.log import RateLimitedLog
@@ -124,13 +125,26 @@ class Intake:
         return committed.customer
 
     async def _parse(self, raw: bytes, size: int = 0) -> Mail:
-        services, config = self._services, self._services.config
-        hosts = config.public_hosts(services.outbound.mailer.base_url)
+        hosts = self._list_hosts()
         mask_cards = self._store.transactions.masks_card_numbers
         mail = await self.parser.parse(raw, mask_cards=mask_cards, hosts=hosts, size=size)
         if mail.problem not in (None, MailProblem.TOO_LARGE):
             mail = replace(mail, original=raw)  # it is not cleaned, so only admins get it
         return mail
+
+    def _list_hosts(self) -> Sequence[str]:
+        return self._services.config.public_hosts(self._services.outbound.mailer.base_url)
+
+    async def _make_layout(self, arrival: Arrival, content: Content) -> Layout | None:
+        mail = arrival.mail
+        has_failed_check = not arrival.to_first_message().sender and not arrival.is_in_sent
+        if not (mail.markup and mail.markup.html) or mail.problem or has_failed_check:
+            return None
+        source = content.to_layout_source(mail.markup, mail.body)
+        mask_cards = self._store.transactions.masks_card_numbers
+        return await self.parser.make_layout(
+            source, mask_cards=mask_cards, hosts=self._list_hosts()
+        )
 
     async def _make_arrival(
         self, mail: Mail, source: MailboxConfig, others: Sequence[MailboxConfig] = ()
@@ -240,6 +254,7 @@ class Intake:
         content = make_content(
             mail, placement.other_sender, names, has_new_subject=placement.has_new_subject
         )
+        content.layout = await self._make_layout(arrival._replace(mail=mail), content)
         if mail.attachments:
             customer = placement.customer or await store.write(storing.create_customer, placement)
             logos = await store.read(queries.read_logo_seqs, customer)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 import msgspec
+from peewee import Case
 
 from zmqchat.features.email.intake.originals import HAS_ORIGINAL, MailRow, deleted_error
 from zmqchat.features.email.intake.records import Envelope, MailText, ReceivedMail
@@ -35,21 +36,25 @@ def list_page(database: Database, customer: str, before: int | None = None) -> l
     """Return the newest mails that start before a seq, oldest first."""
     table = IncomingMailTable
     columns = (table.id, table.seq, table.last_seq, table.folded != "", HAS_ORIGINAL)
-    query = table.select(table.envelope, *columns).where(in_conversation(customer))
+    first_folded = Case(None, [(table.seq == 1, table.folded)], "")
+    query = table.select(table.envelope, first_folded, *columns).where(in_conversation(customer))
     if before is not None:
         query = query.where(table.seq < before)
     rows = fetch_rows(database, query.order_by(table.seq.desc()).limit(PAGE_MAILS))
-    return [
-        ReceivedMail(
-            **msgspec.structs.asdict(decode_envelope(envelope)),
+    mails = []
+    for stored, folded, row_id, seq, last_seq, has_folded, has_original in reversed(rows):
+        envelope = decode_envelope(stored)
+        mail = ReceivedMail(
+            **msgspec.structs.asdict(envelope),
             id=row_id,
             seq=seq,
             last_seq=last_seq,
             has_folded=bool(has_folded),
             has_original=bool(has_original),
+            quote=folded if envelope.quotes_unknown else "",
         )
-        for envelope, row_id, seq, last_seq, has_folded, has_original in reversed(rows)
-    ]
+        mails.append(mail)
+    return mails
 
 
 def read_logo_seqs(database: Database, customer: str) -> dict[str, int]:

@@ -70,4 +70,4 @@ def without_files(mail: Mail) -> Mail:
     missing = sizes or [("original", len(mail.original))]
     lines = "\n".join(describe_missing_file(*one, QUOTA_USED) for one in missing)
     text, body = (f"{one}\n\n{lines}".lstrip() for one in (mail.text, mail.body))
-    return replace(mail, attachments=(), original=b"", text=text, body=body)
+    return replace(mail, attachments=(), markup=None, original=b"", text=text, body=body)

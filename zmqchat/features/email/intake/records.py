@@ -44,6 +44,10 @@ class Envelope(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     via: MailAddress | None = None  # the From of a mail that names its writer in Reply-To
     suggested: MailAddress | None = None  # who seems to have written it, by its text
     redirected: bool = False  # an agent has copied it to another contact's conversation
+    plain: bool = False  # it is known to have no HTML
+    layout: str = ""  # how the desk draws the text; its format can change with any release
+    picture_seqs: list[int] = []  # of the pictures that are not folded, in the mail's order
+    quotes_unknown: bool = False  # it starts its conversation, and quotes no mail of ours
 
 
 class ReceivedMail(Envelope, frozen=True, kw_only=True):
@@ -54,6 +58,7 @@ class ReceivedMail(Envelope, frozen=True, kw_only=True):
     last_seq: int
     has_folded: bool
     has_original: bool
+    quote: str = ""  # with `quotesUnknown`: the folded text
 
 
 class MailText(msgspec.Struct, frozen=True):

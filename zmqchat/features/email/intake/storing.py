@@ -15,7 +15,7 @@ from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import away_reply, originals, rules, staff_mail
 from zmqchat.features.email.intake.arrival import Arrival
-from zmqchat.features.email.intake.content import Content
+from zmqchat.features.email.intake.content import Content, has_quote
 from zmqchat.features.email.intake.lookup import find_place, hash_id
 from zmqchat.features.email.intake.originals import Chunks, MailRow
 from zmqchat.features.email.intake.placement import Aside, Placement
@@ -240,6 +240,10 @@ def _make_placed_envelope(
         _make_envelope(arrival, placement),
         from_customer=not (placement.other_sender or placement.answer),
         folded_seqs=[first_seq + index for index in content.folded],
+        plain=not (arrival.mail.markup or arrival.mail.problem),
+        layout=content.layout.encode().decode() if content.layout else "",
+        picture_seqs=[first_seq + index for index in content.pictures],
+        quotes_unknown=first_seq == 1 and placement.sent is None and has_quote(arrival.mail),
         logo_hashes=list(content.logos.values()),
         repeated_pictures=list(content.repeated.values()),
         refused_files=[replace(one, seq=first_seq + one.seq) for one in content.refused],

@@ -20,6 +20,7 @@ from zmqchat.features.email.reading.transfer import decode_base64
 from zmqchat.features.email.text.folding import fold
 from zmqchat.features.email.text.footnotes import remove_link_list
 from zmqchat.features.email.text.html import mark_hidden, split_hidden
+from zmqchat.features.email.text.lists import LABEL
 from zmqchat.protocol.file_types import FILE_TYPES, MAX_FILE_NAME_CHARS
 from zmqchat.protocol.formatted_text import MARK, Line, Span, parse
 from zmqchat.protocol.names import one_line
@@ -39,6 +40,7 @@ _EMOJI = re.compile(r"[^\w\x00-\xa0]{1,16}")
 _WORD = re.compile(r"[^\W_\u2e80-\ud7ff]+|[^\W_]")  # Chinese and Japanese have no spaces
 _NO_WORDS = re.compile(r"https?://[!-~]+|&nbsp;")
 _ADDED = re.compile(r"\[[^\[\]]*+\]|<[^<>]*+>")  # for pictures and links
+_ITEM = re.compile(rf"^ *+{LABEL}\. .*", re.MULTILINE)
 _STUB = re.compile("html|browser|http", re.IGNORECASE)
 _MAX_STUB_CHARS = 200  # of a text such as "Please open this mail in a program that shows HTML"
 _EMBEDDED_BYTES = re.compile(EMBEDDED_PICTURE.pattern.encode())
@@ -76,7 +78,7 @@ def _choose_alternative(plain: str, rich: str) -> str:
     plain_words, rich_words = _read_words(plain), _read_words(visible)
     if _has_footnotes_below_quote(plain, rich_words):
         plain = remove_link_list(plain)
-    elif MARK not in visible and rich_words <= plain_words:
+    elif MARK not in visible and rich_words <= plain_words and _has_labels(plain, visible):
         return plain
     if MARK in visible and (form := _read_form(plain, visible)):
         return form
@@ -89,6 +91,13 @@ def _choose_alternative(plain: str, rich: str) -> str:
     lines = ((line, _read_words(_ADDED.sub("", line))) for line in plain.split("\n"))
     rest = "\n".join(line for line, words in lines if 2 * len(words - known) > len(words))
     return f"{rich}\n\n{mark_hidden(rest)}" if rest else rich
+
+
+def _has_labels(plain: str, rich: str) -> bool:
+    """Whether the plain text has the numbers and letters of the lists. Some programs drop them."""
+    starts = {tuple(_list_words(item)[:2]) for item in _ITEM.findall(rich)}
+    pairs = {start for start in starts if len(start) == 2}
+    return not pairs or not pairs.difference(itertools.pairwise(_list_words(plain)))
 
 
 def _has_footnotes_below_quote(plain: str, rich_words: set[str]) -> bool:

@@ -47,8 +47,8 @@ def make_document(raw: bytes, *, mask_cards: bool) -> bytes:
     """Return a complete page, or nothing if the mail has no HTML, or too much."""
     root = split_mail(raw)
     Cleaner(mask_cards=mask_cards, hosts=()).clean(root)  # masking may be newer than the mail
-    parts = _list_bodies(root)
-    sources = [_to_html(part) for part in parts] if _has_html(parts) else []
+    parts = list_bodies(root)
+    sources = [to_html(part) for part in parts] if has_html(parts) else []
     # The cleaner searches no further for links that markup has split.
     if sum(len(EMBEDDED_PICTURE.sub("", one)) for one in sources) > limits.MAX_BODY_CHARS:
         return b""
@@ -56,20 +56,20 @@ def make_document(raw: bytes, *, mask_cards: bool) -> bytes:
     return f'{_PAGE_START}<div dir="auto">{cleaned}</div>'.encode() if cleaned.strip() else b""
 
 
-def _list_bodies(part: Part) -> list[Part]:
+def list_bodies(part: Part) -> list[Part]:
     if not part.is_multipart:
         return [part] if part.is_body and part.content.strip() else []
-    found = [bodies for child in part.children if (bodies := _list_bodies(child))]
+    found = [bodies for child in part.children if (bodies := list_bodies(child))]
     if part.mime == "multipart/alternative" and found:
-        return max(reversed(found), key=_has_html)
+        return max(reversed(found), key=has_html)
     return [body for bodies in found for body in bodies]
 
 
-def _has_html(parts: list[Part]) -> bool:
+def has_html(parts: list[Part]) -> bool:
     return any(part.mime == "text/html" for part in parts)
 
 
-def _to_html(part: Part) -> str:
+def to_html(part: Part) -> str:
     if part.mime == "text/html":
         return _BODY_TAG.sub(r"<\1div", read_source(part))
     return f"<pre>{html.escape(read_source(part))}</pre>"

@@ -7,9 +7,10 @@ MAX_PARTS = 200  # including those of attached mails
 MAX_NESTING = 20  # levels of parts and attached mails
 MAX_HEADER_BYTES = 256 * 2**10  # all headers of the mail, or of one part
 MAX_PARSE_S = 30  # of CPU time
-MAX_DOCUMENT_S = 10  # of CPU time, to show an original
+MAX_DOCUMENT_S = 10  # of CPU time, to show an original or to make a layout
 MAX_WORKER_BYTES = 512 * 2**20  # address space of the worker process
 MAX_SIGNED_BYTES = 5 * 2**20  # larger opaquely signed mail stays a file: decoding is quadratic
+MAX_LOGO_BYTES = 10_000  # a larger picture within the text is folded only if it is repeated
 
 # Input above these limits is shortened; the original has all of it.
 MAX_BODY_CHARS = 1_000_000  # of text or HTML

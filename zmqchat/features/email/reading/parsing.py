@@ -19,6 +19,7 @@ from zmqchat.features.email.reading.contents import (
     read_reaction,
 )
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem
+from zmqchat.features.email.reading.markup import read_markup
 from zmqchat.features.email.reading.mime import (
     MailError,
     Part,
@@ -78,6 +79,7 @@ def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (
     is_first = kind in (MailKind.MESSAGE, MailKind.FORWARD)
     if is_first and (attached := cleaner.clean_text(read_attached(root, cleaner.texts))):
         body, text = (f"{one}\n\n{attached}".lstrip("\n") for one in (body, text))
+    files = tuple(list_files(root))
     return replace(
         mail,
         kind=kind,
@@ -85,7 +87,8 @@ def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (
         body=body,
         text=text,
         folded="\n\n".join(filter(None, (folded.folded, hidden))),
-        attachments=tuple(list_files(root)),
+        attachments=files,
+        markup=read_markup(root, files),
         original=write_mail(root),
         links=tuple(cleaner.links.found),
         had_token=cleaner.had_token,

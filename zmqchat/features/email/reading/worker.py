@@ -19,6 +19,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqchat.children import ChildProcess, start_child
+from zmqchat.features.email.layout.records import Layout, LayoutSource
 from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem, ReplyContext
 
@@ -40,6 +41,7 @@ class ParseRequest(msgspec.Struct, frozen=True):
     problem: MailProblem | None = None  # if set, only the headers are read
     context: ReplyContext | None = None  # if set, the bytes are a text that is only folded
     as_document: bool = False  # if set, the response's original is the mail as safe HTML
+    as_layout: bool = False  # if set, the bytes are a `LayoutSource`
 
 
 class MailParser:
@@ -78,16 +80,31 @@ class MailParser:
         request = ParseRequest(
             False, (), limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES, context=context
         )
-        result: Mail | MailProblem | OSError
-        try:
-            async with self._in_use():
-                result = await self._ask(request, mail.body.encode())
-        except OSError as error:
-            result = error
+        result = await self._try(request, mail.body.encode())
         if isinstance(result, Mail):
             return replace(mail, text=result.text, folded=result.folded, words=result.words)
         log.warning("cannot search an e-mail for quoted answers, they may stay visible: %s", result)
         return mail
+
+    async def make_layout(
+        self, source: LayoutSource, *, mask_cards: bool, hosts: Sequence[str]
+    ) -> Layout | None:
+        """Return None if the HTML does not fit the text, and on any failure."""
+        request = ParseRequest(
+            mask_cards, hosts, limits.MAX_DOCUMENT_S, limits.MAX_WORKER_BYTES, as_layout=True
+        )
+        result = await self._try(request, msgspec.msgpack.encode(source))
+        if isinstance(result, Mail):
+            return result.layout
+        log.warning("cannot make the layout of an e-mail, it is shown as text: %s", result)
+        return None
+
+    async def _try(self, request: ParseRequest, raw: bytes) -> Mail | MailProblem | OSError:
+        try:
+            async with self._in_use():
+                return await self._ask(request, raw)
+        except OSError as error:
+            return error
 
     async def make_document(self, raw: bytes, *, mask_cards: bool) -> bytes | None:
         """Return a stored original as safe HTML, or None if that exceeds a limit."""

@@ -13,6 +13,11 @@ from typing import IO
 import msgspec
 from msgspec.structs import replace
 
+from zmqchat.features.email.answers.reply_keys import remove_keys
+from zmqchat.features.email.layout.making import make_layout
+from zmqchat.features.email.layout.matching import NoLayoutError
+from zmqchat.features.email.layout.records import Layout, LayoutSource
+from zmqchat.features.email.reading.cleaning import Cleaner
 from zmqchat.features.email.reading.document import make_document
 from zmqchat.features.email.reading.mail import Mail
 from zmqchat.features.email.reading.parsing import describe_unread, parse_mail
@@ -61,12 +66,23 @@ def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:
     if request.as_document:
         document = make_document(read_frame(requests), mask_cards=request.mask_cards)
         return Mail(identity="", original=document)
+    if request.as_layout:
+        return Mail(identity="", layout=_make_layout(request, read_frame(requests)))
     if request.context is not None:
         parts, words = fold_reply(read_frame(requests).decode(), request.context)
         return Mail(identity="", text=parts.text, folded=parts.folded, words=words)
     if request.problem is not None:
         return describe_unread(read_frame(requests), request.problem, mask_cards=request.mask_cards)
     return parse_mail(read_frame(requests), mask_cards=request.mask_cards, hosts=request.hosts)
+
+
+def _make_layout(request: ParseRequest, data: bytes) -> Layout | None:
+    source = msgspec.msgpack.decode(data, type=LayoutSource)
+    cleaner = Cleaner(mask_cards=request.mask_cards, hosts=request.hosts)
+    try:
+        return make_layout(source, lambda url: remove_keys(cleaner.clean_text(url)))
+    except NoLayoutError:
+        return None
 
 
 def _make_frames(mail: Mail) -> list[bytes]:

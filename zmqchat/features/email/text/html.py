@@ -10,10 +10,13 @@ import html
 import re
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from zmqchat.features.email.text import lists
+from zmqchat.features.email.text.looks import Look, read_hue, read_look
+from zmqchat.features.email.text.outline import Box, Outline
 from zmqchat.features.email.text.styles import ZERO, StyleSheet, hides_content
-from zmqchat.features.email.text.tables import Table
+from zmqchat.features.email.text.tables import Table, read_span
 from zmqchat.protocol.formatted_text import MARK, strike
 
 MAX_DEPTH = 500  # deeper elements get the state of their ancestor
@@ -40,6 +43,7 @@ _HIDDEN_START, _HIDDEN_END = "[hidden text]", "[end of hidden text]"
 _HIDDEN = re.compile(
     rf"^{re.escape(_HIDDEN_START)}\n.*?(?:^{re.escape(_HIDDEN_END)}$|\Z)", re.DOTALL | re.MULTILINE
 )
+_EXPONENT = re.compile(r"[-+\u2212]?\d")
 _LINK = re.compile(r"(https?://|mailto:|tel:)(.+)", re.IGNORECASE)
 
 _VOID = {"area", "base", "br", "col", "embed", "hr", "img", "input", "link", "meta", "wbr"}
@@ -80,6 +84,16 @@ def html_to_text(markup: str) -> str:
     Data tables and struck-out text have the marks of `formatted_text`.
     Text that seems invisible comes last, between two marker lines; see `split_hidden`.
     """
+    return _convert(markup).finish()
+
+
+def read_outline(markup: str) -> Outline:
+    converter = _convert(markup)
+    converter.finish()
+    return converter.outline
+
+
+def _convert(markup: str) -> _Converter:
     sheets = (one[0] for one in _MARKUP.finditer(markup) if (one["raw"] or "").lower() == "style")
     converter = _Converter(StyleSheet(sheet.partition(">")[2] for sheet in sheets))
     position = 0
@@ -91,7 +105,7 @@ def html_to_text(markup: str) -> str:
         elif match["tag"]:
             converter.open(match["tag"].lower(), _read_attributes(match["attributes"]))
     converter.add_text(_unescape(markup[position:]))
-    return converter.finish()
+    return converter
 
 
 def mark_hidden(text: str) -> str:
@@ -158,10 +172,17 @@ class _Element:
     lists: int = 0
     breaks: int = 0  # before and after it: 1 starts a line, and 2 a paragraph
     number: int | None = None  # of the next item, in a numbered list
+    numbering: str = ""
+    style: dict[str, str] = field(default_factory=dict)
+    look: Look = field(default_factory=dict)
+    hue: str = ""  # of the background of a row or a cell
+    box: Box | None = None
 
 
 class _Converter:
     def __init__(self, sheet: StyleSheet) -> None:
+        self.outline = Outline()
+        self._follows_digit = False  # in this line, and not a raised one
         self._sheet = sheet
         self._hidden: list[str] = []
         self._stack = [_Element()]
@@ -214,6 +235,13 @@ class _Converter:
         self._hidden.append(" ")
         if self._href:
             self._label.append(text)
+        self.outline.add_text(
+            text, element.look | {"link": self._href} if self._href else element.look
+        )
+        is_raised = "raised" in element.look
+        if is_raised and self._follows_digit and _EXPONENT.match(text):
+            text = f"^{text}"  # or 19 with a raised 99 would read as 1999
+        self._follows_digit = not is_raised and text[-1].isdigit()
         if element.keeps_spaces:
             first, *others = text.replace("\r\n", "\n").split("\n")
             self._write(first, is_struck=element.is_struck)
@@ -256,6 +284,11 @@ class _Converter:
         )
         decoration = style.get("text-decoration", "line-through" if tag in _STRIKING else "")
         is_block = tag in _BLOCKS or (style.get("display") == "block" and tag not in _VOID)
+        is_inline = not (is_block or tag in _TABLE_PARTS or tag in {"html", "body"})
+        hue = ""
+        if tag in _TABLE_PARTS:
+            background = style.get("background", attributes.get("bgcolor"))
+            hue = read_hue(background) if background else parent.hue
         return _Element(
             tag,
             is_hidden=parent.is_hidden
@@ -273,6 +306,9 @@ class _Converter:
             quotes=min(parent.quotes + is_quote, _MAX_INDENT),
             lists=min(parent.lists + (tag in {"ol", "ul"}), _MAX_INDENT),
             breaks=2 if tag in _PARAGRAPHS and not is_line else int(is_block),
+            style=style,
+            look=read_look(parent.look, tag, attributes, style, is_inline=is_inline),
+            hue=hue,
         )
 
     def _start(self, element: _Element, parent: _Element, attributes: dict[str, str]) -> None:
@@ -285,19 +321,34 @@ class _Converter:
             case "td" | "th":
                 self.add_text(" ")
             case "ol":
-                start = attributes.get("start", "")
-                element.number = int(start) if re.fullmatch(r"[0-9]{1,6}", start) else 1
+                element.number = lists.read_number(attributes.get("start", ""), 1)
+                element.numbering = lists.read_numbering(attributes, element.style)
             case "li":
-                mark = "-"
-                if parent.number is not None:
-                    mark = f"{parent.number}."
-                    parent.number += 1
-                self._bullet = f"{'  ' * (element.lists - 1)}{mark} "
+                self._start_item(element, parent, attributes)
             case "a":
                 self._end_link()
                 self._href = attributes.get("href", "")
-            case "img" if not any(map(str.isalnum, attributes.get("alt", ""))):
-                self.add_text(attributes.get("alt", ""))  # an emoji that was sent as a picture
+            case "img":
+                self._add_image(element, attributes)
+
+    def _start_item(self, item: _Element, parent: _Element, attributes: dict[str, str]) -> None:
+        mark = "-"
+        if parent.number is not None:
+            number = lists.read_number(attributes.get("value", ""), parent.number)
+            numbering = lists.read_numbering(attributes, item.style) or parent.numbering
+            mark = f"{lists.write_label(number, numbering)}."
+            parent.number = number + 1
+        self._bullet = f"{'  ' * (item.lists - 1)}{mark} "
+        self.outline.items.add(self.outline.length)
+
+    def _add_image(self, image: _Element, attributes: dict[str, str]) -> None:
+        alt = attributes.get("alt", "")
+        if not any(map(str.isalnum, alt)):
+            self.add_text(alt)  # an emoji that was sent as a picture
+            if alt.strip():
+                return
+        if not image.is_invisible:
+            self.outline.add_image(attributes, image.style, self._href, is_quoted=image.quotes > 0)
 
     def _pop(self) -> str:
         element = self._stack[-1]
@@ -328,9 +379,15 @@ class _Converter:
             elif tag in _ROW_GROUPS:
                 table.end_group()
             elif tag in _CELLS:
-                table.start_cell(
-                    position, attributes, is_heading=tag == "th", has_border=element.has_border
+                element.box = Box(
+                    start=self.outline.length,
+                    first_image=len(self.outline.images),
+                    hue=element.hue,
+                    is_heading=tag == "th",
+                    columns=read_span(attributes.get("colspan", "")),
+                    rows=read_span(attributes.get("rowspan", "")),
                 )
+                table.start_cell(position, element.box, has_border=element.has_border)
 
     def _leave_table_part(self, element: _Element) -> None:
         table = self._tables[-1][0]
@@ -342,12 +399,15 @@ class _Converter:
             table.end_group()
         elif element.tag == "tr" and not element.is_hidden:
             table.end_row(even_if_empty=True)
-        elif element.tag in _CELLS and not element.is_hidden:
+        elif element.box:
+            element.box.end = self.outline.length
+            element.box.end_image = len(self.outline.images)
             table.end_cell(len(self._output))
 
     def _end_table(self, table: Table, prefix: str) -> None:
         """Replace the prose that was written for a table, if it has turned out to have data."""
         if lines := table.write(self._output):
+            self.outline.tables.append(table.list_boxes())
             del self._lines[table.first_line :]
             self._add_line(prefix, "")
             self._lines += (prefix + _mark_struck(line) for line in lines)
@@ -360,6 +420,7 @@ class _Converter:
     def _end_link(self) -> None:
         suffix = _link_suffix("".join(self._label).strip(), self._href)
         self._href, self._label = "", []
+        self.outline.end_link()
         self._write(suffix if self._pieces else suffix.lstrip())
 
     def _write(self, text: str, *, is_struck: bool = False) -> None:
@@ -379,12 +440,16 @@ class _Converter:
     def _break(self, count: int) -> None:
         if count and self._pieces:
             self._end_line()
+        elif count:
+            self.outline.end_line()
         self._wants_gap |= count == 2
 
     def _end_line(self) -> None:
         prefix = self._prefix if self._pieces else "> " * self._stack[-1].quotes
         self._add_line(prefix, _mark_struck("".join(self._pieces).replace("\xa0", " ")))
         self._output.append("\n")
+        self.outline.end_line()
+        self._follows_digit = False
         self._pieces = []
 
     def _add_line(self, prefix: str, text: str) -> None:

@@ -1,4 +1,4 @@
-"""Reads the CSS that decides whether text is visible or struck out. In doubt, it is ordinary."""
+"""Reads the CSS that decides whether text is visible or marked. In doubt, it is ordinary."""
 
 from __future__ import annotations
 
@@ -9,6 +9,9 @@ ZERO = re.compile(r"(?:0++(?:\.0*+)?|\.0++)(?:[a-z]{2,3}|%)?")
 
 _SHOWING = {"display", "visibility", "opacity", "font-size", "height", "max-height", "overflow"}
 _ALIASES = {"font": "font-size", "text-decoration-line": "text-decoration"}
+_ALIASES |= {"background-color": "background", "list-style-type": "list-style"}
+_MARKING = {"color", "background", "font-weight", "font-style", "list-style"}
+_MAX_MARKING_CHARS = 60  # a rule's value is read again for each element
 _COMMENT = re.compile(r"/\*.*?(?:\*/|\Z)", re.DOTALL)
 _CONDITION = re.compile(r"\[[^\]]*+\]?|\([^)]*+\)?|:[\w-]*+")
 _NAME = re.compile(r"[.#]?[\w-]+|[*>+~]")
@@ -28,10 +31,17 @@ class StyleSheet:
                 for name, value, is_important in _read_declarations(block)
                 if name in _SHOWING and not (value in ("none", "hidden") or ZERO.fullmatch(value))
             }
-            if "line-through" in block:  # a loose match would strike out valid text
+            marking = {
+                name: value[:_MAX_MARKING_CHARS]
+                for name, value, _ in _read_declarations(block)
+                if name in _MARKING
+            }
+            if "line-through" in block:
+                marking["text-decoration"] = "line-through"
+            if marking:  # a loose match would mark other text
                 names = map(str.strip, selectors.replace("<!--", "").split(","))
                 for name in filter(_SIMPLE.fullmatch, names):
-                    self._rules.setdefault((name, False), {})["text-decoration"] = "line-through"
+                    self._rules.setdefault((name, False), {}).update(marking)
             for selector in _CONDITION.sub("", selectors.rpartition("{")[2]).split(","):
                 last = ["*", *_NAME.findall(selector)][-1]
                 for (name, is_important), value in showing.items():

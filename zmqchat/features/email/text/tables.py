@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+from zmqchat.features.email.text.outline import Box
 from zmqchat.protocol.formatted_text import write_table
 
 MAX_COLUMNS = 100  # a wider table becomes prose
@@ -19,7 +20,7 @@ _SPAN = re.compile(r"\s*0*([1-9][0-9]{0,4})")
 @dataclass(slots=True)
 class _Cell:
     column: int
-    is_heading: bool
+    box: Box
     has_border: bool
     start: int  # in the converter's output
     end: int = 0
@@ -38,17 +39,15 @@ class Table:
     _column: int = 0
     _spanned: dict[int, int] = field(default_factory=dict)  # the last row, by column
 
-    def start_cell(
-        self, start: int, attributes: Mapping[str, str], *, is_heading: bool, has_border: bool
-    ) -> None:
+    def start_cell(self, start: int, box: Box, *, has_border: bool) -> None:
         row = len(self._rows)
         while self._spanned.get(self._column, 0) >= row:
             self._column += 1
         self.is_layout |= self._column >= MAX_COLUMNS
-        self._rows[-1].append(_Cell(self._column, is_heading, has_border, start))
-        end = min(self._column + _read_span(attributes.get("colspan", "")), MAX_COLUMNS)
-        if (height := _read_span(attributes.get("rowspan", ""))) > 1:
-            self._spanned |= dict.fromkeys(range(self._column, end), row + height - 1)
+        self._rows[-1].append(_Cell(self._column, box, has_border, start))
+        end = min(self._column + box.columns, MAX_COLUMNS)
+        if box.rows > 1:
+            self._spanned |= dict.fromkeys(range(self._column, end), row + box.rows - 1)
         self._column = end
 
     def end_cell(self, end: int) -> None:
@@ -63,6 +62,10 @@ class Table:
     def end_group(self) -> None:
         self.end_row()
         self._spanned.clear()
+
+    def list_boxes(self) -> list[list[Box]]:
+        rows = [[cell.box for cell in row] for row in self._rows]
+        return rows if rows[-1] else rows[:-1]
 
     def write(self, output: Sequence[str]) -> list[str]:
         """Return the lines of a data table, below its caption; none for a layout."""
@@ -80,7 +83,7 @@ class Table:
             outside += output[position : cell.start]
             position = cell.end
         grid = [[row.get(column, "") for column in columns] for row in texts]
-        table = write_table(grid, has_header=any(cell.is_heading for cell in rows[0][1:]))
+        table = write_table(grid, has_header=any(cell.box.is_heading for cell in rows[0][1:]))
         return [*_read_lines([*outside, *output[position:]]), *table.split("\n")]
 
     def _has_data(
@@ -96,8 +99,8 @@ class Table:
             return True
         if (
             len(texts[0]) > 1
-            and rows[0][-1].is_heading
-            and not all(row[-1].is_heading for row in rows)
+            and rows[0][-1].box.is_heading
+            and not all(row[-1].box.is_heading for row in rows)
         ):
             return True
         if len(divided) < 2:
@@ -106,7 +109,7 @@ class Table:
         return longest <= _MAX_CELL_CHARS or sum(len(row) > 2 for row in texts) > 1
 
 
-def _read_span(value: str) -> int:
+def read_span(value: str) -> int:
     return int(number[1]) if (number := _SPAN.match(value)) else 1
 
 

@@ -112,6 +112,8 @@ class _Writer:
         return replace(
             envelope,
             subject=self._clean_line(envelope.subject, limits.MAX_SUBJECT_CHARS),
+            layout="",  # its seqs may change, and its links have not been cleaned here
+            picture_seqs=[self._find_seq(message, seq) for seq in envelope.picture_seqs],
             folded_seqs=[self._find_seq(message, seq) for seq in envelope.folded_seqs],
             repeated_pictures=[
                 RepeatedPicture(

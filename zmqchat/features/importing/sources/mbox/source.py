@@ -200,7 +200,7 @@ class MboxSource(Source):
 
 def _strip(mail: Mail) -> Mail:
     body, folded = shorten(mail.body), shorten(mail.folded)
-    return replace(mail, attachments=(), original=b"", body=body, folded=folded)
+    return replace(mail, attachments=(), original=b"", markup=None, body=body, folded=folded)
 
 
 def _list_files(mail: Mail) -> list[tuple[records.File, str]]:

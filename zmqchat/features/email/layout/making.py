@@ -1,0 +1,207 @@
+"""Makes the layout of a mail. A node runs this in the worker process."""
+
+from __future__ import annotations
+
+import bisect
+import functools
+import re
+import zlib
+from collections import defaultdict, deque
+from collections.abc import Callable
+from urllib.parse import unquote
+
+from zmqchat.features.email.layout import grids, pictures
+from zmqchat.features.email.layout.matching import STRIKE, Addition, Matching, NoLayoutError
+from zmqchat.features.email.layout.records import (
+    MAX_IMAGES,
+    MAX_LAYOUT_BYTES,
+    ONLY_LINK,
+    Cell,
+    Grid,
+    Layout,
+    LayoutSource,
+    Mark,
+    Picture,
+    Target,
+)
+from zmqchat.features.email.text.html import read_outline, split_hidden
+from zmqchat.features.email.text.outline import Box, Image, Run
+from zmqchat.protocol.formatted_text import MARK
+
+# A user name in a URL can disguise its host.
+_TARGET = re.compile(r"https?://[^/?#@\\]++(?:[/?#].*)?|(?:mailto|tel):.+", re.IGNORECASE)
+_URL_NOISE = re.compile(r"[\t\r\n]")  # browsers ignore it
+_ADDRESS = re.compile(r"^(?:mailto|tel):([^?]*).*")
+_ASTRAL = re.compile("[\U00010000-\U0010ffff]")
+_STRUCK = re.compile(f"{MARK}~~([^{MARK}\n]*)~~{MARK}")
+_LINE = re.compile(r"[^\s>](?:.*\S)?")
+_EMPHASIS = "*_/"
+
+
+def make_layout(source: LayoutSource, clean: Callable[[str], str]) -> Layout:
+    """Return the layout, or raise `NoLayoutError`. ``clean`` removes secrets from a text."""
+    layout = _Builder(source, clean).build()
+    _count_in_utf_16(layout, source.text)
+    if len(layout.encode()) > MAX_LAYOUT_BYTES:
+        raise NoLayoutError("it is too large")
+    return layout
+
+
+class _Builder:
+    def __init__(self, source: LayoutSource, clean: Callable[[str], str]) -> None:
+        self._text = source.text
+        self._files = source.markup.files
+        self._read_url = functools.cache(functools.partial(_read_url, clean))
+        self._outline = read_outline(source.markup.html)
+        body = split_hidden(source.body)[0]
+        self._matching = Matching(self._outline, body, source.text, source.start)
+        self._layout = Layout(zlib.adler32(source.text.encode()), [], [], [])
+        self._cells: dict[int, Cell] = {}  # by the index of each image in them
+        self._additions: defaultdict[tuple[int, str], deque[Addition]] = defaultdict(deque)
+        for one in self._matching.additions:
+            if self._text[one.start] in "<([":
+                name = _normalize(self._text[one.start + 1 : one.end - 1])
+                self._additions[one.position, name].append(one)
+
+    def build(self) -> Layout:
+        if len(self._outline.images) > MAX_IMAGES:
+            raise NoLayoutError("it is too large")
+        for boxes in self._outline.tables:
+            self._add_table(boxes)
+        for cell in self._layout.list_cells():
+            self._layout.marks += grids.list_cell_syntax(cell, self._matching)
+        self._add_struck()
+        for run in self._outline.runs:
+            self._add_run(run)
+        for index, image in enumerate(self._outline.images):
+            self._add_picture(image, self._cells.get(index))
+        return self._layout
+
+    def _add_table(self, boxes: list[list[Box]]) -> None:
+        tables = self._layout.tables
+        if (grid := grids.make_grid(boxes, self._matching)) is None:
+            return
+        if tables and grid.start < tables[-1].end:
+            raise NoLayoutError("tables overlap")
+        tables.append(grid)
+        for row, cells in zip(boxes, grid.rows, strict=True):
+            for box, cell in zip(row, cells, strict=True):
+                self._cells |= dict.fromkeys(range(box.first_image, box.end_image), cell)
+
+    def _add_struck(self) -> None:
+        """The text itself says what is struck out. Its other marks belong to tables."""
+        for found in _STRUCK.finditer(self._text):
+            self._layout.marks.append(Mark(*found.span(1), "struck"))
+            self._hide(found.start(), found.start(1))
+            self._hide(found.end(1), found.end())
+        if STRIKE.sub("", self._text).count(MARK) > len(self._layout.tables):
+            raise NoLayoutError("a table is not in the HTML")
+
+    def _add_run(self, run: Run) -> None:
+        if (found := self._matching.locate(run.start, run.end)) is None:
+            return
+        start, end = found
+        value: Target = run.value
+        if run.kind == "link":
+            if not (value := self._take_target(run.value, run.end)):
+                return
+            if value == self._text[start:end]:
+                value = found
+        elif run.kind == "raised" and self._matching.is_added(start - 1, "^"):
+            self._hide(start - 1, start)
+        elif run.kind in ("bold", "italic", "underlined"):
+            self._hide_emphasis(start, end)
+        self._layout.marks.append(Mark(start, end, run.kind, value))
+
+    def _hide_emphasis(self, start: int, end: int) -> None:
+        """Hide the signs around the range, and around each of its lines."""
+        is_sign = functools.partial(self._matching.is_added, signs=_EMPHASIS)
+        before = next((count for count in range(3) if not is_sign(start - count - 1)), 3)
+        after = next((count for count in range(3) if not is_sign(end + count)), 3)
+        if self._text[end : end + 1] == " " and is_sign(end + 1) and before:
+            self._hide(end + 1, end + 2)  # the marked text ends with a space
+        elif before and after:
+            self._hide(end, end + after)
+        else:
+            return
+        self._hide(start - before, start)
+        for line in _LINE.finditer(self._text, start, end):
+            for place in (line.start(), line.end() - 1):
+                is_bullet = self._text[place + 1 : place + 2] == " "
+                if self._matching.is_added(place, "*") and not is_bullet:
+                    self._hide(place, place + 1)
+
+    def _add_picture(self, image: Image, cell: Cell | None) -> None:
+        place = pictures.find_place(image, self._matching)
+        file = self._files.get(unquote(image.source).lower())
+        for name in pictures.list_placeholders(image, file):
+            if placeholder := self._take(image.position, name):
+                place = placeholder.start
+                break
+        if cell:
+            place = min(max(place or 0, cell.start), cell.end)
+        if place is None:
+            return
+        link = self._take_target(image.href, image.position)
+        index = pictures.choose_file(image, file, is_in_cell=cell is not None)
+        if index != ONLY_LINK or link:
+            siblings = cell.pictures if cell else self._layout.pictures
+            place = max(place, siblings[-1].position) if siblings else place
+            siblings.append(Picture(place, index, *pictures.choose_size(image, file), link))
+
+    def _take_target(self, href: str, position: int) -> Target:
+        """Return a link's target, and hide it where the text spells it out."""
+        url = self._read_url(href)
+        if url and (spelled := self._take(position, url)):
+            start = self._text.find(url, spelled.start, spelled.end)
+            if start >= 0:
+                return start, start + len(url)
+        return url
+
+    def _take(self, position: int, name: str) -> Addition | None:
+        """Hide a name that the text has in brackets at this position of the HTML."""
+        if not (waiting := self._additions.get((position, _normalize(name)))):
+            return None
+        addition = waiting.popleft()
+        start, end, _ = addition
+        has_spare_space = (
+            self._text[start - 1 : start] == " " and self._text[end : end + 1] in " \n.,;:!?)"
+        )
+        self._hide(start - has_spare_space, end)
+        return addition
+
+    def _hide(self, start: int, end: int) -> None:
+        self._layout.marks.append(Mark(start, end, "syntax"))
+
+
+def _read_url(clean: Callable[[str], str], href: str) -> str:
+    """Return "" for a target that is not allowed, or has a secret."""
+    url = _URL_NOISE.sub("", href).strip()
+    if len(url) > MAX_LAYOUT_BYTES or not _TARGET.fullmatch(url):
+        return ""
+    decoded = unquote(url)
+    forms = {url, decoded, unquote(decoded), decoded.replace("+", " ")}
+    return url if all(clean(form) == form for form in forms) else ""
+
+
+def _normalize(name: str) -> str:
+    return _ADDRESS.sub(r"\1", "".join(name.split())).rstrip("/")
+
+
+def _count_in_utf_16(layout: Layout, text: str) -> None:
+    astral = [found.start() for found in _ASTRAL.finditer(text)]
+
+    def move(place: int) -> int:
+        return place + bisect.bisect_left(astral, place)
+
+    def move_target(target: Target) -> Target:
+        return target if isinstance(target, str) else (move(target[0]), move(target[1]))
+
+    ranges: list[Mark | Grid | Cell] = [*layout.marks, *layout.tables, *layout.list_cells()]
+    for one in ranges:
+        one.start, one.end = move(one.start), move(one.end)
+    for mark in layout.marks:
+        mark.value = move_target(mark.value)
+    for picture in layout.list_pictures():
+        picture.position = move(picture.position)
+        picture.link = move_target(picture.link)
