@@ -207,7 +207,7 @@ function makeButtonLabels(labels) {
 
 // Longer texts start collapsed: a message can have thousands of lines.
 const MAX_LINES = 40;
-const MAX_CHARS = 4000;
+export const MAX_CHARS = 4000;
 
 /**
  * @param {Pick<Entry, "text" | "formatted">} entry
@@ -220,20 +220,31 @@ export function makeText({ text, formatted }, maxLines = MAX_LINES) {
     ? make("div", "text", renderFormatted(text.slice(0, end), formatted))
     : orderNumbers(make("p", "text", ...formatText(text.slice(0, end))));
   if (end === text.length) return [paragraph];
+  const moreButton = makeMoreButton(paragraph, () => {
+    paragraph.querySelector(".formatted")?.remove(); // its last list or style may continue
+    return hasMarkup
+      ? renderFormatted(text, formatted)
+      : orderNumbers(make("span", "", ...formatText(text.slice(end))));
+  });
+  return [paragraph, moreButton];
+}
+
+/**
+ * @param {HTMLElement} paragraph
+ * @param {() => HTMLElement} makeRest
+ */
+export function makeMoreButton(paragraph, makeRest) {
   const moreButton = makeActionButton("more");
   setText(moreButton, t("message.more"));
   moreButton.addEventListener("click", () => {
-    paragraph.querySelector(".formatted")?.remove(); // its last list or style may continue
-    const rest = hasMarkup
-      ? renderFormatted(text, formatted)
-      : orderNumbers(make("span", "", ...formatText(text.slice(end))));
+    const rest = makeRest();
     rest.tabIndex = -1;
     rest.ariaLive = "off"; // screen readers already announce it on focus
     paragraph.append(rest);
     rest.focus({ preventScroll: true });
     moreButton.remove();
   });
-  return [paragraph, moreButton];
+  return moreButton;
 }
 
 /** @param {string} text */

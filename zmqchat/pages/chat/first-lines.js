@@ -45,6 +45,7 @@ function* measureText(element) {
   const range = document.createRange();
   while (texts.nextNode()) {
     const text = /** @type {Text} */ (texts.currentNode);
+    if (text.parentElement?.closest(".text :is(.picture, .picture-note)")) continue;
     for (const match of text.data.matchAll(WRITTEN_LINE)) {
       range.setStart(text, match.index);
       range.setEnd(text, match.index + match[0].length);

@@ -19,7 +19,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 ORDER = """<p>Dear Ben,</p><p>Here is *our* list.</p>
 <table border=1><tr><th>Yarn<th>50 g<th>100 g<tr><td>Moss merino<td>20<td>
-<tr><td>Sock wool<td><td><s>30</s> 12</table><p>Kind regards, Helen</p><img src="cid:logo">
+<tr><td>Sock wool<td><td><s>30</s> 12</table><p>Kind regards, Helen</p>
+<img src="cid:logo" width=40>
 <p>On Mon, 3 Feb 2025 at 10:00, Shop &lt;shop@shop.example&gt; wrote:</p>
 <blockquote type=cite>Send me your list.</blockquote>"""
 CLICK = """([selector, text]) => {

@@ -15,35 +15,75 @@ import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { joinParts } from "../conversation/channels.js";
 
-/** @param {import("./cards.js").MailCard} card */
-export function makeExtras({ parts, mail, path }) {
+/**
+ * @param {import("./cards.js").MailCard} card
+ * @param {number[]} placed the seqs of the pictures that stand within the text
+ */
+export function makeExtras(card, placed) {
+  const { parts, mail, path } = card;
   const row = make("div", "mail-tools");
   const pictures = [];
-  const photos = [];
+  const photos = listPhotos(card);
   for (const { seq, attachment, withdrawn } of parts) {
     if (withdrawn) return row;
+    if (photos.some((photo) => photo.seq === seq)) continue;
     const refused = mail?.refusedFiles.find((file) => file.seq === seq);
     const chip = refused ? makeRefusedChip(refused) : attachment && makeChip(attachment);
     if (chip && mail?.foldedSeqs.includes(seq)) pictures.push(chip);
-    else if (attachment?.load && isPicture(attachment.file.type))
-      photos.push({ ...attachment, name: attachment.file.name, load: attachment.load });
     else if (chip) row.append(chip);
   }
-  const thumbnails = photos.map((photo, index, all) => {
-    const button = makePicture(photo.file, photo.load, [
-      ...all.slice(index),
-      ...all.slice(0, index),
-    ]);
-    updatePicture(button, photo);
-    return button;
-  });
-  if (photos.length > 0) row.prepend(make("div", "mail-tools", ...thumbnails));
-  if (mail?.hasFolded) row.append(...makeFoldedText(t("email.quoted"), path, "folded"));
+  const unplaced = photos.filter(({ seq }) => !placed.includes(seq));
+  const thumbnails = unplaced.flatMap(({ seq }) => makePhoto(photos, seq) ?? []);
+  if (thumbnails.length > 0) row.prepend(make("div", "mail-tools", ...thumbnails));
+  if (mail?.quote) row.append(...makeOpenQuote(mail.quote));
+  else if (mail?.hasFolded) row.append(...makeFoldedText(t("email.quoted"), path, "folded"));
   if (pictures.length > 0) {
     const label = t("email.pictures", { count: pictures.length });
     row.append(...makeFold(label, make("div", "mail-tools", ...pictures)));
   }
   return row;
+}
+
+/**
+ * Return the pictures that are not folded, in the order of the mail.
+ * @param {import("./cards.js").MailCard} card
+ */
+export function listPhotos({ parts, mail }) {
+  const photos = parts.flatMap(({ seq, attachment }) => {
+    if (!attachment?.load || !isPicture(attachment.file.type) || mail?.foldedSeqs.includes(seq))
+      return [];
+    return { ...attachment, seq, name: attachment.file.name, load: attachment.load };
+  });
+  const order = [...(mail?.pictureSeqs ?? []), ...photos.map(({ seq }) => seq)];
+  return photos.sort((left, right) => order.indexOf(left.seq) - order.indexOf(right.seq));
+}
+
+/**
+ * @param {ReturnType<typeof listPhotos>} photos
+ * @param {number} seq
+ */
+export function makePhoto(photos, seq) {
+  const index = photos.findIndex((one) => one.seq === seq);
+  if (index < 0) return null;
+  const photo = photos[index];
+  const gallery = [...photos.slice(index), ...photos.slice(0, index)];
+  const button = makePicture(photo.file, photo.load, gallery);
+  updatePicture(button, photo);
+  return button;
+}
+
+/** @param {string} text */
+function makeOpenQuote(text) {
+  const quote = Object.assign(make("div", "mail-text", renderText(text)), { tabIndex: 0 });
+  const [button] = makeFold(t("email.quoted"), quote);
+  button.setAttribute("aria-expanded", "true");
+  quote.hidden = false;
+  return [button, quote];
+}
+
+/** @param {string} text */
+function renderText(text) {
+  return text.includes(MARK) ? renderFormatted(text, false) : text;
 }
 
 /** @param {import("../../chat/attachment.js").Attachment} attachment */
@@ -105,7 +145,7 @@ export async function loadText(target, path, field) {
     if (!target.isConnected || target.hidden) return mail.close();
     showLoadState(target, mail, t("route.email"));
     const text = mail.data?.data[field] ?? "";
-    target.replaceChildren(text.includes(MARK) ? renderFormatted(text, false) : text);
+    target.replaceChildren(renderText(text));
   }
 }
 

@@ -19,13 +19,14 @@ import { joinParts } from "../conversation/channels.js";
 import { printConversation } from "../conversation/print.js";
 import { describeAddresses, describeRecipients } from "./headers.js";
 import { makeExtras, onResized } from "./card-extras.js";
+import { MAX_LINES, makeReceivedText } from "./card-text.js";
+import { listPlacedFiles, readLayout } from "./layout.js";
 import { describeSentTime, openOriginal } from "./original.js";
 
 const LATE_MS = 30 * 60_000; // a mail that took longer also shows the sender's time
 const RECENT_MS = 6 * 24 * 3600_000;
 const MAX_LISTED_RECIPIENTS = 5;
 const MAX_PREVIEW_CHARS = 200;
-const MAX_LINES = 200; // before "Show more"
 const SALUTATION = /^.{1,40},\n\s*(?=\S)/;
 
 const formatToday = dateFormatter({ timeStyle: "short" });
@@ -96,6 +97,7 @@ class CardView {
     this.#isOpened ||= this.#item.hasAttribute("aria-current");
     const staysOpen = this.#isOpened || entry.tone || mail?.kind === "forward";
     const isFolded = classList.toggle("folded", Boolean(entry.isFolded && !staysOpen));
+    classList.toggle("awaits-envelope", card.awaitsEnvelope);
     classList.toggle("own", entry.isOwn);
     classList.toggle("withdrawn", entry.withdrawn);
     Object.assign(dataset, { seq: entry.seq, state: entry.state });
@@ -132,14 +134,24 @@ class CardView {
  * @param {MailCard} card
  */
 function makeBody(entry, card) {
-  const { subject, text, parts } = card;
+  const { subject, parts, mail, path } = card;
+  const layout = readLayout(card);
   // Each part of an answer has its own format.
-  const texts = entry.isOwn && !card.mail ? parts : [{ text, formatted: false }];
-  return [
-    ...(subject ? [make("p", "letter-subject", make("bdi", "", subject))] : []),
-    ...texts.flatMap((part) => (part.text ? makeText(part, MAX_LINES) : [])),
-    makeExtras(card),
-  ];
+  const texts =
+    entry.isOwn && !mail
+      ? parts.flatMap((part) => (part.text ? makeText(part, MAX_LINES) : []))
+      : makeReceivedText(card, layout);
+  const placed = layout ? listPlacedFiles(layout).map((file) => parts[0].seq + file) : [];
+  const extras = makeExtras(card, placed);
+  const mayShowMore =
+    mail?.hasFolded || mail?.repeatedPictures?.length || (!layout && !mail?.plain);
+  if (mail?.hasOriginal && mayShowMore && !parts[0].withdrawn) {
+    const button = make("button", "quiet view-original", t("email.original"));
+    button.onclick = () => openOriginal(mail, path);
+    extras.append(button);
+  }
+  const heading = subject ? [make("p", "letter-subject", make("bdi", "", subject))] : [];
+  return [...heading, ...texts, extras];
 }
 
 /**

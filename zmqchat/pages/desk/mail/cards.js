@@ -11,6 +11,8 @@
  * @property {string} path the REST path of `mail`
  * @property {string} subject "" unless it has changed
  * @property {string} text
+ * @property {string} storedText ends with `text`, and may name the sender and the subject first
+ * @property {boolean} awaitsEnvelope
  *
  * @typedef {object} CardSource
  * @property {Envelopes} envelopes
@@ -38,7 +40,17 @@ export function combineMails(entries, { envelopes, isMail, findSent, heading = "
   for (const entry of entries) {
     const [mail, sent, last] = [envelopes.find(entry.seq), findSent?.(entry.seq), items.at(-1)];
     const path = mail ? `${envelopes.path}/${mail.id}` : "";
-    const card = { parts: [entry], mail, sent, path, subject: "", text: "" };
+    const awaitsEnvelope = envelopes.isAwaited(entry.seq);
+    const card = {
+      parts: [entry],
+      mail,
+      sent,
+      path,
+      subject: "",
+      text: "",
+      storedText: "",
+      awaitsEnvelope,
+    };
     if (!mail && !isMail(entry)) items.push(entry);
     else if (last && "parts" in last && continues(last, card)) last.parts.push(entry);
     else items.push(card);
@@ -47,6 +59,7 @@ export function combineMails(entries, { envelopes, isMail, findSent, heading = "
   return items.map((item) => {
     if (!("parts" in item)) return item;
     const subject = item.mail?.subject ?? (item.sent?.subject || shown);
+    item.storedText = joinTexts(item);
     item.text = readText(item, item.parts[0].isOwn && !item.mail ? "" : subject);
     if (bareSubject(subject) !== bareSubject(shown) && item.text !== subject)
       item.subject = subject;
@@ -73,16 +86,20 @@ function continues({ parts, mail, sent }, next) {
  * @param {MailCard} card
  * @param {string} subject
  */
-function readText({ parts, mail }, subject) {
+function readText({ mail, storedText }, subject) {
   if (mail?.problem) return describeProblem(mail.problem);
+  const text = mail && !mail.fromCustomer ? storedText.replace(/^\[from .*\]\n\n/, "") : storedText;
+  return withoutSubject(text, subject) || text;
+}
+
+/** @param {MailCard} card */
+function joinTexts({ parts, mail }) {
   const written = parts.filter(
     ({ seq, text, withdrawn }) =>
       withdrawn || (text && !mail?.refusedFiles.some((file) => file.seq === seq)),
   );
   // One line break, so that a table continues in the next message of a long mail.
-  let text = written.map((part) => part.text.trimEnd()).join(mail ? "\n" : "\n\n");
-  if (mail && !mail.fromCustomer) text = text.replace(/^\[from .*\]\n\n/, "");
-  return withoutSubject(text, subject) || text;
+  return written.map((part) => part.text.trimEnd()).join(mail ? "\n" : "\n\n");
 }
 
 /**

@@ -26,6 +26,10 @@
  * @property {{seq: number}[]} [repeatedPictures] the earlier messages that have its other pictures
  * @property {RefusedFile[]} refusedFiles
  * @property {boolean} hasOriginal
+ * @property {boolean} [plain] whether it is known to have no HTML
+ * @property {string} [layout] JSON; see layout.js
+ * @property {number[]} [pictureSeqs] in the order of the mail
+ * @property {string} [quote] the folded text, if the desk has it nowhere else
  */
 
 import { api } from "../../chat/session.js";
@@ -83,6 +87,11 @@ export class Envelopes {
 
   get isLoading() {
     return this.#missing.size > 0;
+  }
+
+  /** @param {number} seq */
+  isAwaited(seq) {
+    return this.#missing.has(seq) && !this.error;
   }
 
   /** @param {number} seq */

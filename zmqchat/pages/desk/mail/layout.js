@@ -1,0 +1,205 @@
+/**
+ * Draws an e-mail's stored text with its layout; see `features/email/layout/records.py`.
+ *
+ * @typedef {string | [number, number]} Target a URL, or its range in the text
+ * @typedef {[start: number, end: number, kind: string, value: Target]} Mark
+ * @typedef {[position: number, file: number, width: number, height: number, link: Target]} Place
+ * @typedef {[start: number, end: number, hue?: string, isHeading?: boolean, columns?: number,
+ *   rows?: number, pictures?: Place[]]} Cell
+ * @typedef {[start: number, end: number, rows: Cell[][]]} Grid
+ * @typedef {{checksum: number, marks: Mark[], tables: Grid[], pictures: Place[]}} Layout
+ */
+
+import { linkify, MAX_LINKS } from "../../chat/links.js";
+import { isMostlyRightToLeft, orderNumbers } from "../../ui/direction.js";
+import { make } from "../../ui/dom.js";
+import { t } from "../../ui/i18n.js";
+import { makeMailLink } from "./mail-links.js";
+
+/** @type {Record<string, keyof HTMLElementTagNameMap>} */
+const TAGS = {
+  bold: "strong",
+  italic: "em",
+  underlined: "u",
+  struck: "s",
+  raised: "sup",
+  lowered: "sub",
+  coloured: "span",
+  highlighted: "mark",
+};
+const KINDS = [...Object.keys(TAGS), "link", "syntax", "break"];
+const ONLY_LINK = -2;
+const ADLER_MODULUS = 65521;
+const MAX_ORDERED_CHARS = 4000;
+const MAX_INLINE_PIXELS = 48;
+const MAX_HEIGHT_PIXELS = 480;
+
+/**
+ * @param {import("./cards.js").MailCard} card
+ * @returns {Layout | null} null if it has none that fits its text
+ */
+export function readLayout({ mail, parts, storedText }) {
+  if (!mail?.layout || parts.length <= mail.lastSeq - mail.seq) return null;
+  if (parts.some(({ version, withdrawn }) => version > 0 || withdrawn)) return null;
+  /** @type {Layout} */
+  const layout = JSON.parse(mail.layout);
+  if (layout.checksum !== adler32(storedText)) return null;
+  return layout.marks.every(([, , kind]) => KINDS.includes(kind)) ? layout : null;
+}
+
+/** @param {string} text */
+function adler32(text) {
+  let low = 1;
+  let high = 0;
+  for (const byte of new TextEncoder().encode(text)) {
+    low = (low + byte) % ADLER_MODULUS;
+    high = (high + low) % ADLER_MODULUS;
+  }
+  return high * 2 ** 16 + low;
+}
+
+/** @param {Layout} layout */
+export function listPlacedFiles({ tables, pictures }) {
+  const inCells = tables.flatMap(([, , rows]) => rows.flat()).flatMap((cell) => cell[6] ?? []);
+  return [...pictures, ...inCells].map(([, file]) => file);
+}
+
+export class LayoutView {
+  #text;
+  #layout;
+  #makePhoto;
+  #budget = { links: MAX_LINKS };
+
+  /**
+   * @param {string} text
+   * @param {Layout} layout
+   * @param {(file: number) => HTMLElement | null} makePhoto
+   */
+  constructor(text, layout, makePhoto) {
+    this.#text = text;
+    this.#layout = layout;
+    this.#makePhoto = makePhoto;
+  }
+
+  /**
+   * Yield the lines and tables.
+   * @param {number} from the first position to draw
+   * @returns {Generator<HTMLElement, void>}
+   */
+  *draw(from) {
+    const tables = [...this.#layout.tables];
+    const pictures = [...this.#layout.pictures];
+    for (let start = from; start <= this.#text.length; ) {
+      const table = tables[0]?.[0] <= start ? tables.shift() : undefined;
+      const lineEnd = this.#text.indexOf("\n", start);
+      const end = table?.[1] ?? (lineEnd < 0 ? this.#text.length : lineEnd);
+      if (table) {
+        const above = takeUpTo(pictures, start);
+        if (above.length > 0) yield this.#fill(make("div"), start, start, above);
+        yield this.#drawTable(table);
+        const below = takeUpTo(pictures, end);
+        if (below.length > 0) yield this.#fill(make("div"), end, end, below);
+      } else {
+        const line = this.#fill(make("div"), start, end, takeUpTo(pictures, end));
+        if (start === end && !line.hasChildNodes()) line.append(make("br"));
+        yield line;
+      }
+      start = this.#text[end] === "\n" || end === this.#text.length ? end + 1 : end;
+    }
+  }
+
+  /** @param {Grid} grid */
+  #drawTable([start, end, rows]) {
+    const table = make("table");
+    for (const cells of rows)
+      table.append(make("tr", "", ...cells.map((one) => this.#drawCell(one))));
+    const dir = isMostlyRightToLeft(this.#text.slice(start, end)) ? "rtl" : "ltr";
+    return Object.assign(make("div", "text-table", table), { tabIndex: 0, dir });
+  }
+
+  /** @param {Cell} cell */
+  #drawCell([start, end, hue, isHeading, colSpan = 1, rowSpan = 1, pictures = []]) {
+    const cell = Object.assign(make(isHeading && end > start ? "th" : "td"), { colSpan, rowSpan });
+    if (hue) cell.dataset.hue = hue;
+    return this.#fill(cell, start, end, [...pictures]);
+  }
+
+  /**
+   * @param {HTMLElement} block
+   * @param {number} start
+   * @param {number} end
+   * @param {Place[]} pictures is emptied
+   */
+  #fill(block, start, end, pictures) {
+    const marks = this.#layout.marks.filter(([from, to]) => from < end && to > start);
+    const edges = [...marks.flatMap((mark) => [mark[0], mark[1]]), ...pictures.map(([at]) => at)];
+    const inner = edges.filter((edge) => edge > start && edge < end);
+    const cuts = [...new Set([start, ...inner, end])].sort((left, right) => left - right);
+    /** @type {(string | HTMLElement)[]} */
+    let label = [];
+    for (const [index, cut] of cuts.entries()) {
+      for (const place of takeUpTo(pictures, cut)) block.append(...this.#drawPicture(place));
+      if (cut === end) break;
+      const next = cuts[index + 1];
+      const active = marks.filter(([from, to]) => from <= cut && cut < to);
+      const link = active.find(([, , kind]) => kind === "link");
+      const pieces = this.#drawPiece(this.#text.slice(cut, next), active);
+      if (!link) block.append(...pieces);
+      else label.push(...pieces);
+      if (link && [link[1], end, pictures[0]?.[0]].includes(next)) {
+        block.append(...makeMailLink(label, this.#readTarget(link[3])));
+        label = [];
+      }
+    }
+    block.dir = isMostlyRightToLeft(block.textContent ?? "") ? "rtl" : "auto";
+    return end - start <= MAX_ORDERED_CHARS ? orderNumbers(block) : block;
+  }
+
+  /**
+   * @param {string} text
+   * @param {Mark[]} marks that cover all of it
+   */
+  #drawPiece(text, marks) {
+    const kinds = marks.map(([, , kind]) => kind);
+    if (kinds.includes("syntax")) return [];
+    if (kinds.includes("break")) return ["\n"];
+    /** @type {(string | HTMLElement)[]} */
+    let pieces = kinds.includes("link") ? [text] : linkify(text, this.#budget);
+    for (const [, , kind, hue] of marks) {
+      if (kind === "link") continue;
+      const element = make(TAGS[kind], "", ...pieces);
+      if (hue) element.dataset.hue = String(hue);
+      pieces = [element];
+    }
+    return pieces;
+  }
+
+  /** @param {Place} place */
+  #drawPicture([, file, width, height, link]) {
+    const url = this.#readTarget(link);
+    if (file === ONLY_LINK && !url) return [];
+    const photo = file >= 0 ? this.#makePhoto(file) : null;
+    const label = photo || file === ONLY_LINK ? [] : [t("email.picture_not_loaded")];
+    const note = make("span", "picture-note", ...(url ? makeMailLink(label, url) : label));
+    if (!photo) return [note];
+    if (width > 0 && height > 0) {
+      photo.style.setProperty("--width", `${width * Math.min(1, MAX_HEIGHT_PIXELS / height)}px`);
+      photo.style.setProperty("--ratio", `${width} / ${height}`);
+      photo.classList.toggle("in-line", Math.max(width, height) <= MAX_INLINE_PIXELS);
+    }
+    return url ? [photo, note] : [photo];
+  }
+
+  /** @param {Target} target */
+  #readTarget(target) {
+    return typeof target === "string" ? target : this.#text.slice(...target);
+  }
+}
+
+/**
+ * @param {Place[]} pictures in order; the returned ones are removed
+ * @param {number} position
+ */
+function takeUpTo(pictures, position) {
+  return pictures.splice(0, pictures.filter(([at]) => at <= position).length);
+}
