@@ -41,6 +41,7 @@ class FeatureLevel(enum.IntEnum):
     RELEASE_0_7 = 11
     RATING_LINKS = 12
     SEPARATE_REPLIES = 13
+    TAGGED_SENDERS = 14
 
 
 # The level that this node registers. A plain int, so that mypy rejects it in `list_outdated`: such

@@ -7,6 +7,7 @@ from tests.features.email.intake.shop import TOM, verified
 from tests.features.email.intake.threads import open_threads, put
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.reading.mail import FailedRecipient, Mail, MailKind, MailReport
+from zmqchat.store.db import nodes
 
 pytestmark = pytest.mark.long
 
@@ -54,3 +55,28 @@ async def test_a_contact_with_a_tag_keeps_its_thread(tmp_path):
         name = await put(shop, "Tent", From=tag(1))
         key = await shop.sent_key(name, tag(1))
         assert await put(shop, "Re: Tent", key, From=DESK, Reply_To=tag(1)) == name
+
+
+async def test_a_thread_keeps_its_tag_without_references_and_under_the_form_rule(tmp_path):
+    async with open_threads(tmp_path) as shop:
+        name = await put(shop, "Tent", Reply_To=tag(1), **verified(DESK))
+        key = await shop.sent_key(name, DESK)
+        assert await put(shop, "Re: Tent", key, From=DESK, Reply_To=tag(2)) == name
+        assert (await shop.route(name)).tagged_to == tag(1)
+
+        await shop.call("/api/mailboxes/support/sender-rules", {"sender": DESK, "action": "form"})
+        assert await put(shop, "Re: Tent", key, Reply_To=tag(1), **verified(DESK)) == name
+        assert (await shop.route(name)).tagged_to == tag(1)
+
+
+async def test_a_subject_alone_joins_no_thread_with_a_tag(tmp_path):
+    async with open_threads(tmp_path) as shop:
+        name = await put(shop, "Tent", Reply_To=tag(1), **verified(DESK))
+        assert await put(shop, "Re: Tent", **verified(DESK)) not in (name, None)
+
+
+async def test_the_tagged_address_is_the_contact_while_an_old_node_runs(tmp_path, monkeypatch):
+    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_7.value)
+    async with open_threads(tmp_path) as shop:
+        name = await put(shop, "Tent", Reply_To=tag(1), **verified(DESK))
+        assert (await shop.route(name)).to == tag(1)

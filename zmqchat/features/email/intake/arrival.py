@@ -27,6 +27,7 @@ class Arrival(NamedTuple):
     is_taken: bool = False  # an agent has taken it from the set-aside list
     is_in_sent: bool = False  # it was read from the Sent folder
     received_ms: int | None = None  # by the mail server, if known
+    has_old_nodes: bool = False  # looked up only for a tagged sender
 
     @property
     def is_per_thread(self) -> bool:
@@ -74,14 +75,20 @@ class Arrival(NamedTuple):
         return named[0] if is_person and not is_sender else None
 
     @property
-    def tagged_sender(self) -> str:
+    def tagged_address(self) -> str:
         """The address in ``Reply-To`` if it only adds a tag to the sender's, as help desks do."""
         sender, named = self.mail.sender, self.reply_address
-        if not (sender and named and self.is_per_thread) or self.is_from_website:
+        if not (sender and named):
             return ""
         is_relay = is_no_reply(sender.address) or sender.address in self.mail.list_addresses
         is_tagged = sender.address in list_untagged(named.address)
         return named.address if is_tagged and not is_relay else ""
+
+    @property
+    def tagged_sender(self) -> str:
+        """`tagged_address`, if it stands for the sender and is no contact of its own."""
+        is_sender = self.is_per_thread and not (self.is_from_website or self.has_old_nodes)
+        return self.tagged_address if is_sender else ""
 
     def move_to(self, channel: str) -> Arrival:
         """Give a reply to the mailbox of its conversation, if it went there too."""

@@ -28,6 +28,7 @@ from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.channels.addresses import ChannelAddress
+from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages import customer_profile
@@ -68,6 +69,9 @@ def complete(database: Database, arrival: Arrival) -> Arrival:
         rule = sender_rules.find_action(
             database, mailbox_id, sender.address, is_verified=is_verified
         )
+    # Upgrade from 0.7: its nodes would send the answer without the tag.
+    if arrival.tagged_sender and nodes.list_outdated(database, nodes.FeatureLevel.TAGGED_SENDERS):
+        arrival = arrival._replace(has_old_nodes=True)
     return arrival._replace(rule=rule)
 
 
@@ -187,6 +191,8 @@ def _add_contact(database: Database, arrival: Arrival, facts: MailFacts, address
     may_be_relayed = via or arrival.is_from_website or arrival.tagged_sender
     if subjects.is_reply(mail.subject) and not (may_be_relayed or answers_chat):
         same = _find_by_subject(database, mail.subject, recent, per_sender)
+    if same and same.subject is not None and any(route.tagged_to for route in same.routes):
+        same = None  # its tag may stand for one of many people who write through this sender
     return facts._replace(
         same_subject=same,
         open_thread=next(

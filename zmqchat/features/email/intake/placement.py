@@ -290,7 +290,8 @@ def _make_route(
         named = (*sent_copies, *(one for route in same for one in route.offered_copies))
         offered = tuple(one for one in named if rules.is_left_out(one, recent))
         copies = tuple(one for one in sent_copies if one not in offered)
-    tagged_to = _choose_tagged(arrival, target, thread)
+    latest = next((one for one in recent if one.first_seq == first_seq), None)
+    tagged_to = _choose_tagged(arrival, target, thread or latest)
     previous = ReplyRoute(target.channel, target.to, copies, offered, tagged_to=tagged_to)
     address = writer.address if writer else ""
     is_verified = bool(arrival.check(writer))
@@ -304,9 +305,11 @@ def _choose_tagged(arrival: Arrival, target: MailTarget, thread: ReplyRoute | No
     sender = arrival.mail.sender
     is_customer = sender is not None and sender.address == target.to
     is_doubtful = bool(target.customer) and arrival.check(sender) is False
-    if is_customer and not is_doubtful:
-        return arrival.tagged_sender
-    return thread.tagged_to if thread else ""
+    earlier = thread.tagged_to if thread and thread.to == target.to else ""
+    if not is_customer or is_doubtful:
+        return earlier
+    # A thread that has a tag still needs one after the settings have changed.
+    return arrival.tagged_address if earlier else arrival.tagged_sender
 
 
 def _screen(
