@@ -66,7 +66,7 @@ activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
 activateAssist();
 activateCommands();
-activateAppHeader(account, { chat, connection, countWaiting: () => lists.myWaiting.length + lists.myUnloadedCount });
+activateAppHeader(account, { chat, connection, countWaiting: () => lists.queue.myWaiting.length + lists.myUnloadedCount });
 if (account) staySignedIn(account, credentials);
 activateDevice(account);
 panes.followHistory((name) => {

@@ -31,7 +31,7 @@ export class Navigation {
     this.#nextButton.addEventListener("click", () => this.openNextWaiting());
     // The empty pane counts the whole queue, so its button may have to leave the list.
     byId("open-waiting", HTMLElement).addEventListener("click", () => {
-      if (components.lists.nextWaiting(null) === null) this.setQuery({ tab: "waiting", filter: {} });
+      if (components.lists.queue.nextWaiting(null) === null) this.setQuery({ tab: "waiting", filter: {} });
       this.openNextWaiting();
     });
     watchNotificationClicks(({ page: path }) => {
@@ -138,11 +138,11 @@ export class Navigation {
     this.#components.lists.reveal(name);
   }
 
-  /** Open the next conversation of the list; see `Lists.nextWaiting`. */
+  /** Open the next conversation of the list; see `AgentQueue.nextWaiting`. */
   openNextWaiting() {
     const { chat, lists } = this.#components;
     const isQueue = toFragment(lists.query) === "";
-    const name = lists.nextWaiting(chat.name);
+    const name = lists.queue.nextWaiting(chat.name);
     if (name !== null) {
       this.#skipFor(name);
       this.openForReply(name);
@@ -151,15 +151,15 @@ export class Navigation {
 
   /** @param {string} finished the conversation to leave, which may still be waiting */
   openFirstWaiting(finished) {
-    const name = this.#components.lists.nextWaiting(finished, true);
+    const name = this.#components.lists.queue.nextWaiting(finished, true);
     if (name !== null) this.openForReply(name);
   }
 
   /** Cycle through this agent's waiting customers, starting with any that have notifications. */
   openOwnWaiting() {
     const { chat, lists } = this.#components;
-    const names = lists.myWaiting;
-    const notified = lists.notified.find((name) => name !== chat.name);
+    const names = lists.queue.myWaiting;
+    const notified = lists.queue.notified.find((name) => name !== chat.name);
     const name = notified ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
     if (name === undefined) showToast(t("desk.mine_none_waiting"), "good");
     else this.openForReply(name);
@@ -178,8 +178,8 @@ export class Navigation {
    */
   #skipFor(next) {
     const { chat, lists } = this.#components;
-    const isSkip = chat.name !== next && !lists.notified.includes(next);
-    if (chat.name !== null && isSkip) lists.skip(chat.name);
+    const isSkip = chat.name !== next && !lists.queue.notified.includes(next);
+    if (chat.name !== null && isSkip) lists.queue.skip(chat.name);
   }
 }
 

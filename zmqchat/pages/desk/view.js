@@ -49,8 +49,8 @@ function renderNow() {
   const { isLoaded, people } = presence;
   const total = isLoaded ? t("desk.total", { count: people.size }) : "";
   setText(byId("online-total", HTMLElement), total);
-  const { waiting: queue, notified } = lists;
-  const pending = [...new Set([...notified, ...queue.filter((name) => !lists.getAnswerTime(name))])];
+  const { waiting: queue, notified } = lists.queue;
+  const pending = [...new Set([...notified, ...queue.filter((name) => !lists.queue.getAnswerTime(name))])];
   buttons.next.disabled = !lists.isFiltered && !pending.some((name) => name !== chat.name);
   const { unloadedCount } = lists;
   showEmptyPane(queue.length + unloadedCount);
@@ -58,7 +58,7 @@ function renderNow() {
   const pendingCount = pending.length + unloadedCount;
   document.title = pendingCount > 0 ? `(${pendingCount}) ${title}` : title;
   if (!inbox.isLoaded) return;
-  reportErrors(queueDetails.follow([...lists.waits.keys()], inbox, listFeed));
+  reportErrors(queueDetails.follow([...lists.queue.waits.keys()], inbox, listFeed));
   reportErrors(inbox.include(listRowsInUse()));
   listFeed.follow(people, lists.showsOnline);
   if (!isReadOnly) closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));

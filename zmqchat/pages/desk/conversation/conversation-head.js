@@ -60,7 +60,7 @@ function timingText(name, { status, waitingSince, snoozed, snoozedUntil }) {
     if (!snoozedUntil) return t("case.snoozed_until_reply");
     return t("case.snoozed_until", { time: formatDueTime(new Date(snoozedUntil)) });
   }
-  const wait = lists.getWait(name);
+  const wait = lists.queue.getWait(name);
   return waitingSince && (wait ? describeWait(wait).long : t("case.waiting"));
 }
 

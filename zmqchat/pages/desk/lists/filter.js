@@ -2,7 +2,7 @@
  * The controls of the list's query: the tabs, the filter beside them, and the strip that describes it.
  *
  * @typedef {import("../state/query.js").Query} Query
- * @typedef {import("./filter-rules.js").ListFilter} ListFilter
+ * @typedef {import("../state/filter-rules.js").ListFilter} ListFilter
  *
  * @typedef {object} FilterField
  * @property {keyof ListFilter} name

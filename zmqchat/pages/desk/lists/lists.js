@@ -1,15 +1,11 @@
 /**
- * The desk's four lists: "waiting", "mine", "all" and "online".
+ * Draws the desk's four lists: "waiting", "mine", "all" and "online".
  *
- * The waiting list is sorted in queue-order.js, and omits cases assigned to available colleagues. The
- * other lists are sorted by latest message. Customers without messages come last, sorted by name.
- * Closed cases are hidden or moved to the end, except in "all". Tasks (see mentions.js) count as
- * waiting until they have been opened. With text or dates, "all" shows the matches of a search.
+ * state/next.js decides their rows. With text or dates, "all" shows the matches of a search.
  *
  * @typedef {import("../state/query.js").Tab} ListName
  * @typedef {import("../state/query.js").Query} Query
- * @typedef {import("../state/queue-order.js").Wait} Wait
- * @typedef {import("./filter-rules.js").ListFilter} ListFilter
+ * @typedef {import("../state/filter-rules.js").ListFilter} ListFilter
  * @typedef {import("../state/list-ranges.js").ListQuery} ListQuery
  *
  * @typedef {object} ListSources the last three properties are null if all agents share one account
@@ -29,22 +25,22 @@ import { serverDate, serverNow } from "../../client/clock.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
-import { matchesFilter, sortForFilter } from "./filter-rules.js";
+import { matchesFilter } from "../state/filter-rules.js";
 import { getCustomerChannel } from "../conversation/channels.js";
-import { getRank, RANK, sortWaits } from "../state/queue-order.js";
 import { makeQuery, Paging } from "./paging.js";
 import { FoundRows } from "../state/found-rows.js";
 import { MAX_AUTOMATIC_ROWS, QUEUE } from "../state/inbox.js";
-import { getTimeRange, hasWantedStatus, isNarrowed, isSearch, switchTab, TABS } from "../state/query.js";
+import { getTimeRange, isNarrowed, isSearch, switchTab, TABS } from "../state/query.js";
 import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
-import { isUnanswered, isWoken, SkippedCustomers, sortSnoozed } from "../state/queue.js";
+import { AgentQueue } from "../state/next.js";
 import { RowRenderer } from "./rows.js";
 import { selectTab } from "./tabs.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 
 export class Lists {
   rows;
+  queue;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   myUnloadedCount = 0; // the same for `myWaiting`
   /** @type {Query} */
@@ -71,14 +67,9 @@ export class Lists {
   #toReveal = ""; // a row to scroll to after the next render
   #wantsFocus = false;
   #isFocusWaiting = false;
-  /** @type {Map<string, Wait> | null} see `waits` */
-  #waits = null;
   selection = new RowSelection((name) => this.#sources.roster.summary(name));
-  /** @type {Map<string, string>} when this agent's next scheduled answer to a customer is due */
-  #scheduled = new Map();
   /** @type {import("../state/queue.js").CaseLookup} */
   #getCase = (name) => this.#sources.roster.summary(name).case;
-  #skipped = new SkippedCustomers((name) => this.#sources.roster.summary(name));
 
   /**
    * @param {ListSources} sources
@@ -94,9 +85,10 @@ export class Lists {
     this.#isReadOnly = isReadOnly;
     this.#sources = sources;
     this.#onChanged = onChanged;
+    this.queue = new AgentQueue(sources, this, { now: serverNow, elapsed: () => performance.now() });
     this.found = new FoundRows((name) => sources.roster.has(name), onChanged);
     this.rows = new RowRenderer(sources, desk, hasDraft);
-    this.#paging = new Paging(sources.inbox, (name) => (this.#getCase(name)?.waitingSince ? this.waits.get(name) : undefined));
+    this.#paging = new Paging(sources.inbox, (name) => (this.#getCase(name)?.waitingSince ? this.queue.waits.get(name) : undefined));
     const onViewChange = () => sources.mentions?.showCount();
     const onPick = (/** @type {string} */ name, /** @type {boolean} */ isRange) => {
       if (isRange) this.selection.extend(name, this.#lists[this.#currentList].rows);
@@ -141,7 +133,7 @@ export class Lists {
 
   /** The rows for "Select all", which omits customers who are waiting in the chat now. */
   get selectable() {
-    return this.shown.filter((name) => this.#getCase(name) && !this.waits.get(name)?.here);
+    return this.shown.filter((name) => this.#getCase(name) && !this.queue.waits.get(name)?.here);
   }
 
   /** @returns {string[]} the accounts in the current list, in order */
@@ -213,12 +205,12 @@ export class Lists {
     const { people } = presence;
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
-    const { waiting, others } = this.#findWaiting();
+    const { waiting, others } = this.queue.findWaiting();
     this.#followNext(waiting);
     this.unloadedCount = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting) ?? 0;
     if (team) {
       const myQueue = makeQuery("waiting", { assignee: team.user });
-      this.myUnloadedCount = this.#countUnloaded(myQueue, this.myWaiting) ?? 0;
+      this.myUnloadedCount = this.#countUnloaded(myQueue, this.queue.myWaiting) ?? 0;
     }
     const reservedCount = this.#countReserved(waiting, others);
     const count = this.#showsReserved ? 0 : reservedCount;
@@ -231,7 +223,7 @@ export class Lists {
       online: t("desk.nobody_online"),
       all: t("desk.all_empty"),
     };
-    const unfiltered = this.#buildLists(this.#showsReserved ? [...this.waits.keys()] : waiting);
+    const unfiltered = this.queue.buildLists(this.#showsReserved ? [...this.queue.waits.keys()] : waiting, currentLocale());
     for (const list of TABS) {
       if (list === "all" && isSearch(this.query)) {
         this.#showFound(selected);
@@ -240,7 +232,7 @@ export class Lists {
       const { filter } = switchTab(this.query, list);
       const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
       const sections = this.#split(list, filter, known);
-      const isNext = this.#goesByRows ? (/** @type {string} */ name) => this.#isNextRow(name) : undefined;
+      const isNext = this.queue.goesByRows ? (/** @type {string} */ name) => this.queue.isNextRow(name) : undefined;
       const { rows: shown, next } =
         list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList, isNext);
       this.#accountsByList[list] = shown;
@@ -263,7 +255,7 @@ export class Lists {
     this.#toReveal = "";
     this.#moveFocus();
     const isSeen = (/** @type {string} */ name) => name === selected || this.isInView(name);
-    const waits = waiting.flatMap((name) => this.waits.get(name) ?? []);
+    const waits = waiting.flatMap((name) => this.queue.waits.get(name) ?? []);
     this.#heading.show(waits, isSeen, this.#isReadOnly || !inbox.isLoaded);
     this.#sources.mentions?.showCount();
   }
@@ -276,7 +268,7 @@ export class Lists {
       this.#isSearchDue = false;
       found.matches.find((before) => this.fetchMatches({ before }));
     }
-    found.follow(selected, (name) => this.#isNextRow(name));
+    found.follow(selected, (name) => this.queue.isNextRow(name));
     const { shown, hasMore, byName } = found;
     const { page } = found.matches;
     this.#accountsByList.all = shown;
@@ -318,8 +310,8 @@ export class Lists {
     if (list !== "mine" && filter.status !== "open") return [{ query: makeQuery("all", filter), rows }];
     const own = list === "mine" ? [`assignee:${this.#sources.team?.user}`] : [];
     return [
-      { query: makeQuery("waiting", filter, own), rows: rows.filter((name) => this.waits.has(name)) },
-      { query: makeQuery(list === "mine" ? list : "all", filter), rows: rows.filter((name) => !this.waits.has(name)) },
+      { query: makeQuery("waiting", filter, own), rows: rows.filter((name) => this.queue.waits.has(name)) },
+      { query: makeQuery(list === "mine" ? list : "all", filter), rows: rows.filter((name) => !this.queue.waits.has(name)) },
     ];
   }
 
@@ -373,14 +365,14 @@ export class Lists {
     if (!inbox.hasMore(QUEUE)) return;
     const filter = { ...this.filter, status: undefined, assignee: undefined };
     const listed = waiting.filter((name) => matchesFilter(filter, name, this.#getCase(name)));
-    const fresh = listed.filter((name) => !this.#skipped.has(name, performance.now()) && !this.getAnswerTime(name));
+    const fresh = listed.filter((name) => !this.queue.isSkipped(name) && !this.queue.getAnswerTime(name));
     const follow = (/** @type {string[]} */ filters, /** @type {string[]} */ rows) =>
       this.#paging.follow([{ query: makeQuery("waiting", filter, filters), rows }], this.#selected);
     const otherTeams = directory?.all.filter(({ id }) => directory.isOtherTeam(id)) ?? [];
     const ofMyTeams = fresh.filter((name) => !directory?.isOtherTeam(this.#getCase(name)?.team));
     follow(this.#unreserved, fresh);
     follow([...this.#unreserved, ...otherTeams.map(({ id }) => `-team:${id}`)], ofMyTeams);
-    if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.#isMine(name)));
+    if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.queue.isMine(name)));
   }
 
   /** Return the start of `snoozed`, and load what it lacks. */
@@ -388,7 +380,7 @@ export class Lists {
     // The first page usually has all. A filter per colleague is slow, and changes when one leaves.
     const isBegun = this.#sources.inbox.getEnd(makeQuery("snoozed", {})) !== undefined;
     const query = makeQuery("snoozed", {}, isBegun ? this.#unreserved : []);
-    return this.#paging.follow([{ query, rows: this.snoozed }], null).rows;
+    return this.#paging.follow([{ query, rows: this.queue.snoozed }], null).rows;
   }
 
   get showsOnline() {
@@ -397,22 +389,8 @@ export class Lists {
 
   /** @param {Map<string, string>} scheduled due times of this agent's answers, by customer */
   setScheduled(scheduled) {
-    this.#scheduled = scheduled;
+    this.queue.scheduled = scheduled;
     this.#onChanged();
-  }
-
-  /**
-   * @param {string} name
-   * @returns {string | undefined} when a scheduled answer is due. Undefined if the row must show a
-   *   message instead: an unread one, or a colleague's answer that was faster. Also undefined if
-   *   the reply window ends first.
-   */
-  getAnswerTime(name) {
-    const { roster, queueDetails } = this.#sources;
-    const due = this.#scheduled.get(name);
-    if (!due || Date.parse(due) >= (queueDetails.windows.get(name)?.windowEndsAt ?? Infinity)) return undefined;
-    const isCurrent = roster.unreadCount(name) === 0 && isUnanswered(roster.summary(name));
-    return isCurrent ? due : undefined;
   }
 
   /** @param {boolean} isShown whether "waiting" includes the customers of colleagues */
@@ -472,201 +450,6 @@ export class Lists {
     this.#onChanged();
   }
 
-  /** @returns {string[]} customers waiting for this agent or any agent, in the order of the list */
-  get waiting() {
-    return this.#findWaiting().waiting;
-  }
-
-  /** @returns {string[]} conversations with unread notifications, oldest first */
-  get notified() {
-    const { mentions, roster } = this.#sources;
-    const names = new Set(mentions?.unread.map(({ conversation }) => conversation));
-    return [...names].filter((name) => roster.has(name));
-  }
-
-  /**
-   * Choose the next conversation within the current list.
-   * @param {string | null} current the open conversation
-   * @param {boolean} [fromTop] start at the top of the list instead of after `current`, but put
-   *   skipped customers last
-   * @returns {string | null} the oldest conversation with a notification, or else the next waiting
-   *   one. A conversation that a colleague is viewing is skipped, unless it is assigned to this
-   *   agent. So is one with a scheduled answer. Conversations of other teams come last. A customer
-   *   of a higher rank, such as a live chat, comes before either, unless the agent has skipped them.
-   */
-  nextWaiting(current, fromTop = false) {
-    if (this.#goesByRows) return this.#nextRow(current);
-    const tasks = this.#sources.mentions?.tasks; // these have their place in the queue
-    const notified = this.notified.find((name) => name !== current && !tasks?.has(name) && this.#belongs(name));
-    const waiting = this.waiting.filter((name) => this.#belongs(name));
-    const start = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
-    const rotated = [...waiting.slice(start), ...waiting.slice(0, start)];
-    const { roster, directory } = this.#sources;
-    const isForMyTeam = (/** @type {string} */ name) =>
-      this.#isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
-    const free = rotated.filter((name) => name !== current && this.#isFree(name));
-    const fresh = free.filter((name) => !(fromTop && this.#skipped.has(name, performance.now())));
-    const candidates = fresh.length > 0 ? fresh : free;
-    const next = notified ?? candidates.find(isForMyTeam) ?? candidates[0];
-    if (next === undefined) return null;
-    const rank = (/** @type {string} */ name) => getRank(/** @type {Wait} */ (this.waits.get(name)), serverNow());
-    const noticeRank = this.#sources.presence.isHere(next) ? RANK.HERE_URGENT : RANK.URGENT;
-    const limit = notified ? noticeRank : rank(next);
-    const eligible = new Set(free.filter((name) => isForMyTeam(name) && !this.#skipped.has(name, performance.now())));
-    return waiting.find((name) => eligible.has(name) && rank(name) < limit) ?? next;
-  }
-
-  /**
-   * A list that is no part of the queue is worked off from top to bottom.
-   * @param {string | null} current it may have left the list
-   */
-  #nextRow(current) {
-    const index = this.shown.indexOf(current ?? "");
-    return this.shown.slice(index + 1).find((name) => this.#isNextRow(name, index < 0)) ?? null;
-  }
-
-  /** Whether the next conversation is chosen by `#nextRow`, instead of from the queue. */
-  get #goesByRows() {
-    const { status, assignee } = this.filter;
-    return isSearch(this.query) || (status ?? assignee) !== undefined;
-  }
-
-  /**
-   * @param {string} name whether `#nextRow` may choose this row
-   * @param {boolean} [omitSkipped]
-   */
-  #isNextRow(name, omitSkipped = true) {
-    if (omitSkipped && this.#skipped.has(name, performance.now())) return false;
-    const state = this.#getCase(name);
-    const isReserved = this.filter.assignee === undefined && this.#sources.team?.reservedFor(state);
-    return hasWantedStatus(this.filter, state) && !isReserved && this.#isFree(name);
-  }
-
-  /** @param {string} name whether the current tab and filter admit a waiting or notified conversation */
-  #belongs(name) {
-    if (this.#currentList === "mine" && !this.#isMine(name)) return false;
-    if (this.showsOnline && !this.#sources.presence.isHere(name)) return false;
-    return matchesFilter(this.filter, name, this.#getCase(name));
-  }
-
-  /** @param {string} name whether neither a colleague nor a scheduled answer takes care of it */
-  #isFree(name) {
-    return (this.#isMine(name) || this.#colleagueActivity(name).length === 0) && !this.getAnswerTime(name);
-  }
-
-  /** @param {string} name a conversation that the agent has left for another one */
-  skip(name) {
-    this.#skipped.add(name, performance.now());
-  }
-
-  /** @returns {string[]} snoozed conversations that are not reserved for a colleague */
-  get snoozed() {
-    const { roster, team } = this.#sources;
-    const all = sortSnoozed(roster.names, this.#getCase);
-    return all.filter((name) => !team?.reservedFor(this.#getCase(name)));
-  }
-
-  /**
-   * @param {string} name
-   * @returns {import("../../chat/typing.js").UserActivity[]} colleagues' activity in the conversation
-   */
-  #colleagueActivity(name) {
-    return this.#sources.typingTracker.get(name).filter(({ user }) => user !== name);
-  }
-
-  /** @returns {string[]} this agent's waiting customers */
-  get myWaiting() {
-    return this.waiting.filter((name) => this.#isMine(name));
-  }
-
-  /** @param {string} name */
-  #isMine(name) {
-    const { roster, team } = this.#sources;
-    return team?.isMine(roster.summary(name).case) ?? false;
-  }
-
-  /**
-   * After a colleague's handover or note, this agent's own case counts as waiting, even if the
-   * customer has been answered.
-   * @param {string} name
-   * @param {string} [taskTime] the time of an unopened task
-   * @returns {Wait | null}
-   */
-  #makeWait(name, taskTime) {
-    const { roster, mentions, presence, queueDetails } = this.#sources;
-    const { case: state, newest, lastTime } = roster.summary(name);
-    const isOwnOpen = state?.status === "open" && !state.snoozed && this.#isMine(name);
-    const since = state?.waitingSince || (isOwnOpen && mentions?.notifiedAt(name, newest)) || taskTime;
-    if (!since) return null;
-    return {
-      conversation: name,
-      since: Date.parse(since),
-      deadline: Date.parse(state?.adjustedDeadline ?? state?.deadline ?? since),
-      here: presence.isHere(name),
-      urgent: state?.urgent,
-      woken: isWoken(state),
-      channel: getCustomerChannel(name),
-      writtenAt: Date.parse(lastTime),
-      ...queueDetails.windows.get(name),
-    };
-  }
-
-  /** All waits, in queue order. They are sorted once per render or event. */
-  get waits() {
-    if (this.#waits) return this.#waits;
-    const tasks = this.#sources.mentions?.tasks;
-    const waits = this.#sources.roster.names.flatMap((name) => this.#makeWait(name, tasks?.get(name)?.time) ?? []);
-    this.#waits = new Map(sortWaits(waits, serverNow()).map((wait) => [wait.conversation, wait]));
-    queueMicrotask(() => (this.#waits = null));
-    return this.#waits;
-  }
-
-  /** @param {string} name */
-  getWait(name) {
-    return this.#makeWait(name) ?? undefined;
-  }
-
-  /** Split the waiting customers. Those reserved for a colleague are returned as `others`. */
-  #findWaiting() {
-    const { team, mentions } = this.#sources;
-    const [all, tasks] = [[...this.waits.keys()], mentions?.tasks];
-    const isReserved = (/** @type {string} */ name) => team?.reservedFor(this.#getCase(name)) && !tasks?.has(name);
-    return { waiting: all.filter((name) => !isReserved(name)), others: all.filter(isReserved) };
-  }
-
-  /**
-   * @param {string[]} waiting
-   * @returns {Record<ListName, string[]>}
-   */
-  #buildLists(waiting) {
-    const { roster, presence, names } = this.#sources;
-    const { compare } = new Intl.Collator(currentLocale());
-    // The node reports a hidden customer as offline only a moment after hiding the conversation.
-    const present = [...presence.people.keys()].filter((name) => !roster.isHidden(name));
-    const withoutMessages = present.filter((name) => !roster.has(name));
-    withoutMessages.sort((left, right) => compare(names.get(left), names.get(right)));
-    const isDone = (/** @type {string} */ name) => roster.summary(name).case?.status === "done";
-    const isMine = (/** @type {string} */ name) => this.#isMine(name);
-    const mine = roster.names.filter((name) => isMine(name) && !isDone(name));
-    const online = roster.names.filter((name) => presence.people.has(name));
-    return {
-      waiting,
-      mine: [
-        ...new Set([
-          ...waiting.filter(isMine),
-          ...mine.filter((name) => !this.#getCase(name)?.snoozed),
-          ...this.snoozed.filter(isMine),
-        ]),
-      ],
-      online: [
-        ...online.filter((name) => !isDone(name)),
-        ...withoutMessages,
-        ...online.filter(isDone),
-      ],
-      all: sortForFilter(this.filter, roster.names, this.#getCase, this.waits.keys()),
-    };
-  }
-
   get #currentList() {
     return this.query.tab;
   }
@@ -693,10 +476,10 @@ export class Lists {
     const match = this.found.byName.get(name);
     this.rows.update(item, name, {
       isSelected: name === this.#selected && !this.selection.isActive,
-      wait: this.getWait(name),
+      wait: this.queue.getWait(name),
       canPick: !this.#isReadOnly,
       isPicked: this.selection.isActive ? this.selection.picked.has(name) : undefined,
-      answerTime: this.getAnswerTime(name),
+      answerTime: this.queue.getAnswerTime(name),
       isInQueue: list === "waiting",
       distinction: match?.unverified ? t("person.unverified") : this.getDistinction(name),
       match,

@@ -76,7 +76,7 @@ function describeState({ conversation, case: state, time }) {
   const assignee = team?.isMine(state) ? t("message.you") : team?.assigneeName(state);
   if (!state.waitingSince)
     return [joinParts(t(state.snoozed ? "desk.snoozed" : "others.answered"), assignee, day)];
-  const wait = lists.getWait(conversation);
+  const wait = lists.queue.getWait(conversation);
   return [
     make("b", "", t("desk.waiting")),
     " · ",

@@ -6,7 +6,7 @@
  *
  * @typedef {object} Query
  * @property {Tab} tab
- * @property {import("../lists/filter-rules.js").ListFilter} filter
+ * @property {import("./filter-rules.js").ListFilter} filter
  * @property {string} [text] words, and an address or a domain
  * @property {string} [dates] the name of a period, or "FIRST..LAST" with one or both days
  */

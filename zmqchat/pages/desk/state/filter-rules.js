@@ -12,8 +12,8 @@
  */
 
 import { getCustomerChannel } from "../conversation/channels.js";
-import { STATUSES } from "../state/query.js";
-import { sortSnoozed } from "../state/queue.js";
+import { STATUSES } from "./query.js";
+import { sortSnoozed } from "./queue.js";
 
 /**
  * @param {ListFilter} filter
@@ -34,7 +34,7 @@ export function matchesFilter({ status, assignee, team, label, channel }, name, 
  * Order the "All" list: snoozed conversations by wake-up time, and open ones with the waiting first.
  * @param {ListFilter} filter
  * @param {string[]} names newest first
- * @param {import("../state/queue.js").CaseLookup} getCase
+ * @param {import("./queue.js").CaseLookup} getCase
  * @param {Iterable<string>} waiting in queue order
  */
 export function sortForFilter({ status }, names, getCase, waiting) {
