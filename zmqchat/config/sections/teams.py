@@ -56,7 +56,8 @@ class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     words: Annotated[
         list[Annotated[str, WORD]],
         EDITABLE,
-        "Rule: the first message or its subject has a word that starts with one of these.",
+        "Rule: the first message or its subject has a word that starts with one of these."
+        " In a new chat, the next two messages count too.",
     ] = []
     senders: Annotated[
         list[Annotated[str, SENDER]],

@@ -13,7 +13,7 @@ from collections.abc import Callable, Collection, Sequence
 from msgspec.structs import replace
 
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
-from zmqchat.protocol.names import VISITOR_PREFIX, get_customer_site
+from zmqchat.protocol.names import VISITOR_PREFIX, get_customer_channel, get_customer_site
 from zmqchat.store.cases.case_events import CustomerWrote, DeskWrote, Event, PersonRequested
 from zmqchat.store.cases.case_rules import decide, wants_person
 from zmqchat.store.cases.case_state import CaseState
@@ -23,14 +23,16 @@ from zmqchat.store.db.dialects.base import (
     Cursor,
     HeadRow,
     NewWait,
+    OpeningMessage,
     Statements,
 )
 from zmqchat.store.db.records import Draft, Side
-from zmqchat.store.writer.routing import Router
+from zmqchat.store.writer.routing import MAX_ROUTED_MESSAGES, Router
 
 OpenThreadFinder = Callable[[str, Sequence[Draft]], int | None]  # see `threads.find_open_time`
 
 _EMAIL_PREFIX = f"{VISITOR_PREFIX}{EMAIL_CHANNEL}-"
+_MAX_OPENING = MAX_ROUTED_MESSAGES + 3  # leaves room for greetings, notices and away replies
 _get_seq_columns = operator.attrgetter(*SEQ_COLUMNS)
 _get_case_columns = operator.attrgetter(*CASE_COLUMNS)
 
@@ -62,6 +64,8 @@ class Heads:
         self._find_open_thread = find_open_thread
         self._mail_answers: dict[str, list[Draft]] = {}
         self._new_notices = Counter[str]()  # by customer; they are not in the database yet
+        self._new_openings: dict[str, list[OpeningMessage]] = {}  # likewise
+        self._opening_length = _MAX_OPENING if router is not None and router.has_words else 0
 
     def lock(self, customers: Collection[str]) -> None:
         """Lock and read the conversations of these customers, skipping any that don't exist."""
@@ -92,6 +96,7 @@ class Heads:
         """
         head = self._changed[draft.conversation] = self.by_customer[draft.conversation]
         last_seq = head.last_seq
+        is_opening = last_seq < self._opening_length
         if last_seq == 0:
             self._change_case(head)
             if draft.team is not None:
@@ -102,6 +107,11 @@ class Heads:
             self._route_after_greeting(head, draft)
         elif not draft.by_desk and head.assignee is None and head.waiting_since is None:
             self._route_after_notices(head, draft)
+        elif is_opening and not draft.by_desk:
+            self._route_follow_up(head, draft)
+        if is_opening:
+            message = OpeningMessage(draft.author, draft.msg, is_interim)
+            self._new_openings.setdefault(head.customer, []).append(message)
         if draft.by_desk:
             if is_interim and not draft.assigns_case:
                 self._new_notices[head.customer] += 1
@@ -164,6 +174,30 @@ class Heads:
         if self._router is None or head.entries or head.assignee is not None:
             return
         if team := self._router.match_message(draft):
+            self._change_case(head)
+            head.team = team
+
+    def _route_follow_up(self, head: HeadRow, draft: Draft) -> None:
+        """Apply the teams' words to the question after "Hi".
+
+        The database is asked last, so that only a message for another team costs a statement.
+        """
+        router = self._router
+        if router is None or head.assignee is not None or head.labels:
+            return
+        # A customer's choice is not stored, so any offered team may be one.
+        is_chosen = draft.team is not None or (
+            not get_customer_channel(head.customer) and router.is_offered(head.team)
+        )
+        if is_chosen or draft.first_message or head.customer.startswith(_EMAIL_PREFIX):
+            return
+        team = router.match_message(draft)
+        if team is None or team == head.team:
+            return
+        earlier = self._statements.read_opening(self._cursor, head.id)
+        earlier += self._new_openings.get(head.customer, [])
+        # Messages are missing after an action, or if retention has deleted them.
+        if len(earlier) == head.last_seq and router.awaits_question(head, earlier):
             self._change_case(head)
             head.team = team
 

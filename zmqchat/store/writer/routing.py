@@ -1,4 +1,4 @@
-"""Selects a new conversation's team, in the transaction that creates it.
+"""Selects a new conversation's team, in the transactions that store its first messages.
 
 See docs/owners/teams.md.
 """
@@ -13,7 +13,10 @@ from zmqchat.config.first_message import FirstMessage, MessageRules
 from zmqchat.config.team_rules import match_language, match_page, with_browser_region
 from zmqchat.protocol.cases import Route
 from zmqchat.protocol.names import get_customer_site
+from zmqchat.store.db.dialects.base import HeadRow, OpeningMessage
 from zmqchat.store.db.records import Draft
+
+MAX_ROUTED_MESSAGES = 3  # of the customer, in a new chat
 
 _Rank = tuple[int, int, int, bool]
 
@@ -25,6 +28,7 @@ class Router:
         self._teams = {team.id: team for team in sorted(teams, key=lambda team: team.id)}
         self._routing = routing
         self.auto_assign = routing.auto_assign
+        self.has_words = any(team.words for team in teams)
 
     @functools.cached_property
     def _message_rules(self) -> MessageRules | None:
@@ -37,14 +41,27 @@ class Router:
             return None
         return self._message_rules.find_team(draft.first_message or FirstMessage(draft.msg))
 
+    def is_offered(self, team_id: str | None) -> bool:
+        """Whether customers can choose a team."""
+        team = self._teams.get(team_id or "")
+        return team is not None and team.offered and self._routing.ask_customer
+
+    def awaits_question(self, head: HeadRow, earlier: Sequence[OpeningMessage]) -> bool:
+        """Whether the teams' words still apply after these messages."""
+        written = [message for message in earlier if not message.is_interim]
+        is_answered = any(message.author != head.customer for message in written)
+        if is_answered or len(written) >= MAX_ROUTED_MESSAGES or self._message_rules is None:
+            return False
+        matched = [self._message_rules.find_team(FirstMessage(one.text)) for one in written]
+        return head.team is None or head.team not in matched
+
     def select_team(
         self, customer: str, route: Route | None, draft: Draft | None = None
     ) -> str | None:
         """Return the team that the customer chose, else the best match, else the default team."""
         route = route or Route()
-        chosen = self._teams.get(route.team)
-        if chosen is not None and chosen.offered and self._routing.ask_customer:
-            return chosen.id
+        if self.is_offered(route.team):
+            return route.team
         if draft is not None and (matched := self.match_message(draft)):
             return matched
         site = get_customer_site(customer) or route.site

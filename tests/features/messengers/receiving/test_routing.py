@@ -21,9 +21,16 @@ async def test_the_first_question_selects_the_team(tmp_path):
 
 async def test_later_questions_and_taken_conversations_keep_their_team(tmp_path):
     async with open_shop(tmp_path, Fast, teams=TEAMS) as shop:
-        await shop.receive(says("/start", is_start=True), says("Hello"), says("Invoice"))
+        await shop.receive(says("/start", is_start=True), *map(says, ["Hi", "Hello", "Anyone?"]))
         [bob] = await shop.receive(says("/start", BOB, is_start=True))
         await shop.call(f"/api/conversations/{bob.customer}/case", {"act": "take"})
         for question in says("My invoice?"), says("Invoice", BOB):
             [received] = await shop.receive(question)
             assert await read_team(shop, received.customer) is None
+
+
+async def test_the_question_after_hello_selects_the_team(tmp_path):
+    async with open_shop(tmp_path, Fast, teams=TEAMS) as shop:
+        await shop.receive(says("/start", is_start=True), says("Hello"))
+        [received] = await shop.receive(says("My invoice?"))
+        assert await read_team(shop, received.customer) == "billing"

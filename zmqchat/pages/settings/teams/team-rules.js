@@ -47,7 +47,9 @@ export function makeRulesCard(team) {
   return formCard(
     t("rules.title"),
     make("div", "", summary, ...makeChannelHints(team)),
-    settingField(team, "words", t("rules.words"), linesControl(), { help: t("rules.words_hint") }),
+    settingField(team, "words", t("rules.words"), linesControl(), {
+      help: `${t("rules.words_hint")} ${t("rules.words_scope")}`,
+    }),
     senders,
     hint(t("rules.others"), " ", t("rules.hint")),
     sites,

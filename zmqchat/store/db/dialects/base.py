@@ -14,7 +14,7 @@ import peewee
 
 from zmqchat import backoff
 from zmqchat.errors import StartError
-from zmqchat.protocol.cases import Case, CaseAction
+from zmqchat.protocol.cases import NOTE, Case, CaseAction
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.protocol.ngrams import Gram
 from zmqchat.store.db.records import Login
@@ -203,6 +203,24 @@ def notice_count_sql(placeholder: str) -> str:
     )
 
 
+class OpeningMessage(NamedTuple):
+    """One of the first messages of a conversation."""
+
+    author: str
+    text: str
+    is_interim: bool
+
+
+def opening_sql(placeholder: str) -> str:
+    """Build the template for `Statements.read_opening`."""
+    return (
+        "SELECT m.author, m.msg, m.is_interim FROM message m"  # noqa: S608  # nosec B608
+        f" WHERE m.conversation_id IN ([{placeholder}])"
+        " AND NOT EXISTS (SELECT 1 FROM case_entry e WHERE e.conversation_id = m.conversation_id"
+        f" AND (e.author != '' OR e.kind != '{NOTE}'))"
+    )
+
+
 class Statements(Protocol):
     """The SQL statements for a batch, all run inside the caller's transaction.
 
@@ -240,6 +258,9 @@ class Statements(Protocol):
 
     def count_unassigned_notices(self, cursor: Cursor, conversation_id: int) -> int:
         """Count a conversation's notices; return 0 if its case was ever handed over."""
+
+    def read_opening(self, cursor: Cursor, conversation_id: int) -> list[OpeningMessage]:
+        """Return a short conversation's messages; none if it has an action or a person's note."""
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         """Return the messages with these ids."""

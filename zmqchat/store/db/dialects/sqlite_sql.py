@@ -31,12 +31,14 @@ from zmqchat.store.db.dialects.base import (
     NewLogin,
     NewMessageRow,
     NewWait,
+    OpeningMessage,
     conversation_insert_sql,
     event_insert_sql,
     expand_rows,
     message_insert_sql,
     notice_count_sql,
     one_column,
+    opening_sql,
     wait_insert_sql,
 )
 from zmqchat.store.db.records import Login
@@ -95,6 +97,10 @@ class SqliteStatements:
     def count_unassigned_notices(self, cursor: Cursor, conversation_id: int) -> int:
         ((count,),) = _execute(cursor, notice_count_sql("?"), [(conversation_id,)])
         return int(count)
+
+    def read_opening(self, cursor: Cursor, conversation_id: int) -> list[OpeningMessage]:
+        rows = _execute(cursor, opening_sql("?"), [(conversation_id,)])
+        return [OpeningMessage._make(row) for row in rows]
 
     def messages_by_id(self, cursor: Cursor, ids: Sequence[int]) -> list[MessageRow]:
         sql = (
