@@ -43,6 +43,8 @@ import { api, credentials, desk, names, startSession, usesAccounts } from "../ch
 import { SetupStatus } from "../shell/setup-status.js";
 import { isUserActive, recordActivity } from "../ui/browser/visibility.js";
 import { NoteForm } from "./writing/note-form.js";
+import { staffName } from "../shell/staff-name.js";
+import { t } from "../ui/i18n.js";
 import { Team } from "./state/team.js";
 import { TeamDirectory } from "./state/team-directory.js";
 import { TypingTracker, TypingReporter } from "../chat/typing.js";
@@ -85,7 +87,8 @@ export const away =
   account && !isReadOnly ? new AwayStatus(api, account.user, true, { isPaused, setPause }) : null;
 export const attention = new AttentionReporter((event) => connection.send(event));
 export const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
-export const team = account ? new Team(account.user, names, () => api.listTeam(), render) : null;
+const teamTexts = { staffName, awayName: (/** @type {string} */ name) => t("case.away", { name }) };
+export const team = account ? new Team(account.user, names, () => api.listTeam(), render, teamTexts) : null;
 export const directory = account ? new TeamDirectory(account.user, api, renderWithThread) : null;
 /** @type {Mentions | null} */
 export const mentions =

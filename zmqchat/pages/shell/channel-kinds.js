@@ -2,17 +2,13 @@
 
 import { icon, metaContent, pathIcon } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
+import { isMessenger } from "./is-messenger.js";
 
 /** @type {Map<string, {title: string, icon: string, isUsed: boolean}> | undefined} */
 let kinds;
 
 function getKinds() {
   return (kinds ??= new Map(Object.entries(JSON.parse(metaContent("zmqchat-channels")))));
-}
-
-/** @param {string} kind */
-export function isMessenger(kind) {
-  return kind !== "" && kind !== "email";
 }
 
 /** List the kinds that were connected when the page loaded, other than the chat. */

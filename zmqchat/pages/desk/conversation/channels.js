@@ -45,7 +45,7 @@
  * @property {string | null} [templateTime]
  */
 
-import { isMessenger } from "../../shell/channel-kinds.js";
+import { isMessenger } from "../../shell/is-messenger.js";
 
 const CHANNEL_CUSTOMER = /^v-([a-z]+)-[0-9a-f]{16}(?:@[^:]+)?$/; // as in protocol/names.py
 

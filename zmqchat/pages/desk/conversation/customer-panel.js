@@ -8,7 +8,8 @@
 
 import { names } from "../../chat/session.js";
 import { showLoadState } from "../../net/load-state.js";
-import { isMessenger, kindIcon, kindName } from "../../shell/channel-kinds.js";
+import { kindIcon, kindName } from "../../shell/channel-kinds.js";
+import { isMessenger } from "../../shell/is-messenger.js";
 import { serverDate } from "../../client/clock.js";
 import { byId, icon, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";

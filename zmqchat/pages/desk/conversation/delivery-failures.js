@@ -6,7 +6,8 @@
  * @typedef {import("../../ui/i18n.js").Key} Key
  */
 
-import { isMessenger, kindName } from "../../shell/channel-kinds.js";
+import { kindName } from "../../shell/channel-kinds.js";
+import { isMessenger } from "../../shell/is-messenger.js";
 import { t } from "../../ui/i18n.js";
 
 /** @type {Readonly<Record<string, Key>>} */

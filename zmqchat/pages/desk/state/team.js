@@ -9,8 +9,6 @@
  */
 
 import { Resource } from "../../net/resource.js";
-import { staffName } from "../../shell/staff-name.js";
-import { t } from "../../ui/i18n.js";
 
 export class Team {
   /** @type {Map<string, Colleague>} colleagues by account */
@@ -24,6 +22,7 @@ export class Team {
   #names;
   #resource;
   #onChanged;
+  #texts;
 
   /**
    * @param {string} currentUser the signed-in agent's account
@@ -31,8 +30,10 @@ export class Team {
    *   with the team's avatars and bot accounts
    * @param {() => Promise<Colleague[]>} fetchTeam
    * @param {() => void} onChanged
+   * @param {Record<"staffName" | "awayName", (name: string) => string>} texts
    */
-  constructor(currentUser, names, fetchTeam, onChanged) {
+  constructor(currentUser, names, fetchTeam, onChanged, texts) {
+    this.#texts = texts;
     this.#currentUser = currentUser;
     this.#names = names;
     this.#resource = new Resource(() => this.#load(fetchTeam), () => this.#merge());
@@ -108,7 +109,7 @@ export class Team {
 
   /** @param {string} user */
   getName(user) {
-    return this.#names.agentLabel(staffName(this.#colleagues.get(user)?.displayName ?? user));
+    return this.#names.agentLabel(this.#texts.staffName(this.#colleagues.get(user)?.displayName ?? user));
   }
 
   /** @param {Case | null} caseState */
@@ -141,6 +142,6 @@ export class Team {
     const assignee = caseState?.assignee ?? "";
     if (assignee === this.#currentUser || !this.#colleagues.has(assignee)) return "";
     const name = this.getName(assignee);
-    return this.#recentlyActive.has(assignee) ? name : t("case.away", { name });
+    return this.#recentlyActive.has(assignee) ? name : this.#texts.awayName(name);
   }
 }

@@ -1,6 +1,7 @@
 /** The card for the target times of answers. */
 
-import { isMessenger, kindIcon, listUsedKinds } from "../../shell/channel-kinds.js";
+import { kindIcon, listUsedKinds } from "../../shell/channel-kinds.js";
+import { isMessenger } from "../../shell/is-messenger.js";
 import { menuControl } from "../../shell/forms/controls.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
 import { formCard, hint } from "../../shell/forms/parts.js";

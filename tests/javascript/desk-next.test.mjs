@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { AgentQueue } from "../../zmqchat/pages/desk/state/next.js";
+import { SKIP_MS } from "../../zmqchat/pages/desk/state/queue.js";
+
+/** The customers have waited since 1970, in the given order. */
+function makeDesk(cases, query = { tab: "waiting", filter: {} }) {
+  const names = Object.keys(cases);
+  const desk = { query, shown: names, time: 0, here: new Set() };
+  const summary = (name) => {
+    const waitingSince = new Date(names.indexOf(name)).toISOString();
+    return { case: { status: "open", waitingSince, ...cases[name] } };
+  };
+  const sources = {
+    roster: { names, summary },
+    presence: { isHere: (name) => desk.here.has(name) },
+    typingTracker: { get: () => [] },
+    queueDetails: { windows: new Map() },
+  };
+  desk.queue = new AgentQueue(sources, desk, { now: () => desk.time, elapsed: () => desk.time });
+  return desk;
+}
+
+test("a skipped customer comes last until the skip expires", () => {
+  const desk = makeDesk({ ann: {}, bob: {}, cat: {} });
+  desk.queue.skip("ann");
+  assert.equal(desk.queue.nextWaiting("bob", true), "cat");
+  desk.time += SKIP_MS;
+  assert.equal(desk.queue.nextWaiting("bob", true), "ann");
+});
+
+test("a live chat precedes the next row", () => {
+  const { queue, here } = makeDesk({ ann: {}, bob: {}, cat: {} });
+  here.add("cat");
+  assert.equal(queue.nextWaiting("ann"), "cat");
+});
+
+test("a filter limits who is next, but not who waits", () => {
+  const cases = { ann: {}, bob: { team: "bills" }, cat: { team: "bills", waitingSince: null } };
+  const { queue } = makeDesk(cases, { tab: "waiting", filter: { team: "bills" } });
+  assert.deepEqual(queue.waiting, ["ann", "bob"]);
+  assert.equal(queue.nextWaiting(null), "bob");
+  assert.equal(queue.nextWaiting("bob"), null);
+});
+
+test("a search passes over closed rows and stops at its end", () => {
+  const cases = { ann: {}, bob: { status: "done" }, cat: {} };
+  const { queue } = makeDesk(cases, { tab: "all", filter: {}, text: "tent" });
+  assert.equal(queue.nextWaiting("ann"), "cat");
+  assert.equal(queue.nextWaiting("cat"), null);
+});
