@@ -70,6 +70,28 @@ async def test_only_the_assignee_of_open_cases_changes(tmp_path, db):
         assert (await call(here, "root", scheduled))[0]["authorDisabled"]
 
 
+async def test_a_grouped_list_has_one_notification_per_handover(tmp_path, db):
+    async def read_grouped():
+        items = await call(here, "sam", "/api/notifications?grouped=1")
+        return [item for item in items if not item["read"]]
+
+    async with two_teams(tmp_path, database=db.url) as here:
+        await give_anna(here, [None] * 103)  # more than one list holds
+        give = {"act": "give", "to": "sam", "seen": "anna"}
+        await call(here, "anna", "/api/conversations/u0/case", give)
+        await call(here, "root", PATH, ALL_OF_ANNA | {"to": ["sam"]})
+        plain = await call(here, "sam", "/api/notifications")
+        assert ["handoverOf" in item for item in plain] == [False] * 100
+        await call(here, "sam", "/api/notifications/read", {"entries": [plain[0]["entry"]]})
+
+        handover, single = await read_grouped()
+        assert handover["handoverOf"].lower() == "anna"
+        assert "handoverOf" not in single
+        body = {"entries": [handover["entry"]], "grouped": True}
+        await call(here, "sam", "/api/notifications/read", body)
+        assert await read_grouped() == [single]
+
+
 def store_threads(transactions, names, contacts):
     with transactions.write() as now_ms:
         for name, contact in zip(names, contacts, strict=True):

@@ -75,3 +75,25 @@ def test_the_palette_leads_to_snoozed_work_and_its_scheduled_answer(windows, sta
         page.get_by_role("dialog").get_by_role("link", name="Fay").click()
     hint = "Only Tom can cancel. If you answer first, it is not sent."
     expect(opened.value.locator("#colleagues-scheduled")).to_contain_text(hint)
+
+
+def test_a_handover_rings_once_and_queues_no_answered_conversation(windows, staff):
+    lea = staff.peer(windows, staff.hire("Lea", role=Role.ADMIN))
+    ben, priya = staff.peer(windows, staff.hire("Ben")), staff.hire("Priya")
+    for name in ("Ada", "Bea", "Cem"):
+        customer = windows.peers.customer(staff.urls[0], name, "hello")
+        ben.say("Shipped.", to=customer.user)
+    customer.say("When?")
+    desk = staff.desk(windows, priya)
+    page, names = desk.page, desk.page.get_by_role("tabpanel").locator(".name")
+    lea.request("/api/workload/share-out", {"assignee": ben.user, "scope": "open", "to": [priya]})
+    expect(page.locator("#mine-count")).to_have_text("3")
+    expect(page.locator("#bell-count")).to_have_text("1")
+    expect(names).to_have_text(["Cem"])
+
+    page.locator("#bell").click()
+    with page.expect_response("**/api/notifications/read"):
+        page.get_by_role("button", name="Lea handed over conversations from Ben to you").click()
+    expect(names).to_have_count(3)
+    expect(page.locator("#bell-count")).to_be_hidden()
+    expect(page.locator("#waiting-count")).to_have_text("1")

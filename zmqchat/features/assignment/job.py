@@ -96,7 +96,7 @@ class Assigner:
         staffing = Staffing(await self._read_loads(set(), to), members, set(), {})
         cases = [case for case in work.cases if case.conversation not in work.sources]
         plan = list(distribute_by_contact(cases, staffing))
-        new_assignees = await self._reassign(plan, action.by, dry_run=dry_run)
+        new_assignees = await self._reassign(plan, action.by, dry_run=dry_run, is_handover=True)
         if not dry_run:
             for conversation in sorted(work.related & new_assignees.keys()):
                 await self._cases.hand_over_related(conversation, action, viewer)
@@ -104,7 +104,12 @@ class Assigner:
         return [new_assignees.get(work.sources.get(name, name)) for name in names]
 
     async def _reassign(
-        self, plan: Sequence[Assignment], author: tuple[str, str], *, dry_run: bool
+        self,
+        plan: Sequence[Assignment],
+        author: tuple[str, str],
+        *,
+        dry_run: bool,
+        is_handover: bool = False,
     ) -> dict[str, str | None]:
         """Apply a plan in short transactions, and return the new assignees by conversation."""
         if dry_run:
@@ -112,7 +117,9 @@ class Assigner:
         new_assignees = {}
         for start in range(0, len(plan), MAX_ASSIGNMENTS_PER_STEP):
             batch = plan[start : start + MAX_ASSIGNMENTS_PER_STEP]
-            changes = await self._store.write(queries.assign, batch, None, author)
+            changes = await self._store.write(
+                queries.assign, batch, None, author, is_handover=is_handover
+            )
             for conversation, (case, entry) in changes.items():
                 self._cases.publish(conversation, case, entry)
                 new_assignees[conversation] = case.assignee

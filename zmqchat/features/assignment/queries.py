@@ -199,6 +199,8 @@ def assign(
     limits: Routing | None,
     author: Author = SYSTEM_AUTHOR,
     here: Set[str] = frozenset(),
+    *,
+    is_handover: bool = False,
 ) -> dict[str, cases.CaseUpdate]:
     """Apply decisions in one transaction, and return the changes by conversation.
 
@@ -218,7 +220,7 @@ def assign(
             limit = None if reason is AssignmentReason.SAME_CONTACT else limits
             if agent and limit and loads[agent].room(limit, is_live=case.is_live) <= 0:
                 continue
-            event = Reassign(case.version, agent, reason, author)
+            event = Reassign(case.version, agent, reason, author, is_handover)
             if update := cases.apply_if_exists(transactions, now_ms, case.conversation, event):
                 changes[case.conversation] = update
                 if agent and limit:

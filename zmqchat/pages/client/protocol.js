@@ -123,6 +123,7 @@
  * @property {number} entry the id of its case entry
  * @property {"assigned" | "mention" | "note" | "rating" | "comment" | "snooze" | "abandoned" | "service"} kind
  * @property {string | null} [reason] that of its case entry
+ * @property {string} [handoverOf] the colleague whose conversations it stands for
  * @property {string} conversation "" for a failed service
  * @property {string} customerName
  * @property {string} author "" for automatic changes

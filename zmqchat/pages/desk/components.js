@@ -95,7 +95,8 @@ export const mentions =
   account && !isReadOnly
     ? new Mentions(api, {
         onOpen: openNotification,
-        onNew: (item) => alerts.onBellItem(item, describeBellItem(item)),
+        onOpenHandover: () => navigation.openList({ tab: "mine", filter: {} }),
+        onNew: (item) => alerts.onBellItem(item.handoverOf ? { ...item, conversation: "" } : item, describeBellItem(item)),
         shown: () => (log.clientHeight > 0 ? chat.name : null),
         isRowInView: (name) => lists.isInView(name),
         onChanged: render,
@@ -193,7 +194,7 @@ export const alerts = new MessageAlerts({
   isOpen: (conversation) =>
     (conversation === chat.name && log.clientHeight > 0) || (lists.isVisible && !lists.isFiltered && isUserActive()),
   getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
-  onOpen: (name) => name && navigation.open(name), // a failed service has no conversation
+  onOpen: (name) => name && navigation.open(name), // a handover or a failed service has no conversation
   getUrl: deskPath,
 });
 

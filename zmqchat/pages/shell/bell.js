@@ -25,7 +25,7 @@ export class Bell {
   items = [];
   /** @type {Resource<BellItem[]>} */
   stored = new Resource(
-    async () => /** @type {BellItem[]} */ ((await this.#api.get("/api/notifications")).data),
+    async () => /** @type {BellItem[]} */ ((await this.#api.get("/api/notifications", { query: { grouped: 1 } })).data),
     () => this.#onLoad(),
   );
   since = Infinity; // only notifications from this database time onwards are announced
@@ -81,7 +81,7 @@ export class Bell {
     this.#setItems(this.items);
     try {
       await this.#api.changes.send("/api/notifications/read", {
-        body: { entries },
+        body: { entries, grouped: unread.some(({ handoverOf }) => handoverOf) },
         repeat: "safe",
         isBackground: true,
       });
@@ -109,8 +109,10 @@ export class Bell {
     const items = this.stored.data ?? [];
     const known = new Set(this.items.map(({ entry }) => entry));
     const added = items.filter(({ entry, read }) => !read && !known.has(entry)).reverse();
+    // A handover changes its entry while it grows, and as its conversations are closed.
+    const handovers = new Set(this.unread.map(({ handoverOf }) => handoverOf).filter(Boolean));
     this.#setItems(items);
-    const news = added.filter(({ time }) => Date.parse(time) >= this.since);
+    const news = added.filter(({ time, handoverOf }) => Date.parse(time) >= this.since && !handovers.has(handoverOf));
     for (const item of news) this.#callbacks.onNew?.(item);
     if (news.length === 0) return;
     this.#announced = news;
@@ -148,8 +150,8 @@ export class Bell {
  */
 export function startLinkedBell(api) {
   const bell = new Bell(api, {
-    onOpen: ({ conversation, entry }, isReply) =>
-      location.assign(`${deskPath(conversation)}#${isReply ? "reply" : "entry"}-${entry}`),
+    onOpen: ({ conversation, entry, handoverOf }, isReply) =>
+      location.assign(`${deskPath(handoverOf ? null : conversation)}#${isReply ? "reply" : "entry"}-${entry}`),
   });
   bell.reload().then(() => (bell.since = 0));
   return bell;
@@ -265,7 +267,8 @@ function makeButton(className, onClick, ...children) {
 
 /** @param {BellItem} item */
 function makeText(item) {
-  const text = item.kind === "service" && item.reason ? "" : item.text; // its title has the name
+  const hasOnlyTitle = item.handoverOf || (item.kind === "service" && item.reason);
+  const text = hasOnlyTitle ? "" : item.text;
   const quote = text && make("span", "bell-quote", t("bell.quote", { text }));
   return make("span", "bell-text", make("span", "bell-title", describeBellItem(item)), quote);
 }
@@ -281,7 +284,8 @@ function makeIcon({ kind, author, authorName, picture }) {
 }
 
 /** @param {BellItem} item */
-export function describeBellItem({ kind, author, authorName, customerName, team, reason, text }) {
+export function describeBellItem({ kind, author, authorName, customerName, team, reason, text, handoverOf }) {
+  if (handoverOf) return t("bell.handover", { agent: staffName(authorName), name: staffName(handoverOf) });
   if (reason === "mailbox") return t("bell.mailbox", { address: text });
   if (reason === "messenger") return t("bell.messenger", { name: text });
   if (reason === "disk") return t("bell.disk");

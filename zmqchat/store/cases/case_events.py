@@ -359,6 +359,7 @@ class Reassign(Event, frozen=True):
     to: str | None
     reason: AssignmentReason | None  # None if a team lead decided
     by: Author = SYSTEM_AUTHOR
+    is_handover: bool = False  # all open cases of the assignee move
 
 
 class CloseInactive(Event, frozen=True):

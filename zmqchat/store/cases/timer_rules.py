@@ -51,10 +51,12 @@ def _reassign(case: CaseState, event: events.Reassign, now_ms: int) -> Change:
         return Change(case)
     kind = CaseAction.UNASSIGN if event.to is None else CaseAction.ASSIGN
     entry = NewEntry(kind, event.by, event.to, reason=event.reason)
-    # A notification would put a snoozed case into the desk's queue. Its reminder comes later.
+    # A snoozed case needs no notification, since its reminder comes later.
     agents = [] if waits.is_snoozed(case) else [event.to]
     # The regular alert follows, and reports many customers in one push.
     notices = steps.notify(agents, NotificationKind.ASSIGNED, but=event.by[0], is_quiet=True)
+    if event.is_handover:
+        notices = tuple(notice._replace(handover_of=case.assignee) for notice in notices)
     return Change(replace(case, assignee=event.to), entry, notices)
 
 

@@ -4,6 +4,9 @@ A notification refers to a *case entry* (an action, a note or a rating), whose i
 ``about``. The entry's text is not copied, so deleting the entry also removes the notification.
 Access is checked when reading. Clients identify a notification by its entry, because gaps in row
 ids would reveal other teams' activity.
+
+A handover of a colleague's work stores one notification per conversation, with that colleague in
+the column ``author``. In a *grouped* list, the newest one stands for all of them.
 """
 
 from __future__ import annotations
@@ -84,6 +87,8 @@ class BellItem(msgspec.Struct, rename="camel"):
     time: str
     read: bool
     reason: str | None = None  # that of the case entry; or mailbox, messenger, disk or backup
+    # In a grouped list: the name of the colleague whose conversations were handed over.
+    handover_of: str | msgspec.UnsetType = msgspec.UNSET
 
 
 def on_entry(
@@ -100,10 +105,12 @@ def on_entry(
         _delete(database, _matches_kinds(conversation_id, *superseded) & _IS_UNREAD)
     elif entry.kind in _RATINGS and _mark_rating_unread(database, now_ms, conversation_id, entry):
         return
-    for agent, kind, team, is_quiet in notices:
+    for agent, kind, team, is_quiet, handover_of in notices:
         if _receives_notifications(database, agent):
             targets = [] if is_quiet else _push_targets(database, now_ms, agent)
-            notification = Notification(agent, kind, conversation_id, entry.id, text=team)
+            # An imported assignee may have no account.
+            author = handover_of if handover_of and accounts.find(database, handover_of) else None
+            notification = Notification(agent, kind, conversation_id, entry.id, author, team)
             notifications.add(database, now_ms, notification, targets)
 
 
@@ -185,6 +192,18 @@ def mark_read(transactions: Transactions, agent: str, entries: Collection[int]) 
         _delete(database, (table.agent == agent) & (table.read_at < now_ms - MAX_AGE_MS))
 
 
+def mark_handovers_read(transactions: Transactions, agent: str, entries: Collection[int]) -> None:
+    """Mark all notifications of the handovers that these entries belong to as read."""
+    table = NotificationTable
+    own = (table.agent == agent) & (table.kind == NotificationKind.ASSIGNED.value)
+    query = table.select(table.author).where(own, table.about.in_(list(entries))).distinct()
+    colleagues = [name for (name,) in fetch_rows(transactions.reader, query) if name]
+    unread = own & _IS_UNREAD & table.author.in_(colleagues)
+    while _find_ids(transactions.reader, unread):
+        with transactions.write() as now_ms:
+            _set_read(transactions.database, now_ms, unread)
+
+
 def _select(*columns: Any) -> Any:
     table, entry = NotificationTable, CaseEntryTable
     return (
@@ -214,10 +233,10 @@ def get_unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict
     return {agent: frozenset(unread[agent]) for agent in viewers}
 
 
-def list_items(database: Database, viewer: Viewer) -> list[BellItem]:
+def list_items(database: Database, viewer: Viewer, *, grouped: bool = False) -> list[BellItem]:
     """List an agent's notifications, newest first. Read and unread ones are capped separately."""
-    items = _list_matching(database, viewer, _IS_UNREAD, MAX_UNREAD)
-    items += _list_matching(database, viewer, ~_IS_UNREAD, MAX_READ_ITEMS)
+    items = _list_matching(database, viewer, _IS_UNREAD, MAX_UNREAD, grouped=grouped)
+    items += _list_matching(database, viewer, ~_IS_UNREAD, MAX_READ_ITEMS, grouped=grouped)
     unique = {item.entry: item for item in items}  # one may have been read between the queries
     return sorted(unique.values(), key=lambda item: (item.time, item.entry), reverse=True)
 
@@ -243,25 +262,33 @@ def _quoted_text() -> Any:
     return fn.SUBSTR(text, 1, MAX_QUOTED_CHARS)
 
 
-def _list_matching(database: Database, viewer: Viewer, where: Any, limit: int) -> list[BellItem]:
+def _list_matching(
+    database: Database, viewer: Viewer, where: Any, limit: int, *, grouped: bool = False
+) -> list[BellItem]:
     table, entry = NotificationTable, CaseEntryTable
+    conditions = [table.agent == viewer.user, visible(viewer), where]
+    if grouped:
+        newest = _select(fn.MAX(table.id)).where(*conditions, table.author.is_null(False))
+        conditions.append(table.author.is_null() | table.id.in_(newest.group_by(table.author)))
     listed_kind = Case(None, [(entry.kind == str(Rating.GOOD), "comment")], table.kind)
     columns = (ConversationTable.customer, entry.id, listed_kind, table.text, _quoted_text())
     authorship = (entry.author, entry.agent, UserTable.picture)
     entry_reason = fn.COALESCE(entry.reason, entry.added_reason)
     query = (
-        _select(*columns, *authorship, table.at, table.read_at, entry_reason)
+        _select(*columns, *authorship, table.at, table.read_at, entry_reason, table.author)
         .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == entry.author)
-        .where(table.agent == viewer.user, visible(viewer), where)
+        .where(*conditions)
     )
     rows = fetch_rows(database, query.order_by(table.id.desc()).limit(limit))
-    customer_names = accounts.display_names(database, {row[0] for row in rows})
+    colleagues = {row[1]: row[-1] for row in rows if grouped and row[-1]}  # by entry
+    names = accounts.display_names(database, {row[0] for row in rows}.union(colleagues.values()))
+    handovers = {entry_id: names.get(user, user) for entry_id, user in colleagues.items()}
     return [
         BellItem(
-            entry=entry_id,
+            entry=about,
             kind=kind,
             conversation=customer,
-            customer_name=customer_names.get(customer, customer),
+            customer_name=names.get(customer, customer),
             author=author,
             author_name=name,
             picture=picture and PICTURE_PATH + picture,
@@ -270,6 +297,7 @@ def _list_matching(database: Database, viewer: Viewer, where: Any, limit: int) -
             time=iso_time(at),
             read=read_at is not None,
             reason=reason,
+            handover_of=handovers.get(about, msgspec.UNSET),
         )
-        for customer, entry_id, kind, team, text, author, name, picture, at, read_at, reason in rows
+        for customer, about, kind, team, text, author, name, picture, at, read_at, reason, _ in rows
     ]

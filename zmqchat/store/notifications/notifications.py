@@ -36,6 +36,7 @@ class Notice(NamedTuple):
     kind: NotificationKind
     team: str = ""  # the name of the mentioned team, if any
     is_quiet: bool = False  # it causes no push
+    handover_of: str | None = None  # the colleague whose whole work is handed over
 
 
 class Medium(enum.StrEnum):

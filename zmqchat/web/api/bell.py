@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 
@@ -17,6 +17,7 @@ class ReadNotifications(msgspec.Struct):
     """The `entry` of each notification that the agent has read."""
 
     entries: Annotated[list[Number], msgspec.Meta(max_length=bell.MAX_UNREAD)]
+    grouped: bool = False  # an entry of a handover stands for all its notifications
 
 
 class NotificationsHandler(ApiHandler):
@@ -26,6 +27,7 @@ class NotificationsHandler(ApiHandler):
         "/api/notifications",
         Right.AGENT,
         "List the caller's notifications",
+        query={"grouped": Literal[0, 1]},
         response=list[bell.BellItem],
         accounts_only=True,
     )
@@ -33,9 +35,11 @@ class NotificationsHandler(ApiHandler):
         """Return up to 100 unread and 30 read notifications, newest first.
 
         [NOTIFICATION](protocol.md#23-notification) reports changes, and describes the fields.
+        With `grouped=1`, the handover of a colleague's work is one notification.
         """
         store = self.services.store
-        items = await store.read(bell.list_items, self.viewer)
+        grouped = bool(self.int_argument("grouped", 0, 1))
+        items = await store.read(bell.list_items, self.viewer, grouped=grouped)
         if self.caller.is_admin:
             items += await store.read(service_notifications.list_items, self.caller.user)
             items.sort(key=lambda item: (item.time, item.entry), reverse=True)
@@ -55,6 +59,10 @@ class ReadNotificationsHandler(ApiHandler):
     )
     async def post(self) -> None:
         """Entries without an unread notification for the caller are ignored."""
-        entries = self.parse_body(ReadNotifications).entries
-        await self.services.chat.bell.mark_read(self.caller.user, entries)
+        body = self.parse_body(ReadNotifications)
+        if body.grouped:
+            await self.services.store.write(
+                bell.mark_handovers_read, self.caller.user, body.entries
+            )
+        await self.services.chat.bell.mark_read(self.caller.user, body.entries)
         self.respond(None)

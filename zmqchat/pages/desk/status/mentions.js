@@ -2,7 +2,8 @@
  * Connects the bell (the notification list in the header) to the desk, so that each event has one
  * signal. A *task* (an assignment, or the end of a snooze) shows in its conversation's row, and the
  * bell counts it only while that row is out of view. Everything else shows in the bell alone.
- * Opening a conversation marks its notifications as read.
+ * Opening a conversation marks its notifications as read. The handover of a colleague's work is no
+ * task, and belongs to no single conversation.
  *
  * @typedef {import("../../client/protocol.js").BellItem} BellItem
  */
@@ -32,13 +33,14 @@ export class Mentions {
    * @param {() => string | null} options.shown the conversation on the screen
    * @param {(conversation: string) => boolean} options.isRowInView
    * @param {import("../../shell/bell.js").OpenHandler} options.onOpen
+   * @param {() => void} options.onOpenHandover
    * @param {(item: BellItem) => void} options.onNew
    * @param {() => void} options.onChanged
    */
   constructor(api, options) {
     this.#options = options;
     this.#bell = new Bell(api, {
-      onOpen: options.onOpen,
+      onOpen: (item, isReply) => this.#open(item, isReply),
       onNew: (item) => this.#onNew(item),
       onChanged: () => this.#update(),
       isShownElsewhere: (item) => isTask(item) && options.isRowInView(item.conversation),
@@ -55,7 +57,7 @@ export class Mentions {
     bell.since = Math.min(bell.since, time);
     if (isLinked) await bell.reload();
     const item = isLinked && bell.items.find(({ entry }) => entry === Number(link[2]));
-    if (item) this.#options.onOpen(item, link?.[1] === "reply");
+    if (item) this.#open(item, link?.[1] === "reply");
   }
 
   get resource() {
@@ -64,12 +66,12 @@ export class Mentions {
 
   /** @returns {BellItem[]} oldest first; excludes the kinds that need no reply from this agent */
   get unread() {
-    return this.#bell.unread.filter(({ kind }) => !["rating", "comment", "abandoned", "service"].includes(kind)).reverse();
+    return this.#items.filter(({ kind, read }) => !read && !["rating", "comment", "abandoned", "service"].includes(kind)).reverse();
   }
 
   /** The conversations that a notification can put into "Waiting", or before it. */
   get conversations() {
-    const fromColleagues = this.#bell.items.filter(({ kind }) => COLLEAGUE_KINDS.includes(kind));
+    const fromColleagues = this.#items.filter(({ kind }) => COLLEAGUE_KINDS.includes(kind));
     return [...this.unread, ...fromColleagues].map(({ conversation }) => conversation);
   }
 
@@ -97,12 +99,12 @@ export class Mentions {
   /**
    * @param {string} conversation a conversation assigned to this agent
    * @param {import("../../client/protocol.js").Message | null} newest its latest message
-   * @returns {string | null} the time of the latest handover or note for this agent; null if
+   * @returns {string | null} the time of the latest assignment or note for this agent; null if
    *   someone other than its author has written in the conversation since then
    */
   notifiedAt(conversation, newest) {
     if (!this.#hasRequestedAll) this.reload();
-    const item = this.#bell.items.find(
+    const item = this.#items.find(
       (item) => item.conversation === conversation && COLLEAGUE_KINDS.includes(item.kind),
     );
     if (!item?.author || !newest) return null;
@@ -126,6 +128,18 @@ export class Mentions {
     this.#options.onNew(item);
   }
 
+  /** @type {import("../../shell/bell.js").OpenHandler} */
+  #open(item, isReply) {
+    if (!item.handoverOf) return this.#options.onOpen(item, isReply);
+    this.#bell.markRead([item]);
+    this.#options.onOpenHandover();
+  }
+
+  /** The notifications about single conversations. */
+  get #items() {
+    return this.#bell.items.filter(({ handoverOf }) => !handoverOf);
+  }
+
   #update() {
     this.tasks = new Map(this.unread.filter(isTask).map((item) => [item.conversation, item]));
     queueMicrotask(() => this.#markReadIfVisible()); // the desk may be switching conversations
@@ -134,7 +148,7 @@ export class Mentions {
 
   /** @param {string | null} conversation */
   #listUnread(conversation) {
-    return this.#bell.unread.filter((item) => item.conversation === conversation).reverse();
+    return this.#items.filter((item) => !item.read && item.conversation === conversation).reverse();
   }
 
   #markReadIfVisible() {
@@ -145,6 +159,6 @@ export class Mentions {
 }
 
 /** @param {BellItem} item */
-function isTask({ kind }) {
-  return TASK_KINDS.includes(kind);
+function isTask({ kind, handoverOf }) {
+  return TASK_KINDS.includes(kind) && !handoverOf;
 }
