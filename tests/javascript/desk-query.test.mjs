@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
 import { QueryTimeout, Unreachable } from "../../zmqchat/pages/client/rest.js";
 import { FoundRows } from "../../zmqchat/pages/desk/state/found-rows.js";
+import { LastingFilter } from "../../zmqchat/pages/desk/state/lasting-filter.js";
 import { RETRY_MS } from "../../zmqchat/pages/desk/state/matches.js";
 import {
   getTimeRange,
@@ -39,6 +40,20 @@ test("a typed fragment becomes a valid query", () => {
   ]) {
     assert.equal(toFragment(parseFragment(typed)), expected, typed);
   }
+});
+
+test("Waiting keeps each agent's filter until it is cleared there", () => {
+  const stored = new Map();
+  const storage = { get: (key) => stored.get(key) ?? "", set: stored.set.bind(stored) };
+  const open = (user) => new LastingFilter(storage, user);
+  const search = { tab: "all", filter: { label: "3" }, text: "tent" };
+  const afterSearch = (user) => toFragment(open(user).switchTab(search, "waiting"));
+  open("ann").remember({ tab: "waiting", filter: { channel: "", assignee: "ben" } });
+  open("ann").remember({ tab: "all", filter: {} });
+  assert.equal(afterSearch("ann"), "#list=waiting&channel=chat");
+  assert.equal(afterSearch("ben"), "");
+  open("ann").remember({ tab: "waiting", filter: {} });
+  assert.equal(afterSearch("ann"), "");
 });
 
 test("released links keep their meaning", () => {

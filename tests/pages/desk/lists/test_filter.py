@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import PHONE
+from tests.support.browser.search import SearchBox
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -53,7 +54,7 @@ def test_filters_combine_and_survive_a_reload(windows, staff):
     expect(page.locator("#away")).to_have_text("Away")
 
 
-def test_a_phone_filters_the_queue_and_the_count_of_colleagues(windows, start_cluster):
+def test_a_phone_keeps_the_filter_of_the_queue_and_counts_the_rest(windows, start_cluster):
     staff = start_cluster()
     ben = staff.peer(windows, staff.hire("Ben"))
     label = ben.request("/api/labels", {"name": "Returns"})
@@ -68,3 +69,18 @@ def test_a_phone_filters_the_queue_and_the_count_of_colleagues(windows, start_cl
     expect(queue).to_contain_text("3 more wait for colleagues")
     desk.filter_by("Label", "Returns")
     expect(queue).to_contain_text("2 more wait for colleagues")
+
+    page = desk.page
+    page.get_by_role("button", name="Show colleagues' customers").click()
+    expect(page.locator("#filter-hidden")).to_have_text("1 hidden")
+    place = page.locator("#filter-open").bounding_box()
+    SearchBox(page).list_all("hi")
+    expect(page.locator("#waiting-tab")).to_contain_text("3/4")
+    assert page.locator("#filter-open").bounding_box() == place
+    desk.open_tab("Waiting")
+    expect(page.locator("#filter-text")).to_have_text("Returns")
+    page.goto(f"{staff.urls[0]}/desk")
+    expect(page.locator("#filter-text")).to_have_text("Returns")
+    page.locator("#filter-clear").click()
+    page.reload()
+    expect(queue).to_contain_text("3 more wait for colleagues")

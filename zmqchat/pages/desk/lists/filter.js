@@ -21,7 +21,7 @@ import { Popover } from "../../ui/popover.js";
 import { account, directory, lists, navigation, renderers, search, team } from "../components.js";
 import { labels } from "../state/label-directory.js";
 import { describeSearch } from "../search/search-status.js";
-import { isSearch, parseLink, refine, switchTab, TABS } from "../state/query.js";
+import { isSearch, parseLink, refine, TABS } from "../state/query.js";
 import { describeDates, makeDateField, makeLabelled } from "./date-field.js";
 import { activateTabs } from "./tabs.js";
 
@@ -41,17 +41,35 @@ export function activateFilter() {
   const linked = parseLink(linkedFilter);
   if (linked) navigation.setQuery(linked, false);
   if (linked?.tab === "waiting") lists.showReserved(true);
+  if (!linked) restoreLastingFilter();
+}
+
+/** A filter in the URL, such as a bookmark's, replaces the stored one. */
+function restoreLastingFilter() {
+  const { query, lastingFilter } = lists;
+  if (query.tab !== "waiting" || query.filter.assignee !== undefined) return;
+  if (lists.isFiltered) lastingFilter.remember(query);
+  else if (lastingFilter.isSet) navigation.setQuery(lastingFilter.query, false);
+}
+
+/**
+ * @param {Query} query
+ * @param {boolean} [isNew] whether Back returns to the previous query
+ */
+function choose(query, isNew) {
+  lists.lastingFilter.remember(query);
+  navigation.setQuery(query, isNew);
 }
 
 /** @param {HTMLElement} element */
 function chooseTab({ id }) {
   const { query } = lists;
   const tab = TABS.find((name) => id === `${name}-tab`);
-  if (tab && tab !== query.tab) navigation.setQuery(switchTab(query, tab), isSearch(query));
+  if (tab && tab !== query.tab) choose(lists.lastingFilter.switchTab(query, tab), isSearch(query));
 }
 
 function clear() {
-  navigation.setQuery({ tab: lists.query.tab, filter: {} });
+  choose({ tab: lists.query.tab, filter: {} });
   button.focus();
 }
 
@@ -113,7 +131,7 @@ function choice(value, text) {
 function openMenu() {
   const before = lists.query;
   /** @param {Partial<Query>} changes all changes in one menu are one step for Back */
-  const apply = (changes) => navigation.setQuery(refine(lists.query, changes), lists.query === before);
+  const apply = (changes) => choose(refine(lists.query, changes), lists.query === before);
   const fields = listFields().filter(({ choices }) => choices.length > 0);
   const content = fields.map((field) => makeField(field, apply));
   content.push(makeDateField(before.dates ?? "", (dates) => apply({ dates })));

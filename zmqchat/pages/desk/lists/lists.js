@@ -30,9 +30,11 @@ import { getCustomerChannel } from "../conversation/channels.js";
 import { makeQuery, Paging } from "./paging.js";
 import { FoundRows } from "../state/found-rows.js";
 import { MAX_AUTOMATIC_ROWS, QUEUE } from "../state/inbox.js";
-import { getTimeRange, isNarrowed, isSearch, switchTab, TABS } from "../state/query.js";
+import { getTimeRange, isNarrowed, isSearch, TABS } from "../state/query.js";
 import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
+import { browserStorage } from "../../ui/browser/storage.js";
+import { LastingFilter } from "../state/lasting-filter.js";
 import { AgentQueue } from "../state/next.js";
 import { RowRenderer } from "./rows.js";
 import { selectTab } from "./tabs.js";
@@ -41,6 +43,7 @@ import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 export class Lists {
   rows;
   queue;
+  lastingFilter;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   myUnloadedCount = 0; // the same for `myWaiting`
   /** @type {Query} */
@@ -79,13 +82,15 @@ export class Lists {
    * @param {(name: string) => boolean} options.hasDraft whether a reply is drafted
    * @param {(name: string, byPointer?: boolean) => void} options.onSelect
    * @param {(name: string) => void} options.onPicked
+   * @param {() => void} options.onWholeQueue shows "Waiting" without its filter
    * @param {() => void} options.onChanged requests a render
    */
-  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onPicked, onChanged }) {
+  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onPicked, onWholeQueue, onChanged }) {
     this.#isReadOnly = isReadOnly;
     this.#sources = sources;
     this.#onChanged = onChanged;
     this.queue = new AgentQueue(sources, this, { now: serverNow, elapsed: () => performance.now() });
+    this.lastingFilter = new LastingFilter(browserStorage, sources.team?.user ?? desk);
     this.found = new FoundRows((name) => sources.roster.has(name), onChanged);
     this.rows = new RowRenderer(sources, desk, hasDraft);
     this.#paging = new Paging(sources.inbox, (name) => (this.#getCase(name)?.waitingSince ? this.queue.waits.get(name) : undefined));
@@ -118,7 +123,7 @@ export class Lists {
     this.#lists.waiting.addBelowFooter(this.#reservedToggle);
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
     this.#heading = new QueueHeading(this.#lists.waiting, (name) => {
-      if (!this.shown.includes(name)) byId("filter-clear", HTMLElement).click();
+      if (!this.shown.includes(name)) onWholeQueue();
       this.#toReveal = name;
       this.reset();
       onChanged();
@@ -229,7 +234,7 @@ export class Lists {
         this.#showFound(selected);
         continue;
       }
-      const { filter } = switchTab(this.query, list);
+      const { filter } = this.lastingFilter.switchTab(this.query, list);
       const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
       const sections = this.#split(list, filter, known);
       const isNext = this.queue.goesByRows ? (/** @type {string} */ name) => this.queue.isNextRow(name) : undefined;
@@ -250,6 +255,7 @@ export class Lists {
       const firstGroup = list === "waiting" ? shown.filter((name) => presence.isHere(name)) : [];
       this.#lists[list].show(shown, { selected, footer, moreLabel, firstGroup, isHeld: this.selection.isActive });
       setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? this.#formatTotal(list, filter, known) : "");
+      if (list === "waiting") this.#showHidden(filter, known, unfiltered.waiting);
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";
@@ -326,10 +332,42 @@ export class Lists {
       const awake = known.filter((name) => !this.#getCase(name)?.snoozed);
       total = this.#sources.inbox.getTotal(makeQuery(list, { ...filter, status: "open" }), awake.length);
     } else if (list === "waiting") {
-      const unloaded = this.#countUnloaded(this.#split(list, filter, known)[0].query, known);
-      if (unloaded !== undefined) total = known.length + unloaded;
+      total = this.#countWaiting(filter, known) ?? total;
     }
     return total === undefined ? `${formatCount(this.#accountsByList[list].length)}+` : formatCount(total);
+  }
+
+  /**
+   * @param {ListFilter} filter
+   * @param {string[]} known its rows of "waiting" in the roster
+   */
+  #countWaiting(filter, known) {
+    const unloaded = this.#countUnloaded(this.#split("waiting", filter, known)[0].query, known);
+    return unloaded === undefined ? undefined : known.length + unloaded;
+  }
+
+  /**
+   * Show how many customers the filter of "waiting" hides. While another list is open, the tab
+   * shows both numbers, such as "8/17".
+   * @param {ListFilter} filter
+   * @param {string[]} known its rows in the roster
+   * @param {string[]} unfiltered
+   */
+  #showHidden(filter, known, unfiltered) {
+    const isFiltered = this.#sources.inbox.isLoaded && isNarrowed({ tab: "waiting", filter });
+    const isOpen = this.#currentList === "waiting";
+    const inStrip = byId("filter-hidden", HTMLElement);
+    const inTab = byId("waiting-total", HTMLElement);
+    inStrip.hidden = !(isFiltered && isOpen);
+    inTab.hidden = !isFiltered || isOpen;
+    if (!isFiltered) return;
+    const total = this.#countWaiting({}, unfiltered);
+    const listed = this.#countWaiting(filter, known);
+    const atLeast = unfiltered.length - known.length;
+    const isExact = total !== undefined && listed !== undefined;
+    const number = isExact ? formatCount(Math.max(atLeast, total - listed)) : `${formatCount(atLeast)}+`;
+    setText(inStrip, t("filter.hidden", { number }));
+    setText(inTab, `/${formatCount(total ?? unfiltered.length)}${total === undefined ? "+" : ""}`);
   }
 
   /**
@@ -338,7 +376,7 @@ export class Lists {
    * @param {string[]} others
    */
   #countReserved(waiting, others) {
-    const { filter } = switchTab(this.query, "waiting");
+    const { filter } = this.lastingFilter.switchTab(this.query, "waiting");
     const isListed = (/** @type {string} */ name) => matchesFilter(filter, name, this.#getCase(name));
     const [free, reserved] = [waiting.filter(isListed), others.filter(isListed)];
     const allUnloaded = this.#countUnloaded(makeQuery("waiting", filter), [...free, ...reserved]) ?? 0;
