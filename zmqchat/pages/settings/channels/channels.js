@@ -5,10 +5,9 @@
  * @typedef {import("./channel-health.js").Health} Health
  */
 
-import { ensureId, hint } from "../../shell/forms/parts.js";
 import { poll } from "../../shell/forms/api.js";
 import { formatTimeAgo } from "../../shell/forms/formats.js";
-import { icon, make, pathIcon, setText } from "../../ui/dom.js";
+import { icon, make, pathIcon } from "../../ui/dom.js";
 import { formatList, t } from "../../ui/i18n.js";
 import { getCard, getCards } from "../cards.js";
 import { makeProblemPanel, watchHealth } from "../health.js";
@@ -17,7 +16,8 @@ import { loadKinds, messengerPath, MESSENGERS_API } from "../messengers/account.
 import { assessMessenger } from "../messengers/messenger-health.js";
 import { currentSite, siteName } from "../website/sites.js";
 import { makeAddChannelButton } from "./add-menu.js";
-import { assessMailbox, assessServices, makeStatus } from "./channel-health.js";
+import { assessMailbox, assessServices } from "./channel-health.js";
+import { getHost, makeRow } from "./row.js";
 
 const SERVICES_WITH_ROWS = ["mail", "mailbox", "messenger", "messenger_out", "webhook"];
 
@@ -105,39 +105,4 @@ function makeWebhooksRow() {
   const { element, show } = makeRow(icon("code"), t("pages.webhooks"), summary, "/settings/webhooks");
   watchHealth((services) => show(assessServices(services.filter(({ kind }) => kind === "webhook"))));
   return element;
-}
-
-/**
- * The whole row is one link, so its "buttons" only look like buttons.
- * @param {Node} symbol
- * @param {string} name
- * @param {string} summary
- * @param {string} href
- */
-function makeRow(symbol, name, summary, href) {
-  const [status, summaryText, troubleText] = [makeStatus(), hint(make("bdi", "", summary)), make("p")];
-  const anchor = Object.assign(make("a", "", name), { href });
-  anchor.setAttribute("aria-describedby", ensureId(summaryText));
-  const element = make(
-    "li",
-    "",
-    make("span", "channel-icon", symbol),
-    make("div", "", make("h2", "", anchor), summaryText),
-    status.element,
-    make("span", "channel-next", icon("onward"), make("span", "channel-action", t("form.set_up"))),
-    make("div", "channel-trouble", troubleText, make("span", "channel-action", t("overview.fix"))),
-  );
-  return { element, show };
-
-  /** @param {Health} health */
-  function show(health) {
-    element.dataset["state"] = health.state;
-    status.show(health);
-    setText(troubleText, health.trouble ?? "");
-  }
-}
-
-/** @param {string} url */
-function getHost(url) {
-  return url.split("/")[2] ?? url;
 }
