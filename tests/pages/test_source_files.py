@@ -114,5 +114,5 @@ def test_keys_agree() -> None:
 def test_settings_offer_every_file_type_and_webhook_event() -> None:
     types = (PAGES / "settings/file-types.js").read_text(encoding="utf-8")
     assert re.findall(r'"(.+)":', types) == list(FILE_TYPES)
-    webhooks = (PAGES / "settings/channels/webhooks.js").read_text(encoding="utf-8")
+    webhooks = (PAGES / "settings/integrations/webhooks.js").read_text(encoding="utf-8")
     assert re.findall(r'(\w+): "webhooks\.', webhooks) == list(WEBHOOK_KINDS)

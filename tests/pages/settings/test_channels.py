@@ -19,7 +19,7 @@ PARTS = {
     "/settings/assignment": ("Inbox rules", "Assign conversations automatically"),
     "/settings/desk": ("Inbox rules", "Closing conversations"),
     "/settings/teams": ("Team", "Name of a new team"),
-    "/settings/webhooks": ("Channels", "New webhook"),
+    "/settings/webhooks": ("Integrations", "New webhook"),
     "/read-log": ("Data", "Recording"),
 }
 
@@ -28,11 +28,11 @@ def test_a_website_works_only_once_its_chat_was_seen(windows, start):
     staff = start(sites=[{"name": "shop", "origins": [ORIGIN]}])
     page = open_as(windows, staff, "Greta", "/settings")
     states = page.locator(".channel-status")
-    expect(states).to_have_text(["Not on your website yet", "Not set up", "Not set up"])
+    expect(states).to_have_text(["Not on your website yet", "Not set up"])
     with staff.transactions() as transactions:
         sightings.record(transactions, "shop", ORIGIN, [ORIGIN])
     page.reload()
-    expect(states).to_have_text(["Working", "Not set up", "Not set up"])
+    expect(states).to_have_text(["Working", "Not set up"])
 
     page.set_viewport_size(PHONE)
     expect(page.locator("#settings-nav").get_by_role("link")).to_have_count(10)

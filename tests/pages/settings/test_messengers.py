@@ -119,7 +119,7 @@ def test_a_bot_is_connected_repaired_paused_and_removed(windows, start):
         expect(page.locator(".channel-status")).to_have_text("Working")
         url = page.url
         confirm(page, "Remove")
-        expect(page.locator(".channels > li")).to_have_count(3)
+        expect(page.locator(".channels > li")).to_have_count(2)
         page.goto(url)
         expect(page.get_by_text("This channel was removed")).to_be_visible()
 

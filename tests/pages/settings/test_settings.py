@@ -86,7 +86,7 @@ def test_a_site_from_the_file_is_locked_and_others_can_be_added(windows, start):
     page.get_by_text("Advanced").click()
     click(page, "Delete the current website")
     click(page, "Delete")
-    expect(page.locator(".channels h2")).to_have_text(["Website", "E-mail", "Webhooks"])
+    expect(page.locator(".channels h2")).to_have_text(["Website", "E-mail"])
     go_to(page, "Appearance")
     expect(box(page, "Name")).to_have_value("Wool")
 

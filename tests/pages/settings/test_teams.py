@@ -155,7 +155,7 @@ def test_webhooks_filter_by_team(windows, hook, start):
     shop = start(webhooks=[hook.settings()])
     page = open_as(windows, shop, "Greta", "/settings/teams")
     create_team(page, "Sales")
-    go_to(page, "Channels")
+    go_to(page, "Integrations")
     page.get_by_role("link", name="Webhooks").click()
     page.get_by_label("Sales").check()
     is_saved(page, "Only for these teams")

@@ -37,3 +37,5 @@ def test_webhooks_are_tested_paused_added_and_deleted(windows, start, tmp_path):
     click(page, "Delete")
     click(page.get_by_role("dialog"), "Delete")
     expect(page.get_by_role("heading", name="crm.example")).to_have_count(0)
+    page.get_by_role("main").get_by_role("link", name="Integrations").click()
+    expect(page.locator(".channels li", has_text="Webhooks")).to_contain_text("Paused")

@@ -17,12 +17,12 @@ import { account, credentials, getLeavingUrl } from "../shell/forms/api.js";
 import { loadCards } from "./cards.js";
 import { makeChannelsPage } from "./channels/channels.js";
 import { makeMailPage } from "./channels/mail.js";
-import { makeWebhooksPage } from "./channels/webhooks.js";
 import { makeDataPage } from "./data.js";
 import { watchHealth } from "./health.js";
 import { makeHoursPage } from "./hours/hours.js";
 import { makeImportPage } from "./import/import.js";
 import { makeIntegrationsPage } from "./integrations/integrations.js";
+import { makeWebhooksPage } from "./integrations/webhooks.js";
 import { makeMailboxPage } from "./mailboxes/mailbox.js";
 import { makeMessengerPage } from "./messengers/messenger.js";
 import { makeRepliesPage } from "./replies.js";
@@ -33,7 +33,7 @@ import { makeTeamsPage } from "./teams/teams.js";
 import { makeAppearancePage } from "./website/appearance.js";
 import { makeWebsitePage } from "./website/website.js";
 import { activateAppHeader } from "../shell/app-header.js";
-import { CHANNELS_PATH, markProblems, showMenu } from "../shell/settings-menu.js";
+import { CHANNELS_PATH, INTEGRATIONS_PATH, markProblems, showMenu } from "../shell/settings-menu.js";
 import { byId, make, setText } from "../ui/dom.js";
 import { SetupStatus } from "../shell/setup-status.js";
 import { t, watchLanguage } from "../ui/i18n.js";
@@ -50,7 +50,7 @@ const PAGES = {
   mailbox: { title: isNewMailbox ? "mailbox.connect" : "pages.mail", build: makeMailboxPage, under: CHANNELS_PATH },
   messenger: { title: "messenger.connect", build: makeMessengerPage, under: CHANNELS_PATH },
   mail: { title: "email.send_only", build: makeMailPage, under: CHANNELS_PATH },
-  webhooks: { title: "pages.webhooks", build: makeWebhooksPage, under: CHANNELS_PATH },
+  webhooks: { title: "pages.webhooks", build: makeWebhooksPage, under: INTEGRATIONS_PATH },
   appearance: { title: "website.appearance", build: makeAppearancePage },
   hours: { title: "pages.hours", build: makeHoursPage },
   replies: { title: "pages.replies", build: makeRepliesPage },
@@ -92,9 +92,10 @@ function showFrame() {
   showMenu(under ?? path, path);
   byId("frame", HTMLElement).classList.toggle("shows-menu", !requestedName);
   showTitle(t(title));
-  if (under !== CHANNELS_PATH) return;
-  byId("parent", HTMLElement).hidden = false;
-  setAriaLabel(byId("back", HTMLAnchorElement), t("pages.channels")).href = under;
+  if (under !== CHANNELS_PATH && under !== INTEGRATIONS_PATH) return; // the others are tabs
+  const parentTitle = t(PAGES[under.split("/")[2]].title);
+  Object.assign(byId("parent", HTMLElement), { hidden: false, href: under, textContent: parentTitle });
+  setAriaLabel(byId("back", HTMLAnchorElement), parentTitle).href = under;
 }
 
 /** @param {string} title */

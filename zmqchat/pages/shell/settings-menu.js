@@ -6,13 +6,15 @@ import { t } from "../ui/i18n.js";
 
 const TIMEOUT_MS = 15_000;
 export const CHANNELS_PATH = "/settings/channels";
+export const INTEGRATIONS_PATH = "/settings/integrations";
 /** @type {Record<string, string>} the page that explains a problem; by default, the channels */
 const PAGE_BY_SERVICE = {
   push: "/settings/alerts",
   group_chat: "/settings/alerts",
   model: "/settings/replies",
-  assist: "/settings/integrations",
-  orders: "/settings/integrations",
+  assist: INTEGRATIONS_PATH,
+  orders: INTEGRATIONS_PATH,
+  webhook: INTEGRATIONS_PATH,
   disk: "/settings/data",
   backup: "/settings/data",
   sso: "/settings/sign-in",

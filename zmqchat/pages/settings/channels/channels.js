@@ -19,7 +19,7 @@ import { makeAddChannelButton } from "./add-menu.js";
 import { assessMailbox, assessServices } from "./channel-health.js";
 import { getHost, makeRow } from "./row.js";
 
-const SERVICES_WITH_ROWS = ["mail", "mailbox", "messenger", "messenger_out", "webhook"];
+const SERVICES_WITH_ROWS = ["mail", "mailbox", "messenger", "messenger_out"];
 
 export async function makeChannelsPage() {
   const kinds = await loadKinds();
@@ -28,7 +28,7 @@ export async function makeChannelsPage() {
   const mailRows = getCards("mailbox").map(makeMailboxRow);
   if (getCard("mail").values["server"]) mailRows.push(makeMailServerRow());
   if (mailRows.length === 0) mailRows.push(makeFirstMailboxRow());
-  const list = make("ul", "channels", ...siteRows, ...mailRows, ...makeMessengerRows(kinds), makeWebhooksRow());
+  const list = make("ul", "channels", ...siteRows, ...mailRows, ...makeMessengerRows(kinds));
   return {
     cards: [makeProblemPanel(SERVICES_WITH_ROWS), make("div", "form-card", list)],
     actions: [makeAddChannelButton(kinds)],
@@ -97,12 +97,4 @@ function makeMessengerRows(kinds) {
     }
   });
   return rows.map(({ element }) => element);
-}
-
-function makeWebhooksRow() {
-  const hosts = getCards("webhook").map(({ values }) => getHost(values["url"]));
-  const summary = formatList(hosts) || t("overview.webhooks");
-  const { element, show } = makeRow(icon("code"), t("pages.webhooks"), summary, "/settings/webhooks");
-  watchHealth((services) => show(assessServices(services.filter(({ kind }) => kind === "webhook"))));
-  return element;
 }

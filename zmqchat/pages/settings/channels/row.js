@@ -33,7 +33,7 @@ export function makeRow(symbol, name, summary, href) {
 
   /** @param {import("./channel-health.js").Health} health */
   function show(health) {
-    element.dataset["state"] = health.state;
+    element.dataset.state = health.state;
     status.show(health);
     setText(troubleText, health.trouble ?? "");
   }

@@ -1,4 +1,4 @@
-/** The "Webhooks" channel: add, test, pause and delete webhooks, and list their deliveries. */
+/** The "Webhooks" page: add, test, pause and delete webhooks, and list their deliveries. */
 
 import { guardUnload } from "../../compose/unload-guard.js";
 import { formatFullTime } from "../../shell/relative-time.js";
@@ -12,11 +12,13 @@ import {
 import { Field } from "../../shell/forms/field.js";
 import { button, disclosure, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
 import { confirmDialog } from "../../ui/dialog.js";
-import { make, setText } from "../../ui/dom.js";
-import { t } from "../../ui/i18n.js";
+import { icon, make, setText } from "../../ui/dom.js";
+import { formatList, t } from "../../ui/i18n.js";
 import { attempt, enqueue, request, TEST_TIMEOUT_MS } from "../../shell/forms/api.js";
 import { addCard, Card, getCards } from "../cards.js";
-import { makeHealthLine, reloadHealth } from "../health.js";
+import { assessServices } from "../channels/channel-health.js";
+import { getHost, makeRow } from "../channels/row.js";
+import { makeHealthLine, reloadHealth, watchHealth } from "../health.js";
 import { describeProblem, makeDeliveryResult } from "../problems.js";
 import { makeSecretSection } from "../secret.js";
 import { saveAll, settingField } from "../setting.js";
@@ -39,6 +41,22 @@ const URL_INPUT_OPTIONS = {
   inputMode: "url",
   placeholder: "https://shop.example/events",
 };
+
+/** The link to this page, with the health of all webhooks. */
+export function makeWebhooksOverview() {
+  const hosts = getCards("webhook").map(({ values }) => getHost(values.url));
+  const summary = formatList(hosts) || t("overview.webhooks");
+  const { element, show } = makeRow(
+    icon("code"),
+    t("pages.webhooks"),
+    summary,
+    "/settings/webhooks",
+  );
+  watchHealth((services) =>
+    show(assessServices(services.filter(({ kind }) => kind === "webhook"))),
+  );
+  return make("div", "form-card", make("ul", "channels", element));
+}
 
 export function makeWebhooksPage() {
   const url = input(URL_INPUT_OPTIONS);
@@ -101,7 +119,7 @@ function makeWebhookCard(card, nextFocus) {
   );
   element.append(secret.element, actions, errorLabel, result, deliveries.element);
   card.watch(() => {
-    setText(title, card.values["url"].split("/")[2] ?? card.item);
+    setText(title, card.values.url.split("/")[2] ?? card.item);
     inactiveWarning.hidden = ["stored", "file"].includes(card.secret);
   });
   return { element, secret };
@@ -116,7 +134,7 @@ function makeWebhookCard(card, nextFocus) {
   }
 
   async function remove() {
-    const question = t("webhooks.delete_question", { url: card.values["url"] });
+    const question = t("webhooks.delete_question", { url: card.values.url });
     if (!(await confirmDialog(question, { yes: t("form.delete"), no: t("form.cancel") }))) return;
     await enqueue(() => card.delete());
     element.remove();
@@ -126,7 +144,7 @@ function makeWebhookCard(card, nextFocus) {
 
 /** @param {Card} card */
 function makeTeamFilter(card) {
-  const options = teamOptions(card.values["teams"]);
+  const options = teamOptions(card.values.teams);
   if (options.length === 0) return "";
   const teams = checklistControl(options);
   const help = t("webhooks.teams_hint");
