@@ -66,6 +66,8 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     is_saved(page, "Agents see")
     is_accessible(page)
     go_to(page, "Inbox rules")
+    summary = page.locator(".entries li", has_text="“devis” or “bon de commande”")
+    expect(summary.get_by_role("link")).to_have_attribute("href", f"/settings/teams?team={team}")
     page.get_by_label("If no rule matches").select_option(label="Français")
     box(page, "Assign conversations automatically").check()
     limit = "Live chats per agent"

@@ -2,10 +2,12 @@
 
 import { listUsedKinds } from "../../shell/channel-kinds.js";
 import { menuControl, switchControl } from "../../shell/forms/controls.js";
-import { formCard, hint, link } from "../../shell/forms/parts.js";
+import { formCard, hint, link, row } from "../../shell/forms/parts.js";
+import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { getCard, getCards } from "../cards.js";
 import { settingField } from "../setting.js";
+import { describeRules } from "../teams/team-rules.js";
 import { teamName } from "../teams/teams.js";
 import { makeAssignmentCard } from "./assignment.js";
 import { makeClosingCard } from "./closing.js";
@@ -27,7 +29,14 @@ function makeRoutingCard() {
     settingField(routing, "ask_customer", t("routing.ask"), switchControl(), {
       help: t("routing.ask_hint"),
     }),
+    make("ul", "entries", ...getCards("team").map(makeRulesSummary)),
     settingField(routing, "default_team", t("routing.default"), menu),
-    hint(t("routing.order"), " ", link(t("routing.edit_rules"), "/settings/teams")),
+    hint(t("routing.order")),
   );
+}
+
+/** @param {import("../cards.js").Card} team */
+function makeRulesSummary(team) {
+  const name = row(link(team.values["name"], `/settings/teams?team=${team.item}`));
+  return make("li", "", make("div", "", name, hint(describeRules(team))));
 }
