@@ -56,26 +56,38 @@ def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
     expected = {"assignee.email": True, "on_duty.after_s": 300, "team.email": "team@shop.example"}
     assert expected.items() <= stored(page, "alerts").items()
 
+    expect(page.get_by_role("heading", name=re.compile("Your (devices|alerts)"))).to_have_count(0)
+    alerts_url = page.url
+    profile_link = page.get_by_role("link", name="Set up your own alerts")
     with PushService() as service:
         subscriber = service.subscribe()
         use_push_service(page, subscriber)
-        page.reload()
+        profile_link.click()
         click(page, "Turn on")
         click(page, "Send a test")
         expect(page.get_by_text("Sent. If nothing appears")).to_be_visible()
         assert len(subscriber.messages) == 1
+        page.goto(alerts_url)
+        expect(page.get_by_text("alerts are for")).to_be_visible()
         expect(unreachable).to_be_hidden()
         assert fetch(page, "/api/setup")["steps"]["enabledAlerts"]
         is_accessible(page)
         subscriber.answer = lambda: 403
+        profile_link.click()
         click(page, "Send a test")
         expect(page.get_by_text("not delivered: 403")).to_be_visible()
         click(page, "Turn off")
-        expect(unreachable).to_be_visible()
+        expect(page.get_by_role("button", name="Turn on")).to_be_visible()
 
     page.get_by_label("Pause alerts").select_option(label="For 1 hour")
+    is_saved(page, "Pause alerts")
+    page.goto(alerts_url)
+    expect(unreachable).to_be_visible()
     expect(page.get_by_text("Greta has paused alerts until")).to_be_visible()
+    profile_link.click()
     page.get_by_label("Pause alerts").select_option(label="Not paused")
+    is_saved(page, "Pause alerts")
+    page.goto(alerts_url)
     duty = page.get_by_role("status").filter(has_text="alerts are for")
     expect(duty).to_have_text(re.compile(r"^Right now, alerts are for [^.]*Greta[^.]*\.$"))
 

@@ -18,8 +18,6 @@ HOURS = {
     "hours.closed": ["01-01", "12-25..12-26"],
 }
 PHONE = {"viewport": {"width": 390, "height": 780}, "has_touch": True, "is_mobile": True}
-# A headless browser blocks notifications; an ordinary one has not been asked yet.
-NOT_ASKED = 'Object.defineProperty(Notification, "permission", { value: "default" })'
 PHONE_FRAMES = """<body style="margin: 0; background: #eef1f0"><style>
   body { display: flex; justify-content: space-evenly; align-items: center; height: 100vh }
   img { width: 390px; border: solid #30353b; border-width: 22px 10px; border-radius: 32px;
@@ -89,8 +87,6 @@ def teams(studio: Studio) -> Page:
 
 def alerts(studio: Studio) -> Page:
     page = studio.staff("/settings/alerts")
-    page.add_init_script(NOT_ASKED)
-    page.reload()
     return _showing(page, ".state-line[data-tone=good]")
 
 

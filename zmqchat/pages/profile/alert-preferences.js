@@ -34,11 +34,8 @@ export class PreferencesCard {
   #mailHint = make("span");
   /** @type {Partial<Preferences>} the stored values that the agent knows of */
   #seen = {};
-  #onChange;
 
-  /** @param {() => unknown} [onChange] */
-  constructor(onChange) {
-    this.#onChange = onChange;
+  constructor() {
     this.element = formCard(t("my_alerts.title"));
     this.#load();
   }
@@ -147,7 +144,6 @@ export class PreferencesCard {
       }
       Object.assign(this.#seen, changes);
       field.showSaved();
-      this.#onChange?.();
     });
   }
 

@@ -44,11 +44,8 @@ export class DevicesCard {
   #errorLabel = liveRegion("problem", "alert");
   #pushState = "";
   #reload;
-  #onChange;
 
-  /** @param {() => unknown} [onChange] */
-  constructor(onChange) {
-    this.#onChange = onChange;
+  constructor() {
     this.#list.tabIndex = -1;
     /** @type {KeyedList<Device>} */
     const rows = new KeyedList(this.#list, {
@@ -118,7 +115,6 @@ export class DevicesCard {
     await attempt(this.#errorLabel, action);
     await this.#reload();
     if (document.activeElement === document.body) this.#list.focus(); // the button was removed
-    this.#onChange?.();
   }
 
   async #enablePush() {

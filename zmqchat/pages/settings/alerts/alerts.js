@@ -8,10 +8,8 @@ import { menuControl, switchControl, textControl, NO_AUTOCORRECT } from "../../s
 import { formCard, hint, link } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";
 import { languages, t } from "../../ui/i18n.js";
-import { PreferencesCard } from "../../profile/alert-preferences.js";
 import { makeStepsCard } from "./alert-steps.js";
 import { getCard, getCards } from "../cards.js";
-import { DevicesCard } from "../../profile/devices.js";
 import { makeDutyCard } from "./duty.js";
 import { makeHealthCard } from "../health.js";
 import { advanced, settingField } from "../setting.js";
@@ -19,17 +17,15 @@ import { hasHours } from "../hours/week.js";
 
 export function makeAlertsPage() {
   const alerts = getCard("alerts");
-  const { element: dutyCard, reload } = makeDutyCard(alerts);
-  const personalCards = [new DevicesCard(reload).element, new PreferencesCard(reload).element];
   return {
     cards: [
-      dutyCard,
+      makeDutyCard(alerts),
       makeStepsCard(alerts),
       makeHealthCard(["push", "group_chat"]),
       makeAfterHoursCard(alerts),
       advanced(makeDetailsCard(alerts)),
     ],
-    aside: make("div", "form-stack", makeSampleCard(alerts), ...personalCards),
+    aside: makeSampleCard(alerts),
   };
 }
 

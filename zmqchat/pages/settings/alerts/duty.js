@@ -16,7 +16,7 @@
  * @property {string[]} failing the delivery methods that keep failing
  */
 
-import { liveRegion } from "../../shell/forms/parts.js";
+import { link, liveRegion, row } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";
 import { formatList, t } from "../../ui/i18n.js";
 import { poll } from "../../shell/forms/api.js";
@@ -41,11 +41,12 @@ export function makeDutyCard(alerts) {
     setText(warning, problems.join(" ").trim());
   };
   alerts.watch(show);
-  const reload = poll("/api/alerts/duty", (data) => {
+  poll("/api/alerts/duty", (data) => {
     duty = data;
     show();
   });
-  return { element: make("div", "form-card", statusLine, warning), reload };
+  const profileLink = row(link(t("duty.own_alerts"), "/profile"));
+  return make("div", "form-card", statusLine, warning, profileLink);
 }
 
 /** @param {Duty} duty */
