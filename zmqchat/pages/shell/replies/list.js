@@ -2,7 +2,7 @@
  * The searchable list of drafts, proposals, articles and replies.
  *
  * @typedef {{id: string, title: string, detail?: string, flag?: string, words?: string[]}} Row
- * @typedef {[title: string, rows: Row[]]} Group
+ * @typedef {[title: string, rows: Row[], isFoldable?: boolean]} Group
  */
 
 import { make } from "../../ui/dom.js";
@@ -20,6 +20,8 @@ export class ReplyList {
   #onChoose;
   #currentId = "";
   #shown = "";
+  /** @type {Set<string>} the titles of the groups that the user has unfolded */
+  #unfolded = new Set();
 
   /**
    * @param {import("./library.js").Library} library
@@ -40,7 +42,7 @@ export class ReplyList {
     const content = JSON.stringify([currentId, this.#search.value, groups]);
     if (content === this.#shown) return;
     this.#shown = content;
-    const parts = groups.flatMap(([title, rows]) => [make("h2", "", title), make("ul", "", ...rows.map((row) => this.#makeRow(row)))]);
+    const parts = groups.flatMap((group) => this.#makeGroup(group));
     const empty = make("p", "empty", t(this.#search.value ? "replies.no_match" : "replies.intro"));
     this.#rows.replaceChildren(...(parts.length > 0 ? parts : [empty]));
   }
@@ -72,10 +74,29 @@ export class ReplyList {
   #filter(groups) {
     const query = this.#search.value.trim();
     const matches = query ? makeMatcher(query) : () => true;
-    return groups.flatMap(([title, rows]) => {
+    return groups.flatMap(([title, rows, isFoldable]) => {
       const hits = rows.flatMap(({ words = [], ...row }) => (matches(row.title, ...words) ? [row] : []));
-      return hits.length > 0 ? [[title, hits]] : [];
+      return hits.length > 0 ? [[title, hits, isFoldable && !query]] : [];
     });
+  }
+
+  /**
+   * @param {Group} group
+   * @returns {HTMLElement[]}
+   */
+  #makeGroup([title, rows, isFoldable]) {
+    const list = make("ul", "", ...rows.map((row) => this.#makeRow(row)));
+    if (!isFoldable) return [make("h2", "", title), list];
+    const summary = make("summary", "", title);
+    const details = make("details", "", summary, list);
+    const isInUse = rows.some(({ id }) => id === this.#currentId || this.#library.draftIds.includes(id));
+    details.open = isInUse || this.#unfolded.has(title);
+    // The "toggle" event fires later, possibly after the list was redrawn.
+    summary.addEventListener("click", () => {
+      if (details.open) this.#unfolded.delete(title);
+      else this.#unfolded.add(title);
+    });
+    return [details];
   }
 
   /** @param {Row} row */

@@ -48,6 +48,7 @@ export class Proposals {
         .filter((proposal) => proposal.isQuestion === isQuestion)
         .map(toRow)
         .filter(({ id }, index) => index < MAX_LISTED || draftIds.includes(id)),
+      true,
     ]);
   }
 
