@@ -262,3 +262,14 @@ def test_typing_a_date_aborts_the_old_reports_and_asks_once(windows, staff):
     expect(days).to_have_count(4)
     assert any(map(held.search, failed))
     assert sum("overview" in url and "to=2026-01-08" in url for url in urls) == 1
+
+
+def test_the_first_admin_is_named_as_at_the_desk(windows, staff):
+    customer = windows.peers.customer(staff.urls[0], "Eve", "hi")
+    staff.peer(windows, "super_admin").say("hello", to=customer.user)
+    page = staff.page(windows, staff.hire("Root", role=Role.ADMIN), "/numbers")
+    expect(page.get_by_role("row", name="First admin")).to_be_visible()
+    page.goto(f"{staff.urls[0]}/numbers?period=4-weeks")
+    expect(page.locator("#breakdown")).to_contain_text("First admin")
+    expect(page.locator("#colleague")).to_contain_text("First admin")
+    expect(page.locator("main")).not_to_contain_text("super_admin")

@@ -3,6 +3,7 @@
  */
 
 import { kindName, listUsedKinds } from "../shell/channel-kinds.js";
+import { staffName } from "../shell/staff-name.js";
 import { byId, setText } from "../ui/dom.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { lastDays, getNamedPeriod, parseDate } from "./periods.js";
@@ -79,8 +80,8 @@ export function allowAgentFilter(isAllowed) {
 export function offerAgents(agents) {
   for (const { key, name } of agents.filter(({ key }) => key)) {
     const option = [...agentMenu.options].find(({ value }) => value === key);
-    if (option) option.text = name;
-    else agentMenu.add(new Option(name, key));
+    if (option) option.text = staffName(name);
+    else agentMenu.add(new Option(staffName(name), key));
   }
 }
 
@@ -141,7 +142,7 @@ async function loadMenus({ role, auditor, leads }, params) {
   );
   for (const { id, name } of teams) if (canSeeAll || leads?.includes(id)) add(teamMenu, id, name);
   for (const { id, name } of labels) add(labelMenu, String(id), name);
-  for (const { user, displayName } of agents) add(agentMenu, user, displayName);
+  for (const { user, displayName } of agents) add(agentMenu, user, staffName(displayName));
   const linkedAgent = params.get(agentMenu.name);
   if (linkedAgent && agentMenu.value === "") add(agentMenu, linkedAgent, linkedAgent); // disabled
   for (const menu of [teamMenu, labelMenu]) menu.hidden = menu.length === 1;

@@ -8,6 +8,7 @@
  */
 
 import { kindName, listUsedKinds } from "../shell/channel-kinds.js";
+import { staffName } from "../shell/staff-name.js";
 import { byId, make } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 import { getTeamName, hasChoices, offerAgents } from "./filters.js";
@@ -108,7 +109,8 @@ function show(table) {
  * @param {Summary} row
  */
 function makeRow({ report: { filters, total }, by }, row) {
-  const { key, name } = row;
+  const { key } = row;
+  const name = by === "agent" ? staffName(row.name) : row.name;
   const title = by === "team" ? getTeamName(key) : by === "channel" ? kindName(key) : name;
   const partName = key === "" ? t(GROUPINGS[by].none) : title;
   const isBot = row.isBot || total.isBot;

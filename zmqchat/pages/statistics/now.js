@@ -103,7 +103,7 @@ function showWorkload([{ agents, others, unassigned }, queue]) {
   overdueCounts = new Map(Object.entries(queue.overdueByAssignee));
   rows = [
     { ...unassigned, user: "", name: t("table.no_agent") },
-    ...sortRows([...agents, ...others]),
+    ...sortRows([...agents, ...others].map((row) => ({ ...row, name: staffName(row.name) }))),
   ];
   table.show(rows);
   showChannels(queue.channels);
@@ -193,7 +193,7 @@ function followLink() {
 /** @param {string} user "" for the unassigned customers */
 async function handOver(user) {
   const resultLabel = byId("shared", HTMLElement);
-  const name = staffName(rows.find((row) => row.user === user)?.name ?? user);
+  const name = rows.find((row) => row.user === user)?.name ?? user;
   const result = await openHandover({ assignee: user || null, name });
   setText(resultLabel, result ?? "");
   if (result) resultLabel.focus(); // the button may disappear

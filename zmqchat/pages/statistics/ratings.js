@@ -9,6 +9,7 @@
 
 import { deskLink } from "../shell/address.js";
 import { showTime } from "../shell/relative-time.js";
+import { staffName } from "../shell/staff-name.js";
 import { removalWatchers } from "../shell/standby.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
@@ -121,7 +122,7 @@ function updateRow(row, { rating, customerName, msg, agentName, time }) {
   row.children[0].replaceChildren(
     makeThumb(rating),
     summary,
-    make("bdi", "aside", agentName ?? ""),
+    make("bdi", "aside", staffName(agentName ?? "")),
     timeElement,
   );
 }
