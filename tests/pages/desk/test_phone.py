@@ -36,9 +36,9 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     desk.act("Label…")
     panel.get_by_role("combobox").fill("Tents")
     panel.get_by_role("option").click()
-    expect(page.locator("#case-labels", has_text="Tents")).to_be_in_viewport()
+    expect(page.locator("#customer-case")).to_contain_text("Tents")
+    expect(page.locator("#case-labels")).to_be_hidden()  # the name and the wait need the room
     desk.act("Mark as urgent")
-    expect(page.locator("#case-labels")).to_be_hidden()  # the wait needs their room
     for text in ("Urgent", "waiting", "With Ben"):
         expect(page.locator(".case-status").get_by_text(text)).to_be_in_viewport()
 

@@ -36,12 +36,11 @@ export class CustomerNote {
 
   render() {
     const { note, others = [], editable, unverified } = this.#details.current?.record ?? {};
-    const warning = unverified ? t("record.unverified") : "";
     this.#button.hidden = !editable;
     this.#button.className = note ? "customer-note" : "quiet";
-    const own = note ? describe(note, t("record.readers"), warning) : [];
+    const own = note ? describe(note, t("record.readers")) : [];
     const fixed = others.flatMap((one) =>
-      one.note ? [describe(one.note, kindName(one.channel), warning)] : [],
+      one.note ? [describe(one.note, kindName(one.channel))] : [],
     );
     if (note && !editable) fixed.unshift(own);
     replaceIfChanged(this.#button, note && editable ? own : [make("span", "", t("record.add"))]);
@@ -53,7 +52,7 @@ export class CustomerNote {
     );
     this.#line.hidden = lines.length === 0;
     replaceIfChanged(this.#line, [make("span", "", joinParts(...lines))]);
-    this.#line.dataset.warning = warning;
+    this.#line.dataset.warning = unverified ? t("record.unverified") : "";
     this.#follow(editable ? (this.#details.resource.key ?? "") : "");
   }
 
@@ -95,11 +94,10 @@ export class CustomerNote {
 /**
  * @param {Note} note
  * @param {string} remark
- * @param {string} warning
  */
-function describe({ text, agent, time }, remark, warning) {
+function describe({ text, agent, time }, remark) {
   const about = joinParts(remark, agent && isolate(agent), formatDate(new Date(time)));
-  return [make("small", "", warning), make("bdi", "", text), make("small", "", about)];
+  return [make("bdi", "", text), make("small", "", about)];
 }
 
 /** @param {Note} note */

@@ -134,7 +134,10 @@ function showAddresses() {
   edit.hidden = !details.isLoaded || details.isEmailFixed;
   const label = first ? make("span", "unseen", t("customer.edit_email")) : make("span", "", t("customer.add_email"));
   replaceIfChanged(edit, [icon(first ? "edit" : "add"), label]);
-  replaceIfChanged(element("email"), first ? describeAddress(first, others.length > 0) : []);
+  // One warning stands for the address, and for the notes and fields that were found by it.
+  const hasWarning = Boolean(details.current?.record?.unverified);
+  element("unverified").hidden = !hasWarning;
+  replaceIfChanged(element("email"), first ? describeAddress(first, others.length > 0, hasWarning) : []);
   const rows = others.map((address) => make("div", "customer-address", ...describeAddress(address, false)));
   replaceIfChanged(element("other-emails"), rows);
   const email = isReadOnly ? "" : details.offeredEmail;
@@ -145,11 +148,12 @@ function showAddresses() {
 /**
  * @param {Address} address
  * @param {boolean} isPreferred whether e-mails go to this one of several addresses
+ * @param {boolean} [hasWarning] whether the panel already says that it is not verified
  */
-function describeAddress({ address, source, verified }, isPreferred) {
+function describeAddress({ address, source, verified }, isPreferred, hasWarning) {
   const state = verified ? make("small", "verified", t("customer.verified")) : make("small", "", t(UNVERIFIED[source]));
   const parts = details.isEmailFixed ? linkDomain(address) : [address]; // a click edits the others
-  const lines = [make("span", "", make("bdi", "", ...parts)), state];
+  const lines = [make("span", "", make("bdi", "", ...parts)), ...(hasWarning ? [] : [state])];
   return isPreferred ? [...lines, make("small", "", t("customer.gets_mail"))] : lines;
 }
 
@@ -165,9 +169,11 @@ function linkDomain(address) {
 function showCase() {
   const state = currentCase();
   const labelNames = labels.find(state?.labels).map(({ name }) => name);
+  const areLabelsKnown = state !== null && (!state.labels?.length || labels.state === "loaded");
+  const placeholder = areLabelsKnown ? t(isReadOnly ? "labels.none" : "labels.add") : "";
   const team = (state && directory?.getName(state.team)) || "";
   const rows = makeList([
-    [t("filter.label"), makeShortcut(labelNames.join(", "), "case-label")],
+    [t("filter.label"), makeShortcut(labelNames.join(", ") || placeholder, "case-label")],
     [t("pages.team"), makeShortcut(team, "case-assign")],
   ]);
   replaceIfChanged(element("case"), rows);
@@ -190,12 +196,11 @@ function makeShortcut(text, id) {
 /** The back end's fields come first, since no page can change them. */
 function listFields() {
   const { fields, record, proven, said } = details.current ?? {};
-  const warning = record?.unverified ? t("record.unverified") : "";
   const fromToken = fieldRows(proven?.fields, "").filter(([label, value]) => fields?.[label] !== value);
   return [
-    ...fieldRows(fields, warning),
+    ...fieldRows(fields, ""),
     ...fromToken,
-    ...(record?.others ?? []).flatMap((one) => fieldRows(one.fields, joinParts(kindName(one.channel), warning))),
+    ...(record?.others ?? []).flatMap((one) => fieldRows(one.fields, kindName(one.channel))),
     ...fieldRows(said?.fields, t("details.unconfirmed")),
   ];
 }
