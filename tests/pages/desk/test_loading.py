@@ -5,6 +5,7 @@ from playwright.sync_api import Page, expect
 
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.staff import Staff
+from tests.support.browser.traffic import Traffic
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -43,3 +44,25 @@ def test_lost_data_is_named_and_arrives_by_itself(windows: Windows, staff: Staff
 
     page.unroute(NOTES)
     expect(page.locator("[data-load-text]:visible")).to_have_count(0)
+
+
+def test_a_disconnected_desk_promises_no_delivery_and_repeats_no_notice(windows, start_cluster):
+    windows.expect_outage()
+    staff, traffic = start_cluster(), Traffic()
+    windows.peers.customer(staff.urls[0], "Ina", "a stove, please")
+    desk = staff.desk(windows, staff.hire("Ben"), prepare=traffic.prepare)
+    page = desk.page
+    page.route("**/api/conversations/*/scheduled", lambda route: route.abort())
+    desk.select("Ina")
+    promise = page.get_by_text("is here and sees it at once")
+    notice = page.locator("[data-load-text*='Scheduled answers']")
+    expect(promise).to_be_visible()
+    expect(notice).to_have_count(1)
+
+    page.context.set_offline(True)
+    traffic.wires[-1].close()
+    expect(promise).to_have_count(0)
+    expect(notice).to_have_count(0)
+
+    page.context.set_offline(False)
+    expect(promise).to_be_visible()

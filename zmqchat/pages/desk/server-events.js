@@ -3,6 +3,7 @@
 import { KEY } from "../client/protocol.js";
 import { desk, names, observers } from "../chat/session.js";
 import { onConnectedChange } from "../shell/connected.js";
+import { connectionStatus } from "./status/connection.js";
 import { byId } from "../ui/dom.js";
 import { reloadEditorQuestions } from "./writing/reply-dialog.js";
 import {
@@ -134,6 +135,8 @@ export function handleServerEvents() {
 /** @param {import("../client/connection.js").State} state */
 function onState(state) {
   resync.onState(state);
+  connectionStatus.isOnline = state.name === "online";
+  render();
   byId("no-websocket", HTMLElement).hidden = !("isBlocked" in state && state.isBlocked);
   // Without a connection, the agent is not available to customers.
   if (away) byId("away", HTMLElement).hidden = state.name !== "online";

@@ -577,7 +577,7 @@ def test_undo_acts_at_once_and_its_response_moves_nothing(desk, mailbox, mail_se
     page.keyboard.press("Alt+r")
     page.keyboard.type(" not")
     expect(desk.box).to_have_value("It is not")
-    expect(desk.log.locator(".held")).to_contain_text("may still leave")
+    expect(desk.log.locator(".held .may-leave")).to_contain_text("may still leave")
     expect(page.locator("#case-result")).to_be_empty()
     page.keyboard.press("Alt+n")
     page.keyboard.type("fra")

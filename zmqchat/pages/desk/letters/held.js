@@ -110,6 +110,7 @@ export function makeHeldRow(message) {
       addCard(item, message);
     const progress = describeCountdown(message.dueAt);
     setText(label, describeUndo(message.clientId) || progress);
+    label.classList.toggle("may-leave", describeUndo(message.clientId) !== "");
   };
   return {
     key: `held ${message.clientId} ${message.dueAt} ${isUndoing(message.clientId)}`,

@@ -10,6 +10,7 @@ import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, delivery, renderers, reportErrors } from "../components.js";
+import { connectionStatus } from "../status/connection.js";
 import { colleagueAnswers } from "./colleague-answers.js";
 import { dueText } from "./scheduled-list.js";
 import { plainText } from "../../chat/formatting/parse.js";
@@ -52,7 +53,8 @@ export class ColleagueScheduleList {
   #render() {
     if (chat.name !== colleagueAnswers.key) colleagueAnswers.open(chat.name);
     // Most conversations have no such answers, so only a failure is worth a line.
-    showLoadState(this.#loadState, colleagueAnswers.error ? colleagueAnswers : LOADED, t("schedule.list"));
+    const hasFailed = colleagueAnswers.error && connectionStatus.isOnline;
+    showLoadState(this.#loadState, hasFailed ? colleagueAnswers : LOADED, t("schedule.list"));
     const rows = this.#answers.map(makeRow);
     const shown = this.#element.children;
     const isSame = rows.length === shown.length && rows.every((row, i) => row.isEqualNode(shown[i]));

@@ -8,6 +8,7 @@
  *   answeredByColleague?: boolean, customerWroteSince?: boolean, letter?: Letter}} ScheduledMessage
  */
 
+import { connectionStatus } from "../status/connection.js";
 import { api, desk, observers } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
@@ -271,7 +272,8 @@ class ScheduledList {
     const here = this.#listed.filter(({ receiver, letter }) => chat.name === (letter?.kind === "new" ? null : receiver));
     const settled = here.filter(({ clientId }) => !noteForm.pending.stored.find(clientId));
     this.#rows.show(settled.filter((one) => !isHeld(one) || chat.name === null));
-    showLoadState(this.#loadState, this.#messages.error ? this.#messages : LOADED, t("schedule.list"));
+    const hasFailed = this.#messages.error && connectionStatus.isOnline;
+    showLoadState(this.#loadState, hasFailed ? this.#messages : LOADED, t("schedule.list"));
     offerUndo(this.#pending.filter(isHeld));
   }
 
@@ -321,6 +323,7 @@ function updateRow(row, message) {
   cancel.hidden = isUndoing(clientId);
   cancel.classList.add("undo");
   setText(time, joinParts(describeUndo(clientId) || due, route));
+  time.classList.toggle("may-leave", describeUndo(clientId) !== "");
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
 }
