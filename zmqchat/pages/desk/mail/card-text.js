@@ -34,7 +34,8 @@ function makeLaidOut(card, layout) {
   const view = new LayoutView(storedText, layout, (file) => makePhoto(photos, parts[0].seq + file));
   const blocks = view.draw(storedText.length - text.length);
   const shown = make("div", "formatted");
-  const root = make("div", "text laid-out", shown);
+  const root = make("div", "text", shown);
+  root.classList.add("laid-out");
   let length = 0;
   let block = blocks.next().value;
   while (block && length < MAX_CHARS && shown.childElementCount < MAX_LINES) {

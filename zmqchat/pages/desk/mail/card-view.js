@@ -146,7 +146,8 @@ function makeBody(entry, card) {
   const mayShowMore =
     mail?.hasFolded || mail?.repeatedPictures?.length || (!layout && !mail?.plain);
   if (mail?.hasOriginal && mayShowMore && !parts[0].withdrawn) {
-    const button = make("button", "quiet view-original", t("email.original"));
+    const button = make("button", "quiet", t("email.original"));
+    button.classList.add("view-original");
     button.onclick = () => openOriginal(mail, path);
     extras.append(button);
   }
