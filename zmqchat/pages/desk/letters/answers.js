@@ -1,5 +1,5 @@
 /**
- * Finds or begins the open conversation's answer, and addresses it.
+ * Begins the open conversation's answer, and addresses it.
  *
  * @typedef {import("./state/entry.js").Letter} Letter
  */
@@ -11,34 +11,11 @@ import { getSession } from "./sessions.js";
 import { isSame } from "./state/content.js";
 import { letterStore } from "./state/desk-store.js";
 
-/** @type {Map<string | null, string>} the answer that this tab last showed, by conversation */
-const lastShown = new Map();
-
-/** @param {Letter} answer */
-export function rememberAnswer({ id, content }) {
-  lastShown.set(content.conversation, id);
-}
-
 /** @param {string | null} conversation list its answers, oldest first */
 export function listAnswers(conversation) {
   return letterStore
     .list()
     .filter(({ content }) => content.kind === "answer" && content.conversation === conversation);
-}
-
-/**
- * @param {string} conversation
- * @param {boolean} mayBeBlank
- */
-export function findAnswer(conversation, mayBeBlank) {
-  const remembered = letterStore.get(lastShown.get(conversation) ?? "");
-  const last =
-    remembered?.content.conversation === conversation && isEditable(remembered) ? remembered : null;
-  if (last && (last.status !== "blank" || getSession(last.id).uploads.length > 0)) return last;
-  const drafts = listAnswers(conversation).filter(isEditable);
-  const offered = drafts.filter(({ id }) => !getSession(id).isPutAside);
-  const own = offered.filter(({ content }) => !content.program);
-  return own.at(-1) ?? offered.at(-1) ?? (mayBeBlank ? last : null);
 }
 
 /** @param {Partial<Letter["content"]>} [fields] */

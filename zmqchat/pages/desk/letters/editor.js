@@ -1,9 +1,6 @@
 /**
  * The letter editor. It shows one draft of the store, and writes every change back to it. Which
- * one is decided here: a chosen letter, or else the open conversation's answer.
- *
- * Only the agent's own act changes what the field under her cursor is for, and it does so at once.
- * If the field changes its purpose in any other way, the cursor leaves it.
+ * one is decided in state/field.js.
  *
  * @typedef {import("./state/entry.js").Letter} Letter
  */
@@ -16,35 +13,28 @@ import {
   chat,
   closeConversation,
   isReadOnly,
-  listLetterDrafts,
   noteForm,
   render,
   renderWithThread,
 } from "../components.js";
 import { usesMail } from "../conversation/channels.js";
 import { getDraftChannel } from "../mail/threads.js";
-import {
-  answerChanged,
-  conversationOpened,
-  letterChanged,
-  letterWanted,
-} from "../state/signals.js";
+import { answerChanged, conversationOpened, letterChanged } from "../state/signals.js";
 import { acceptQuote, forgetRoute } from "../writing/route-guard.js";
 import { UndoHistory } from "../writing/undo-history.js";
-import { beginAnswer, findAnswer, followRoute, rememberAnswer } from "./answers.js";
+import { beginAnswer, followRoute } from "./answers.js";
 import { moveToChat, takeFromChat } from "./carry.js";
 import { followDefaults } from "./defaults.js";
 import { addFiles } from "./files.js";
 import { activateFrame, showFrame } from "./frame.js";
-import { isLeaving } from "./held.js";
 import { activateNotices } from "./notices.js";
 import {
   changeLetter,
   expand,
+  field,
   focusLetter,
   fold,
   getOpenLetter,
-  isEditable,
   NEW_MAIL_KEY,
   openLetter,
   releaseCursor,
@@ -58,34 +48,49 @@ import { letterStore } from "./state/desk-store.js";
 
 const undoHistory = new UndoHistory(byId("composer", HTMLElement));
 
-/** @type {Letter | null} as it was last drawn */
-let shown = null;
-let isUpdating = false;
-let justLeft = ""; // the id of the last forward or new e-mail, until the agent does something else
-let isOpening = false; // until the drafts have loaded, or the agent does something
+/** @type {import("./state/field.js").Editor} */
+const editor = {
+  read: () => ({
+    conversation: chat.name,
+    letterId: chat.composer.letter?.id ?? "",
+    isMail: isAnsweredByMail(),
+    isNote: noteForm.mode.isOn,
+    hasContent: chat.composer.hasContent,
+    hasCursor: Boolean(document.activeElement?.matches("input, textarea")),
+  }),
+  beginAnswer,
+  takeFromChat,
+  draw,
+  close,
+  openLetter,
+  focus: focusLetter,
+  release,
+  onLeft,
+  onBroken,
+};
 
 export function activateEditor() {
   activateSessions();
   activateParts();
   activateFrame();
-  letterStore.onNotice(reopenRefused); // first, so that the reason appears in the editor
+  // First, so that the reason appears in the editor.
+  letterStore.onNotice((notice) => field.reopenRefused(notice));
   activateNotices();
-  document.addEventListener("input", () => {
-    justLeft = "";
-  });
-  for (const type of ["keydown", "pointerdown"]) addEventListener(type, endOpening, true);
+  document.addEventListener("input", () => field.onTyped());
+  for (const type of ["keydown", "pointerdown"])
+    addEventListener(type, () => field.onPressed(), true);
   conversationOpened.subscribe(() => {
-    justLeft = "";
     undoHistory.clear();
-    isOpening = true;
-    resumeForward();
+    field.onOpened();
   });
-  letterWanted.subscribe(update);
+  if (!isReadOnly) field.attach(editor);
   chat.replyBar.onChanged = onQuoteChanged;
-  letterStore.onNotice(followNewId);
+  letterStore.onNotice((notice) => {
+    if (notice.newId) moveSession(notice.id, notice.newId);
+    field.followNewId(notice);
+  });
   letterStore.onChange(() => {
-    updateEditor();
-    resumeForward();
+    field.onStoreChanged();
     render();
   });
   // The chat has put a text into the box, which may have to become a letter.
@@ -94,39 +99,10 @@ export function activateEditor() {
   });
 }
 
-function endOpening() {
-  isOpening = false;
-}
-
-/** A conversation opens with its unfinished forward, unless it has another draft. */
-function resumeForward() {
-  if (!isOpening || isUpdating || letterStore.resource.state !== "loaded") return;
-  endOpening();
-  if (chat.composer.hasContent || noteForm.mode.isOn) return;
-  const drafts = listLetterDrafts(chat.name ?? "").filter(isEditable);
-  if (drafts.length === 1 && drafts[0].content.kind === "forward") updateEditor(drafts[0].id);
-}
-
-/** @param {import("./state/store.js").Notice} notice nothing on screen changes with a letter's id */
-function followNewId({ id, newId }) {
-  if (!newId) return;
-  moveSession(id, newId);
-  if (!shown || chat.composer.letter?.id !== id) return;
-  shown = { ...shown, id: newId };
-  update(newId);
-}
-
-/** @param {import("./state/store.js").Notice} notice a refused letter takes only an unused field */
-function reopenRefused({ kind, id }) {
-  if (kind !== "refused" && kind !== "unqueued") return;
-  if (id === justLeft && !document.activeElement?.matches("input, textarea")) openLetter(id);
-  else updateEditor();
-}
-
 /** Let the answer follow "Reply" on a mail, or the removal of that choice. */
 function onQuoteChanged() {
   if (getDraftChannel()) renderWithThread();
-  if (isUpdating) return;
+  if (field.isUpdating) return;
   const replyTo = chat.replyBar.seq ?? null;
   if (replyTo) returnToAnswer();
   if (getOpenLetter()?.content.kind === "answer") changeLetter({ replyTo });
@@ -134,38 +110,18 @@ function onQuoteChanged() {
   if (replyTo && getDraftChannel()) acceptQuote(replyTo);
 }
 
-/** @param {string} id the letter to show, if it can be */
-function update(id) {
-  if (isUpdating || isReadOnly) return;
-  isUpdating = true; // filling in defaults changes the store, which calls this again
-  try {
-    const previous = chat.composer.letter ? shown : null;
-    const letter = choose(letterStore.get(id));
-    if (letter) draw(letter, previous);
-    else if (shown) close();
-    if (previous && previous.id !== letter?.id && id !== letter?.id) onLeft(previous);
-  } catch (error) {
-    chat.composer.isBroken = true;
+/** @param {unknown} error */
+function onBroken(error) {
+  chat.composer.isBroken = true;
+  // Outside the caller, which may be the store.
+  queueMicrotask(() => {
     throw error;
-  } finally {
-    isUpdating = false;
-  }
+  });
 }
 
 function isAnsweredByMail() {
   const channel = getDraftChannel();
   return channel ? channel.active && channel.kind === "email" : usesMail(chat.name);
-}
-
-/** @param {Letter | null} wanted */
-function choose(wanted) {
-  const current = wanted && isEditable(wanted) ? wanted : null;
-  if (current && current.content.kind !== "answer") return current;
-  if (chat.name === null) return null;
-  const isMail = isAnsweredByMail();
-  if (current && (current.status !== "blank" || getSession(current.id).isTouched)) return current;
-  if (!chat.composer.letter && chat.composer.hasContent) return isMail ? takeFromChat() : null;
-  return findAnswer(chat.name, isMail) ?? (isMail ? beginAnswer() : null);
 }
 
 /**
@@ -182,15 +138,10 @@ function draw(chosen, previous) {
   const replacesAnswer = isOther && kind === "answer" && previous?.content.kind === "answer";
   if (replacesAnswer) forgetRoute(chosen.content.cc);
   drawText(chosen, isOther ? null : previous);
-  if (kind === "answer") {
-    rememberAnswer(chosen);
-    followChannel(chosen);
-  }
+  if (kind === "answer") followChannel(chosen);
   const defaults = followDefaults(letterStore.get(id));
-  shown = letterStore.get(id) ?? chosen;
+  const shown = letterStore.get(id) ?? chosen;
   if (isOther) {
-    justLeft = "";
-    getSession(id).isPutAside = false;
     resetParts(id);
     fold(kind === "answer");
     expand(kind !== "answer");
@@ -242,7 +193,6 @@ function saveText() {
 }
 
 function close() {
-  shown = null;
   if (chat.composer.letter) chat.showDraft();
   followDefaults(null);
   showFrame(null);
@@ -252,25 +202,17 @@ function close() {
 }
 
 /** @param {Letter} letter one that was sent, discarded or put aside */
-function onLeft({ id, content, status }) {
-  const current = letterStore.get(id);
-  const hasUndoFailed = status === "undoing" && !(current && isLeaving(current));
+function onLeft({ status }) {
   if (chat.name === null) {
     closeConversation();
     byId("mail-new", HTMLElement).focus();
-  } else if (content.kind !== "answer" || hasUndoFailed) placeCursor(id);
-  if (content.kind !== "answer") justLeft = id;
+  }
   if (status !== "blank" && chat.composer.hasContent) {
     actionPause.start(true); // a double press must not send the next draft
   }
   renderWithThread();
 }
 
-/** @param {string} id the letter that has left the field, which now writes to the customer */
-function placeCursor(id) {
-  const letter = letterStore.get(id);
-  const isPutAside = letter !== null && isEditable(letter);
-  if (isPutAside) focusLetter();
-  else if (!noteForm.mode.isOn && document.activeElement?.matches("body, #composer *"))
-    releaseCursor();
+function release() {
+  if (!noteForm.mode.isOn && document.activeElement?.matches("body, #composer *")) releaseCursor();
 }

@@ -15,7 +15,7 @@ import { showToast } from "../../ui/toasts.js";
 import { forgetResult, showResult } from "../actions/action-result.js";
 import { chat, renderWithThread } from "../components.js";
 import { describeRecipients } from "../mail/headers.js";
-import { getOpenLetter, isEditable, openLetter } from "./open-letter.js";
+import { field, getOpenLetter, isEditable, openLetter } from "./open-letter.js";
 import { getSession } from "./sessions.js";
 import { letterStore } from "./state/desk-store.js";
 
@@ -54,8 +54,8 @@ export function getLatestSend() {
 }
 
 /** @param {import("./state/entry.js").Letter} letter */
-export function isLeaving({ id, status }) {
-  return status === "sending" || getSession(id).isPreparing;
+export function isLeaving(letter) {
+  return field.isLeaving(letter);
 }
 
 /** @param {string} conversation return its newest answer that is about to leave */

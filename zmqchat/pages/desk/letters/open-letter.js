@@ -9,20 +9,21 @@ import { tabStorage } from "../../ui/browser/storage.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, closeConversation, navigation, noteForm, panes, render } from "../components.js";
-import { letterWanted } from "../state/signals.js";
 import { getSession } from "./sessions.js";
 import { EMPTY } from "./state/content.js";
 import { letterStore } from "./state/desk-store.js";
-import { isDraft } from "./state/store.js";
+import { Field } from "./state/field.js";
 
 export const NEW_MAIL_KEY = "zmqchat-open-letter"; // the id of this tab's new e-mail, for a reload
+
+export const field = new Field(letterStore, getSession);
 
 export const part = (/** @type {string} */ name) => byId(`letter-${name}`, HTMLElement);
 export const getContent = () => getOpenLetter()?.content ?? EMPTY;
 
 /** @param {string} [id] the letter to show; by default the open one, and "" for the answer */
-export function updateEditor(id = chat.composer.letter?.id ?? "") {
-  letterWanted.emit(id);
+export function updateEditor(id) {
+  field.update(id);
 }
 
 /** @param {boolean} isExpanded whether writing takes a phone's screen */
@@ -48,7 +49,7 @@ export function isSeparate() {
 
 /** @param {Letter} letter */
 export function isEditable(letter) {
-  return (isDraft(letter) || letter.status === "undoing") && !getSession(letter.id).isPreparing;
+  return field.isEditable(letter);
 }
 
 /** @param {Letter | null} letter */

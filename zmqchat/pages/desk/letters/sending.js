@@ -17,7 +17,14 @@ import { getDraftChannel, getEnvelopes } from "../mail/threads.js";
 import { confirmSeen } from "../seen/seen.js";
 import { listAnswers } from "./answers.js";
 import { areDefaultsLoading, getDefaults, hasNewReader } from "./defaults.js";
-import { expand, getContent, getOpenLetter, isEditable, updateEditor } from "./open-letter.js";
+import {
+  expand,
+  field,
+  getContent,
+  getOpenLetter,
+  isEditable,
+  updateEditor,
+} from "./open-letter.js";
 import { finishUploads } from "./files.js";
 import { revealQuote } from "./foot.js";
 import { isLeaving, rememberSend } from "./held.js";
@@ -126,7 +133,7 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
   const mustWait = getSession(id).uploads.length > 0 || earlier.some(isPreparing);
   getSession(id).lastSend = { content: { ...content, ...fields }, seen };
   rememberSend(id);
-  if (isAnswer) keepFieldEmpty(letter);
+  field.onSend(letter);
   if (mustWait && !(await prepare(id, content, earlier))) return null;
   ownMessages.onSending({ clientId: id });
   onSending?.();
@@ -139,12 +146,6 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
 function findSeen({ id }) {
   const isLoading = byId("log", HTMLElement).ariaBusy === "true" || chat.messages.length === 0;
   return (isLoading && getSession(id).lastSend?.seen) || confirmSeen();
-}
-
-/** @param {Letter} answer no other draft may follow it into the field */
-function keepFieldEmpty({ id, content }) {
-  for (const other of listAnswers(content.conversation).filter(isEditable))
-    getSession(other.id).isPutAside = other.id !== id;
 }
 
 /** @param {{id: string}} letter */

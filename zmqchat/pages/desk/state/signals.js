@@ -51,9 +51,6 @@ export const answerChanged = new Signal();
 /** @type {Signal<void>} The unsaved note was edited, shown or hidden. */
 export const noteChanged = new Signal();
 
-/** @type {Signal<string>} The editor should draw the letter with this id. */
-export const letterWanted = new Signal();
-
 /** @type {Signal<void>} The editor has drawn or closed a letter. */
 export const letterChanged = new Signal();
 
