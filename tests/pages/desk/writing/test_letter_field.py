@@ -46,7 +46,7 @@ def desk(windows, staff):
 
 
 def open_mail(desk, mailbox, sender, subject):
-    """Also wait for the signature and the quote, which an earlier "Send" would leave out."""
+    """Also wait for the defaults: an earlier "Send" would leave out the quote."""
     name = letters.open_mail(desk, mailbox, sender, subject)
     expect(desk.page.locator("#letter-signature")).to_have_text("4 Mill Lane")
     return name
@@ -612,7 +612,7 @@ def test_nothing_leaves_that_she_has_overlooked(desk, mailbox, mail_servers):
     with page.expect_response(SEND) as sent:
         release()
     content = sent.value.request.post_data_json["content"]
-    assert (content["signature"], content["quote"]) == (False, False)
+    assert (content["signature"], content["quote"]) == (True, False)
 
     desk.box.fill("/parc\n")
     page.locator("#send").click()

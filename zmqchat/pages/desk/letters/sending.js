@@ -55,7 +55,7 @@ export async function sendOpenLetter(options = {}, onSending = undefined) {
   return null;
 }
 
-/** Return whether the agent could see the signature and the quote. */
+/** Return whether the agent could see the quote. */
 function hasDefaults() {
   return getDefaults(getContent()) !== undefined || isCorrection(getOpenLetter());
 }
@@ -113,7 +113,7 @@ function isMailLoading() {
  * Send the open letter, which has passed `checkLetter`.
  * @param {{done?: boolean, deliverAt?: number, holdIfAnswered?: boolean}} options
  * @param {() => void} [onSending]
- * @param {boolean} [sawDefaults] whether the signature and the quote had loaded at "Send"
+ * @param {boolean} [sawDefaults] whether the quote had loaded at "Send"
  */
 export async function submitLetter(options, onSending, sawDefaults = hasDefaults()) {
   const letter = getOpenLetter();
@@ -125,7 +125,6 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
   const seen = isAnswer ? findSeen(letter) : undefined;
   if (seen === null) return null; // the agent must first see a new row
   const fields = getShownFields(content);
-  if (!sawDefaults) fields.signature = false;
   if (!sawDefaults && isAnswer) fields.quote = false;
   if (isAnswer) delivery.keepThread(content.replyTo ?? 0);
   if (isAnswer) chat.scrollToEnd(); // to its card
