@@ -56,7 +56,9 @@ function renderNow() {
   showEmptyPane(queue.length + unloadedCount);
   const title = t("desk.name");
   const pendingCount = pending.length + unloadedCount;
-  document.title = pendingCount > 0 ? `(${pendingCount}) ${title}` : title;
+  const fullTitle = pendingCount > 0 ? `(${pendingCount}) ${title}` : title;
+  // In Chromium, even writing the same title ends a step of Ctrl+Z.
+  if (document.title !== fullTitle) document.title = fullTitle;
   if (!inbox.isLoaded) return;
   reportErrors(queueDetails.follow([...lists.queue.waits.keys()], inbox, listFeed));
   reportErrors(inbox.include(listRowsInUse()));

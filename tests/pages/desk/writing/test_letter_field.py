@@ -556,6 +556,17 @@ def test_nothing_typed_crosses_to_another_draft_or_is_lost(desk, mailbox, mail_s
     expect(page.get_by_role("button", name="Remove tom@mail.example")).to_be_visible()
 
 
+def test_ctrl_z_takes_back_a_run_of_typing(desk, mailbox, mail_servers):
+    open_mail(desk, mailbox, mail_servers.account("zia"), "Socks")
+    steps = []
+    desk.box.press_sequentially("Dear Zia, they ship tomorrow")
+    # Anything else that changes on the page can end a step, so their exact number varies.
+    while desk.box.input_value() and len(steps) < 14:
+        desk.box.press("Control+z")
+        steps.append(desk.box.input_value())
+    assert steps[-1] == "", steps
+
+
 def test_the_editor_is_one_line_until_she_writes(desk, mailbox, mail_servers):
     page, zoe = desk.page, mail_servers.account("zoe")
     open_mail(desk, mailbox, zoe, "Mittens")
