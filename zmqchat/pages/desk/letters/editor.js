@@ -20,6 +20,7 @@ import {
 import { usesMail } from "../conversation/channels.js";
 import { getDraftChannel } from "../mail/threads.js";
 import { answerChanged, conversationOpened, letterChanged } from "../state/signals.js";
+import { releaseCursor, watchStrayTyping } from "../writing/cursor.js";
 import { acceptQuote, forgetRoute } from "../writing/route-guard.js";
 import { UndoHistory } from "../writing/undo-history.js";
 import { beginAnswer, followRoute } from "./answers.js";
@@ -37,7 +38,6 @@ import {
   getOpenLetter,
   NEW_MAIL_KEY,
   openLetter,
-  releaseCursor,
   returnToAnswer,
   updateEditor,
 } from "./open-letter.js";
@@ -73,6 +73,7 @@ export function activateEditor() {
   activateSessions();
   activateParts();
   activateFrame();
+  watchStrayTyping();
   // First, so that the reason appears in the editor.
   letterStore.onNotice((notice) => field.reopenRefused(notice));
   activateNotices();

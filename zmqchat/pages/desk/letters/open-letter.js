@@ -62,11 +62,6 @@ export function focusLetter() {
   chat.composer.focus();
 }
 
-/** Take the cursor out of the editor, so that her next words reach nobody. */
-export function releaseCursor() {
-  byId("log", HTMLElement).focus({ preventScroll: true });
-}
-
 /** @param {Partial<LetterContent>} fields */
 export function changeLetter(fields) {
   const letter = getOpenLetter();
