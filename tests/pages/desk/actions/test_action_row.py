@@ -166,7 +166,7 @@ def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue)
         desk.box.press(key)
         ada.sees(f"mine by {key}")
         expect(notice).to_be_hidden()
-    is_ready(desk, "Bea")
+    expect(desk.selected).to_have_text("Bea")
 
     desk.box.fill("goodbye")
     queue[1].say("and the pegs?")

@@ -34,6 +34,32 @@ def answer_and_close(desk):
     desk.box.press("Alt+Enter")
 
 
+def test_a_postscript_does_not_reach_the_next_chat(desk, queue):
+    page, bea = desk.page, queue[1]
+    hint = page.locator(".toast", has_text="Nothing was typed")
+    desk.select("Ada")
+    desk.sees("hi")
+    answer_and_close(desk)
+    expect(desk.selected).to_have_text("Bea")
+    page.keyboard.type("PS 1/2 off?\n")
+    expect(desk.log).to_be_focused()
+    expect(desk.box).to_be_empty()
+    expect(hint).to_contain_text("Alt+W")
+    desk.sees("hi")
+    page.keyboard.press("Alt+w")
+    expect(hint).to_have_count(0)
+    page.keyboard.type("Hello\n")
+    bea.sees("Hello")
+    assert "off" not in "".join(bea.texts())
+
+    page.locator("#shortcuts").evaluate("box => box.click()")
+    desk.box.fill("here you are")
+    desk.send_with("Send and done")
+    expect(desk.selected).to_have_text("Cem")
+    page.keyboard.type("PS")
+    expect(hint).to_contain_text("Tab")
+
+
 def test_a_double_press_acts_on_one_customer(desk, queue):
     page, notice, (_ada, bea, _cem) = desk.page, desk.page.locator("#answered-first"), queue
     actions = []
@@ -46,6 +72,7 @@ def test_a_double_press_acts_on_one_customer(desk, queue):
     hold_timers(page, PAUSE_MS)
     answer_and_close(desk)
     expect(desk.selected).to_have_text("Bea")
+    page.keyboard.press("Alt+w")
     for key in ("Alt+c", "Alt+c", "Alt+Enter", "Alt+Enter", "Enter", "Alt+y", "Alt+z"):
         page.keyboard.press(key)
     page.locator("#case-done").click(force=True)

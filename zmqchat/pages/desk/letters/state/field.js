@@ -107,9 +107,25 @@ export class Field {
       this.#getSession(other.id).isPutAside = other.id !== id;
   }
 
+  /**
+   * She may still add a postscript. Only from one e-mail to the next does the cursor stay, since
+   * Enter sends nothing there.
+   * @param {() => void} openNext opens the next conversation, if there is one
+   */
+  advanceAfterSend(openNext) {
+    const before = this.#editor?.read();
+    openNext();
+    const after = this.#editor?.read();
+    if (before?.conversation === after?.conversation) return;
+    const isMailToMail = before?.isMail && after?.isMail && this.#shown && isAnswer(this.#shown);
+    if (!isMailToMail) this.#editor?.release();
+  }
+
   onStoreChanged() {
     this.update();
+    const before = this.#shown;
     this.#resumeForward();
+    if (this.#shown?.id !== before?.id) this.#editor?.release(); // the drafts have loaded late
   }
 
   /** @param {Notice} notice a refused letter takes only an unused field */
@@ -145,6 +161,7 @@ export class Field {
     const isChosen = isOther && wanted === letter?.id;
     if (!previous || isChosen) return;
     if (isOther) this.#onLeft(editor, previous);
+    if (this.#shown && isRedirected(previous, this.#shown)) editor.release();
   }
 
   /**
@@ -222,4 +239,15 @@ export class Field {
 /** @param {Letter} letter */
 function isAnswer({ content }) {
   return content.kind === "answer";
+}
+
+/**
+ * Return whether an answer has another address, although the agent has not picked another mail.
+ * @param {Letter} before
+ * @param {Letter} after
+ */
+function isRedirected(before, after) {
+  if (!isAnswer(before) || !before.content.to || !after.content.to) return false;
+  const isPicked = before.id === after.id && before.content.replyTo !== after.content.replyTo;
+  return !isPicked && before.content.to !== after.content.to;
 }
