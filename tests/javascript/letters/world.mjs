@@ -47,7 +47,7 @@ export class World {
     this.#timers.sort((a, b) => a.at - b.at);
   }
 
-  async pass(ms) {
+  async pass(ms, afterEvent = () => {}) {
     const end = this.now + ms;
     await new Promise(setImmediate);
     while (this.#timers[0]?.at <= end) {
@@ -55,6 +55,7 @@ export class World {
       this.now = at;
       run();
       await new Promise(setImmediate);
+      afterEvent();
     }
     this.now = end;
   }

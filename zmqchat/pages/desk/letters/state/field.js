@@ -42,7 +42,7 @@ export class Field {
   #shown = null;
   /** @type {Map<string | null, string>} the answer that was last shown, by conversation */
   #lastAnswers = new Map();
-  #justLeft = ""; // the id of the last forward or new e-mail, until the agent does something else
+  #justSent = ""; // the id of the last forward or new e-mail, until the agent does something else
   #isOpening = false; // until the drafts have loaded, or the agent does something
 
   /**
@@ -85,7 +85,7 @@ export class Field {
   }
 
   onOpened() {
-    this.#justLeft = "";
+    this.#justSent = "";
     this.#isOpening = true;
     this.#resumeForward();
   }
@@ -97,12 +97,15 @@ export class Field {
 
   /** The agent has changed the text of any field. */
   onTyped() {
-    this.#justLeft = "";
+    this.#justSent = "";
   }
 
   /** @param {Letter} letter no other draft may follow an answer into the field */
   onSend({ id, content }) {
-    if (content.kind !== "answer") return;
+    if (content.kind !== "answer") {
+      this.#justSent = id;
+      return;
+    }
     for (const other of this.#listEditable(content.conversation).filter(isAnswer))
       this.#getSession(other.id).isPutAside = other.id !== id;
   }
@@ -131,7 +134,7 @@ export class Field {
   /** @param {Notice} notice a refused letter takes only an unused field */
   reopenRefused({ kind, id }) {
     if (kind !== "refused" && kind !== "unqueued") return;
-    if (id === this.#justLeft && !this.#editor?.read().hasCursor) this.#editor?.openLetter(id);
+    if (id === this.#justSent && !this.#editor?.read().hasCursor) this.#editor?.openLetter(id);
     else this.update();
   }
 
@@ -153,7 +156,8 @@ export class Field {
     const isOther = letter?.id !== previous?.id;
     this.#shown = letter;
     if (letter) {
-      if (isOther) this.#onEntered(letter);
+      if (isOther) this.#getSession(letter.id).isPutAside = false;
+      if (isOther && previous?.id !== this.#justSent) this.#justSent = "";
       if (isAnswer(letter)) this.#lastAnswers.set(letter.content.conversation, letter.id);
       editor.draw(letter, previous);
       this.#shown = this.#store.get(letter.id) ?? letter; // with its defaults
@@ -161,7 +165,10 @@ export class Field {
     const isChosen = isOther && wanted === letter?.id;
     if (!previous || isChosen) return;
     if (isOther) this.#onLeft(editor, previous);
-    if (this.#shown && isRedirected(previous, this.#shown)) editor.release();
+    if (this.#shown && isRedirected(previous, this.#shown)) {
+      this.#justSent = ""; // the field only seems unused now
+      editor.release();
+    }
   }
 
   /**
@@ -206,12 +213,6 @@ export class Field {
     if (drafts.length === 1 && drafts[0].content.kind === "forward") this.update(drafts[0].id);
   }
 
-  /** @param {Letter} letter */
-  #onEntered({ id }) {
-    this.#justLeft = "";
-    this.#getSession(id).isPutAside = false;
-  }
-
   /**
    * @param {Editor} editor
    * @param {Letter} letter one that was sent, discarded or put aside
@@ -224,7 +225,6 @@ export class Field {
       if (isPutAside) editor.focus();
       else editor.release();
     }
-    if (!isAnswer(letter)) this.#justLeft = letter.id;
     editor.onLeft(letter);
   }
 
