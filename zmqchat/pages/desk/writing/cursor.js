@@ -18,13 +18,18 @@ export function watchStrayTyping() {
   // On the window, to precede the shortcuts: "/" would put the cursor back, in mid-sentence.
   addEventListener("keydown", (event) => isTyping(event) && ignoreIfStray(event), true);
   addEventListener("paste", ignoreIfStray, true);
-  addEventListener("pointerdown", endRelease, true);
-  addEventListener("focusin", ({ target }) => target !== log && endRelease());
+  // Removing the hint moves the other toasts, so a click on their "Undo" must finish first.
+  addEventListener("click", ({ isTrusted }) => isTrusted && endRelease(), true);
+  addEventListener("focusin", () => {
+    if (!document.activeElement?.matches("#log, #toasts *")) endRelease();
+  });
 }
 
 export function releaseCursor() {
+  // On a phone, writing hides the thread, which then cannot take the focus.
+  if (document.activeElement instanceof HTMLElement) document.activeElement.blur();
   log.focus({ preventScroll: true });
-  isReleased = document.activeElement === log;
+  isReleased = true;
 }
 
 function endRelease() {
@@ -40,7 +45,7 @@ function isTyping({ key, altKey, ctrlKey, metaKey }) {
 
 /** @param {Event} event */
 function ignoreIfStray(event) {
-  if (!isReleased || document.activeElement !== log) return;
+  if (!isReleased || !document.activeElement?.matches("#log, body")) return;
   event.preventDefault();
   event.stopPropagation();
   if (hint) return;
