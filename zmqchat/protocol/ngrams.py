@@ -31,7 +31,7 @@ _IDEOGRAPHS_PER_TOKEN = 2  # for tokens that start with a Chinese or Korean char
 _FIRST_IDEOGRAPH = "\u3400"
 _MAX_CACHED_CHARS = 65_536
 _ASCII_GRAM = re.compile(f"(?=([0-9a-z]{{2,{_LETTERS_PER_TOKEN}}})).")
-_SHORT_TERM = re.compile(r"(?<!\S)(?:[0-9](?:[.,][0-9])+|[a-z](?:\+\+|#))(?!\S)")
+SHORT_TERM = re.compile(r"(?<!\S)(?:[0-9](?:[.,][0-9])+|[a-z](?:\+\+|#))(?!\S)")
 
 
 class _TranslationCache(dict[int, str]):
@@ -121,7 +121,7 @@ class SearchQuery(NamedTuple):
         folded = fold_letters(text)
         runs = tuple(dict.fromkeys(split_runs(folded)))
         if any(map(_is_selective, runs)):
-            return cls(runs, tuple(map(re.compile, map(re.escape, _SHORT_TERM.findall(folded)))))
+            return cls(runs, tuple(map(re.compile, map(re.escape, SHORT_TERM.findall(folded)))))
         parts = folded.split()
         if not runs and "Sc" not in map(unicodedata.category, folded):  # a currency sign
             raise InvalidField("q", "expected letters, digits or symbols")

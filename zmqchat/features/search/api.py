@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from typing import Annotated
+from typing import Annotated, Literal
 
 import msgspec
 
+from zmqchat.errors import InvalidField
 from zmqchat.features.search import customers, named_messages
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import FoundCustomer, FoundNote, Hit, MatchPage
@@ -57,7 +58,7 @@ class FoundConversations(MatchPage, frozen=True):
 
 
 class ConversationSearchHandler(CancellingHandler):
-    """The desk's list, when it has search text or dates."""
+    """The desk's palette, and its list when it has search text or dates."""
 
     auditors_may_post = True
 
@@ -65,6 +66,7 @@ class ConversationSearchHandler(CancellingHandler):
         "/api/conversation-search",
         Right.AGENT,
         "Find conversations by words, address, dates and filters",
+        query={"matching": Literal["wide"]},
         request=ConversationQuery,
         response=FoundConversations,
         scope=Scope.READ,
@@ -86,14 +88,25 @@ class ConversationSearchHandler(CancellingHandler):
         repeat it for an older match. `complete: false` means that messages are still being indexed.
 
         With `conversation`, the response has each of its matching messages and notes.
-        """
-        await self.while_connected(self._search(self.parse_body(ConversationQuery)))
 
-    async def _search(self, query: ConversationQuery) -> None:
+        `?matching=wide` searches as the desk does. Each word can be in the subject, in the
+        customer's name or address, or in one message or note that has all the remaining words.
+        Quoted words must match exactly, apart from case and accents. A phone number's prefix and
+        a leading `Re:` or `Fwd:` are ignored. An address without a visible conversation is searched
+        as text. The first page begins with up to four customers whom `q` names, marked `byName`.
+        """
+        # It is in the URL, because nodes that don't know it refuse unknown fields of the body.
+        matching = self.get_query_argument("matching", "")
+        if matching not in ("", "wide"):
+            raise InvalidField("matching", f"expected wide, got {matching[:40]!r}")
+        query = self.parse_body(ConversationQuery)
+        await self.while_connected(self._search(query, is_wide=bool(matching)))
+
+    async def _search(self, query: ConversationQuery, *, is_wide: bool) -> None:
         services = self.services
         version = services.chat.presence.version_for(self.caller)  # not newer than the rows
         now_ms = services.clock.now_ms()
-        page = await services.component(Search).conversations(query, self.viewer)
+        page = await services.component(Search).conversations(query, self.viewer, is_wide=is_wide)
         if query.q:
             await self.log_read(ReadKind.SEARCHED, detail=query.q)
         first = list(dict.fromkeys(match.conversation for match in page.matches[: query.rows]))

@@ -141,8 +141,15 @@ class Candidates:
         # Use COUNT: MySQL would turn EXISTS into a join, and might not start with the index.
         query = MessageTable.select(peewee.fn.COUNT(MessageTable.id)).join(ConversationTable)
         conditions = [is_candidate, *self._scope.in_period(MessageTable), *self._scope.conditions]
+        conditions += self._scope.hints
         sql, values = query.where(all_of(conditions)).bind(self._database).sql()
         return f"search_text.message + 0 >= {self._first_id:d} AND ({sql}) > 0", values
+
+
+def has_tokens(terms: SearchQuery) -> Any:
+    """Build a condition for `Scope.hints`."""
+    tokens = peewee.SQL("search_text.tokens")
+    return all_of(peewee.fn.INSTR(tokens, f" {gram.token}") > 0 for gram in terms.grams)
 
 
 def _rarest(grams: Sequence[Gram], counts: Sequence[int]) -> list[Gram]:

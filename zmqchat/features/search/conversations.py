@@ -6,17 +6,23 @@ A page ends where the first source stops early, so it never has a gap.
 from __future__ import annotations
 
 import heapq
+import itertools
 from collections.abc import Iterable, Iterator
 
-from zmqchat.features.search.matches import describe_matches
+from zmqchat.features.search.matches import describe_matches, mark_named
 from zmqchat.features.search.matching import ANY_TEXT, DefaultMatching, Interpretation
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import MatchPage
 from zmqchat.features.search.scope import Scope
 from zmqchat.features.search.sources import MatchPosition, MatchSources, SourceRow
+from zmqchat.features.search.wide_matching import WideMatching
+from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database, SearchStatements
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.models import ConversationTable
+
+MAX_BY_NAME = 4  # customers who come first; more would push the texts out of the palette
+MAX_NAMED_ROWS = 500  # conversations among which they are chosen
 
 _IS_LISTED = ConversationTable.updated_at + 0 > 0  # "+ 0": nearly all are, so its index is slower
 
@@ -29,23 +35,60 @@ class ConversationSearch:
     ) -> None:
         query.check_dates()
         self._database = database
+        self._statements = statements
         self._query = query
         before = MatchPosition.parse(query.before)
         self._sources = MatchSources(database, statements, before, query.limit + 1)
 
-    def page(self, viewer: Viewer) -> MatchPage:
-        database = self._database
-        matching = DefaultMatching(database, self._query, Scope((visible(viewer), _IS_LISTED)))
-        sources = [rows for one in matching.interpret() for rows in self._open_sources(one)]
-        merged = heapq.merge(*sources, key=_order, reverse=True)
-        rows, end = self._take_page(merged)
+    def page(self, viewer: Viewer, *, is_wide: bool = False) -> MatchPage:
+        database, scope = self._database, Scope((visible(viewer), _IS_LISTED))
+        matching: WideMatching | DefaultMatching
+        if is_wide:
+            matching = WideMatching(database, self._statements, self._query, scope)
+        else:
+            matching = DefaultMatching(database, self._query, scope)
+        named, merged = self._merge(matching.interpret())
+        first = self._choose_customers(named)
+        rows, end = self._take_page(first, merged)
+        matches = describe_matches(database, rows, viewer, matching.terms, matching.address)
         return MatchPage(
-            matches=describe_matches(database, rows, viewer, matching.terms, matching.address),
+            matches=mark_named(database, matches, first),
             next=None if end is None else end.cursor,
             complete=self._sources.is_complete,
             address=matching.address,
             words=matching.words,
         )
+
+    def _merge(
+        self, meanings: Iterable[Interpretation]
+    ) -> tuple[Iterator[SourceRow], Iterator[SourceRow]]:
+        """Return the rows that match by name, and all rows in order."""
+        named, sources = [], []
+        for meaning in meanings:
+            rows: Iterator[SourceRow] = _merge_rows(self._open_sources(meaning))
+            if meaning.is_by_name:
+                rows, copy = itertools.tee(rows)
+                named.append(copy)
+            sources.append(rows)
+        return itertools.chain(*named), _merge_rows(sources)
+
+    def _choose_customers(self, named: Iterator[SourceRow]) -> dict[object, SourceRow]:
+        """Return the rows that begin the first page: the newest thread of each contact."""
+        query = self._query
+        if query.before or query.conversation is not None:
+            return {}
+        count = min(MAX_BY_NAME, query.limit - 1)  # the cursor needs a row in order
+        rows = (row for row in itertools.islice(named, MAX_NAMED_ROWS) if row.time_ms is not None)
+        newest: dict[object, SourceRow] = {}
+        size = count
+        while len(newest) < count and (batch := list(itertools.islice(rows, size))):
+            names = [row.position.conversation for row in batch]
+            headings = contacts.read_headings(self._database, set(names))
+            for name, row in zip(names, batch, strict=True):
+                contact = headings[name].contact if name in headings else ""
+                newest.setdefault(contact or (name,), row)
+            size *= 3
+        return {row.position.conversation: row for row in list(newest.values())[:count]}
 
     def _open_sources(self, meaning: Interpretation) -> Iterator[Iterator[SourceRow]]:
         scope, terms = meaning.scope, meaning.terms
@@ -58,9 +101,11 @@ class ConversationSearch:
             rows = read(scope, terms)
             yield meaning.check(map(_without_text, rows) if terms == ANY_TEXT else rows)
 
-    def _take_page(self, rows: Iterable[SourceRow]) -> tuple[list[SourceRow], MatchPosition | None]:
+    def _take_page(
+        self, first: dict[object, SourceRow], rows: Iterable[SourceRow]
+    ) -> tuple[list[SourceRow], MatchPosition | None]:
         """Return the page, and its end unless it is the last."""
-        page: dict[object, SourceRow] = {}
+        page = dict(first)
         end = None
         for row in rows:
             if row.time_ms is None:
@@ -73,6 +118,10 @@ class ConversationSearch:
                 page[key] = row
             end = row.position
         return list(page.values()), None
+
+
+def _merge_rows(sources: Iterable[Iterator[SourceRow]]) -> Iterator[SourceRow]:
+    return iter(heapq.merge(*sources, key=_order, reverse=True))
 
 
 def _order(row: SourceRow) -> tuple[MatchPosition, bool]:

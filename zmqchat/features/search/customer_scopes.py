@@ -3,28 +3,41 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import Any
+from typing import Any, NamedTuple
 
-from peewee import NodeList, fn
+from peewee import fn
 
 from zmqchat.features.search.customers import EMAIL_SOURCE, NAME_SOURCE, strip_separators
-from zmqchat.features.search.scope import Scope, all_of, has_row
+from zmqchat.features.search.scope import Scope, all_of, any_of, has_row, read_ids_if_few
 from zmqchat.features.search.word_index import MAX_CHAR, WordSource
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.search_text import fold
 from zmqchat.store.channels.contacts import IS_EMAIL
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import customer_profile
-from zmqchat.store.models import ConversationTable, CustomerDetailsTable, UserTable, fetch_rows
+from zmqchat.store.models import (
+    ConversationTable,
+    CustomerDetailsTable,
+    UserTable,
+    UserWordTable,
+    fetch_rows,
+)
 from zmqchat.store.models.channels import ChannelAddressTable
 
 _EMAIL_PATHS = ("$.email", "$.proven.email", "$.said.email")  # in `Details`
-_OWN_CHANNEL = ChannelAddressTable.select().where(
+OWN_CHANNEL = ChannelAddressTable.select().where(
     ChannelAddressTable.customer == ConversationTable.customer
 )
 _OWN_DETAILS = CustomerDetailsTable.select().where(
     CustomerDetailsTable.customer == ConversationTable.customer
 )
+
+
+class NameTest(NamedTuple):
+    """A condition on conversations, and queries for the ids of those that satisfy it."""
+
+    condition: Any
+    candidates: list[Any]
 
 
 def by_account(database: Database, scope: Scope, name: str) -> Scope:
@@ -33,20 +46,35 @@ def by_account(database: Database, scope: Scope, name: str) -> Scope:
     return scope.narrow(database, is_named, [candidates])
 
 
+def by_account_prefix(database: Database, scope: Scope, prefix: str) -> Scope:
+    """Find customers who are shown by their account's name, as in open mode. Case matters."""
+    name = ConversationTable.customer
+    has_prefix = (name >= prefix) & (name < prefix + MAX_CHAR)
+    named = UserTable.select().where(UserTable.name == name, UserTable.display_name != "")
+    candidates = ConversationTable.select(ConversationTable.id).where(has_prefix)
+    if not read_ids_if_few(database, [candidates]):  # too many share a site's prefix
+        return scope.with_lengths({})
+    return scope.narrow(database, has_prefix & ~has_row(named), [candidates])
+
+
 def by_address(database: Database, scope: Scope, address: str) -> Scope:
     """``address`` is in lower case, and may be ``@domain``. A thread has only its own address."""
     is_contact = _is_address(ChannelAddressTable.address, address) & IS_EMAIL
-    is_thread = has_row(_OWN_CHANNEL.where(ChannelAddressTable.thread != ""))
+    is_thread = has_row(OWN_CHANNEL.where(ChannelAddressTable.thread != ""))
     in_details = has_row(_OWN_DETAILS.where(_details_have(address))) & ~is_thread
     word = strip_separators(fold(address))
     candidates = [
         _select_by_word(EMAIL_SOURCE, CustomerDetailsTable.customer, word, word + MAX_CHAR),
-        _select_by_channel(is_contact),
+        select_by_channel(is_contact),
     ]
-    return scope.narrow(database, has_row(_OWN_CHANNEL.where(is_contact)) | in_details, candidates)
+    return scope.narrow(database, has_row(OWN_CHANNEL.where(is_contact)) | in_details, candidates)
 
 
 def by_name(database: Database, scope: Scope, word: str, *, is_whole: bool = False) -> Scope:
+    return scope.narrow(database, *make_name_test(word, is_whole=is_whole))
+
+
+def make_name_test(word: str, *, is_whole: bool) -> NameTest:
     """Match the beginning of a word in the customer's name, handle or address."""
     # After a whole word, allow a hyphen, comma or full stop, which all sort before "0", or an "@".
     whole = [(word, word + "0"), (word + "@", word + "@" + MAX_CHAR)]
@@ -57,17 +85,27 @@ def by_name(database: Database, scope: Scope, word: str, *, is_whole: bool = Fal
         (EMAIL_SOURCE, CustomerDetailsTable.customer),
     ):
         own = source.model.select().where(customer == ConversationTable.customer)
-        has_word = _any_of([source.has_word(start, end) for start, end in ranges])
+        has_word = any_of([source.has_word(start, end) for start, end in ranges])
         conditions.append(has_row(own.where(has_word)))
         candidates += [_select_by_word(source, customer, start, end) for start, end in ranges]
-    return scope.narrow(database, _any_of(conditions), candidates)
+    return NameTest(any_of(conditions), candidates)
+
+
+def make_phone_test(digits: str) -> NameTest:
+    """Also match within a number in the name or handle, which may begin with a country code."""
+    word = UserWordTable.word
+    has_digits = fn.INSTR(word, digits) > 0
+    numbers = _select_by_word(NAME_SOURCE, UserTable.name, "0", "9" + MAX_CHAR).where(has_digits)
+    is_own = has_row(numbers.where(UserTable.name == ConversationTable.customer))
+    condition, candidates = make_name_test(digits, is_whole=False)
+    return NameTest(condition | is_own, [*candidates, numbers])
 
 
 def by_subject(database: Database, scope: Scope, words: str) -> Scope:
     """Subjects have no index, and their accents must match."""
     has_words = all_of(map(_subject_has, words.split()))
-    condition = has_row(_OWN_CHANNEL.where(has_words))
-    return scope.narrow(database, condition, [_select_by_channel(has_words)])
+    condition = has_row(OWN_CHANNEL.where(has_words))
+    return scope.narrow(database, condition, [select_by_channel(has_words)])
 
 
 def find_verified(database: Database, customers: Collection[str], address: str) -> set[str]:
@@ -94,14 +132,14 @@ def _is_address(column: Any, address: str) -> Any:
 def _details_have(address: str) -> Any:
     values = [fn.JSON_EXTRACT(CustomerDetailsTable.details_json, path) for path in _EMAIL_PATHS]
     emails = [fn.LOWER(fn.REPLACE(value, '"', "")) for value in values]  # MySQL keeps the quotes
-    return _any_of([_is_address(email, address) for email in emails])
+    return any_of([_is_address(email, address) for email in emails])
 
 
 def _subject_has(word: str) -> Any:
     # SQLite's LOWER changes only ASCII letters.
     forms = {word} if word.isascii() else {word, word.lower(), word.capitalize(), word.upper()}
     subject = fn.LOWER(ChannelAddressTable.subject)
-    return _any_of([fn.INSTR(subject, fn.LOWER(form)) > 0 for form in sorted(forms)])
+    return any_of([fn.INSTR(subject, fn.LOWER(form)) > 0 for form in sorted(forms)])
 
 
 def _select_by_word(source: WordSource, customer: Any, start: str, end: str) -> Any:
@@ -110,7 +148,7 @@ def _select_by_word(source: WordSource, customer: Any, start: str, end: str) -> 
     return query.where(table.word >= start, table.word < end)
 
 
-def _select_by_channel(condition: Any) -> Any:
+def select_by_channel(condition: Any) -> Any:
     table = ChannelAddressTable
     return table.select(_conversation_id(table.customer)).where(condition)
 
@@ -118,7 +156,3 @@ def _select_by_channel(condition: Any) -> Any:
 def _conversation_id(customer: Any) -> Any:
     table = ConversationTable
     return table.select(table.id).where(table.customer == customer)
-
-
-def _any_of(conditions: list[Any]) -> Any:
-    return NodeList(conditions, " OR ", parens=True)

@@ -3,20 +3,22 @@
 from __future__ import annotations
 
 import bisect
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
+import msgspec
 from msgspec.structs import replace
 
 from zmqchat.features.search.customer_scopes import find_verified
 from zmqchat.features.search.records import ConversationMatch
 from zmqchat.features.search.sources import SourceRow
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.customer_profile import Details
 from zmqchat.protocol.formatted_text import plain_text
 from zmqchat.protocol.ngrams import SearchQuery
 from zmqchat.protocol.search_text import fold
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer, visible
-from zmqchat.store.models import ConversationTable, fetch_rows
+from zmqchat.store.models import ConversationTable, CustomerDetailsTable, fetch_rows
 from zmqchat.store.queue.rows import EXCERPT_CHARS
 
 LEAD_CHARS = 20  # an excerpt starts at most this far before the word
@@ -41,12 +43,36 @@ def describe_matches(
     return matches
 
 
+def mark_named(
+    database: Database, matches: list[ConversationMatch], names: Collection[object]
+) -> list[ConversationMatch]:
+    """Mark the customers who are found by name. Their addresses distinguish namesakes."""
+    if not names:
+        return matches
+    table, emails = CustomerDetailsTable, dict.fromkeys(names, "")
+    query = table.select(table.customer, table.details_json).where(table.customer.in_(list(names)))
+    for name, details in fetch_rows(database, query):
+        emails[name] = msgspec.json.decode(details or "{}", type=Details).preferred_email
+    return [
+        replace(one, by_name=True, email=emails[one.conversation])
+        if one.conversation in names
+        else one
+        for one in matches
+    ]
+
+
 def _add_text(match: ConversationMatch, row: SourceRow, terms: SearchQuery) -> ConversationMatch:
     if row.message is not None:
         message = row.message.to_message()
         excerpt = cut_excerpt(plain_text(message), terms)
         return replace(
-            match, kind="message", excerpt=excerpt, message_id=message.id, seq=message.seq
+            match,
+            kind="message",
+            excerpt=excerpt,
+            message_id=message.id,
+            seq=message.seq,
+            author=message.agent,
+            is_file=message.file is not None,
         )
     if row.note:
         excerpt = cut_excerpt(row.note, terms)

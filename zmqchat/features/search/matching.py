@@ -29,6 +29,7 @@ class Interpretation(NamedTuple):
     scope: Scope
     terms: SearchQuery = ANY_TEXT
     check: Callable[[Iterator[SourceRow]], Iterator[SourceRow]] = iter  # drops false matches
+    is_by_name: bool = False  # its newest customers come first
 
 
 class DefaultMatching:

@@ -19,11 +19,11 @@ MAX_MATCHES = 500
 MAX_ROWS = 50
 
 _Time = Annotated[int, Meta(ge=-(2**53), le=2**53)]
-_QUOTES = '"“”„«»'
-_QUOTED_OR_WORD = re.compile(f"[{_QUOTES}][^{_QUOTES}]*[{_QUOTES}]?|[^\\s{_QUOTES}]+")
-_ADDRESS = re.compile(rf"<?([^@<>{_QUOTES}]*@[\w-]+(?:\.[\w-]+)+)>?[,;.]?")
+QUOTES = '"“”„«»'
+_QUOTED_OR_WORD = re.compile(f"[{QUOTES}][^{QUOTES}]*[{QUOTES}]?|[^\\s{QUOTES}]+")
+ADDRESS = re.compile(rf"<?([^@<>{QUOTES}]*@[\w-]+(?:\.[\w-]+)+)>?[,;.]?")
 _LABEL = re.compile("label:([0-9]{1,18})")
-_CONTROL = re.compile(r"[\x00-\x1f]")
+CONTROL = re.compile(r"[\x00-\x1f]")
 
 
 class ConversationQuery(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -62,9 +62,9 @@ def split_address(text: str) -> tuple[str, str]:
     ('@acme.example', 'tom@a.example refund')
     """
     address, words = "", []
-    for part in _QUOTED_OR_WORD.findall(_CONTROL.sub(" ", text)):
-        if not address and (found := _ADDRESS.fullmatch(part)):
+    for part in _QUOTED_OR_WORD.findall(CONTROL.sub(" ", text)):
+        if not address and (found := ADDRESS.fullmatch(part)):
             address = found[1].lower()
         else:
-            words += part.strip(_QUOTES).split()
+            words += part.strip(QUOTES).split()
     return address, " ".join(words)

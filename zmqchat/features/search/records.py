@@ -46,6 +46,10 @@ class ConversationMatch(msgspec.Struct, frozen=True, rename="camel"):
     message_id: str | None = None
     seq: int | None = None
     note_id: int | None = None
+    author: str | None = None  # the display name of the agent who wrote the message
+    is_file: bool = False
+    by_name: bool = False  # it comes first, because the query names its customer
+    email: str = ""  # of a customer who is found by name
 
 
 class MatchPage(msgspec.Struct, frozen=True, rename="camel"):

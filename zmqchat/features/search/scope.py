@@ -29,6 +29,7 @@ class Scope(NamedTuple):
     since_ms: int | None = None
     until_ms: int | None = None  # exclusive
     lengths: Mapping[int, int] | None = None  # messages by conversation id, once resolved
+    hints: tuple[Any, ...] = ()  # on a message's tokens and conversation; they only save checks
 
     @classmethod
     def visible_to(cls, viewer: Viewer) -> Scope:
@@ -89,7 +90,11 @@ class Scope(NamedTuple):
         lengths = dict(database.execute(query).fetchall())
         if len(lengths) == FEW_ROWS:
             return self
-        return self._replace(conditions=(has_id(table.id, lengths),), lengths=lengths)
+        return self.with_lengths(lengths)
+
+    def with_lengths(self, lengths: Mapping[int, int]) -> Scope:
+        """Cover exactly these conversations."""
+        return self._replace(conditions=(has_id(ConversationTable.id, lengths),), lengths=lengths)
 
     def narrow(self, database: Database, condition: Any, candidates: Iterable[Any]) -> Scope:
         """Add a condition. The queries in ``candidates`` select all ids that can satisfy it."""
@@ -100,6 +105,8 @@ class Scope(NamedTuple):
             ids = read_ids_if_few(database, candidates)
             if ids is None:
                 return self._replace(conditions=conditions)
+            if not ids:
+                return self.with_lengths({})
             conditions = (has_id(ConversationTable.id, ids), *conditions)
         return self._replace(conditions=conditions, lengths=None).resolve(database)
 
@@ -119,6 +126,10 @@ def read_ids_if_few(database: Database, queries: Iterable[Any]) -> set[int] | No
 def all_of(conditions: Iterable[Any]) -> Any:
     """Join conditions without nesting, since SQLite's parser has a small stack."""
     return NodeList([*conditions] or [SQL("1 = 1")], " AND ", parens=True)
+
+
+def any_of(conditions: list[Any]) -> Any:
+    return NodeList(conditions, " OR ", parens=True)
 
 
 def has_id(column: Any, ids: Iterable[int]) -> Any:

@@ -59,6 +59,10 @@ class SourceRow(NamedTuple):
     def has_text(self) -> bool:
         return bool(self.message or self.note)
 
+    @property
+    def text(self) -> str:
+        return self.message.msg if self.message else self.note
+
 
 class MatchSources:
     """Each source yields its rows below ``before``, and reads them when they are needed."""
@@ -108,10 +112,11 @@ class MatchSources:
     def _read_by_time(self, query: Any, time: Any) -> Iterator[SourceRow]:
         """Page through a query of the arguments of `_make_row`. No batch splits a millisecond."""
         newest_ms = time_of_id(self._before.id)
+        size = min(BATCH_ROWS, 2 * self._wanted)
         while True:
-            batch = query.where(time <= newest_ms).order_by(time.desc()).limit(BATCH_ROWS)
+            batch = query.where(time <= newest_ms).order_by(time.desc()).limit(size)
             values = list(self._database.execute(batch).fetchall())
-            is_last = len(values) < BATCH_ROWS
+            is_last = len(values) < size
             if not is_last:
                 oldest_ms = values[-1][0]
                 values = [one for one in values if one[0] > oldest_ms]
@@ -121,6 +126,7 @@ class MatchSources:
             yield from (row for row in rows if row.position < self._before)
             if is_last:
                 return
+            size = BATCH_ROWS
 
 
 def _make_row(time_ms: int, conversation: str, note_id: int = 0, note: str = "") -> SourceRow:

@@ -312,6 +312,12 @@ class SearchStatements(Protocol):
     lookup_cost: float
     max_lookup_share: float  # n-grams that occur in a larger share of messages are not looked up
 
+    def has_spelling(self, column: Any, patterns: Sequence[str], spellings: Sequence[str]) -> Any:
+        """Build a condition: the text matches a LIKE pattern in any case, or contains a spelling.
+
+        A spelling is a sequence of character classes. It is tried only if the text is not ASCII.
+        """
+
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         """Build the query for the ids of messages with all ``grams``, and its search expression.
 

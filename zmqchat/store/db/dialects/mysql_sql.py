@@ -14,6 +14,8 @@ import itertools
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+import peewee
+
 from zmqchat.protocol.ngrams import Gram
 from zmqchat.store.db.dialects.base import (
     HEAD_COLUMNS,
@@ -211,6 +213,13 @@ class MysqlSearch:
     duty_cycle = 0.25  # writers don't block each other
     lookup_cost = 2.0
     max_lookup_share = 0.02
+
+    def has_spelling(self, column: Any, patterns: Sequence[str], spellings: Sequence[str]) -> Any:
+        is_unicode = peewee.fn.CHAR_LENGTH(column) < peewee.fn.LENGTH(column)
+        likes = [peewee.fn.LOWER(column).ilike(one) for one in patterns]
+        # peewee's own operator is REGEXP BINARY, which compares bytes.
+        is_spelled = is_unicode & peewee.Expression(column, "RLIKE", "|".join(spellings))
+        return peewee.NodeList([*likes, is_spelled], " OR ", parens=True)
 
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         sql = (

@@ -19,6 +19,7 @@ from collections.abc import Sequence
 from typing import Any, Final
 
 import msgspec
+import peewee
 
 from zmqchat.protocol.ngrams import Gram
 from zmqchat.store.db.dialects.base import (
@@ -209,6 +210,13 @@ class SqliteSearch:
     duty_cycle = 0.01  # indexing locks the whole file
     lookup_cost = 0.5
     max_lookup_share = 1.0
+
+    def has_spelling(self, column: Any, patterns: Sequence[str], spellings: Sequence[str]) -> Any:
+        is_unicode = peewee.fn.LENGTH(column) < peewee.fn.LENGTH(column.cast("BLOB"))
+        globs = [peewee.fn.GLOB(f"*{one}*", column) for one in spellings]
+        likes = [peewee.fn.LIKE(one, column) for one in patterns]
+        is_spelled = is_unicode & peewee.NodeList(globs, " OR ", parens=True)
+        return peewee.NodeList([*likes, is_spelled], " OR ", parens=True)
 
     def lookup(self, grams: Sequence[Gram], condition: str) -> tuple[str, str]:
         sql = (

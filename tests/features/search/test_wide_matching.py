@@ -1,0 +1,131 @@
+"""The desk's matching: typed and pasted forms, names first, and unchanged default results."""
+
+import pytest
+
+from tests.features.search.plain_filter import TIMES, Conversation, Text, store_all
+from tests.features.search.searching import index, index_customers
+from tests.store.stores import draft, store_draft
+from tests.support.accounts import error_of
+from tests.web.teams import call, request, two_teams
+from zmqchat.features.search import scope
+from zmqchat.features.search.terms import parse_query
+
+DEFAULT = "/api/conversation-search"
+WIDE = f"{DEFAULT}?matching=wide"
+# The name, the subject and the messages, oldest conversation first.
+SHOP = (
+    ("ann tent", "Order 10482 damaged", "A hole", "Send a voucher"),
+    ("ben", "Rückerstattung 66120 Hauptstraße", "Write to rita@post.example"),
+    ("cat", "Order B-17", "Call +44 7700 900123"),
+    ("dan", "Order B-170", "I paid 170 for the red\ntent, size 3.5"),
+    ("+491510000001", "ВОЗВРАТ ёлки 退款申请", "My tent is red, call 030 / 123 45 67"),
+    ("eve", "Parcel 302-1234999", "Ask 0@home.example for 5 €"),
+)
+EXPECTED = {
+    "10482 voucher": [0],
+    "voucher ann order send": [0],
+    "hole voucher": [],
+    "Re: Fwd: Order 10482 damaged": [0],
+    "#66120": [1],
+    "ruckerstattung strasse": [1],
+    "возврат елки": [4],
+    '"退款"': [4],
+    "3021234999": [5],
+    '"B-17"': [2],
+    "“red tent”": [3],
+    '"red tent': [4, 3],
+    "order 3.5": [3],
+    "5 €": [5],
+    "07700 900123": [2],
+    "+49 30 1234567": [4],
+    "0151 0000001": [4],
+    "red 0049 151 0000001": [4],
+    "rita@post.example": [1],
+    "0@home.example": [0],
+    '"0@home.example"': [0, 5],
+    "tent": [0, 4, 3],
+    r'"a%[\] €*"': [],
+}
+
+
+async def fill(here):
+    shop = [
+        Conversation(
+            customer=f"v-email-{number:016x}",
+            name=name,
+            address=f"{number}@home.example",
+            subject=subject,
+            team="support" if number else "sales",
+            assignee=None,
+            status="open",
+            label=1,
+            is_urgent=False,
+            is_expired=False,
+            texts=[Text(TIMES[number + 2], text, "message") for text in texts],
+        )
+        for number, (name, subject, *texts) in enumerate(SHOP)
+    ]
+    store = here.node.services.store
+    await store.write(store_all, shop)
+    await index_customers(store)
+    await index(store)
+
+
+async def find(here, q, who="root", path=WIDE, **body):
+    page = await call(here, who, path, {"q": q, **body})
+    return [int(match["conversation"][-1]) for match in page["matches"]]
+
+
+@pytest.mark.parametrize("few_rows", [1, 2000])
+async def test_typed_and_pasted_forms_are_found(tmp_path, db, monkeypatch, few_rows):
+    monkeypatch.setattr(scope, "FEW_ROWS", few_rows)  # with 1, every word counts as common
+    async with two_teams(tmp_path, database=db.url) as here:
+        await fill(here)
+        assert {q: await find(here, q) for q in EXPECTED} == EXPECTED
+        for limit in (2, 3):
+            assert await find(here, "tent", limit=limit) == EXPECTED["tent"][:limit]
+        assert await find(here, "10482 voucher", conversation=f"v-email-{0:016x}") == [0]
+        assert await find(here, " ".join(chr(0x4E00 + n) for n in range(50))) == []
+
+
+async def test_a_hidden_owner_is_like_none_but_a_filtered_one_is_not(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await fill(here)
+        assert await find(here, "0@home.example", "sam") == [5]
+        assert await find(here, "tent", "sam") == [4, 3]
+        assert await find(here, "0@home.example", filters=["team:support"]) == []
+
+
+async def test_an_account_without_a_display_name_is_found_by_its_beginning(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await fill(here)
+        await store_draft(here.node.services.store, draft("Gustav 7", "hello"))
+        assert await find(here, "Gus") == [7]
+        assert await find(here, "v-email") == []
+
+
+async def test_only_a_valid_parameter_changes_the_results(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await fill(here)
+        for q in ("10482 voucher", "rita@post.example", "07700 900123", "#66120"):
+            assert await find(here, q, path=DEFAULT) == []
+        assert await find(here, "tent", path=DEFAULT) == [4, 3, 0]
+        for path, q in ((WIDE + "r", "tent"), (WIDE, "a"), (WIDE, '""'), (WIDE, "x" * 101)):
+            assert error_of(await request(here, "root", path, {"q": q}))[0] == 400
+
+
+@pytest.mark.parametrize(
+    ("q", "words"),
+    [
+        ("+1 (415) 555-0123", ["4155550123"]),
+        ("+44 (0)7700 900123,", ["7700900123,"]),
+        ("00353 87 123 4567", ["871234567"]),
+        ("(030) 1234567", ["301234567"]),
+        ("01.02.2026", ["01.02.2026"]),
+        ("000123456789", ["000123456789"]),
+        ("Re:", ["re:"]),
+        ("AW: WG: Zelt - rot", ["zelt", "rot"]),
+    ],
+)
+def test_a_query_is_cleaned(q, words):
+    assert [term.text for term in parse_query(q)[1]] == words

@@ -1,0 +1,105 @@
+"""Cleans a typed or pasted query, and splits it into words, quoted phrases and phone numbers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
+
+from zmqchat.features.search.query import ADDRESS, CONTROL, QUOTES
+from zmqchat.protocol.ngrams import SHORT_TERM, SearchQuery, split_runs
+from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, fold_letters
+
+MAX_PHONE_DIGITS = 12  # without the prefix
+
+_SUBJECT_PREFIXES = re.compile(
+    r"^(?:\s*(?:re|fwd?|aw|wg|tr|rv|res|enc|r|i|antw|doorst|sv|vs|vb|odp|pd|ynt|ilt"
+    r"|回复|答复|转发|回覆|轉寄|返信|転送) ?:)+(?=.*\w\w)"
+)
+_PHRASE_OR_WORD = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]|[^\\s{QUOTES}]+")
+_PHRASE = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
+_DATE = r"\d\d[./-]\d\d[./-]\d{4}\b"
+_PHONE = re.compile(rf"(?<!\S)(?:tel:)?(?!{_DATE})\(?([+0][0-9 ()./\u2010-\u2015-]+[0-9])(?!\w)")
+# Country codes have three digits, except for these of one or two (ITU-T E.164).
+_COUNTRY = "[17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|[2-9].."
+_PHONE_PREFIX = re.compile(rf"^(?:\+|00)(?:{_COUNTRY})0?|^0(?!0)")
+_WORD_CHAR = r"[^\W_\u0e00-\u0eff\u3000-\ud7ff]"  # of the scripts that end words with spaces
+
+
+class SearchTerm(NamedTuple):
+    """A part of a query that must be in one place: a text, the subject, or the name."""
+
+    text: str  # folded
+    query: SearchQuery
+    is_exact: bool = False
+
+    @property
+    def needle(self) -> str:
+        """The longest string that every match contains."""
+        is_literal = self.query.literal or not self.query.runs
+        return max(self.text.split() if is_literal else self.query.runs, key=len)
+
+
+def parse_query(text: str) -> tuple[str, list[SearchTerm]]:
+    """Return the first unquoted address or domain, and the terms. Raise `Refused` if invalid.
+
+    >>> address, terms = parse_query('Fwd: Zoë "Order B-17" @ACME.example +44 7700 900123')
+    >>> address, [term.text for term in terms]
+    ('@acme.example', ['zoe', 'order b-17', '7700900123'])
+    """
+    address, text = _take_address(CONTROL.sub(" ", text))
+    if not text.strip():
+        return address, []
+    SearchQuery.parse(" ".join(text.split()))  # checks the length as typed
+    text = _SUBJECT_PREFIXES.sub("", fold_letters(text))
+    terms: list[SearchTerm] = []
+    for index, part in enumerate(_PHRASE.split(text)):
+        terms += _parse_phrase(part) if index % 2 else _parse_words(part)
+    if not any(term.is_exact or term.query.grams for term in terms):  # such as "5 €"
+        return address, [SearchTerm(text.strip(), SearchQuery.parse(text))]
+    return address, list(dict.fromkeys(terms))
+
+
+def make_address_term(address: str) -> SearchTerm:
+    """Search for an address as text. A domain also matches its subdomains."""
+    text = fold_letters(address).removeprefix("@")
+    return _make_term(text, re.escape(text))
+
+
+def join_terms(terms: Collection[SearchTerm]) -> SearchQuery:
+    """Build the query for a text that has all of the terms."""
+    runs = dict.fromkeys(run for term in terms for run in term.query.runs)
+    return SearchQuery(tuple(runs), tuple(one for term in terms for one in term.query.literal))
+
+
+def _take_address(text: str) -> tuple[str, str]:
+    for part in _PHRASE_OR_WORD.finditer(text):
+        if found := ADDRESS.fullmatch(part[0].removeprefix("mailto:")):
+            return found[1].lower(), text[: part.start()] + text[part.end() :]
+    return "", text
+
+
+def _parse_phrase(phrase: str) -> Iterator[SearchTerm]:
+    if text := " ".join(phrase.split()):
+        start = f"(?<!{_WORD_CHAR})" if re.match(_WORD_CHAR, text[0]) else ""
+        end = f"(?!{_WORD_CHAR})" if re.match(_WORD_CHAR, text[-1]) else ""
+        pattern = r"\s+".join(map(re.escape, text.split()))
+        yield _make_term(text, start + pattern + end)._replace(is_exact=True)
+
+
+def _parse_words(text: str) -> Iterator[SearchTerm]:
+    for word in _PHONE.sub(_drop_phone_prefix, text).split():
+        if SHORT_TERM.fullmatch(word):
+            yield _make_term(word, re.escape(word))
+        elif split_runs(word):
+            yield _make_term(word)
+
+
+def _drop_phone_prefix(number: re.Match[str]) -> str:
+    """Keep the digits that the national and the international form share."""
+    digits, count = _PHONE_PREFIX.subn("", re.sub("[^+0-9]", "", number[1]))
+    return digits if count and MIN_PHONE_DIGITS <= len(digits) <= MAX_PHONE_DIGITS else number[0]
+
+
+def _make_term(text: str, *patterns: str) -> SearchTerm:
+    return SearchTerm(text, SearchQuery(tuple(split_runs(text)), tuple(map(re.compile, patterns))))
