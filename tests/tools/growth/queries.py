@@ -25,6 +25,8 @@ from zmqchat.store.db.dialects import dialect_from_url
 
 AGENT = "ben"  # sees only one team
 FAILED = "failed"
+PATH = "/api/conversation-search?matching=wide"
+PALETTE = {"limit": 8, "rows": 8}
 _TABLES = (
     *("setting", "user", "team_member", "label", "customer_details", "channel_address"),
     *("conversation", "message", "case_entry", "delivery_state"),
@@ -41,7 +43,7 @@ class Timing(NamedTuple):
     count: str  # ends with "+" if there is a cursor
 
 
-def list_queries() -> Iterator[tuple[str, dict[str, Any]]]:
+def list_queries(*, with_typing: bool = True) -> Iterator[tuple[str, dict[str, Any]]]:
     words, now_ms = english(), time.time_ns() // 1_000_000
     texts = {
         "common word": "order",
@@ -66,12 +68,18 @@ def list_queries() -> Iterator[tuple[str, dict[str, Any]]]:
     for name, q in texts.items():
         for suffix, scope in scopes.items():
             yield name + suffix, {"q": q, **scope}
+    if not with_typing:
+        return
+    typed = ("or", "ord", "reg", "regular bu", "1004", "100482", "100482 please", "0151 0000001")
+    for name, q in (texts | {q: q for q in typed}).items():
+        yield f"typing: {name}", {"q": q, **PALETTE}
 
 
-async def measure(database_url: str, runs: int) -> list[Timing]:
+async def measure(database_url: str, runs: int, *, with_typing: bool = True) -> list[Timing]:
+    bodies = list_queries(with_typing=with_typing)
     async with _run_node(database_url) as url:
         agent = await accounts.sign_in(url, AGENT)
-        return [await _time(url, agent, name, body, runs) for name, body in list_queries()]
+        return [await _time(url, agent, name, body, runs) for name, body in bodies]
 
 
 async def _time(url: str, agent: accounts.Person, name: str, body: object, runs: int) -> Timing:
@@ -79,7 +87,7 @@ async def _time(url: str, agent: accounts.Person, name: str, body: object, runs:
     cpu_before = time.process_time()
     for _ in range(runs):
         started = time.perf_counter()
-        response = await accounts.ask(f"{url}/api/conversation-search", agent, body, **headers)
+        response = await accounts.ask(url + PATH, agent, body, **headers)
         took_ms.append(1000 * (time.perf_counter() - started))
         if response.code != 200:
             return Timing(name, took_ms[-1], 0, FAILED)

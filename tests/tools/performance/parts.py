@@ -87,7 +87,7 @@ def searches(folders: Folders) -> list[Run]:
 
 
 def _time_queries(url: str) -> Figures:
-    timings = asyncio.run(queries.measure(url, runs=1))
+    timings = asyncio.run(queries.measure(url, runs=1, with_typing=False))
     times_ms = [timing.median_ms for timing in timings]
     return {
         "median_ms": statistics.median(times_ms),
