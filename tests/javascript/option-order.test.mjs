@@ -14,6 +14,7 @@ test("whatever has loaded, Enter opens no command, and Down reaches the first", 
     list: [[], ["list"]],
     isScoped: [false, true],
     hasSeveral: [false, true],
+    hasAny: [false, true],
   })) {
     states = states.flatMap((state) => values.map((value) => ({ ...state, [name]: value })));
   }
@@ -34,5 +35,6 @@ test("Enter opens a name, a single text, or else the list", () => {
   assert.equal(order({ texts: ["mail", "note"], hasSeveral: true }).first, "list");
   assert.equal(order({ named: ["Ann"], isScoped: true }).first, "list");
   assert.equal(order({ commands: ["spam"] }).first, "list");
+  assert.deepEqual(order({ texts: ["mail"], hasAny: true }).options, ["mail", "list"]);
   assert.deepEqual(order({}).options, []);
 });

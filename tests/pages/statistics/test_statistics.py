@@ -105,7 +105,7 @@ def test_lead_shares_out_and_opens_a_colleagues_list(windows, start_cluster):
     page.get_by_role("row", name="Ben").get_by_role("cell", name="Available").click()
     expect(page.get_by_text("Assigned to Ben").first).to_be_visible()
     expect(page.locator("#all-count")).to_have_text("1")
-    page.get_by_role("button", name="Show all").click()
+    page.get_by_role("button", name="Clear", exact=True).click()
     expect(page.locator("#all-count")).to_have_text("3")
 
 

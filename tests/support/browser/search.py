@@ -15,7 +15,7 @@ class SearchBox:
     def __init__(self, page: Page) -> None:
         self.button = page.get_by_role("button", name="Search or do anything")
         self.field = page.get_by_role("combobox", name="Search", exact=True)
-        self.clear_button = page.get_by_role("button", name="Show all", exact=True)
+        self.clear_button = page.get_by_role("button", name="Clear", exact=True)
         self.rows = page.get_by_role("tabpanel").locator(".person")
         self.names = self.rows.locator(".name")
         self.total = page.locator("#search-status")

@@ -40,12 +40,12 @@ def test_filters_combine_and_survive_a_reload(windows, staff):
 
     desk.open_tab("Waiting")
     expect(page.locator("#filter-text")).to_have_text("Sales")
-    page.get_by_role("button", name="Show all").click()
+    page.get_by_role("button", name="Clear", exact=True).click()
     desk.filter_by("Status", "Done")
     expect(page.locator("#waiting-count")).to_have_text("1")
 
     page.set_viewport_size(PHONE)
-    page.get_by_role("button", name="Show all").click()
+    page.get_by_role("button", name="Clear", exact=True).click()
     desk.filter_by("Assigned to", "Not assigned yet")
     expect(names).to_have_text(["Cem"])
     is_accessible(page)

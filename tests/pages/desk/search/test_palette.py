@@ -26,15 +26,15 @@ def test_enter_after_a_name_changes_nothing(windows: Windows, staff: Staff) -> N
     desk.select("Paula")
     search.wait_for_hit("mark", "mark@example.com")
     search.find("")
-    page.route("**/api/search*", lambda route: route.abort())
+    page.route("**/api/conversation-search*", lambda route: route.abort())
     search.open_first("mark")
     expect(search.status).to_contain_text("Not loaded")
     expect(search.selected).to_contain_text("Show all in the list")
-    page.unroute("**/api/search*")
+    page.unroute("**/api/conversation-search*")
 
     held: list[Route] = []
     disable_timeouts(page)
-    page.route("**/api/search*", lambda route, _request: held.append(route))
+    page.route("**/api/conversation-search*", lambda route, _request: held.append(route))
     search.field.press("Enter")
     wait_for(desk, 1, held)
     expect(search.selected).to_contain_text("Show all in the list")
@@ -74,7 +74,7 @@ def test_a_word_that_names_a_command_is_searched(windows: Windows, staff: Staff)
 
     held: list[Route] = []
     disable_timeouts(page)
-    page.route("**/api/search*", lambda route, _request: held.append(route))
+    page.route("**/api/conversation-search*", lambda route, _request: held.append(route))
     search.field.fill("urgent")
     search.field.press("ArrowDown")
     wait_for(desk, 1, held)
@@ -141,6 +141,9 @@ def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staf
 
     admin = staff.desk(windows, staff.hire("Olga", role=Role.ADMIN)).page
     search = SearchBox(admin)
+    for word, title in (("routing", "Inbox rules"), ("signature", "Channels")):
+        search.find(word)
+        expect(search.group("Commands")).to_contain_text(title)
     search.find("settings")
     offered = search.group("Commands").locator(".hit-name").all_text_contents()
     search.run_command("opening hours")

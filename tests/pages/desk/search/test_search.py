@@ -73,6 +73,17 @@ def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None
     expect(desk.bubble("my tent leaks")).to_be_visible()
 
 
+def test_the_palette_shows_the_first_rows_of_the_list(windows: Windows, urls: list[str]) -> None:
+    for name in ("Olaf", "Pia"):
+        windows.peers.customer(urls[1], name, "write to rita@post.example", "rita@post.example!")
+    search = SearchBox(windows.desk(urls[0]).page)
+    search.find("rita@post.example")
+    expect(search.status).to_have_text("2 results")
+    expect(search.group("Conversations").locator(".hit-name")).to_have_text(["Pia", "Olaf"])
+    search.field.press("Enter")
+    expect(search.names).to_have_text(["Pia", "Olaf"])
+
+
 def test_a_hit_on_an_old_message_loads_its_history(windows: Windows, urls: list[str]) -> None:
     """History loads around it and onward to the newest, preserving the scroll position."""
     windows.peers.customer(urls[1], "Yara", "a needle in the hay", *numbers(350))
@@ -104,7 +115,7 @@ def test_a_conversation_is_listed_once_and_leads_to_each_match(
     search = SearchBox(desk.page)
     search.find("kiwi")
     expect(search.group("Customers")).to_have_attribute("aria-selected", "true")
-    expect(search.group("Messages and notes")).to_have_count(4 + 1)
+    expect(search.group("Conversations")).to_have_count(0)
     search.hit("Show all in the list").click()
     expect(search.names).to_have_text(["Zeno Kiwi"])
     search.rows.click()
@@ -124,7 +135,7 @@ def test_enter_waits_for_the_latest_query(
     windows.peers.customer(urls[1], "Uma", "a plumber, please", "a plum cake")
     held: list[Route] = []
     disable_timeouts(desk.page)
-    desk.page.route("**/api/search*", lambda route, _request: held.append(route))
+    desk.page.route("**/api/conversation-search*", lambda route, _request: held.append(route))
     search = SearchBox(desk.page)
     search.open().fill("plum")
     wait_for(desk, 1, held)
@@ -148,12 +159,12 @@ def test_labels_and_names_are_found(windows: Windows, urls: list[str]) -> None:
     agent.request("/api/conversations/Lars/labels", {"add": [label["id"]]})
     desk = windows.desk(urls[0])
     search = SearchBox(desk.page)
-    desk.page.route("**/api/search*", lambda _: None)
+    desk.page.route("**/api/conversation-search*", lambda _: None)
     for text, name in (("mULLER", "Müller"), ("llerov", "Müllerova"), ("小", "王小明")):
         search.open_first(text)
         expect(desk.selected).to_have_text(name)
 
-    desk.page.unroute("**/api/search*")
+    desk.page.unroute("**/api/conversation-search*")
     search.wait_for_hit("warr", "Warranty")
     expect(search.group("Labels")).to_have_text("Warranty")
     search.open_first("warr")
@@ -182,10 +193,10 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
     search.find("a")
     expect(search.status).to_have_text("Type at least two letters to search messages and notes.")
 
-    desk.page.route("**/api/search*", refusing(503, "unavailable", []))
+    desk.page.route("**/api/conversation-search*", refusing(503, "unavailable", []))
     search.find("nobody")
     expect(search.status).to_have_text("Not loaded: Search results · Still trying…")
-    desk.page.unroute("**/api/search*")
+    desk.page.unroute("**/api/conversation-search*")
     search.result.get_by_role("button", name="Try again").click()
     expect(search.status).to_have_text("No results. Try fewer or shorter words.")
 
@@ -194,13 +205,13 @@ def test_search_errors_are_shown(windows: Windows, desk: DeskPage) -> None:
         (422, "too_common", "Add another word"),
         (503, "query_timeout", "the database took too long"),
     ):
-        desk.page.route("**/api/search*", refusing(status, error, asked))
+        desk.page.route("**/api/conversation-search*", refusing(status, error, asked))
         search.open_first("the")
         expect(search.status).to_contain_text(text)
-        desk.page.unroute("**/api/search*")
+        desk.page.unroute("**/api/conversation-search*")
     assert len(set(asked)) == 1  # Enter repeats a search that has already failed, on the same node
     asked.clear()
-    desk.page.route("**/api/search*", lambda route: asked.append(route.request.url))
+    desk.page.route("**/api/conversation-search*", lambda route: asked.append(route.request.url))
     desk.page.clock.install()
     search.open_first("and")
     expect(search.status).to_have_text("Searching…")

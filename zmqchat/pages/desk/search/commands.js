@@ -211,6 +211,9 @@ const SETTINGS_PAGES = {
   data: "pages.data",
 };
 
+/** @type {Readonly<Record<string, import("../../ui/i18n.js").Key>>} what a page's title doesn't reveal */
+const SETTINGS_TOPICS = { channels: "palette.signature", rules: "palette.routing" };
+
 /** @type {Row[]} */
 const YOU = [
   {
@@ -324,7 +327,7 @@ function listSettingsPages() {
     group: "go",
     text,
     icon: "settings",
-    detail: () => t("settings.open"),
+    detail: () => t("settings.open") + (page in SETTINGS_TOPICS ? ` · ${t(SETTINGS_TOPICS[page])}` : ""),
     run: () => location.assign(`/settings/${page}`),
   }));
 }

@@ -10,12 +10,12 @@
  * @param {Option[]} found.list "Show all in the list"; empty if the query is too short for it
  * @param {boolean} found.isScoped whether the query asks for a list
  * @param {boolean} found.hasSeveral whether the node has more than one match
+ * @param {boolean} found.hasAny even a single row leads to its earlier matches
  * @returns {{options: Option[], first: Option | undefined}} `first` is never a command
  */
-export function orderOptions({ named, texts, commands, list, isScoped, hasSeveral }) {
+export function orderOptions({ named, texts, commands, list, isScoped, hasSeveral, hasAny }) {
   const listLeads = isScoped || (commands.length > 0 && named.length === 0);
-  const results = listLeads
-    ? [...list, ...named, ...texts]
-    : [...named, ...(hasSeveral ? list : []), ...texts];
+  const matches = hasSeveral ? [...list, ...texts] : [...texts, ...(hasAny ? list : [])];
+  const results = listLeads ? [...list, ...named, ...texts] : [...named, ...matches];
   return { options: [...results.slice(0, 1), ...commands, ...results.slice(1)], first: results[0] };
 }

@@ -26,7 +26,7 @@ import { describeSearch } from "./search-status.js";
 const DEBOUNCE_MS = 250;
 const GROUP_ROWS = 4; // so that the later groups are in view
 const HINT_EM = 13; // the width that the placeholder needs
-const NOTE_ROWS = 2; // in addition to the messages
+const PREVIEW_ROWS = 2 * GROUP_ROWS; // customers, and other conversations
 
 export class Palette {
   /** @type {Matches<Preview>} */
@@ -155,7 +155,9 @@ export class Palette {
     this.#query = query;
     if (!isSpecific(query)) return this.matches.find(null);
     const isMatch = makeMatcher(query);
-    const meanwhile = this.matches.all.filter(({ excerpt }) => isMatch(excerpt));
+    const meanwhile = this.matches.all.filter(({ byName, conversation, email = "", excerpt }) =>
+      byName ? isMatch(this.sources.names.get(conversation), email) : isMatch(excerpt),
+    );
     this.matches.find(() => this.#fetchPreview(query), { delayMs: DEBOUNCE_MS, meanwhile });
   }
 
@@ -163,7 +165,7 @@ export class Palette {
   async #fetchPreview(q) {
     const { api, requests, openSetAside } = this.sources;
     const [page, setAside] = await Promise.all([
-      isScoped(q) ? requests.findConversations({ q, limit: GROUP_ROWS }) : requests.suggest(q, GROUP_ROWS),
+      requests.preview(q, PREVIEW_ROWS),
       openSetAside && nullIfNotFound(fetchEntries(api, q)),
     ]);
     return { ...page, setAside };
@@ -226,16 +228,16 @@ export class Palette {
     const { sources, matches } = this;
     const query = this.#query;
     if (tokenize(query).length === 0) return { options: commands, first: query ? undefined : commands[0] };
-    const findTexts = (/** @type {string} */ kind) =>
-      matches.all.filter((match) => match.kind === kind).map((match) => textResult(match, matches.page?.words ?? query, sources));
+    const customers = findCustomers(query, matches.all, sources).slice(0, GROUP_ROWS);
+    const others = matches.all.filter(({ conversation }) => !customers.some(({ key }) => key === conversation));
+    const words = matches.page?.words ?? query;
     const named = [
-      ...this.#toOptions("search.customers", findCustomers(query, matches.all, sources)),
+      ...this.#toOptions("search.customers", customers),
       ...this.#toOptions("search.labels", findFilters(query, "label", sources)),
       ...this.#toOptions("search.teams", findFilters(query, "team", sources)),
     ];
     const texts = [
-      ...this.#toOptions("palette.texts", findTexts("message")),
-      ...this.#toOptions("palette.texts", findTexts("note").slice(0, NOTE_ROWS)),
+      ...this.#toOptions("palette.texts", others.map((match) => textResult(match, words, sources))),
       ...this.#toOptions("set_aside.title", findSetAside(query, matches.page?.setAside, sources)),
     ];
     const keys = make("span", "keys", ...makeKeycaps("Control+Enter"));
@@ -243,7 +245,7 @@ export class Palette {
     /** @type {SearchOption[]} */
     const list = isSpecific(query) ? [{ key: "all", label, open: () => this.#listAll() }] : [];
     const hasSeveral = matches.all.length > 1 || Boolean(matches.page?.next);
-    return orderOptions({ named, texts, commands, list, isScoped: isScoped(query), hasSeveral });
+    return orderOptions({ named, texts, commands, list, isScoped: isScoped(query), hasSeveral, hasAny: matches.all.length > 0 });
   }
 
   /**

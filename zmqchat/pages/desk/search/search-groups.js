@@ -44,7 +44,7 @@ const SUBJECT_CHARS = 40;
 export function findCustomers(query, found, sources) {
   const { names, roster, presence } = sources;
   const matches = makeMatcher(query);
-  const customers = new Map(found.filter(({ kind }) => kind === "conversation").map((one) => [one.conversation, one]));
+  const customers = new Map(found.filter(({ byName }) => byName).map((one) => [one.conversation, one]));
   // Search generated account names only for hex-like queries, not for order numbers or words.
   const isAccountId = /^(?=.*\d)(?=.*[a-f])\w{4,}$/.test(query);
   const known = [...roster.names, ...presence.people.keys()].filter((name) => !roster.isHidden(name));
@@ -56,14 +56,14 @@ export function findCustomers(query, found, sources) {
   return [...new Set([...exact, ...atWordStart, ...loaded, ...customers.keys()])].map((name) => {
     const { newest, subject } = roster.summary(name);
     const match = customers.get(name);
-    const heading = [subject || match?.subject, match?.excerpt].filter(Boolean).join(" · ");
+    const heading = [subject || match?.subject, match?.email].filter(Boolean).join(" · ");
     const detail = heading || (newest ? displayText(newest) : name);
     return customerResult(name, detail, query, sources);
   });
 }
 
 /**
- * @param {Match} match a message or a note
+ * @param {Match} match
  * @param {string} query
  * @param {SearchSources} sources
  * @returns {SearchResult}
@@ -75,11 +75,12 @@ export function textResult(match, query, { names, roster, onJump }) {
     const marker = makeFileMarker();
     updateFileMarker(marker, Boolean(match.isFile));
     const body = highlight(dropSubject(match.excerpt, subject), query);
-    const text = [...makeSubject(subject, query), author ? byline(author) : "", marker, ...body];
+    const parts = [...makeSubject(subject, query), author ? byline(author) : "", marker, ...body];
+    const text = kind === "conversation" ? highlight(subject, query) : parts;
     const symbol = subject ? "email" : "speech";
     return makeHit(kind === "note" ? "note-mode" : symbol, make("bdi", "", names.get(conversation)), text, makeTime(match.time));
   };
-  return { key: `${kind} ${match.messageId ?? match.noteId}`, open: () => onJump(match), render };
+  return { key: conversation, open: () => onJump(match), render };
 }
 
 /**

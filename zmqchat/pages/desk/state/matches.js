@@ -12,8 +12,10 @@
  * @property {number | null} [noteId]
  * @property {boolean} [unverified] whether an address that is not proven has matched
  * @property {string} [subject]
- * @property {string} [author] the agent who wrote it
+ * @property {string | null} [author] the agent who wrote it
  * @property {boolean} [isFile]
+ * @property {boolean} [byName] whether it comes first, because the query names its customer
+ * @property {string} [email] of such a customer
  *
  * @typedef {object} MatchPage
  * @property {Match[]} matches
