@@ -185,6 +185,9 @@ def test_a_backup_is_not_verified_while_the_target_lacks_an_object(run, garage):
     name = damage_object(garage)
     assert "the off-site target lacks 1 of 3" in "".join(run(*ONCE).err)
     assert "not verified" in succeed(run, "daily-backup", "list", "--offsite")
+    extracted = succeed(run, "daily-backup", "extract", "--offsite", "sound")
+    assert "lacks 1 of 3" in extracted
+    assert extracted.count("missing or damaged: ") == 1
     assert "lacks 1 of 3" in run("daily-backup", "restore-files", "--read-all").err[-1]
 
     with open_database(URL) as transactions, transactions.write():

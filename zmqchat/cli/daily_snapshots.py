@@ -19,8 +19,6 @@ from zmqchat.config.environment import OFFSITE_VARIABLE, RECOVERY_KEY_VARIABLE, 
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.store.db.backup_health import FILES
 
-_TARGET_FILE = "offsite-target"  # the address whose repository has been created
-
 
 def read_settings() -> ResticSettings | None:
     """Return None if the backups are plain files."""
@@ -101,12 +99,12 @@ class DailySnapshot(SnapshotRun):
 
     def _prepare_offsite(self, offsite: ResticRepository) -> None:
         """Only once per target: a repository that disappears later must be reported."""
-        if read_file(self._folder / _TARGET_FILE) == offsite.target.address:
+        if read_file(self._folder / backups.TARGET_FILE) == offsite.target.address:
             return
         _provide_ssh_key(self._layout, offsite.target)
         setup.prepare_target(self._layout, offsite.key, offsite.target)
         (self._folder / backups.OFFSITE_STAMP).unlink(missing_ok=True)
-        write_file(self._folder / _TARGET_FILE, offsite.target.address)
+        write_file(self._folder / backups.TARGET_FILE, offsite.target.address)
 
     def _on_stored(self) -> None:
         (self._folder / backups.STORED_STAMP).touch()

@@ -32,11 +32,13 @@ EXPIRED = {
     "2020-01-05-030000-damaged.backup": 26,
     "2020-01-06-030000.backup.part": 25,
     "2020-01-07-030000.backup.unverified": 24,
+    "2020-01-09-030000-damaged.backup.unverified": 22,
 }
 RETAINED = {
     "mine.backup": 400,
     "2020-01-03-030000.backup": 28,
     "2020-01-04-030000.backup": 27,
+    "2020-01-08-030000.backup.unverified": 23,  # the newest sound one
     "2020-01-18-030000-damaged.backup": 13,
 }
 

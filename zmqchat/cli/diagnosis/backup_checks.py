@@ -10,8 +10,10 @@ from pathlib import Path
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.checks import Finding, Verdict, ok_finding, warning_finding
-from zmqchat.cli.server.backups import LOCAL_STAMP, OFFSITE_STAMP
-from zmqchat.cli.server.layout import BACKUP_TIMER
+from zmqchat.cli.server.backups import LOCAL_STAMP, OFFSITE_STAMP, TARGET_FILE
+from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout, read_file
+from zmqchat.cli.server.restic import shared_bucket
+from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.config import Config
 from zmqchat.config.environment import OFFSITE_VARIABLE
 from zmqchat.errors import ZmqchatError
@@ -64,6 +66,31 @@ def check_moved_files(config: Config) -> Iterator[Finding]:
         f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE},"
         " and make a first backup with zmqchat daily-backup --once",
     )
+
+
+def check_offsite_bucket(config: Config, server: ServerLayout | None) -> Iterator[Finding]:
+    """Warn if the moved files and their backups share a bucket."""
+    if not config.files.store:
+        return
+    try:
+        target = _find_target(config, server)
+    except (OSError, ZmqchatError) as error:
+        text = f"cannot compare the off-site target with files.store: {error}"
+        yield warning_finding("backups", text, "run zmqchat doctor as root")
+        return
+    if shared_bucket.is_same_bucket(target, config.files.store):
+        yield warning_finding("backups", shared_bucket.WARNING, shared_bucket.ADVICE)
+
+
+def _find_target(config: Config, server: ServerLayout | None) -> str:
+    if server and (settings := ResticSettings.read(server)) and settings.offsite:
+        return settings.offsite.address
+    if address := os.environ.get(OFFSITE_VARIABLE):
+        return address
+    folder = config.daily_backup_folder
+    if folder and _has_recent_offsite_copy(folder):  # a node's container lacks the variable
+        return read_file(Path(folder, TARGET_FILE))
+    return ""
 
 
 def _has_recent_offsite_copy(folder: str | None) -> bool:

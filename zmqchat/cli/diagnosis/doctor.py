@@ -13,7 +13,11 @@ from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load
 from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file, is_unconfigured_image
 from zmqchat.cli.diagnosis import checks
-from zmqchat.cli.diagnosis.backup_checks import check_backups, check_moved_files
+from zmqchat.cli.diagnosis.backup_checks import (
+    check_backups,
+    check_moved_files,
+    check_offsite_bucket,
+)
 from zmqchat.cli.diagnosis.checks import (
     Finding,
     Verdict,
@@ -83,9 +87,11 @@ def run_checks(file: Path | None) -> list[Finding]:
     findings += checks.check_database(cfg)
     findings += checks.check_stored_settings(cfg)
     server = ServerLayout()
-    if file.resolve() == server.config.resolve():
+    is_server = file.resolve() == server.config.resolve()
+    if is_server:
         findings += check_backups(server.backups)
     findings += check_moved_files(cfg)
+    findings += check_offsite_bucket(cfg, server if is_server else None)
     services = check_services(cfg)
     findings += list(_check_nodes(cfg, findings, services))
     findings += services.values()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from pathlib import Path
 
 import click
@@ -14,7 +15,8 @@ from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import plan_ownership, require_root_owned
 from zmqchat.cli.server.plan import ServerChange, apply_plan, print_plan
 from zmqchat.cli.server.restic import contents, setup
-from zmqchat.cli.server.restic.extraction import choose_snapshot, extract_snapshot
+from zmqchat.cli.server.restic.choice import choose_snapshot
+from zmqchat.cli.server.restic.extraction import extract_snapshot
 from zmqchat.cli.server.restic.recovery import ServerRecovery
 from zmqchat.cli.server.restic.repository import (
     LOCAL_FOLDER,
@@ -22,6 +24,7 @@ from zmqchat.cli.server.restic.repository import (
     WrongRecoveryKeyError,
 )
 from zmqchat.cli.server.restic.settings import ResticSettings, parse_recovery_key
+from zmqchat.cli.server.restic.soundness import stage_if_sound
 from zmqchat.cli.server.restic.targets import ask_for_secret, ask_for_target
 from zmqchat.cli.server.setup import plan_account
 from zmqchat.errors import StartError
@@ -229,7 +232,8 @@ def server_recover(
             click.echo("\n".join(map(str, snapshots)) or "there is no backup yet")
             return SUCCESS
         recovery = ServerRecovery(layout, source, staging, accept)
-        chosen = choose_snapshot(snapshots, snapshot)
+        is_sound = functools.partial(stage_if_sound, source, staging)
+        chosen = choose_snapshot(snapshots, snapshot, is_sound)
         keep_config = keep_config or address is None
         may_be_empty = snapshot is not None or len(snapshots) == 1
         if config_only:

@@ -23,7 +23,7 @@ from zmqchat.store.db.health import ServiceId
 from zmqchat.store.db.health_causes import Cause
 from zmqchat.store.objects.comparison import MovedFiles
 
-_FAILURES = (ZmqchatError, OSError, sqlite3.Error, peewee.PeeweeException, msgspec.DecodeError)
+FAILURES = (ZmqchatError, OSError, sqlite3.Error, peewee.PeeweeException, msgspec.DecodeError)
 
 
 class VanishedDatabaseError(StartError):
@@ -48,7 +48,8 @@ class BackupRun:
         self._message_count = 0
         self._moved = MovedFiles()  # those of the new copy
         self._errors: dict[ServiceId, list[str]] = {}
-        self._is_consistent = False
+        self._is_sound = False
+        self._is_consistent = False  # sound, and its moved files are known
         self._was_interrupted = False
 
     def run(self) -> None:
@@ -58,7 +59,7 @@ class BackupRun:
                 self._check_identity()
             except VanishedDatabaseError:
                 raise
-            except _FAILURES:
+            except FAILURES:
                 pass  # backups expire even while the database is down, which the copy reports
             self._was_interrupted = (self._folder / contents.STAGING_FOLDER).exists()
             with contents.staging_folder(self._folder) as staging:
@@ -72,7 +73,7 @@ class BackupRun:
         errors = self._errors.setdefault(place, [])
         try:
             yield
-        except _FAILURES as error:
+        except FAILURES as error:
             errors.append(str(error))
 
     def _check_identity(self) -> str:
@@ -96,8 +97,11 @@ class BackupRun:
                     if place != backup_health.FILES:
                         host = socket.gethostname()
                         backup_health.record_for_host(transactions, place, host, cause)
-        except _FAILURES as error:
+        except FAILURES as error:
             click.echo(f"warning: cannot record the result for the alerts: {error}", err=True)
+
+    def _before_copy(self) -> None:
+        """Called once there is room for the copy."""
 
     def _copy_database(
         self, staging: Path, write_base: Callable[[Path], None] | None = None
@@ -110,12 +114,14 @@ class BackupRun:
         backups.require_room(self._folder, self._config, backups.estimate_bytes(self._config))
         staging.mkdir(mode=0o700)
         file = staging / contents.BACKUP_FILE
+        self._before_copy()
         save(self._config.database, file, write_base=write_base)
         database_id = self._check_identity()  # again: it may have been down, and come back empty
         with self._step(self._place):
             self._remember(database_id)
         manifest, problems, _ = inspect_backup(file)
         self._message_count = manifest.message_count
+        self._is_sound = not problems
         if damage := [problem for problem in problems if problem.kind is None]:
             raise StartError(f"the new backup is damaged, and was discarded: {damage[0].text}")
         if problems:

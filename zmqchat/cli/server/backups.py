@@ -23,6 +23,7 @@ SPARED_COUNT = 2  # the newest good backups never expire
 # Empty files, whose times are those of the last verified snapshots.
 LOCAL_STAMP, OFFSITE_STAMP = "last-local", "last-offsite"
 STORED_STAMP = "last-stored"  # likewise for any snapshot of `zmqchat daily-backup`, even unverified
+TARGET_FILE = "offsite-target"  # the address whose repository `daily-backup` has created
 _DATED = "????-??-??-??????{suffix}.backup"
 
 _Backup = TypeVar("_Backup")
@@ -59,13 +60,17 @@ def is_expired(made_at_s: float) -> bool:
 
 
 def without_spared(
-    newest_first: Sequence[_Backup], is_good: Callable[[_Backup], bool], count: int = SPARED_COUNT
+    newest_first: Sequence[_Backup],
+    is_verified: Callable[[_Backup], bool],
+    is_sound: Callable[[_Backup], bool],
+    count: int = SPARED_COUNT,
 ) -> list[_Backup]:
-    """Leave out the ``count`` newest good backups, and the newest of all."""
-    spared = [
-        *newest_first[: min(1, count)],
-        *itertools.islice(filter(is_good, newest_first), count),
-    ]
+    """Leave out the ``count`` newest verified backups, the newest sound one, and the newest."""
+    if not count:
+        return list(newest_first)
+    verified = list(itertools.islice(filter(is_verified, newest_first), count))
+    sound = (backup for backup in newest_first if backup in verified or is_sound(backup))
+    spared = [*newest_first[:1], *itertools.islice(sound, 1), *verified]
     return [backup for backup in newest_first if backup not in spared]
 
 
@@ -78,10 +83,14 @@ def list_files(folder: Path, suffix: str = "*") -> list[Path]:
 
 def is_good_file(file: Path) -> bool:
     """Verify it: release 0.4 gave a file its final name even if it was damaged."""
+    return file.suffix == ".backup" and is_sound_file(file)
+
+
+def is_sound_file(file: Path) -> bool:
     from zmqchat.features.backup.backup import verify
 
     try:
-        return file.suffix == ".backup" and not verify(file)[1]
+        return not verify(file)[1]
     except StartError:
         return False
 
@@ -113,7 +122,7 @@ def delete_expired(folder: Path, spared_count: int = SPARED_COUNT, suffix: str =
     files = list_files(folder, suffix)
     deletable = list(folder.glob(f"{_DATED.format(suffix=suffix)}.part*"))
     if files and is_expired(files[-1].stat().st_mtime):
-        deletable += without_spared(files, is_good_file, spared_count)
+        deletable += without_spared(files, is_good_file, is_sound_file, spared_count)
     for file in deletable:
         if is_expired(file.stat().st_mtime):
             file.unlink()

@@ -83,14 +83,16 @@ class ServerRecovery:
 
     def recover_config(self, snapshot: ResticSnapshot) -> None:
         """Restore only the configuration, which has the password for a new database server."""
-        self._source.download_config(snapshot, self._staging)
+        if not self._file.exists():  # choosing it may have staged it
+            self._source.download_config(snapshot, self._staging)
         contents.restore_config(self._layout, self._staging)
 
     def _fetch(self, snapshot: ResticSnapshot) -> int:
         """Return its number of messages."""
         from zmqchat.features.backup.verification import inspect_backup
 
-        self._source.download(snapshot, self._staging)
+        if not self._file.exists():  # choosing it may have staged it
+            self._source.download(snapshot, self._staging)
         with Progress() as progress:
             manifest, problems, _ = inspect_backup(self._file, progress)
         for problem in problems:

@@ -13,7 +13,7 @@ import time
 from collections.abc import Iterator, Sequence
 from datetime import datetime
 from pathlib import Path
-from typing import IO
+from typing import IO, TYPE_CHECKING
 
 import click
 import msgspec
@@ -29,6 +29,9 @@ from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
 from zmqchat.errors import StartError
 from zmqchat.service_account import find_controlling_account
 
+if TYPE_CHECKING:
+    from zmqchat.store.db.backup_trail import BackupTrail
+
 LOCAL_FOLDER = "restic"
 TIMEOUT_HOURS = 8
 LOCK_WAIT_HOURS = 2  # restic gives up the lock of a dead machine after 30 minutes
@@ -43,6 +46,8 @@ _OBJECT_LINE = re.compile(r"-\S+ +\d+ +\d+ +(?P<size>\d+) \S+ \S+ /(?P<batch>\w+
 _VERIFIED_TAG = "verified"
 _DATABASE_TAG = "database="
 _MESSAGES_TAG = "messages="
+_TRAIL_TAG = "trail="
+_INCONSISTENT_TAG = "inconsistent"
 _LONGEST_LOCK_RETRY_S = 60
 _DAY_S = 24 * 3600
 _ERROR_LINES = 4
@@ -51,9 +56,16 @@ _CONTACT_RETRY = "Stat(<config/>) returned error, retrying"
 _INHERITED = ("PATH", "TMPDIR", "TZ")
 
 
-def make_tags(database_id: str, message_count: int) -> list[str]:
-    """Describe a snapshot's database. Snapshots of release 0.5 lack these tags."""
-    return [f"{_DATABASE_TAG}{database_id}", f"{_MESSAGES_TAG}{message_count}"]
+def make_tags(
+    database_id: str, message_count: int, trail: BackupTrail | None, *, is_sound: bool
+) -> list[str]:
+    """Describe a snapshot's database. Release 0.5 wrote no such tags, and 0.7 the first two."""
+    tags = [f"{_DATABASE_TAG}{database_id}", f"{_MESSAGES_TAG}{message_count}"]
+    if trail:
+        tags.append(f"{_TRAIL_TAG}{trail}")
+    if not is_sound:
+        tags.append(_INCONSISTENT_TAG)
+    return tags
 
 
 class ResticSnapshot(msgspec.Struct, frozen=True):
@@ -73,12 +85,22 @@ class ResticSnapshot(msgspec.Struct, frozen=True):
         text = self._read_tag(_MESSAGES_TAG)
         return int(text) if text.isdecimal() else None
 
+    @property
+    def trail(self) -> BackupTrail | None:
+        from zmqchat.store.db.backup_trail import BackupTrail
+
+        return BackupTrail.parse(self._read_tag(_TRAIL_TAG))
+
     def _read_tag(self, prefix: str) -> str:
         return next((tag.removeprefix(prefix) for tag in self.tags if tag.startswith(prefix)), "")
 
     @property
     def is_verified(self) -> bool:
         return _VERIFIED_TAG in self.tags
+
+    @property
+    def may_be_sound(self) -> bool:
+        return _INCONSISTENT_TAG not in self.tags
 
     @property
     def is_in_future(self) -> bool:
@@ -89,7 +111,10 @@ class ResticSnapshot(msgspec.Struct, frozen=True):
         columns = [self.id[:8], f"{self.time.astimezone():%Y-%m-%d %H:%M:%S %Z}", state]
         if self.message_count is not None:
             columns.append(format_count(self.message_count, "message"))
-        return "  ".join([*columns, f"from {self.hostname}"])
+        columns.append(f"from {self.hostname}")
+        if not self.may_be_sound:
+            columns.append("(inconsistent)")
+        return "  ".join(columns)
 
 
 class StoredSnapshot(msgspec.Struct, frozen=True):
@@ -116,6 +141,7 @@ class ResticRepository:
         uses_shell: bool = False,
     ) -> None:
         self.target = target or BackupTarget(str(layout.backups / LOCAL_FOLDER))
+        self.is_local = self.target.folder == layout.backups / LOCAL_FOLDER
         self._layout = layout
         self.key = key
         self._is_unattended = is_unattended

@@ -61,7 +61,9 @@ def plan_room(layout: ServerLayout) -> Iterator[ServerChange]:
         return
     config = load_config(layout.config)
     missing = 2 * backups.estimate_bytes(config) - backups.room_bytes(layout.backups, config)
-    deletable = backups.without_spared(files, backups.is_good_file) if missing > 0 else []
+    if missing <= 0:
+        return
+    deletable = backups.without_spared(files, backups.is_good_file, backups.is_sound_file)
     while missing > 0 and deletable:
         file = deletable.pop()
         missing -= file.stat().st_size

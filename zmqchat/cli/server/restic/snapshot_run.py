@@ -9,8 +9,8 @@ import click
 
 from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
-from zmqchat.cli.server.backup_run import BackupRun, VanishedDatabaseError
-from zmqchat.cli.server.restic import contents, pieces
+from zmqchat.cli.server.backup_run import FAILURES, BackupRun, VanishedDatabaseError
+from zmqchat.cli.server.restic import contents, pieces, shared_bucket
 from zmqchat.cli.server.restic.objects import ObjectTransfer
 from zmqchat.cli.server.restic.repository import (
     ResticRepository,
@@ -19,6 +19,7 @@ from zmqchat.cli.server.restic.repository import (
     make_tags,
 )
 from zmqchat.errors import StartError
+from zmqchat.store.db import backup_trail
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.jobs import restore_hold
 
@@ -28,6 +29,8 @@ _PAUSED = "nothing is copied off-site until you run zmqchat confirm-restore"
 class SnapshotRun(BackupRun):
     """The steps that servers and containers share."""
 
+    _trail: backup_trail.BackupTrail | None = None
+
     def _add_files(self, staging: Path) -> None:
         """Stage what a snapshot has besides the database."""
 
@@ -36,6 +39,13 @@ class SnapshotRun(BackupRun):
 
     def _on_stored(self) -> None:
         """Called for each new snapshot, before it is verified."""
+
+    def _before_copy(self) -> None:
+        try:
+            with open_database(self._config) as transactions:
+                self._trail = backup_trail.extend(transactions)
+        except FAILURES as error:  # a conflict with another machine must not cost the backup
+            click.echo(f"warning: cannot record the backup's history: {error}", err=True)
 
     def _store_locally(self, local: ResticRepository, staging: Path) -> bool:
         """Return whether a copy is staged, even if it could not be stored."""
@@ -64,6 +74,8 @@ class SnapshotRun(BackupRun):
     def _store_offsite(
         self, offsite: ResticRepository, staging: Path, place: ServiceId, *, is_staged: bool
     ) -> None:
+        if self._shares_bucket(offsite):
+            click.echo(f"warning: {shared_bucket.WARNING}; {shared_bucket.ADVICE}", err=True)
         is_held = None  # unknown while the database cannot be read
         with self._step(place), open_database(self._config) as transactions:
             is_held = restore_hold.is_held(transactions.database)
@@ -84,6 +96,9 @@ class SnapshotRun(BackupRun):
             if not (is_staged and self._is_consistent):
                 raise StartError("there was no verified backup to copy off-site")
 
+    def _shares_bucket(self, repository: ResticRepository) -> bool:
+        return shared_bucket.is_same_bucket(repository.target.address, self._config.files.store)
+
     def _require_same_database(self, snapshots: list[ResticSnapshot]) -> None:
         """On a new machine, only a repository shows which database is being backed up."""
         latest_id = next((one.database_id for one in snapshots if one.database_id), None)
@@ -92,7 +107,9 @@ class SnapshotRun(BackupRun):
 
     def _prune(self, repository: ResticRepository, snapshots: list[ResticSnapshot]) -> int:
         """Return the number of verified snapshots that there were."""
-        deletable = backups.without_spared(snapshots, lambda snapshot: snapshot.is_verified)
+        deletable = backups.without_spared(
+            snapshots, lambda one: one.is_verified, lambda one: one.may_be_sound
+        )
         expired = [one for one in deletable if backups.is_expired(one.time.timestamp())]
         if expired:  # not earlier, since today's clock may be the wrong one
             expired += [one for one in deletable if one.is_in_future]
@@ -107,7 +124,8 @@ class SnapshotRun(BackupRun):
             needed_bytes = repository.store(staging, dry_run=True).data_added
             backups.require_room(folder, self._config, needed_bytes)
         database_id = self._identity.id if self._identity else ""
-        stored = repository.store(staging, make_tags(database_id, self._message_count))
+        tags = make_tags(database_id, self._message_count, self._trail, is_sound=self._is_sound)
+        stored = repository.store(staging, tags)
         self._on_stored()
         return stored
 
@@ -122,7 +140,10 @@ class SnapshotRun(BackupRun):
         if self._is_consistent:
             repository.verify(stored.snapshot_id, self._folder / stamp, has_objects=has_objects)
             added = f"{stored.data_added / 1e6:,.1f} MB added"
-            click.echo(f"{repository}: {self._describe_success(has_objects=has_objects)}; {added}")
+            result = self._describe_success(has_objects=has_objects)
+            if self._shares_bucket(repository):
+                result = "the backup is intact, but in the same bucket as the moved files"
+            click.echo(f"{repository}: {result}; {added}")
 
 
 def _write_previous(repository: ResticRepository, file: Path) -> None:

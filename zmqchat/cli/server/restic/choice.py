@@ -1,0 +1,85 @@
+"""Chooses the snapshot to recover: the newest sound database of one history.
+
+A database is *sound* if it is intact and consistent. A *verified* snapshot is sound, and also had
+all its moved files.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Sequence
+
+import click
+
+from zmqchat.cli.server.restic.histories import split_histories
+from zmqchat.cli.server.restic.repository import ResticSnapshot
+from zmqchat.errors import StartError
+
+_FORKED = "these backups come from different copies of the database, as with a cloned machine"
+
+
+def choose_snapshot(
+    snapshots: Sequence[ResticSnapshot],
+    wanted: str | None,
+    is_sound: Callable[[ResticSnapshot], bool],
+) -> ResticSnapshot:
+    """Return the snapshot with the id ``wanted``; by default, the newest sound one.
+
+    ``is_sound`` checks an unverified snapshot, and raises `StartError` if it cannot tell.
+    """
+    if not snapshots:
+        raise StartError("there is no backup yet")
+    if wanted is not None:
+        return _find_by_id(snapshots, wanted)
+    if any(one.is_in_future for one in snapshots):
+        raise _refusal("a backup is dated in the future, so check the clock", snapshots)
+    history = _choose_history(snapshots)
+    chosen = _find_sound(history, is_sound)
+    if chosen != history[0]:
+        click.echo(f"note: --snapshot can choose a newer backup: {history[0]}", err=True)
+    return chosen
+
+
+def _find_by_id(snapshots: Sequence[ResticSnapshot], wanted: str) -> ResticSnapshot:
+    for snapshot in snapshots:
+        if wanted in (snapshot.id, snapshot.id[:8]):
+            return snapshot
+    raise _refusal("no such backup", snapshots)
+
+
+def _choose_history(snapshots: Sequence[ResticSnapshot]) -> list[ResticSnapshot]:
+    histories = split_histories(snapshots)
+    if len(histories) == 1:
+        return histories[0]
+    candidates = [history[0] for history in histories]
+    if not sys.stdin.isatty():
+        raise _refusal(_FORKED, candidates)
+    click.echo(f"warning: {_FORKED}. The newest of each:", err=True)
+    for number, candidate in enumerate(candidates, 1):
+        click.echo(f"  {number}) {candidate}", err=True)
+    numbers = click.IntRange(1, len(candidates))
+    answer: int = click.prompt("Number of the copy to recover", type=numbers, err=True)
+    return histories[answer - 1]
+
+
+def _find_sound(
+    history: Sequence[ResticSnapshot], is_sound: Callable[[ResticSnapshot], bool]
+) -> ResticSnapshot:
+    remaining = history
+    while remaining:
+        snapshot = remaining[0]
+        try:
+            if snapshot.is_verified or (snapshot.may_be_sound and is_sound(snapshot)):
+                return snapshot
+        except StartError as error:  # a full disk or an outage must not cost a day of messages
+            cause = f"{error}\ncannot check the backup {snapshot.id[:8]}, so try again"
+            raise _refusal(cause, history, joint=", or") from error
+        remaining = remaining[1:]
+        if remaining:  # the skipped one may have been a restore, which had ended a fork
+            remaining = _choose_history(remaining)
+    raise _refusal("no backup has a sound database", history)
+
+
+def _refusal(cause: str, snapshots: Sequence[ResticSnapshot], joint: str = ";") -> StartError:
+    heading = f"{cause}{joint} choose one with --snapshot ID:"
+    return StartError("\n".join([heading, *map(str, snapshots)]))
