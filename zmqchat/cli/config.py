@@ -11,7 +11,7 @@ from zmqchat import config
 from zmqchat.cli.common import config_option, load_config
 from zmqchat.cli.config_file import find_file
 from zmqchat.cli.counts import format_count
-from zmqchat.cli.diagnosis.checks import find_messenger_errors
+from zmqchat.cli.diagnosis.checks import find_messenger_errors, require_store_client
 from zmqchat.config.environment import overridden_keys
 from zmqchat.config.printing import as_yaml_with_sources
 from zmqchat.errors import ConfigError
@@ -36,6 +36,7 @@ def config_check(file: Path | None, skip_secrets: bool) -> None:
     cfg = load_config(file, warnings, read_keys=not skip_secrets)
     if not skip_secrets:
         config.check_files(cfg)
+        require_store_client(cfg)
     if errors := find_messenger_errors(cfg, read_secrets=not skip_secrets):
         raise ConfigError("\n".join(errors))
     # Warnings do not fail the check, since a failure could prevent a service from starting.

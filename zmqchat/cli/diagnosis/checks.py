@@ -21,7 +21,7 @@ from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.nodes import get_cluster_secret
 from zmqchat.config.environment import SECRET_FILE_VARIABLES
-from zmqchat.config.secrets import list_secret_files
+from zmqchat.config.secrets import list_secret_files, read_store_credentials
 from zmqchat.errors import ConfigError, StartError
 
 if TYPE_CHECKING:
@@ -106,6 +106,26 @@ def check_messengers(cfg: config.Config) -> Iterator[Finding]:
     with suppress(ConfigError):  # reported by `check_secrets`
         for line in find_messenger_errors(cfg):
             yield error_finding("configuration", line, "correct the file, then restart the nodes")
+
+
+def require_store_client(cfg: config.Config) -> None:
+    """Create the client of ``files.store`` as a starting node does, without any request."""
+    if cfg.files.store:
+        from zmqchat.store.objects.bucket import open_bucket
+
+        open_bucket(cfg)
+
+
+def check_store_client(cfg: config.Config) -> Iterator[Finding]:
+    try:
+        read_store_credentials()
+    except ConfigError:  # not needed, or reported by `check_secrets`
+        return
+    try:
+        require_store_client(cfg)
+    except ConfigError as error:
+        advice = "correct this before any restart: nodes cannot start"
+        yield error_finding("configuration", str(error), advice)
 
 
 def _secret_files(cfg: config.Config, file: Path) -> Iterator[Path]:

@@ -83,6 +83,7 @@ def run_checks(file: Path | None) -> list[Finding]:
     findings += checks.check_messengers(cfg)
     file = file or find_file() or DEFAULT_FILE
     findings += checks.check_secrets(cfg, file)
+    findings += checks.check_store_client(cfg)
     findings += checks.check_certificate_file(cfg)
     findings += checks.check_database(cfg)
     findings += checks.check_stored_settings(cfg)
