@@ -34,7 +34,10 @@ MAX_ITEM_CHARS = 255
 WRITE_INTERVAL_S = 1.0
 
 _EMAIL_ADDRESS = re.compile(r"[^\s<>]+@[^\s<>]+")
-_URL = re.compile(r"(https?://)(?:[^\s/]*@)?([^\s/?#]+)\S*?(?=[:,;]?(?:\s|$))")
+_URL = re.compile(
+    r"(?!(?<=\bs3:)[^\s@?#]+(?:\s|$))"  # the path of a bucket is its name, and no secret
+    r"(https?://)(?:[^\s/]*@)?([^\s/?#]+)\S*?(?=[:,;]?(?:\s|$))"
+)
 
 
 class ServiceKind(enum.StrEnum):
