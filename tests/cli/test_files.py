@@ -6,6 +6,7 @@ import asyncio
 import json
 import os
 import shutil
+import sys
 from types import SimpleNamespace
 
 import pytest
@@ -13,9 +14,11 @@ import yaml
 
 from tests.cli.runner import NODES
 from tests.store.stores import TempMysql, TempSqlite
+from tests.support.providers import provider_before, s3_error
 from tests.support.template_database import copy_template
 from zmqchat.cli import files as commands
-from zmqchat.cli.common import ERROR, SUCCESS, USAGE
+from zmqchat.cli.common import ERROR, SUCCESS, USAGE, load_config
+from zmqchat.cli.diagnosis.checks import check_store_client
 from zmqchat.config.sections.data import STORE_VARIABLES
 from zmqchat.features.file_store import pruning
 from zmqchat.features.file_store.mover import DAY_MS
@@ -180,6 +183,31 @@ def test_lost_objects_are_named_and_do_not_block_the_way_back(run, shop):
     assert [name in checked.out for name in (missing, short, intact)] == [True, True, False]
     moved = run("files", "move", "--to", "database")
     assert (moved.code, "lacks 2 of 3" in moved.err[0]) == (SUCCESS, True)
+
+
+def test_check_reads_objects_and_does_not_wait(run, shop):
+    shop.move()
+    assert "read the beginning of 3 objects" in run("files", "check").out
+    name = min(shop.objects())
+    with provider_before(shop.garage) as provider:
+        shop.configure(provider.files)
+        for status, code in ((403, "InvalidObjectState"), (503, "SlowDown")):
+            response = s3_error(status, code)
+            provider.rule = lambda request, response=response: name in request.path and response
+            checked = run("files", "check")
+            assert (checked.code, code in checked.err[0]) == (ERROR, True)
+    assert sum(name in path for _, path in provider.requests) == 4
+
+
+@pytest.mark.usefixtures("shop")
+def test_a_missing_extra_is_reported_before_a_restart(run, monkeypatch):
+    assert run("config", "check").code == SUCCESS
+    monkeypatch.setitem(sys.modules, "obstore.store", None)
+    checked = run("config", "check")
+    assert (checked.code, "zmqchat[s3]" in checked.err[0]) == (USAGE, True)
+    assert run("config", "check", "--skip-secrets").code == SUCCESS
+    (finding,) = check_store_client(load_config(None))
+    assert "zmqchat[s3]" in finding.text
 
 
 def test_prune_warns_first_and_deletes_only_its_own_old_objects(run, shop, tmp_path, monkeypatch):

@@ -19,6 +19,8 @@ def configure(**files):
 def test_the_parts_of_an_address():
     found = parse_bucket_address("s3:https://[::1]:9000/shop/chat/files")
     assert found == ("https://[::1]:9000", "::1", "shop", "chat/files")
+    found = parse_bucket_address("s3:https://shop.s3.example")
+    assert found == ("https://shop.s3.example", "shop.s3.example", "", "")
 
 
 @pytest.mark.parametrize(
@@ -26,7 +28,7 @@ def test_the_parts_of_an_address():
     [
         "/srv/files",
         "s3://shop",
-        "s3:https://s3.example",
+        "s3:https://s3.example//chat",
         "s3:https://id:hidden/x@s3.example/shop",
         "s3:https://s3.example:99999/shop",
         "s3:https://s3.example/shop/../other",

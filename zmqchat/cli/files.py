@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import math
 import time
 from collections.abc import Iterator
 from pathlib import Path
@@ -28,9 +29,11 @@ if TYPE_CHECKING:
     from zmqchat.features.file_store.inventory import FileInventory
     from zmqchat.store.db.transactions import Transactions
     from zmqchat.store.objects.bucket import Bucket
+    from zmqchat.store.objects.sealing import Pointer
 
 POLL_S = 5.0
 MAX_LISTED = 10
+SAMPLE_OBJECTS = 10
 _RESTORE_ADVICE = (
     "check files.store; if it is right, run zmqchat server backup restore-files (in containers:"
     " daily-backup restore-files)"
@@ -42,10 +45,10 @@ def files_commands() -> None:
     """Manage the files in an object store."""
 
 
-def _require_bucket(config: Config) -> Bucket:
+def _require_bucket(config: Config, *, is_patient: bool = False) -> Bucket:
     from zmqchat.store.objects.bucket import open_bucket
 
-    if (bucket := open_bucket(config)) is None:
+    if (bucket := open_bucket(config, is_patient=is_patient)) is None:
         raise ConfigError("files.store: not set; expected s3:https://HOST/BUCKET in nodes.yaml")
     return bucket
 
@@ -119,8 +122,8 @@ def _describe_progress(found: FileInventory) -> str:
 def files_check(config: Config) -> int:
     """Test the bucket, and look for missing objects.
 
-    Writes and reads one small object, and checks that every moved file has an object of the right
-    size. Moves nothing. Exits with 1 if there is a problem.
+    Writes and reads one small object, checks that every moved file has an object of the right
+    size, and reads a sample. Moves nothing. Exits with 1 if there is a problem.
     """
     bucket = _require_bucket(config)
     _probe(bucket)
@@ -128,7 +131,10 @@ def files_check(config: Config) -> int:
     with open_database(config) as transactions:
         moved, lost = _find_lost(transactions, bucket)
     if not lost:
-        click.echo(f"checked {format_count(moved, 'moved file')}: no object is missing")
+        click.echo(f"checked {format_count(len(moved), 'moved file')}: no object is missing")
+        if moved:
+            sample = format_count(_read_sample(bucket, moved), "object")
+            click.echo(f"read the beginning of {sample}; other contents were not checked")
         return SUCCESS
     click.echo(f"problem: {_describe_lost(moved, lost)}")
     for name in lost[:MAX_LISTED]:
@@ -174,26 +180,37 @@ def _probe(bucket: Bucket) -> None:
     asyncio.run(bucket.check())
 
 
-def _find_lost(transactions: Transactions, bucket: Bucket) -> tuple[int, list[str]]:
-    """Return the number of moved files, and their objects that are missing or have a wrong size."""
+def _read_sample(bucket: Bucket, moved: list[Pointer]) -> int:
+    """A listing also includes archived objects. Providers archive old and large ones first."""
+    step = math.ceil(len(moved) / SAMPLE_OBJECTS)
+    starts = range(0, len(moved), step)
+    for start in starts:
+        largest = max(moved[start : start + step], key=lambda one: one.size)
+        bucket.read(largest, 0)
+    return len(starts)
+
+
+def _find_lost(transactions: Transactions, bucket: Bucket) -> tuple[list[Pointer], list[str]]:
+    """Return the moved files, oldest first, and the objects that are missing or of a wrong size."""
     from zmqchat.store.objects.pointers import list_pointers
 
     # The pointers come first: a file that moves during the listing would seem lost.
     with transactions.database.connection_context():
-        expected = {(one.name, one.object_bytes) for one in list_pointers(transactions.database)}
+        moved = list(list_pointers(transactions.database))
+    expected = {(one.name, one.object_bytes) for one in moved}
     lost = expected.difference(bucket.list_objects())
-    return len(expected), sorted(name for name, _ in lost)
+    return moved, sorted(name for name, _ in lost)
 
 
-def _describe_lost(moved: int, lost: list[str]) -> str:
-    total = format_count(moved, "moved file")
+def _describe_lost(moved: list[Pointer], lost: list[str]) -> str:
+    total = format_count(len(moved), "moved file")
     return f"the bucket lacks {len(lost):,} of {total}; {_RESTORE_ADVICE}"
 
 
 def _require_objects(transactions: Transactions, bucket: Bucket) -> None:
     """Refuse a wrong bucket. A few lost objects must not hold up the other files."""
     moved, lost = _find_lost(transactions, bucket)
-    if lost and len(lost) == moved:
+    if lost and len(lost) == len(moved):
         raise StartError(f"nothing was changed: {_describe_lost(moved, lost)}")
     if lost:
         click.echo(f"warning: {_describe_lost(moved, lost)}", err=True)
@@ -240,7 +257,7 @@ def files_prune(config: Config, days: int, dry_run: bool, yes: bool) -> int:
     """
     from zmqchat.features.file_store import pruning
 
-    bucket = _require_bucket(config)
+    bucket = _require_bucket(config, is_patient=True)
     with open_database(config) as transactions:
         plan = pruning.make_plan(transactions, bucket, days)
         click.echo(f"files.store: {bucket.address}")

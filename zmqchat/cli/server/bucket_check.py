@@ -40,7 +40,7 @@ def warn_of_missing_objects(config: Config, backup: Path, *, will_fill_bucket: b
             moved.add(read_pointers(backup))
             if not moved:
                 return
-            bucket = require_bucket(config)
+            bucket = require_bucket(config, is_patient=False)
             moved.compare_bucket(bucket)
             if not will_fill_bucket:
                 require_complete(moved, bucket.address, _ADVICE)

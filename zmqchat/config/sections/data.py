@@ -19,7 +19,7 @@ from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE
 
 STORE_VARIABLES = ("ZMQCHAT_FILES_ACCESS_KEY_ID", "ZMQCHAT_FILES_SECRET_ACCESS_KEY")
 MAX_STORE_CHARS = 180  # the database records the address in a short column
-_BUCKET_ADDRESS = re.compile(r"s3:(https?://([^/@\s]+))/(\w[\w.-]*)((?:/\w[\w.-]*)*)", re.ASCII)
+_BUCKET_ADDRESS = re.compile(r"s3:(https?://([^/@\s]+))((?:/\w[\w.-]*)*)", re.ASCII)
 
 
 class BucketAddress(NamedTuple):
@@ -27,7 +27,7 @@ class BucketAddress(NamedTuple):
 
     endpoint: str
     host: str
-    bucket: str
+    bucket: str  # empty if the host is the bucket's own
     prefix: str
 
     @property
@@ -42,15 +42,17 @@ class BucketAddress(NamedTuple):
 def parse_bucket_address(text: str) -> BucketAddress | None:
     if len(text) > MAX_STORE_CHARS or not (match := _BUCKET_ADDRESS.fullmatch(text)):
         return None
-    endpoint, authority, bucket, prefix = match.groups()
+    endpoint, authority, path = match.groups()
+    bucket, _, prefix = path.removeprefix("/").partition("/")
     server = parse_address(authority) or parse_address(f"{authority}:443")
     if server is None or server.is_wildcard or not server.port:
         return None
-    return BucketAddress(endpoint, server.host, bucket, prefix.lstrip("/"))
+    return BucketAddress(endpoint, server.host, bucket, prefix)
 
 
 _STORE = ValueFormat(
-    f"s3:https://HOST/BUCKET[/PREFIX], without credentials, up to {MAX_STORE_CHARS} characters",
+    "s3:https://HOST/BUCKET[/PREFIX] or s3:https://BUCKET.HOST, without credentials,"
+    f" up to {MAX_STORE_CHARS} characters",
     lambda text: parse_bucket_address(text) is not None,
     secret=True,
     normalize=lambda text: text.strip().rstrip("/"),

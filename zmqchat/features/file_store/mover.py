@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import logging
+import time
 from collections.abc import AsyncGenerator
 
 from zmqchat.features.file_store import candidates
@@ -14,13 +15,14 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.jobs.leases import Lease
-from zmqchat.store.objects import pointers
+from zmqchat.store.objects import pointers, steps
 from zmqchat.store.objects.bucket import Bucket
 from zmqchat.store.objects.pointers import Direction
 from zmqchat.store.objects.sealing import (
     BucketError,
     BucketUnavailableError,
     ObjectLostError,
+    ObjectMissingError,
     Pointer,
 )
 from zmqchat.store.objects.steps import OvertakenError
@@ -29,6 +31,7 @@ log = logging.getLogger(__name__)
 
 DAY_MS = 24 * 3600 * 1000
 JOB_NAME = "move files"
+UNREADABLE_PAUSE_S = 600.0  # between uploads to a bucket from which they cannot be read
 
 
 class Mover:
@@ -41,7 +44,8 @@ class Mover:
         self._bucket = bucket
         self._after_ms = after_days * DAY_MS
         self._lease = lease
-        self._is_bucket_checked = False
+        self._failed_upload: Pointer | None = None
+        self._failed_at = 0.0
         self._has_moved = False
         self._irregular: set[str] = set()  # the keys of files that cannot move
         self._unready_nodes: list[str] = []
@@ -52,10 +56,11 @@ class Mover:
             return
         await self._store.write(pointers.remove_stale_mark)
         state = await self._store.read(pointers.read_state)
-        self._is_bucket_checked = False
         if state.direction is Direction.DATABASE:
             with contextlib.suppress(BucketError):  # the files that it has can still return
                 await self._adopt_changed_bucket()
+        else:
+            await self._settle_failed_upload()
         await self._move_all(state.direction)
         await self._adopt_changed_bucket()  # even if no file is due, as after a recovery
 
@@ -137,14 +142,29 @@ class Mover:
             log.warning("file %d has missing or irregular chunks, and is not moved", file.row)
             self._irregular.add(file.key)
         else:
-            await transfer.move_out()
+            try:
+                await transfer.move_out()
+            except BucketError:
+                self._failed_upload = pointer
+                self._failed_at = time.monotonic()
+                raise
+
+    async def _settle_failed_upload(self) -> None:
+        """Raise while the bucket cannot be read, or every pass would leave an unused object."""
+        if (pointer := self._failed_upload) is None:
+            return
+        try:
+            await self._bucket.fetch(pointer, 0)
+        except ObjectMissingError:
+            await self._store.write(steps.cancel_reservation, pointer)
+        except BucketError:
+            if time.monotonic() < self._failed_at + UNREADABLE_PAUSE_S:
+                raise
+        self._failed_upload = None
 
     async def _check_bucket(self) -> None:
-        """Check the access once per pass. Adopt a new bucket only if it has every moved file."""
+        """Adopt a new bucket only if it has every moved file."""
         bucket = self._bucket
-        if not self._is_bucket_checked:
-            await bucket.check()
-            self._is_bucket_checked = True
         state = await self._store.read(pointers.read_state)
         if state.address == bucket.address:
             return

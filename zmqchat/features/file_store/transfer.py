@@ -9,6 +9,7 @@ from zmqchat.features.file_store.candidates import read_chunk
 from zmqchat.store.database import Store
 from zmqchat.store.objects import steps
 from zmqchat.store.objects.bucket import BATCH_CHUNKS, Bucket
+from zmqchat.store.objects.failures import BucketRefusedError
 from zmqchat.store.objects.sealing import Pointer, seal
 
 
@@ -23,7 +24,11 @@ class FileTransfer:
 
     async def move_out(self) -> None:
         await self._store.write(steps.reserve, self._key, self._pointer)
-        await self._bucket.put(self._pointer, self._seal_chunks())
+        try:
+            await self._bucket.put(self._pointer, self._seal_chunks)
+        except BucketRefusedError:
+            await self._store.write(steps.cancel_reservation, self._pointer)
+            raise
         await self._read_back()
         await self._store.write(steps.set_pointer, self._key, self._pointer, self._bucket.address)
         await self._delete_chunks()

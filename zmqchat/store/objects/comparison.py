@@ -123,7 +123,7 @@ def _is_readable(bucket: Bucket, file: MovedFile) -> bool:
         return False
 
 
-def require_bucket(config: Config) -> Bucket:
-    if (bucket := open_bucket(config)) is None:
+def require_bucket(config: Config, *, is_patient: bool = True) -> Bucket:
+    if (bucket := open_bucket(config, is_patient=is_patient)) is None:
         raise StartError("files.store: missing, but files were moved to a bucket")
     return bucket

@@ -20,13 +20,18 @@ from zmqchat.config.sections.data import BucketAddress
 from zmqchat.errors import ConfigError
 
 if TYPE_CHECKING:
-    from obstore.store import ClientConfig, S3Credential, S3Store
+    from obstore.store import ClientConfig, S3Config, S3Credential, S3Store
 
-RETRIES = 2
+RETRIES = 2  # within a moment; `retries` adds the pauses of long commands
 
 
 def make_client(
-    config: Config, address: BucketAddress, environ: Mapping[str, str], timeout_s: float
+    config: Config,
+    address: BucketAddress,
+    environ: Mapping[str, str],
+    timeout_s: float,
+    *,
+    sends_checksums: bool = False,
 ) -> S3Store:
     key_id, secret = read_store_credentials(environ)
     try:
@@ -50,9 +55,11 @@ def make_client(
     options["allow_http"] = not address.is_secure
     if certificates := _read_certificates(environ):
         options["root_certificate"] = certificates
+    checksums: S3Config = {"checksum_algorithm": "SHA256"} if sends_checksums else {}
     try:
         return S3Store(
-            address.bucket,
+            address.bucket or address.host,  # required, but unused for a bucket in the host name
+            config=checksums,
             prefix=address.prefix or None,
             endpoint=address.endpoint,
             aws_endpoint_url_s3=address.endpoint,
@@ -60,7 +67,7 @@ def make_client(
             access_key_id=key_id,
             secret_access_key=secret,
             credential_provider=provide,
-            virtual_hosted_style_request=False,
+            virtual_hosted_style_request=not address.bucket,
             s3_express=False,
             skip_signature=False,
             disable_bulk_delete=True,  # some providers lack it

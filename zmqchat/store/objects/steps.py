@@ -41,6 +41,13 @@ def reserve(transactions: Transactions, key: str, pointer: Pointer) -> None:
         ).execute(transactions.database)
 
 
+def cancel_reservation(transactions: Transactions, pointer: Pointer) -> None:
+    """Delete the record of an object that was never written."""
+    is_reserved = (FileObjectTable.name == pointer.name) & pointers.is_unused()
+    with transactions.write():
+        FileObjectTable.delete().where(is_reserved).execute(transactions.database)
+
+
 def set_pointer(transactions: Transactions, key: str, pointer: Pointer, address: str) -> None:
     """Point to an object that was read back from the bucket at ``address``."""
     database, table = transactions.database, FileObjectTable

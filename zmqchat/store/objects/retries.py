@@ -1,0 +1,51 @@
+"""Lets a long command outlast a busy provider.
+
+The library's own retries stay short: they ignore Ctrl-C, and also wait for a wrong address.
+"""
+
+from __future__ import annotations
+
+import logging
+import random
+import time
+from collections.abc import Callable
+from typing import TypeVar
+
+from zmqchat.store.objects.failures import BucketBusyError, BucketUnreachableError
+
+log = logging.getLogger(__name__)
+
+PATIENCE_S = 180.0
+FIRST_PAUSE_S = 0.5
+MAX_PAUSE_S = 15.0
+_Result = TypeVar("_Result")
+
+
+class BucketRetries:
+    """Repeats each blocking request for up to ``patience_s``. Threads may share it."""
+
+    def __init__(self, patience_s: float) -> None:
+        self._patience_s = patience_s
+        self._has_succeeded = False
+        self._has_given_up = False  # the remaining requests of the command must not wait again
+
+    def run(self, request: Callable[[], _Result]) -> _Result:
+        deadline = time.monotonic() + self._patience_s
+        pause_s = FIRST_PAUSE_S
+        while True:
+            try:
+                result = request()
+            except (BucketBusyError, BucketUnreachableError) as error:
+                if isinstance(error, BucketUnreachableError) and not self._has_succeeded:
+                    raise
+                if self._has_given_up or time.monotonic() >= deadline:
+                    self._has_given_up = True
+                    raise
+                if pause_s == FIRST_PAUSE_S:
+                    log.warning("%s; will retry for up to %d s", error, self._patience_s)
+                time.sleep(random.SystemRandom().uniform(pause_s / 2, pause_s))
+                pause_s = min(2 * pause_s, MAX_PAUSE_S)
+            else:
+                self._has_succeeded = True
+                self._has_given_up = False
+                return result
