@@ -34,6 +34,7 @@ from zmqchat.store.db.records import LOOK_BACK_MS, AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.declarations import FeatureData, PersonalData, Record, in_order
 from zmqchat.store.messages import files
+from zmqchat.store.messages.read_ahead import with_read_ahead
 from zmqchat.store.models import (
     ErasureTable,
     columns_with_names,
@@ -69,6 +70,7 @@ def export(
     if first is None:
         raise _not_found_error(transactions, name)
     audit_log.record(transactions, AuditEntry("export", by, subject=name))
+    fetch = with_read_ahead(fetch)
     return (complete_file_part(one, fetch) for one in itertools.chain([first], records))
 
 

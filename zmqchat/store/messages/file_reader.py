@@ -13,6 +13,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import StoredFile
 from zmqchat.store.messages import files
 from zmqchat.store.messages.files import CHUNK_BYTES, FetchChunk, MovedChunk
+from zmqchat.store.messages.read_ahead import ReadAhead
 
 
 class FileReader:
@@ -27,7 +28,7 @@ class FileReader:
     ) -> None:
         self.query = query
         self._fetch = fetch
-        self._last: tuple[MovedChunk, bytes] | None = None  # consecutive ranges share a chunk
+        self._ahead = ReadAhead()
 
     @classmethod
     def blocking(cls, database: Database, fetch: FetchChunk = files.refuse_moved) -> FileReader:
@@ -69,6 +70,7 @@ class FileReader:
     async def _resolve(self, found: bytes | MovedChunk | None) -> bytes | None:
         if not isinstance(found, MovedChunk):
             return found
-        if self._last is None or self._last[0] != found:
-            self._last = found, await self._fetch(found)
-        return self._last[1]
+        if data := self._ahead.find(found):
+            return data
+        data = await self._fetch(self._ahead.begin(found))
+        return self._ahead.finish(found, data)

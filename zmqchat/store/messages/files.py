@@ -70,6 +70,7 @@ class MovedChunk(NamedTuple):
     key: str  # of its file
     pointer: Pointer
     number: int
+    span: int = 1  # a fetch returns up to this many chunks, joined; see `ReadAhead`
 
 
 FetchChunk = Callable[[MovedChunk], bytes]

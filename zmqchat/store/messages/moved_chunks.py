@@ -28,14 +28,16 @@ MAX_LOST_FILES = 100  # that a node remembers
 
 def make_command_fetch(config: Config) -> FetchChunk:
     """Return a blocking function. It needs the credentials only once it is called."""
-    get_bucket = functools.cache(lambda: open_bucket(config))
+    get_bucket = functools.cache(lambda: open_bucket(config, is_patient=True))
 
     def fetch(chunk: MovedChunk) -> bytes:
         if (bucket := get_bucket()) is None:
             files.refuse_moved(chunk)
         try:
-            return bucket.read(chunk.pointer, chunk.number)[0]
+            return b"".join(bucket.read(chunk.pointer, chunk.number, chunk.span))
         except ObjectLostError as error:
+            if chunk.span > 1:  # the damage may be in a later chunk
+                return fetch(chunk._replace(span=1))
             raise UnreadableFile(ErrorCode.FILE_LOST, f"{error} (file {chunk.key})") from None
         except BucketUnavailableError as error:
             raise UnreadableFile(ErrorCode.FILE_UNAVAILABLE, str(error)) from None
@@ -72,6 +74,8 @@ class ChunkFetcher:
             raise UnreadableFile(ErrorCode.FILE_UNAVAILABLE) from None
         except ObjectLostError as error:
             attempt.reached()
+            if chunk.span > 1:  # the damage may be in a later chunk
+                return await self._fetch_and_record(chunk._replace(span=1))
             if chunk.key not in self._lost and len(self._lost) < MAX_LOST_FILES:
                 self._lost[chunk.key] = chunk.number
                 log.warning("cannot read file %s: %s", chunk.key, error)
@@ -122,7 +126,7 @@ class ChunkFetcher:
         self._pending += 1
         try:
             async with asyncio.timeout(timeout_s):
-                (data,) = await self._bucket.fetch(chunk.pointer, chunk.number)
+                data = b"".join(await self._bucket.fetch(chunk.pointer, chunk.number, chunk.span))
         except (BucketUnavailableError, TimeoutError) as error:
             cause = str(error) or "files.store: timeout"
             if not self._is_down:
