@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 from typing import TypeVar
 
+from zmqchat import backoff
 from zmqchat.store.objects.failures import BucketBusyError, BucketUnreachableError
 
 log = logging.getLogger(__name__)
@@ -31,7 +32,7 @@ class BucketRetries:
 
     def run(self, request: Callable[[], _Result]) -> _Result:
         deadline = time.monotonic() + self._patience_s
-        pause_s = FIRST_PAUSE_S
+        retries = 0
         while True:
             try:
                 result = request()
@@ -41,10 +42,11 @@ class BucketRetries:
                 if self._has_given_up or time.monotonic() >= deadline:
                     self._has_given_up = True
                     raise
-                if pause_s == FIRST_PAUSE_S:
+                if not retries:
                     log.warning("%s; will retry for up to %d s", error, self._patience_s)
+                pause_s = backoff.exponential(retries, FIRST_PAUSE_S, MAX_PAUSE_S)
                 time.sleep(random.SystemRandom().uniform(pause_s / 2, pause_s))
-                pause_s = min(2 * pause_s, MAX_PAUSE_S)
+                retries += 1
             else:
                 self._has_succeeded = True
                 self._has_given_up = False
