@@ -70,6 +70,14 @@ def test_only_syntax_vanishes(plain, markup, drawn):
         ("<style>.x{color:rgb(200,0,0)}</style><p class=x>A<p>B", [("A", "coloured", "red")]),
         ("<font color=navy>A <font color=black>B", [("A", "coloured", "blue")]),
         ("<div style=background:yellow;color:#fff><b style=font-weight:normal>A", []),
+        ("<font color=#ffc000>A", [("A", "coloured", "orange")]),
+        ("<font color=#008080>██", [("██", "coloured", "blue"), ("██", "swatch", "#008080")]),
+        ("ü <font face=Wingdings>û Just", [("û", "symbol", "✗")]),
+        ("A<pre>  B\n  ^</pre>", [("  B\n  ^", "font", "fixed")]),
+        ("<p align=center><font size=6>A", [("A", "aligned", "center"), ("A", "size", "large")]),
+        ("<center><table><td align=center>A", []),
+        ("A<p style='mso-list:l0 level2'>a. B", [("a. B", "level", "2")]),
+        ("<ul><li>A<ul><li>B", []),
         ("<a href=javascript:go()>A</a> <a href=https://a@b.example>B</a>", []),
         (
             "Yes<p>On 3 Feb 2025, a@b.example wrote:<blockquote><i>Red</i></blockquote><b>Red",
@@ -82,6 +90,23 @@ def test_marks(markup, marks):
     assert [(cut(text, one), one.kind, one.value) for one in layout.marks] == marks
 
 
+def test_a_list_that_the_plain_part_flattens():
+    text, layout = lay_out(alternatives("A\nB\nC", "<ul><li>A<ul><li>B</ul><li></ul>C"))
+    marks = [(cut(text, one), one.kind) for one in layout.marks]
+    assert marks == [("A", "bullet"), ("B", "level"), ("B", "bullet")]
+
+
+def test_cells_show_the_pale_colour_of_their_row():
+    table = "<table border=1><tr bgcolor=#c6efce><td>A<td style=background:transparent>B"
+    _, layout = lay_out(alternatives("", table))
+    assert [cell.hue for cell in layout.list_cells()] == ["green", "green"]
+
+
+def test_many_sizes_do_not_cost_the_other_marks():
+    _, layout = lay_out(alternatives("", "<font size=1>a</font> b " * 400 + "<b>c"))
+    assert [one.kind for one in layout.marks] == ["bold"]
+
+
 def test_pixels_and_quoted_pictures_have_no_place():
     image = "<img src=https://a.example/p"
     quote = f"<p>On 3 Feb 2025, a@b.example wrote:<blockquote>Old{image}></blockquote>PS"
@@ -92,6 +117,7 @@ def test_pixels_and_quoted_pictures_have_no_place():
 def test_a_picture_between_two_plain_parts():
     _, layout = lay_out(multipart("mixed", part("This"), file(GIF, "image/gif"), part("Thanks")))
     assert [(one.position, one.file) for one in layout.pictures] == [(4, 0)]
+    assert layout.marks == []
 
 
 @pytest.mark.parametrize(("plain", "count"), [("Never pay now", 1), ("", 500)])

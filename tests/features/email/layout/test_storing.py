@@ -39,6 +39,16 @@ async def test_pictures_are_placed_until_a_part_is_withdrawn(tmp_path, db):
         assert (await shop.mails())[0]["layout"] == ""
 
 
+async def test_a_repeated_picture_stays_in_its_cell(tmp_path):
+    table = alternatives("", "<table border=1><tr><td>Item<td>OK<tr><td>Cap<td><img src=cid:a>")
+    async with open_shop(tmp_path) as shop:
+        for _ in range(2):
+            tick = file(GIF, "image/gif", Content_ID="<a>")
+            await shop.receive(multipart("related", table, tick), **verified())
+        first, second = await shop.mails()
+        assert (first["pictureSeqs"], second["pictureSeqs"]) == ([1], [second["seq"]])
+
+
 async def test_a_failed_sender_check_or_worker_leaves_the_text(tmp_path, monkeypatch):
     async with open_shop(tmp_path) as shop:
         await shop.receive(alternatives("", "<b>Pay</b>"))

@@ -20,7 +20,7 @@ URL = "https://scan.example/?data=" + "05ab" * 40
 ORDER = f"""<p>😀 Cancel the <span style="background:yellow">stove</span>, see
 <a href="{URL}">my <b>order</b></a>.</p><img src="cid:wide"><p>I want this:</p><img src="cid:tall">
 <table border=1><tr><th colspan=2>Price<tr bgcolor=#ffc7ce><td>Cap<td>19<sup>99</sup></table>
-<img src="https://far.example/a.png">
+<img src="https://far.example/a.png"><p align=center>Lids <font face=Wingdings>û</font></p>
 <p>On 3 Feb 2025, Bo &lt;bo@b.example&gt; wrote:</p><blockquote>Ten percent off</blockquote>"""
 
 
@@ -55,6 +55,11 @@ def test_marks_and_pictures_stand_in_their_places(windows, staff, mailbox):
     expect(text).to_contain_text("Picture not loaded")
     expect(desk.log.get_by_text("Ten percent off")).to_be_visible()
     assert [url for url in requests if "/mails/" in url or "far.example" in url] == []
+    expect(text.get_by_text("Lids ✗")).to_have_css("text-align", "center")
+    page.emulate_media(color_scheme="dark")
+    expect(text.locator("mark")).to_have_css("background-color", "rgb(255, 240, 106)")
+    expect(text.locator("mark")).to_have_css("color", "rgb(28, 28, 34)")
+    page.emulate_media(color_scheme="light")
     page.set_viewport_size(SMALL_PHONE)
     fits(page)
     is_accessible(page)

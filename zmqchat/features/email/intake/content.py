@@ -121,19 +121,22 @@ async def add_files(
     sender = mail.sender
     used = await store.read(list_picture_hashes, sender.address) if logos and sender else set[str]()
     placed = {one.file for one in content.layout.list_pictures()} if content.layout else set()
+    cells = content.layout.list_cells() if content.layout else []
+    in_cells = {one.file for cell in cells for one in cell.pictures}  # data, such as ticks
     seqs: dict[int, int] = {}  # by the index of the attachment
     for index, file in sorted(enumerate(mail.attachments), key=lambda one: one[1] not in logos):
         seq, size = len(content.parts), len(file.content)
         name = one_line(store.mask(file.name))
         if file in logos:
             seq, digest = len(content.logos), hash_logo(file)
-            if digest in known_logos:
+            if digest in known_logos and index not in in_cells:
                 content.repeated[digest] = RepeatedPicture(known_logos[digest], name)
                 continue
             if digest in content.logos.values():
                 continue
             content.logos[seq] = digest
-            if digest in used or (is_logo(file, mail) and index not in placed):
+            is_repeated = digest in used and index not in in_cells
+            if is_repeated or (is_logo(file, mail) and index not in placed):
                 content.folded.append(seq)
         try:
             part: str | File = await store_received_file(

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from urllib.parse import unquote
 
 from zmqchat.features.email.layout import grids, pictures
-from zmqchat.features.email.layout.matching import STRIKE, Addition, Matching, NoLayoutError
+from zmqchat.features.email.layout.matching import ABSENT, STRIKE, Addition, Matching, NoLayoutError
 from zmqchat.features.email.layout.records import (
     MAX_IMAGES,
     MAX_LAYOUT_BYTES,
@@ -26,6 +26,7 @@ from zmqchat.features.email.layout.records import (
 )
 from zmqchat.features.email.text.html import read_outline, split_hidden
 from zmqchat.features.email.text.outline import Box, Image, Run
+from zmqchat.features.email.text.typesetting import SYMBOLS
 from zmqchat.protocol.formatted_text import MARK
 
 # A user name in a URL can disguise its host.
@@ -36,12 +37,16 @@ _ASTRAL = re.compile("[\U00010000-\U0010ffff]")
 _STRUCK = re.compile(f"{MARK}~~([^{MARK}\n]*)~~{MARK}")
 _LINE = re.compile(r"[^\s>](?:.*\S)?")
 _EMPHASIS = "*_/"
+_DISPENSABLE = ("size", "font", "aligned", "level", "bullet")  # the plain card lacks them too
+_MAX_PREFIX_CHARS = 40  # of an indent and a list label
 
 
 def make_layout(source: LayoutSource, clean: Callable[[str], str]) -> Layout:
     """Return the layout, or raise `NoLayoutError`. ``clean`` removes secrets from a text."""
     layout = _Builder(source, clean).build()
     _count_in_utf_16(layout, source.text)
+    if len(layout.encode()) > MAX_LAYOUT_BYTES:
+        layout.marks = [mark for mark in layout.marks if mark.kind not in _DISPENSABLE]
     if len(layout.encode()) > MAX_LAYOUT_BYTES:
         raise NoLayoutError("it is too large")
     return layout
@@ -72,7 +77,12 @@ class _Builder:
             self._layout.marks += grids.list_cell_syntax(cell, self._matching)
         self._add_struck()
         for run in self._outline.runs:
-            self._add_run(run)
+            if run.kind == "symbol":
+                self._add_symbols(run)
+            elif run.kind == "level":
+                self._add_items(run)
+            else:
+                self._add_run(run)
         for index, image in enumerate(self._outline.images):
             self._add_picture(image, self._cells.get(index))
         return self._layout
@@ -111,7 +121,37 @@ class _Builder:
             self._hide(start - 1, start)
         elif run.kind in ("bold", "italic", "underlined"):
             self._hide_emphasis(start, end)
+        elif run.kind == "font" and (prefix := self._read_prefix(start)).isspace():
+            start -= len(prefix)
+        elif run.kind == "swatch" and any(map(str.isalnum, self._text[start:end])):
+            return  # the plain part has words between the blocks
         self._layout.marks.append(Mark(start, end, run.kind, value))
+
+    def _add_symbols(self, run: Run) -> None:
+        signs = SYMBOLS[run.value]
+        for place in self._matching.places[run.start : run.end]:
+            if place == ABSENT or self._text[place] not in signs:
+                continue
+            neighbours = self._text[place - 1 : place] + self._text[place + 1 : place + 2]
+            if not any(map(str.isalnum, neighbours)):  # a word keeps its letters
+                self._layout.marks.append(
+                    Mark(place, place + 1, "symbol", signs[self._text[place]])
+                )
+
+    def _add_items(self, run: Run) -> None:
+        """Add the indent and the bullets of a list, where the text has none."""
+        if (found := self._matching.locate(run.start, run.end)) is None:
+            return
+        if run.value != "1" and not self._read_prefix(found[0]).startswith((" ", "\t", ">")):
+            self._layout.marks.append(Mark(*found, "level", run.value))
+        for position in sorted(self._outline.items.intersection(range(run.start, run.end))):
+            place = self._matching.places[position]
+            if place != ABSENT and not self._read_prefix(place):
+                self._layout.marks.append(Mark(place, place + 1, "bullet"))
+
+    def _read_prefix(self, place: int) -> str:
+        """Return what precedes the place in its line."""
+        return self._text[max(0, place - _MAX_PREFIX_CHARS) : place].rpartition("\n")[2]
 
     def _hide_emphasis(self, start: int, end: int) -> None:
         """Hide the signs around the range, and around each of its lines."""

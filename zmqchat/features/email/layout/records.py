@@ -16,12 +16,12 @@ Target = str | tuple[int, int]  # a URL, or the range in which the text spells i
 
 
 class Mark(msgspec.Struct, array_like=True):
-    """A range with a look or a link. The kinds ``syntax`` and ``break`` replace their text."""
+    """A range with a look or a link. ``syntax``, ``break`` and ``symbol`` replace their text."""
 
     start: int
     end: int
     kind: str
-    value: Target = ""  # a hue or a target
+    value: Target = ""  # such as a hue or a target
 
 
 class Picture(msgspec.Struct, array_like=True):

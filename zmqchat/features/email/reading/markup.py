@@ -37,7 +37,10 @@ def read_markup(root: Part, files: Sequence[MailFile]) -> Markup | None:
     pieces = []
     for part in parts:
         if part in bodies:
-            pieces.append(EMBEDDED_PICTURE.sub(name_embedded, to_html(part), limits.MAX_PARTS))
+            source = to_html(part)
+            if not has_html([part]):  # its sender chose no fixed font
+                source = source.replace("<pre>", '<pre style="font-family:inherit">', 1)
+            pieces.append(EMBEDDED_PICTURE.sub(name_embedded, source, limits.MAX_PARTS))
         elif (index := indexes.get(part.content)) is not None:
             by_url[f"cid:{part.get('content-id').strip('<>').lower()}"] = index
             if part in between:

@@ -13,10 +13,11 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from zmqchat.features.email.text import lists
-from zmqchat.features.email.text.looks import Look, read_hue, read_look
+from zmqchat.features.email.text.looks import SEE_THROUGH, Look, read_hue, read_look
 from zmqchat.features.email.text.outline import Box, Outline
 from zmqchat.features.email.text.styles import ZERO, StyleSheet, hides_content
 from zmqchat.features.email.text.tables import Table, read_span
+from zmqchat.features.email.text.typesetting import add_typesetting
 from zmqchat.protocol.formatted_text import MARK, strike
 
 MAX_DEPTH = 500  # deeper elements get the state of their ancestor
@@ -287,8 +288,10 @@ class _Converter:
         is_inline = not (is_block or tag in _TABLE_PARTS or tag in {"html", "body"})
         hue = ""
         if tag in _TABLE_PARTS:
-            background = style.get("background", attributes.get("bgcolor"))
-            hue = read_hue(background) if background else parent.hue
+            background = style.get("background", attributes.get("bgcolor", ""))
+            hue = parent.hue if background in SEE_THROUGH else read_hue(background)
+        look = read_look(parent.look, tag, attributes, style, is_inline=is_inline)
+        add_typesetting(look, tag, attributes, style)
         return _Element(
             tag,
             is_hidden=parent.is_hidden
@@ -307,7 +310,7 @@ class _Converter:
             lists=min(parent.lists + (tag in {"ol", "ul"}), _MAX_INDENT),
             breaks=2 if tag in _PARAGRAPHS and not is_line else int(is_block),
             style=style,
-            look=read_look(parent.look, tag, attributes, style, is_inline=is_inline),
+            look=look,
             hue=hue,
         )
 

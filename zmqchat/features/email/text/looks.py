@@ -6,7 +6,7 @@ import colorsys
 import re
 from collections.abc import Mapping
 
-Look = dict[str, str]  # by the kind of mark: its hue, or ""
+Look = dict[str, str]  # by the kind of mark: its value, such as a hue, or ""
 
 _TAGS = {
     **dict.fromkeys(("b", "strong", "h1", "h2", "h3", "h4", "h5", "h6"), "bold"),
@@ -40,7 +40,10 @@ _MAX_COLOUR_CHARS = 60
 # How far the channels of a colour are apart, unless it is grey. Pale tints show sooner.
 _MIN_CHROMA = 45
 _MIN_PALE_CHROMA = 16
-_PALE = 200
+_PALE = 170
+_AMBER_END = 47  # up to this hue, a strong yellow is what Office calls orange
+_MIN_AMBER_CHROMA = 220
+SEE_THROUGH = ("", "transparent", "inherit", "initial", "none")
 
 
 def read_look(
@@ -63,8 +66,9 @@ def read_look(
     colour = style.get("color", attributes.get("color", "inherit"))
     if colour != "inherit":
         _set_hue(look, "coloured", colour)
+        _set_swatch(look, colour)
     background = style.get("background", "yellow" if tag == "mark" else "transparent")
-    if is_inline and background not in ("transparent", "inherit", "initial", "none"):
+    if is_inline and background not in SEE_THROUGH:
         _set_hue(look, "highlighted", background)
     return look
 
@@ -76,19 +80,34 @@ def _set_hue(look: Look, kind: str, colour: str) -> None:
         look.pop(kind, None)
 
 
+def _set_swatch(look: Look, colour: str) -> None:
+    """Note the exact colour, for blocks that are a sample of it."""
+    colour = colour[:_MAX_COLOUR_CHARS].lower()
+    look.pop("swatch", None)
+    if "coloured" in look and (channels := _read_channels(colour)):
+        look["swatch"] = f"#{channels.hex()}"
+    elif _NAME.fullmatch(colour):
+        look["swatch"] = colour
+
+
+def _read_channels(colour: str) -> bytes:
+    if found := _HEX.search(colour):
+        digits = found[1] if len(found[1]) == 6 else "".join(2 * one for one in found[1])
+        return bytes.fromhex(digits)
+    found = _RGB.search(colour)
+    return bytes(min(int(one), 255) for one in found.groups()) if found else b""
+
+
 def read_hue(colour: str) -> str:
     """Name a CSS colour; "" for black, white, grey and what is unknown."""
     colour = colour[:_MAX_COLOUR_CHARS].lower()
-    if found := _HEX.search(colour):
-        digits = found[1] if len(found[1]) == 6 else "".join(2 * one for one in found[1])
-        channels = list(bytes.fromhex(digits))
-    elif found := _RGB.search(colour):
-        channels = [int(one) for one in found.groups()]
-    else:
+    if not (channels := _read_channels(colour)):
         found = _NAME.search(colour)
         return (found.lastgroup or "") if found else ""
-    needed = _MIN_PALE_CHROMA if min(channels) >= _PALE else _MIN_CHROMA
-    if max(channels) - min(channels) < needed:
+    chroma = max(channels) - min(channels)
+    if chroma < (_MIN_PALE_CHROMA if min(channels) >= _PALE else _MIN_CHROMA):
         return ""
     degrees = 360 * colorsys.rgb_to_hsv(*channels)[0]
-    return next((hue for end, hue in _HUE_ENDS.items() if degrees < end), "red")
+    hue = next((hue for end, hue in _HUE_ENDS.items() if degrees < end), "red")
+    is_amber = hue == "yellow" and degrees < _AMBER_END and chroma >= _MIN_AMBER_CHROMA
+    return "orange" if is_amber else hue

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from zmqchat.features.email.text.looks import Look
 
 _LENGTH = re.compile(r"([0-9]{1,5}(?:\.[0-9]{1,9})?|\.[0-9]{1,9}) ?(px|pt|in|)")
+_SWATCH = re.compile(r"[\s█▇■▉●⬤]+")
 _PIXELS = {"": 1, "px": 1, "pt": 4 / 3, "in": 96}
 
 
@@ -81,6 +82,8 @@ class Outline:
         while self._waiting:
             self._waiting.pop().precedes_text = True
         for kind, value in look.items():
+            if kind == "swatch" and not _SWATCH.fullmatch(text):  # words must stay readable
+                continue
             run = self._latest.get(kind)
             if run is None or run.end != start or run.value != value:
                 run = self._latest[kind] = Run(start, start, kind, value)
@@ -95,8 +98,8 @@ class Outline:
             source=attributes.get("src", "").strip(),
             alt=attributes.get("alt", ""),
             href=href,
-            width=_read_pixels(style.get("width", ""), attributes.get("width", "")),
-            height=_read_pixels(style.get("height", ""), attributes.get("height", "")),
+            width=read_pixels(style.get("width", ""), attributes.get("width", "")),
+            height=read_pixels(style.get("height", ""), attributes.get("height", "")),
             is_quoted=is_quoted,
             follows_text=self.length > self._line_start,
         )
@@ -111,7 +114,7 @@ class Outline:
         self._latest.pop("link", None)
 
 
-def _read_pixels(*lengths: str) -> int | None:
+def read_pixels(*lengths: str) -> int | None:
     for length in lengths:
         if found := _LENGTH.fullmatch(length):
             return round(float(found[1]) * _PIXELS[found[2]])

@@ -16,8 +16,9 @@ import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { makeMailLink } from "./mail-links.js";
 
-/** @type {Record<string, keyof HTMLElementTagNameMap>} */
+/** @type {Record<string, keyof HTMLElementTagNameMap>} from the innermost to the outermost */
 const TAGS = {
+  swatch: "span",
   bold: "strong",
   italic: "em",
   underlined: "u",
@@ -25,12 +26,16 @@ const TAGS = {
   raised: "sup",
   lowered: "sub",
   coloured: "span",
+  font: "span",
+  size: "span",
   highlighted: "mark",
 };
-const KINDS = [...Object.keys(TAGS), "link", "syntax", "break"];
+const LINE_KINDS = ["aligned", "level", "bullet"];
+const KINDS = [...Object.keys(TAGS), ...LINE_KINDS, "link", "syntax", "break", "symbol"];
 const ONLY_LINK = -2;
 const ADLER_MODULUS = 65521;
 const MAX_ORDERED_CHARS = 4000;
+const MAX_UNWRAPPED_CHARS = 10; // of a cell
 const MAX_INLINE_PIXELS = 48;
 const MAX_HEIGHT_PIXELS = 480;
 
@@ -121,6 +126,7 @@ export class LayoutView {
   #drawCell([start, end, hue, isHeading, colSpan = 1, rowSpan = 1, pictures = []]) {
     const cell = Object.assign(make(isHeading && end > start ? "th" : "td"), { colSpan, rowSpan });
     if (hue) cell.dataset.hue = hue;
+    if (end - start <= MAX_UNWRAPPED_CHARS) cell.style.whiteSpace = "pre";
     return this.#fill(cell, start, end, [...pictures]);
   }
 
@@ -131,7 +137,12 @@ export class LayoutView {
    * @param {Place[]} pictures is emptied
    */
   #fill(block, start, end, pictures) {
-    const marks = this.#layout.marks.filter(([from, to]) => from < end && to > start);
+    const all = this.#layout.marks.filter(([from, to]) => from < end && to > start);
+    const marks = all.filter(([, , kind]) => !LINE_KINDS.includes(kind));
+    for (const [, , kind, value] of all) {
+      if (LINE_KINDS.includes(kind)) block.dataset[kind] = String(value);
+      if (kind === "level") block.style.setProperty("--level", String(value));
+    }
     const edges = [...marks.flatMap((mark) => [mark[0], mark[1]]), ...pictures.map(([at]) => at)];
     const inner = edges.filter((edge) => edge > start && edge < end);
     const cuts = [...new Set([start, ...inner, end])].sort((left, right) => left - right);
@@ -160,15 +171,19 @@ export class LayoutView {
    * @param {Mark[]} marks that cover all of it
    */
   #drawPiece(text, marks) {
-    const kinds = marks.map(([, , kind]) => kind);
-    if (kinds.includes("syntax")) return [];
-    if (kinds.includes("break")) return ["\n"];
+    const values = new Map(marks.map(([, , kind, value]) => [kind, String(value)]));
+    if (values.has("syntax")) return [];
+    if (values.has("break")) return ["\n"];
+    const shown = values.get("symbol") ?? text;
     /** @type {(string | HTMLElement)[]} */
-    let pieces = kinds.includes("link") ? [text] : linkify(text, this.#budget);
-    for (const [, , kind, hue] of marks) {
-      if (kind === "link") continue;
-      const element = make(TAGS[kind], "", ...pieces);
-      if (hue) element.dataset.hue = String(hue);
+    let pieces = values.has("link") ? [shown] : linkify(shown, this.#budget);
+    for (const [kind, tag] of Object.entries(TAGS)) {
+      const value = values.get(kind);
+      if (value === undefined) continue;
+      const element = make(tag, "", ...pieces);
+      if (kind === "swatch") element.style.color = value;
+      else if (kind === "font" || kind === "size") element.dataset[kind] = value;
+      else if (value) element.dataset.hue = value;
       pieces = [element];
     }
     return pieces;
