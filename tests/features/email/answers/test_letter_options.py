@@ -273,19 +273,22 @@ async def test_a_forward_offers_what_it_leaves_out(tmp_path, mail_servers):
         order = f"2 mats, card 4111 1111 1111 1111, shop+{'a' * 24}@shop.example"
         reply = shop.ann.compose_reply(first, "", to=shop.account.address)
         page = (
-            '<p>Cancel this.<img src="cid:a"></p><p style="display:none">unseen</p>'
+            '<p>Cancel this.<img src="cid:a"><img src="cid:b" width=16></p>'
+            '<p style="display:none">unseen</p>'
             f"<p>On 4 May 2026 at 10:00, Shop wrote:</p><blockquote>{order}</blockquote>"
         )
         reply.set_content(page, subtype="html")
         picture = {"cid": "<a>", "filename": "error.gif", "disposition": "inline"}
         reply.add_related(b"GIF89a\1\0\1\0\0\0\0;", "image", "gif", **picture)
+        icon = picture | {"cid": "<b>", "filename": "icon.gif"}
+        reply.add_related(b"GIF89a\2\0\2\0\0\0\0;", "image", "gif", **icon)
         reply.add_attachment(b"%PDF-1.4\n", "application", "pdf", filename="order.pdf")
         await shop.receive(reply)
         await configure(shop.here, "masking/-", card_numbers=True)
         mail = (await shop.call("mails"))[-1]
         shown = await read_defaults(shop, f"&forward={mail['id']}")
         files = {one["name"]: one["isFolded"] for one in shown["files"]}
-        assert files == {"error.gif": True, "order.pdf": False}
+        assert files == {"error.gif": False, "icon.gif": True, "order.pdf": False}
         assert "2 mats" not in shown["quote"]["text"]
         assert "2 mats" in shown["foldedText"]
         assert not any(word in shown["foldedText"] for word in ("4111", "aaaa", "unseen"))
