@@ -10,7 +10,6 @@ import {
   hasWantedStatus,
   parseFragment,
   parseLink,
-  switchTab,
   toFragment,
 } from "../../zmqchat/pages/desk/state/query.js";
 
@@ -25,7 +24,6 @@ test("a query survives its fragment", () => {
     dates: "2026-03-01..",
   };
   assert.deepEqual(parseFragment(toFragment(query)), query);
-  assert.equal(toFragment(switchTab(query, "mine")), "#list=mine&team=a%26b&label=3&channel=chat");
 });
 
 test("a typed fragment becomes a valid query", () => {
@@ -54,6 +52,16 @@ test("Waiting keeps each agent's filter until it is cleared there", () => {
   assert.equal(afterSearch("ben"), "");
   open("ann").remember({ tab: "waiting", filter: {} });
   assert.equal(afterSearch("ann"), "");
+});
+
+test("a filter narrows only its own list", () => {
+  const lasting = new LastingFilter({ get: () => "" }, "ann");
+  const tabs = ["waiting", "mine", "all", "online"];
+  const filter = { team: "bills" };
+  for (const tab of tabs) {
+    const narrowed = tabs.filter((to) => lasting.switchTab({ tab, filter }, to).filter.team);
+    assert.deepEqual(narrowed, [tab]);
+  }
 });
 
 test("released links keep their meaning", () => {

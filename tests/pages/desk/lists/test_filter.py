@@ -39,8 +39,7 @@ def test_filters_combine_and_survive_a_reload(windows, staff):
     page.keyboard.press("Escape")
 
     desk.open_tab("Waiting")
-    expect(page.locator("#filter-text")).to_have_text("Sales")
-    page.get_by_role("button", name="Clear", exact=True).click()
+    expect(names).to_have_text(["Cem"])
     desk.filter_by("Status", "Done")
     expect(page.locator("#waiting-count")).to_have_text("1")
 

@@ -5,7 +5,7 @@
  * @typedef {import("./query.js").Query} Query
  */
 
-import { isNarrowed, isSearch, parseFragment, switchTab, toFragment } from "./query.js";
+import { isNarrowed, parseFragment, toFragment } from "./query.js";
 
 export class LastingFilter {
   /** @type {Query} read only once, so that two windows can work on different queues */
@@ -35,12 +35,13 @@ export class LastingFilter {
   }
 
   /**
-   * Return the query that a tab leads to. The filters of a search never reach "Waiting".
+   * Return the query that a tab leads to. One list's filter never reaches another.
    * @param {Query} current
    * @param {import("./query.js").Tab} tab
+   * @returns {Query}
    */
   switchTab(current, tab) {
-    const isReturn = tab === "waiting" && current.tab !== tab;
-    return isReturn && (this.isSet || isSearch(current)) ? this.query : switchTab(current, tab);
+    if (tab === current.tab) return current;
+    return tab === "waiting" ? this.query : { tab, filter: {} };
   }
 }

@@ -69,18 +69,6 @@ export function searchFrom(query, changes) {
 }
 
 /**
- * Another tab keeps only team, label and channel. The rest would hide waiting customers.
- * @param {Query} query
- * @param {Tab} tab
- * @returns {Query}
- */
-export function switchTab(query, tab) {
-  if (tab === query.tab || tab === "all") return { ...query, tab };
-  const { team, label, channel } = query.filter;
-  return { tab, filter: { team, label, channel } };
-}
-
-/**
  * @param {Query} query
  * @returns {string} "" for the whole queue
  */
