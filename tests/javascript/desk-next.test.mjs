@@ -43,6 +43,16 @@ test("a filter limits who is next, but not who waits", () => {
   assert.equal(queue.nextWaiting("bob"), null);
 });
 
+test("a live chat comes first although Waiting's filter hides it", () => {
+  const cases = { ann: { team: "bills" }, bob: { team: "bills" }, cat: {} };
+  const { queue, here } = makeDesk(cases, { tab: "waiting", filter: { team: "bills" } });
+  here.add("cat");
+  assert.equal(queue.nextWaiting("ann"), "cat");
+  assert.equal(queue.nextWaiting("cat"), "ann");
+  queue.skip("cat");
+  assert.equal(queue.nextWaiting("ann", true), "bob");
+});
+
 test("a search passes over closed rows and stops at its end", () => {
   const cases = { ann: {}, bob: { status: "done" }, cat: {} };
   const { queue } = makeDesk(cases, { tab: "all", filter: {}, text: "tent" });

@@ -157,7 +157,6 @@ export const lists = new Lists(
     hasDraft: (name) =>
       (name !== chat.name && (chat.hasDraft(name) || listLetterDrafts(name).length > 0)) || noteForm.hasDraft(name),
     onSelect: (name, byPointer) => navigation.choose(name, byPointer),
-    onWholeQueue: () => navigation.setQuery({ tab: "waiting", filter: {} }),
     onPicked: (name) => {
       if (name !== chat.name && byId("chat", HTMLElement).clientHeight > 0) openConversation(name);
     },

@@ -29,11 +29,7 @@ export class Navigation {
   constructor(components) {
     this.#components = components;
     this.#nextButton.addEventListener("click", () => this.openNextWaiting());
-    // The empty pane counts the whole queue, so its button may have to leave the list.
-    byId("open-waiting", HTMLElement).addEventListener("click", () => {
-      if (components.lists.queue.nextWaiting(null) === null) this.setQuery({ tab: "waiting", filter: {} });
-      this.openNextWaiting();
-    });
+    byId("open-waiting", HTMLElement).addEventListener("click", () => this.#openAnyWaiting());
     watchNotificationClicks(({ page: path }) => {
       const name = conversationFromPath(path);
       if (name === null) components.panes.showLists();
@@ -147,6 +143,15 @@ export class Navigation {
       this.#skipFor(name);
       this.openForReply(name);
     } else if (!this.#nextButton.disabled) showToast(t(isQueue ? "desk.all_viewed" : "desk.list_end"), "bad");
+  }
+
+  /** The empty pane counts the whole queue, so its button may have to look beyond the list. */
+  #openAnyWaiting() {
+    const { queue, lastingFilter } = this.#components.lists;
+    if (queue.nextWaiting(null) === null) this.setQuery(lastingFilter.query);
+    const name = queue.nextWaiting(null) ?? queue.firstFree;
+    if (name) this.openForReply(name);
+    else showToast(t("desk.all_viewed"), "bad");
   }
 
   /** @param {string} finished the conversation to leave, which may still be waiting */

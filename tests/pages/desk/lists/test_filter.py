@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.pages.desk.lists.backlog import store_mails
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import PHONE
 from tests.support.browser.search import SearchBox
@@ -83,3 +84,24 @@ def test_a_phone_keeps_the_filter_of_the_queue_and_counts_the_rest(windows, star
     page.locator("#filter-clear").click()
     page.reload()
     expect(queue).to_contain_text("3 more wait for colleagues")
+
+
+def test_hidden_customers_are_reached_and_the_filter_stays(windows, start_cluster):
+    staff = start_cluster()
+    store_mails(staff, 1)
+    staff.peer(windows, staff.hire("Ben")).request("/api/labels", {"name": "Returns"})
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page = desk.page
+    desk.filter_by("Label", "Returns")
+    page.locator("#open-waiting").click()
+    expect(page.locator("#case-done")).to_be_visible()
+    for name in ("Ada", "Bea"):
+        windows.peers.customer(staff.urls[0], name, "hi")
+    expect(page.locator("#online-count")).to_have_text("2")
+    for count, name in ((2, "Ada"), (1, "Bea")):
+        page.get_by_role("button", name=f"{count} here now").click()
+        expect(desk.selected).to_have_text(name)
+    page.keyboard.press("Alt+u")
+    expect(desk.selected).to_have_text("Ada")
+    expect(page.locator("#filter-text")).to_have_text("Returns")
+    expect(page.locator("#filter-hidden")).to_have_text("3 hidden")

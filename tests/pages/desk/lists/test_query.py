@@ -86,6 +86,7 @@ def test_done_stays_in_the_list_and_stops_at_its_end(windows, staff, kind):
     desk = staff.desk(windows, staff.hire("Anna"))
     search = SearchBox(desk.page)
     if kind == "label":
+        desk.open_tab("All")  # in Waiting, the other live chats would come next
         desk.filter_by("Label", kind)
     else:
         search.list_all(f"return {kind}")

@@ -82,10 +82,9 @@ export class Lists {
    * @param {(name: string) => boolean} options.hasDraft whether a reply is drafted
    * @param {(name: string, byPointer?: boolean) => void} options.onSelect
    * @param {(name: string) => void} options.onPicked
-   * @param {() => void} options.onWholeQueue shows "Waiting" without its filter
    * @param {() => void} options.onChanged requests a render
    */
-  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onPicked, onWholeQueue, onChanged }) {
+  constructor(sources, { desk, isReadOnly, hasDraft, onSelect, onPicked, onChanged }) {
     this.#isReadOnly = isReadOnly;
     this.#sources = sources;
     this.#onChanged = onChanged;
@@ -123,7 +122,11 @@ export class Lists {
     this.#lists.waiting.addBelowFooter(this.#reservedToggle);
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
     this.#heading = new QueueHeading(this.#lists.waiting, (name) => {
-      if (!this.shown.includes(name)) onWholeQueue();
+      if (!this.shown.includes(name)) {
+        this.endSelection();
+        onSelect(name, true); // the filter hides its row
+        return;
+      }
       this.#toReveal = name;
       this.reset();
       onChanged();
@@ -262,6 +265,7 @@ export class Lists {
     this.#moveFocus();
     const isSeen = (/** @type {string} */ name) => name === selected || this.isInView(name);
     const waits = waiting.flatMap((name) => this.queue.waits.get(name) ?? []);
+    this.#heading.selected = selected;
     this.#heading.show(waits, isSeen, this.#isReadOnly || !inbox.isLoaded);
     this.#sources.mentions?.showCount();
   }

@@ -14,6 +14,8 @@ import { t } from "../../ui/i18n.js";
 import { isClosing } from "../state/queue-order.js";
 
 export class QueueHeading {
+  /** @type {string | null} the open conversation */
+  selected = null;
   #panel = byId("waiting-panel", HTMLElement);
   #link = byId("queue-signal", HTMLButtonElement);
   #list;
@@ -88,8 +90,9 @@ export class QueueHeading {
     const { firstDepartedIndex } = this.#list;
     const missed = this.#pressing.filter(({ conversation, here }) => {
       if (this.#heldBack.has(conversation)) return true;
-      // Live chats that only continue below the screen are in their place.
       const index = this.#list.indexOf(conversation) ?? -1;
+      if (index < 0 && conversation === this.selected) return false;
+      // Live chats that only continue below the screen are in their place.
       if (here && index > topIndex && index < firstDepartedIndex) return false;
       return !this.#list.isInView(conversation);
     });

@@ -43,6 +43,11 @@ export class AgentQueue {
     return this.findWaiting().waiting;
   }
 
+  /** The first waiting customer whom nobody takes care of, whatever the list shows. */
+  get firstFree() {
+    return this.waiting.find((name) => this.#isFree(name));
+  }
+
   /** @returns {string[]} conversations with unread notifications, oldest first */
   get notified() {
     const { mentions, roster } = this.#sources;
@@ -118,6 +123,8 @@ export class AgentQueue {
   #belongs(name) {
     if (this.#list.query.tab === "mine" && !this.isMine(name)) return false;
     if (this.#list.query.tab === "online" && !this.#sources.presence.isHere(name)) return false;
+    // The filter of "Waiting" lasts for days, and must not leave a live chat unanswered.
+    if (this.#list.query.tab === "waiting" && this.waits.get(name)?.here) return true;
     return matchesFilter(this.#list.query.filter, name, this.#getCase(name));
   }
 
