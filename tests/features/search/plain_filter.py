@@ -80,6 +80,7 @@ class Conversation:
         if all(word in self.subject for word in words):
             return True
         if is_wide:
+            own += [one[:end] for one in own for end in range(3, len(one))]
             rest = [word for word in words if word not in own and word not in self.subject]
             return not rest or any(all(word in text for word in rest) for text in texts)
         splits = [(words[:n], words[n:]) for n in range(len(words))]

@@ -24,6 +24,9 @@ SHOP = (
 EXPECTED = {
     "10482 voucher": [0],
     "voucher ann order send": [0],
+    "ten voucher": [0],
+    "te voucher": [],
+    '"ten" voucher': [],
     "hole voucher": [],
     "Re: Fwd: Order 10482 damaged": [0],
     "#66120": [1],

@@ -20,6 +20,7 @@ from zmqchat.store.models import ConversationTable
 from zmqchat.store.models.channels import ChannelAddressTable
 
 SAMPLE_SUBJECTS = 100  # they show which term is too common
+MIN_PREFIX_CHARS = 3  # a shorter term begins too many names
 
 
 class ComparedHeading(NamedTuple):
@@ -80,7 +81,8 @@ class HeadingSearch:
             yield ComparedHeading(row_id, customer, length, missing)
 
     def _look_up_name(self, term: SearchTerm) -> None:
-        tests = list_name_tests(term.text, is_whole=True)
+        is_whole = term.is_exact or len(term.text) < MIN_PREFIX_CHARS
+        tests = list_name_tests(term.text, is_whole=is_whole)
         if not tests:
             return
         condition = all_of(test.condition for test in tests)
