@@ -21,3 +21,7 @@ test("search terms are highlighted", () => {
     "😀😀😀😀😀",
   ]);
 });
+
+test("hits within another hit repeat no letters", () => {
+  assert.deepEqual(findHits("want", "w want a t"), [[0, 4]]);
+});

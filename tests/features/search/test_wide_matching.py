@@ -20,6 +20,8 @@ SHOP = (
     ("dan", "Order B-170", "I paid 170 for the red\ntent, size 3.5"),
     ("+491510000001", "ВОЗВРАТ ёлки 退款申请", "My tent is red, call 030 / 123 45 67"),
     ("eve", "Parcel 302-1234999", "Ask 0@home.example for 5 €"),
+    ("o’neil", "It’s late", "I don’t mind"),
+    ("o'neil", "It's late", "I don't mind"),
 )
 EXPECTED = {
     "10482 voucher": [0],
@@ -37,6 +39,11 @@ EXPECTED = {
     '"B-17"': [2],
     "“red tent”": [3],
     '"red tent': [4, 3],
+    "“don't mind”": [7, 6],
+    "“don’t mind”": [7, 6],
+    "“it's late”": [7, 6],
+    "“it’s late”": [7, 6],
+    "“o’neil”": [7, 6],
     "order 3.5": [3],
     "5 €": [5],
     "07700 900123": [2],
@@ -102,8 +109,8 @@ async def test_a_hidden_owner_is_like_none_but_a_filtered_one_is_not(tmp_path):
 async def test_an_account_without_a_display_name_is_found_by_its_beginning(tmp_path):
     async with two_teams(tmp_path) as here:
         await fill(here)
-        await store_draft(here.node.services.store, draft("Gustav 7", "hello"))
-        assert await find(here, "Gus") == [7]
+        await store_draft(here.node.services.store, draft("Gustav 9", "hello"))
+        assert await find(here, "Gus") == [9]
         assert await find(here, "v-email") == []
 
 

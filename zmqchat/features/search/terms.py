@@ -18,6 +18,7 @@ _SUBJECT_PREFIXES = re.compile(
 )
 _PHRASE_OR_WORD = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]|[^\\s{QUOTES}]+")
 _PHRASE = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
+_APOSTROPHE = "['\u2018\u2019]"  # phones type curly ones
 _DATE = r"\d\d[./-]\d\d[./-]\d{4}\b"
 _PHONE = re.compile(rf"(?<!\S)(?:tel:)?(?!{_DATE})\(?([+0][0-9 ()./\u2010-\u2015-]+[0-9])(?!\w)")
 # Country codes have three digits, except for these of one or two (ITU-T E.164).
@@ -80,10 +81,10 @@ def _take_address(text: str) -> tuple[str, str]:
 
 
 def _parse_phrase(phrase: str) -> Iterator[SearchTerm]:
-    if text := " ".join(phrase.split()):
+    if text := " ".join(re.sub(_APOSTROPHE, "'", phrase).split()):
         start = f"(?<!{_WORD_CHAR})" if re.match(_WORD_CHAR, text[0]) else ""
         end = f"(?!{_WORD_CHAR})" if re.match(_WORD_CHAR, text[-1]) else ""
-        pattern = r"\s+".join(map(re.escape, text.split()))
+        pattern = r"\s+".join(map(re.escape, text.split())).replace("'", _APOSTROPHE)
         yield _make_term(text, start + pattern + end)._replace(is_exact=True)
 
 

@@ -12,7 +12,14 @@ const CONTEXT_CHARS = 30;
  */
 export function findHits(text, query) {
   const ranges = matchRanges(text, query).sort(([left], [right]) => left - right);
-  return ranges.filter(([begin], index) => index === 0 || begin >= ranges[index - 1][1]);
+  /** @type {[number, number][]} */
+  const hits = [];
+  for (const [begin, end] of ranges) {
+    const last = hits.at(-1);
+    if (last && begin < last[1]) last[1] = Math.max(last[1], end);
+    else hits.push([begin, end]);
+  }
+  return hits;
 }
 
 /**
