@@ -96,6 +96,8 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     search.open()
     expect(search.group("With Dora").first).to_have_text("Assign to…AltO")
     is_accessible(page)
+    search.wait_for_hit("waiting", "Next waiting customer")
+    expect(search.group("Commands").locator(".hit-name").first).to_have_text("Waiting")
     search.wait_for_hit("assign gre", "Assign to Greta")
     search.find("greta")
     expect(search.status).to_have_text("No results. Try fewer or shorter words.")

@@ -48,6 +48,8 @@ export class CommandResults {
       return listed.map((command) => this.#toOption(command, titles[command.group], "", ""));
     }
     const found = this.#listAvailable().filter((command) => matches(command, words));
+    const isExact = (/** @type {Command} */ command) => tokenize(commandText(command)).join() === words.join();
+    found.sort((left, right) => Number(isExact(right)) - Number(isExact(left)));
     return found.slice(0, MAX_ROWS).map((command) => {
       const detail = command.detail?.() || (command.group === "conversation" ? name : "");
       return this.#toOption(command, t("palette.commands"), query, detail);
