@@ -5,6 +5,7 @@ SQL only preselects subjects. They are then compared like messages.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from typing import Any, NamedTuple
 
@@ -13,7 +14,7 @@ from zmqchat.features.search.customer_scopes import OWN_CHANNEL, NameTest
 from zmqchat.features.search.customers import strip_separators
 from zmqchat.features.search.scope import all_of, has_id, has_row, read_ids_if_few
 from zmqchat.features.search.spellings import may_contain
-from zmqchat.features.search.terms import SearchTerm
+from zmqchat.features.search.terms import APOSTROPHES, SearchTerm
 from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, fold
 from zmqchat.store.db.dialects.base import Database, SearchStatements
 from zmqchat.store.models import ConversationTable
@@ -120,6 +121,14 @@ def list_name_tests(text: str, *, is_whole: bool) -> list[NameTest]:
     return [
         customer_scopes.make_phone_test(word)
         if word.isdigit() and len(word) >= MIN_PHONE_DIGITS
-        else customer_scopes.make_name_test(word, is_whole=is_whole)
+        else _make_word_test(word, is_whole=is_whole)
         for word in words
     ]
+
+
+def _make_word_test(word: str, *, is_whole: bool) -> NameTest:
+    """The index has a name's apostrophe as it was typed."""
+    forms = sorted({re.sub(f"[{APOSTROPHES}]", mark, word) for mark in APOSTROPHES})
+    tests = [customer_scopes.make_name_test(form, is_whole=is_whole) for form in forms]
+    candidates = [query for test in tests for query in test.candidates]
+    return NameTest(scope.any_of([test.condition for test in tests]), candidates)

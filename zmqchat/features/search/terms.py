@@ -11,6 +11,7 @@ from zmqchat.protocol.ngrams import SHORT_TERM, SearchQuery, split_runs
 from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, fold_letters
 
 MAX_PHONE_DIGITS = 12  # without the prefix
+APOSTROPHES = "'\u2018\u2019"  # phones type curly ones
 
 _SUBJECT_PREFIXES = re.compile(
     r"^(?:\s*(?:re|fwd?|aw|wg|tr|rv|res|enc|r|i|antw|doorst|sv|vs|vb|odp|pd|ynt|ilt"
@@ -18,7 +19,7 @@ _SUBJECT_PREFIXES = re.compile(
 )
 _PHRASE_OR_WORD = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]|[^\\s{QUOTES}]+")
 _PHRASE = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
-_APOSTROPHE = "['\u2018\u2019]"  # phones type curly ones
+_APOSTROPHE = f"[{APOSTROPHES}]"
 _DATE = r"\d\d[./-]\d\d[./-]\d{4}\b"
 _PHONE = re.compile(rf"(?<!\S)(?:tel:)?(?!{_DATE})\(?([+0][0-9 ()./\u2010-\u2015-]+[0-9])(?!\w)")
 # Country codes have three digits, except for these of one or two (ITU-T E.164).
