@@ -4,23 +4,18 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import shutil
 from pathlib import Path
 
 import pytest
-import yaml
 
-from tests.cli.runner import NODES
-from tests.support.backups.cheap_keys import create_cheap_repository
+from tests.cli import moved_files
+from tests.cli.moved_files import ONCE, URL, configure, succeed
 from tests.support.backups.files import add_files, read_hashes
-from tests.support.template_database import copy_template
-from zmqchat.cli.common import ERROR, SUCCESS, load_config
+from zmqchat.cli.common import ERROR, load_config
 from zmqchat.cli.diagnosis.backup_checks import check_moved_files
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.bucket_check import check_bucket
-from zmqchat.cli.server.restic import objects
 from zmqchat.cli.server.restic.repository import CHECK_DAYS
-from zmqchat.cli.server.restic.settings import new_recovery_key
 from zmqchat.config.sections.data import STORE_VARIABLES
 from zmqchat.errors import StartError
 from zmqchat.store.db.migrate import has_moved_files_mark
@@ -30,21 +25,8 @@ from zmqchat.store.objects.comparison import MovedFiles
 from zmqchat.store.objects.pointers import Direction
 from zmqchat.store.objects.sealing import CHUNK_BYTES
 
-RESTIC = shutil.which("restic")
-URL = "sqlite:///zmqchat.db"
-ONCE = ("daily-backup", "--once")
 pytestmark = pytest.mark.long
-
-
-def configure(**settings):
-    settings |= {"daily_backup_folder": "daily", "limits": {"free_disk_bytes": 0}}
-    Path("nodes.yaml").write_text(NODES + yaml.safe_dump(settings))
-
-
-def succeed(run, *arguments):
-    result = run(*arguments)
-    assert result.code == SUCCESS, result.err
-    return "\n".join([result.out, *result.err])
+hashes, offsite = moved_files.hashes, moved_files.offsite
 
 
 def is_marked(url):
@@ -56,27 +38,6 @@ def damage_object(garage):
     name, size = min(garage.bucket.list_objects())
     garage.bucket.upload(name, bytes(size))
     return name
-
-
-@pytest.fixture
-def hashes(run, garage):  # noqa: ARG001 - run changes the working directory
-    """Those of three moved files."""
-    configure(files=garage.files)
-    copy_template(Path("zmqchat.db"))
-    added = add_files(URL, [1, CHUNK_BYTES, CHUNK_BYTES + 1])
-    asyncio.run(garage.move(URL))
-    return added
-
-
-@pytest.fixture
-def offsite(monkeypatch, tmp_path):
-    if not RESTIC:
-        pytest.skip("needs restic")
-    create_cheap_repository(RESTIC, tmp_path / "disk", key := new_recovery_key())
-    shutil.copytree(tmp_path / "disk", tmp_path / "daily/restic")
-    monkeypatch.setenv("ZMQCHAT_RECOVERY_KEY", key)
-    monkeypatch.setenv("ZMQCHAT_OFFSITE_TARGET", str(tmp_path / "disk"))
-    monkeypatch.setattr(objects, "BATCH_OBJECTS", 2)
 
 
 def test_a_backup_file_restores_without_the_bucket(run, hashes):
