@@ -95,8 +95,7 @@ def restore_files(config: Config, read_all: bool) -> None:
     files.store may name a new, empty bucket. Nodes can keep running.
     """
     from zmqchat.cli.daily_snapshots import open_repository, read_settings
-    from zmqchat.cli.server import backups
-    from zmqchat.cli.server.restic import contents, objects
+    from zmqchat.cli.server.restic import refill
     from zmqchat.cli.server.restic.repository import LOCAL_FOLDER
 
     folder, settings = _require_folder(config), read_settings()
@@ -106,10 +105,7 @@ def restore_files(config: Config, read_all: bool) -> None:
             offsite = stack.enter_context(open_repository(config, folder, offsite=True))
         if settings and (folder / LOCAL_FOLDER).exists():
             local = stack.enter_context(open_repository(config, folder, offsite=False))
-        stack.enter_context(backups.locked(folder))
-        staging = stack.enter_context(contents.staging_folder(folder))
-        files = backups.list_files(folder)
-        objects.restore_files(config, staging, offsite, local, files, read_all=read_all)
+        refill.restore_files(config, folder, offsite, local, read_all=read_all)
 
 
 def _require_folder(config: Config) -> Path:

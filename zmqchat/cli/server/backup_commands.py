@@ -179,7 +179,7 @@ def backup_restore_files(layout: ServerLayout, read_all: bool) -> None:
 
     files.store may name a new, empty bucket. Nodes can keep running.
     """
-    from zmqchat.cli.server.restic.objects import restore_files
+    from zmqchat.cli.server.restic.refill import restore_files
 
     offsite = local = None
     if settings := ResticSettings.read(layout):
@@ -187,9 +187,7 @@ def backup_restore_files(layout: ServerLayout, read_all: bool) -> None:
             offsite = _own_repository(layout, offsite=True)
         if (layout.backups / LOCAL_FOLDER).exists():
             local = _own_repository(layout, offsite=False)
-    with backups.locked(layout.backups), contents.staging_folder(layout.backups) as staging:
-        config, files = load_config(layout.config), backups.list_files(layout.backups)
-        restore_files(config, staging, offsite, local, files, read_all=read_all)
+    restore_files(load_config(layout.config), layout.backups, offsite, local, read_all=read_all)
 
 
 @click.command("recover")
@@ -247,10 +245,7 @@ def server_recover(
         if not confirm_action("Continue?", yes=yes):
             return ERROR
         apply_plan(plan)
-    click.echo(
-        "\nThe backup is restored. E-mail, messengers, webhooks and off-site backups are paused.\n"
-        "Unless this is a trial, check the chat, and then run: sudo zmqchat confirm-restore"
-    )
+    recovery.finish()
     return SUCCESS
 
 

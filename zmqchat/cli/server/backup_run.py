@@ -13,7 +13,7 @@ import msgspec
 import peewee
 
 from zmqchat.cli.common import open_database
-from zmqchat.cli.server import backups
+from zmqchat.cli.server import backups, refill_lock
 from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import contents
 from zmqchat.config import Config
@@ -75,6 +75,10 @@ class BackupRun:
             yield
         except FAILURES as error:
             errors.append(str(error))
+
+    def _may_prune(self) -> bool:
+        """A refill reads without restic's lock, and may need any backup."""
+        return refill_lock.make_way_for_pruning(self._config, self._folder)
 
     def _check_identity(self) -> str:
         """Return the database's id, if it may be backed up here."""
@@ -138,7 +142,8 @@ class BackupRun:
 
     def _back_up(self, staging: Path) -> None:
         with self._step(self._place):
-            backups.delete_expired(self._folder, suffix=self._suffix or "*")
+            if self._may_prune():
+                backups.delete_expired(self._folder, suffix=self._suffix or "*")
         copy = self._copy_database(staging)
         file = backups.new_backup_path(self._folder, self._suffix)
         unverified = copy.rename(f"{file}.unverified")

@@ -36,7 +36,7 @@ def new_backup_path(folder: Path, suffix: str = "") -> Path:
 
 
 @contextlib.contextmanager
-def locked(folder: Path) -> Iterator[None]:
+def locked(folder: Path, holder: str = "backup") -> Iterator[None]:
     """Wait for other backups and recoveries. The lock ends with the processes that hold it."""
     folder.mkdir(mode=0o700, parents=True, exist_ok=True)
     descriptor = os.open(folder, os.O_RDONLY)
@@ -45,7 +45,7 @@ def locked(folder: Path) -> Iterator[None]:
         try:
             fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            click.echo("waiting for another backup to finish", err=True)
+            click.echo(f"waiting for another {holder} to finish", err=True)
             fcntl.flock(descriptor, fcntl.LOCK_EX)
         yield
     finally:

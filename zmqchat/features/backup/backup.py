@@ -54,6 +54,7 @@ from zmqchat.store.models import (
     table_name,
     tables,
 )
+from zmqchat.store.objects import refill_state
 
 # -- back up ------------------------------------------------------------------------------------
 
@@ -166,6 +167,7 @@ def restore(
             with open_database(f"sqlite:///{staged.path}") as transactions:
                 _renew_epoch(transactions)
                 restore_hold.begin(transactions)
+                refill_state.clear(transactions)  # the backup may have been made during one
                 backup_identity.mark_chosen(transactions)
                 erased = _carry_over(transactions, target, data, desk)
                 claim_queued_answers(transactions)

@@ -18,7 +18,7 @@ from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.conversations import FileObjectTable, FileTable
-from zmqchat.store.objects import pointers
+from zmqchat.store.objects import pointers, refill_state
 from zmqchat.store.objects.pointers import IS_MOVED, Direction
 from zmqchat.store.objects.sealing import Pointer
 
@@ -29,6 +29,10 @@ _IRREGULAR = (
 _UNCONFIRMED = (
     "files.store has changed, and the restore is unconfirmed; run zmqchat files check, and then"
     " zmqchat confirm-restore; on a staging copy, never confirm it"
+)
+_REFILLING = (
+    "the bucket's refill is unfinished; if it has stopped, continue it with zmqchat server backup"
+    " restore-files (in containers: daily-backup restore-files)"
 )
 _JOB = ServiceId(ServiceKind.JOB, JOB_NAME)
 _BUCKET_KINDS = (ServiceKind.FILE_STORE, ServiceKind.MOVED_FILES)
@@ -111,6 +115,8 @@ def _list_failures(database: Database, address: str | None) -> Iterator[str]:
         yield _UNCONFIRMED if address and restore_hold.is_held(database) else problem
     if address is None:
         return
+    if refill_state.is_unfinished(database):
+        yield _REFILLING
     causes = {
         record.cause
         for (service, _), record in health.read(database).items()

@@ -15,7 +15,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.jobs.leases import Lease
-from zmqchat.store.objects import pointers, steps
+from zmqchat.store.objects import pointers, refill_state, steps
 from zmqchat.store.objects.bucket import Bucket
 from zmqchat.store.objects.pointers import Direction
 from zmqchat.store.objects.sealing import (
@@ -53,6 +53,8 @@ class Mover:
     async def run(self) -> None:
         """Make one pass over the files."""
         if await self._store.read(restore_hold.is_held):
+            return
+        if await self._store.write(refill_state.is_running):
             return
         await self._store.write(pointers.remove_stale_mark)
         state = await self._store.read(pointers.read_state)

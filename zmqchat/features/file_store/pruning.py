@@ -19,7 +19,7 @@ from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models.conversations import FileObjectTable
-from zmqchat.store.objects import pointers
+from zmqchat.store.objects import pointers, refill_state
 from zmqchat.store.objects.bucket import Bucket
 from zmqchat.store.objects.sealing import Pointer
 
@@ -71,6 +71,8 @@ def _is_unused_since(time_ms: int) -> Any:
 
 
 def _refuse_doubtful_database(transactions: Transactions, address: str) -> None:
+    if refill_state.is_running(transactions):
+        raise StartError("cannot prune while the bucket is being refilled")
     database = transactions.database
     with database.connection_context():
         if restore_hold.is_held(database):

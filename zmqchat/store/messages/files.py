@@ -41,6 +41,7 @@ from zmqchat.store.models import (
     fetch_rows,
 )
 from zmqchat.store.models.letters import LetterTable
+from zmqchat.store.objects import refill_state
 from zmqchat.store.objects.sealing import Pointer
 
 log = logging.getLogger(__name__)
@@ -71,6 +72,8 @@ class MovedChunk(NamedTuple):
     pointer: Pointer
     number: int
     span: int = 1  # a fetch returns up to this many chunks, joined; see `ReadAhead`
+    # Read before the fetch: a refill may write the object and end just after a fetch has failed.
+    is_refilling: bool = False
 
 
 FetchChunk = Callable[[MovedChunk], bytes]
@@ -404,7 +407,8 @@ def find_chunk(database: Database, key: str, number: int) -> bytes | MovedChunk 
         if data is not None:
             return bytes(data)
         if name is not None and number * CHUNK_BYTES < size:
-            return MovedChunk(key, Pointer(name, secret, size), number)
+            is_refilling = refill_state.is_unfinished(database)
+            return MovedChunk(key, Pointer(name, secret, size), number, is_refilling=is_refilling)
     return None
 
 

@@ -38,6 +38,9 @@ def make_command_fetch(config: Config) -> FetchChunk:
         except ObjectLostError as error:
             if chunk.span > 1:  # the damage may be in a later chunk
                 return fetch(chunk._replace(span=1))
+            if chunk.is_refilling:
+                cause = f"file {chunk.key} is not back yet: the bucket's refill is unfinished"
+                raise UnreadableFile(ErrorCode.FILE_UNAVAILABLE, cause) from None
             raise UnreadableFile(ErrorCode.FILE_LOST, f"{error} (file {chunk.key})") from None
         except BucketUnavailableError as error:
             raise UnreadableFile(ErrorCode.FILE_UNAVAILABLE, str(error)) from None
@@ -76,6 +79,8 @@ class ChunkFetcher:
             attempt.reached()
             if chunk.span > 1:  # the damage may be in a later chunk
                 return await self._fetch_and_record(chunk._replace(span=1))
+            if chunk.is_refilling:
+                raise UnreadableFile(ErrorCode.FILE_UNAVAILABLE) from None
             if chunk.key not in self._lost and len(self._lost) < MAX_LOST_FILES:
                 self._lost[chunk.key] = chunk.number
                 log.warning("cannot read file %s: %s", chunk.key, error)

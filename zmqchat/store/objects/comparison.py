@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import re
 import sqlite3
 from collections.abc import Iterable, Iterator, Sequence
@@ -13,6 +14,7 @@ from zmqchat.store.db import bulk
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models.conversations import FileTable
 from zmqchat.store.objects.bucket import Bucket, open_bucket
+from zmqchat.store.objects.parallel import run_parallel
 from zmqchat.store.objects.sealing import ObjectLostError, Pointer
 
 _SCHEMA = """
@@ -20,6 +22,7 @@ CREATE TABLE file (id INTEGER PRIMARY KEY, key, customer, object UNIQUE, secret,
 CREATE TABLE listing (place, object, batch, PRIMARY KEY (place, object)) WITHOUT ROWID;
 """
 _SELECT = "SELECT id, key, customer, object, secret, bytes FROM file"
+_IS_MISSING = "NOT EXISTS (SELECT 1 FROM listing WHERE place = ? AND listing.object = file.object)"
 
 
 class MovedFile(NamedTuple):
@@ -79,8 +82,10 @@ class MovedFiles:
     def read_objects(self, bucket: Bucket, part: int = 0, parts: int = 1) -> bool:
         """Return whether a part of the listed objects is intact. Damaged ones become missing."""
         is_intact = True
-        for file in (one for one in self if int(one.pointer.name, 16) % parts == part):
-            if self.find_batch(bucket.address, file) is not None and not _is_readable(bucket, file):
+        chosen = (one for one in self if int(one.pointer.name, 16) % parts == part)
+        listed = (one for one in chosen if self.find_batch(bucket.address, one) is not None)
+        for file, is_readable in run_parallel(lambda one: _is_readable(bucket, one), listed):
+            if not is_readable:
                 delete = "DELETE FROM listing WHERE place = ? AND object = ?"
                 self._database.execute(delete, (bucket.address, file.pointer.name))
                 is_intact = False
@@ -94,10 +99,19 @@ class MovedFiles:
         row = self._database.execute(query, (place, file.pointer.name)).fetchone()
         return str(row[0]) if row else None
 
-    def list_missing(self, place: str, source: str = "") -> Iterator[MovedFile]:
-        """Yield the files that a place lacks, ordered by their batches in ``source``."""
-        batch = "(SELECT batch FROM listing WHERE place = ? AND listing.object = file.object)"
-        return self._select(f"WHERE {batch} IS NULL ORDER BY {batch}, id", place, source)
+    def list_missing(self, place: str, *, newest_first: bool = False) -> Iterator[MovedFile]:
+        order = "id DESC" if newest_first else "id"
+        return self._select(f"WHERE {_IS_MISSING} ORDER BY {order}", place)
+
+    def list_batches(self, place: str, source: str) -> Iterator[tuple[str, list[MovedFile]]]:
+        """Yield the batches in ``source`` with the files that ``place`` lacks, newest first."""
+        clauses = (
+            f"JOIN listing AS source USING (object) WHERE source.place = ? AND {_IS_MISSING}"
+            " ORDER BY MAX(id) OVER (PARTITION BY batch) DESC, id DESC"
+        )
+        files = self._select(clauses, source, place)
+        for batch, group in itertools.groupby(files, lambda file: self.find_batch(source, file)):
+            yield str(batch), list(group)
 
     def count_missing(self, place: str) -> int:
         query = "SELECT COUNT(*) FROM listing WHERE place = ?"

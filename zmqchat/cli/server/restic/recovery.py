@@ -8,10 +8,10 @@ from pathlib import Path
 import click
 
 from zmqchat.cli.backup import restore_file
-from zmqchat.cli.common import load_config
+from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
-from zmqchat.cli.server import setup
+from zmqchat.cli.server import refill_lock, setup
 from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.certificate import NoCertificateError
 from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout
@@ -23,7 +23,12 @@ from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.cli.server.restic.setup import use_key, use_target
 from zmqchat.config import sqlite_path
 from zmqchat.errors import StartError, ZmqchatError
+from zmqchat.store.jobs import restore_hold
 
+_PAUSED = (
+    " E-mail, messengers, webhooks and off-site backups are paused.\n"
+    "Unless this is a trial, check the chat, and then run: sudo zmqchat confirm-restore"
+)
 _SQLITE_ADVICE = " If the database file is damaged, move it and its -wal file away first."
 _SERVER_ADVICE = (
     ' If the database server is new, see "Replace the first machine" in'
@@ -43,6 +48,7 @@ class ServerRecovery:
         self._file = staging / contents.BACKUP_FILE
         self._accept = accept
         self._services = list_services()
+        self._errors: list[str] = []
 
     def plan(
         self, snapshot: ResticSnapshot, *, keep_config: bool, may_be_empty: bool
@@ -79,7 +85,7 @@ class ServerRecovery:
         last_step = "start the chat"
         if self._has_offsite():
             last_step += "; if files.store is set, copy the files that it lacks from off-site"
-        yield ServerChange(last_step, self._finish)
+        yield ServerChange(last_step, self._start_before_refill)
 
     def recover_config(self, snapshot: ResticSnapshot) -> None:
         """Restore only the configuration, which has the password for a new database server."""
@@ -144,25 +150,39 @@ class ServerRecovery:
         except ZmqchatError:  # the backup settings may not be restored yet
             return False
 
-    def _finish(self) -> None:
+    def _start_before_refill(self) -> None:
         """Start the chat first, since filling a bucket can take hours. Either may fail alone."""
-        errors = []
-        for step in (self._start, self._restore_files):
-            try:
-                step()
-            except StartError as error:
-                errors.append(str(error))
-        if errors:
-            raise StartError("\n".join(errors))
+        config = self._layout.load_config()
+        if not (config.files.store and self._has_offsite()):
+            self._start()
+            return
+        refill_lock.announce(config)  # so that no node takes a file for lost
+        try:
+            self._start()
+        except StartError as error:
+            self._errors.append(str(error))
+            click.echo("warning: the chat has not started; copying its files anyway", err=True)
+
+    def finish(self) -> None:
+        """Call this after the plan, without the backups' lock."""
+        try:
+            self._restore_files()
+        except StartError as error:
+            self._errors.append(str(error))
+        if self._errors:
+            raise StartError("\n".join(self._errors))
+        with open_database(self._layout.load_config()) as transactions:
+            is_held = restore_hold.is_held(transactions.database)  # unless confirmed meanwhile
+        click.echo(f"\nThe backup is restored.{_PAUSED if is_held else ''}")
 
     def _restore_files(self) -> None:
-        from zmqchat.cli.server.restic.objects import restore_files
+        from zmqchat.cli.server.restic.refill import restore_files
 
         config, offsite = self._layout.load_config(), self._find_offsite()
         if not config.files.store or offsite is None:
             return
         try:
-            restore_files(config, self._staging, offsite)
+            restore_files(config, self._layout.backups, offsite)
         except (ZmqchatError, OSError) as error:
             raise StartError(
                 f"{error}\nThe database is restored, but moved files are missing. Correct this, or"

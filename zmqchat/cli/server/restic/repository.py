@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import functools
 import os
 import re
@@ -91,6 +92,10 @@ class ResticSnapshot(msgspec.Struct, frozen=True):
 
         return BackupTrail.parse(self._read_tag(_TRAIL_TAG))
 
+    @property
+    def batch(self) -> str:
+        return self._read_tag(_BATCH_TAG)
+
     def _read_tag(self, prefix: str) -> str:
         return next((tag.removeprefix(prefix) for tag in self.tags if tag.startswith(prefix)), "")
 
@@ -146,6 +151,13 @@ class ResticRepository:
         self.key = key
         self._is_unattended = is_unattended
         self._uses_shell = uses_shell
+        self._cache_option = "--no-cache"
+
+    def with_cache(self, folder: Path) -> ResticRepository:
+        """Return this repository for many calls, which fetch each index and snapshot only once."""
+        cached = copy.copy(self)
+        cached._cache_option = f"--cache-dir={folder.absolute()}"  # noqa: SLF001 - the same class
+        return cached
 
     def __str__(self) -> str:
         return self.target.address
@@ -188,10 +200,15 @@ class ResticRepository:
             for match in filter(None, map(_OBJECT_LINE.match, lines)):
                 yield match["name"], int(match["size"]), match["batch"]
 
-    def download_objects(self, batch: Path) -> None:
-        """Write the folder that `store_objects` has stored under this name."""
-        tags = f"--tag={_OBJECTS_TAG},{_BATCH_TAG}{batch.name}"
-        self._run("restore", "--no-lock", "latest", tags, f"--target={batch.parent}")
+    def list_batches(self) -> dict[str, str]:
+        """Return the id of each batch's snapshot."""
+        output = self._run("snapshots", "--no-lock", "--json", f"--tag={_OBJECTS_TAG}")
+        found = msgspec.json.decode(output, type=list[ResticSnapshot] | None) or []
+        return {snapshot.batch: snapshot.id for snapshot in found}
+
+    def download_objects(self, snapshot_id: str, parent: Path) -> None:
+        """Write a batch's folder. To find it by its tag, restic would read every snapshot."""
+        self._run("restore", "--no-lock", snapshot_id, f"--target={parent}")
 
     def verify(self, snapshot_id: str, stamp: Path, *, has_objects: bool = False) -> None:
         """Check the repository; then mark a snapshot as verified, and touch ``stamp``."""
@@ -261,7 +278,7 @@ class ResticRepository:
     ) -> subprocess.CompletedProcess[str]:
         if self.target.folder and (account := find_controlling_account(self.target.folder)):
             raise StartError(f"the account {account.pw_name} can change {self}; give it to root")
-        command = ["restic", *arguments, "--quiet", "--no-cache", *self._connection_options()]
+        command = ["restic", *arguments, "--quiet", self._cache_option, *self._connection_options()]
         try:
             process = subprocess.Popen(  # noqa: S603 # nosec B603
                 command,

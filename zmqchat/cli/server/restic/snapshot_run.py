@@ -60,7 +60,8 @@ class SnapshotRun(BackupRun):
                 verified_count = self._prune(local, snapshots)
         with self._step(self._place):
             spared_count = max(0, backups.SPARED_COUNT - verified_count)
-            backups.delete_expired(self._folder, spared_count, self._suffix or "*")
+            if self._may_prune():
+                backups.delete_expired(self._folder, spared_count, self._suffix or "*")
         with self._step(self._place):
             self._copy_database(staging, lambda file: _write_previous(local, file))
             self._add_files(staging)
@@ -113,7 +114,7 @@ class SnapshotRun(BackupRun):
         expired = [one for one in deletable if backups.is_expired(one.time.timestamp())]
         if expired:  # not earlier, since today's clock may be the wrong one
             expired += [one for one in deletable if one.is_in_future]
-        if expired or self._was_interrupted:
+        if (expired or self._was_interrupted) and self._may_prune():
             folder = repository.target.folder
             repository.prune(expired, backups.room_bytes(folder, self._config) if folder else None)
         return sum(snapshot.is_verified for snapshot in snapshots)
