@@ -21,7 +21,7 @@ from tests.tools.bench.workspace import workspace
 _QUICK = Settings(seconds=1.0, warm_up=1000, rates=(2000,), connects=500, agents=50)
 _QUICK = _QUICK._replace(old_mails=100, mail_mb=1, mail_rounds=1, channel_messages=500)
 _QUICK = _QUICK._replace(import_sizes=(1000, 10_000), waiting=2000, threads=200)
-_QUICK = _QUICK._replace(attachments_mb=60, nights=3)
+_QUICK = _QUICK._replace(attachments_mb=60, nights=3, nightly_files=2)
 
 
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
@@ -57,6 +57,7 @@ def _numbers(
 @click.option("--threads", type=click.IntRange(100, 10**5), help="Of one sender. [5000]")
 @click.option("--attachments-mb", type=click.IntRange(50, 10**5), help="To back up. [1000]")
 @click.option("--nights", type=click.IntRange(2, 30), help="Number of backups. [14]")
+@click.option("--nightly-files", type=click.IntRange(1, 10**4), help="To refill. [100]")
 @click.option("--topology", type=click.Choice(["direct", "forwarder"]), default="direct")
 @click.option(
     "--client-ids",

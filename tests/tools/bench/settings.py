@@ -31,6 +31,7 @@ class Settings(NamedTuple):
     threads: int = 5000  # of one sender
     attachments_mb: int = 1000  # in the database at the last backup
     nights: int = 14
+    nightly_files: int = 100  # that move to the bucket before a refill
     pin: bool = False
     shop: str = ""  # `routing.visibility` of a shop with teams, alerts and a webhook
     webhook: str = ""  # "http" or "https", for a webhook that receives every message
