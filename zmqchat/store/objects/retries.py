@@ -31,7 +31,7 @@ class BucketRetries:
         self._has_given_up = False  # the remaining requests of the command must not wait again
 
     def run(self, request: Callable[[], _Result]) -> _Result:
-        deadline = time.monotonic() + self._patience_s
+        deadline: float | None = None
         retries = 0
         while True:
             try:
@@ -39,6 +39,8 @@ class BucketRetries:
             except (BucketBusyError, BucketUnreachableError) as error:
                 if isinstance(error, BucketUnreachableError) and not self._has_succeeded:
                     raise
+                if deadline is None:  # from now: a transfer may itself outlast the patience
+                    deadline = time.monotonic() + self._patience_s
                 if self._has_given_up or time.monotonic() >= deadline:
                     self._has_given_up = True
                     raise
