@@ -52,6 +52,7 @@ def test_a_clone_is_another_history_but_a_restore_is_not(run, first, monkeypatch
     refused = run(*EXTRACT, "old")
     assert refused.code == ERROR
     assert "different copies" in refused.err[0]
+    assert "different copies" in "".join(run(*ONCE).err)
 
     assert run(*EXTRACT, "old", "--snapshot", first).code == SUCCESS
     assert run("restore", "old").code == SUCCESS

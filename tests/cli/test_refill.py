@@ -151,3 +151,12 @@ def test_a_long_refill_keeps_announcing_itself(monkeypatch):
             refill_state.clear(transactions)
         wait_until(is_unfinished, "a renewal", state=is_unfinished)
     assert not is_unfinished()
+
+
+@pytest.mark.usefixtures("hashes")
+def test_an_interrupted_refill_says_how_to_continue(capsys):
+    config = load_config(Path("nodes.yaml"))
+    with pytest.raises(KeyboardInterrupt), refill_lock.refilling(config, Path("daily")):
+        raise KeyboardInterrupt
+    assert "run restore-files" in capsys.readouterr().err
+    assert is_unfinished()

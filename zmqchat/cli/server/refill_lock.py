@@ -59,6 +59,9 @@ def _announcing(config: Config) -> Iterator[None]:
     thread.start()
     try:
         yield
+    except KeyboardInterrupt:
+        click.echo("\nthe refill is unfinished; run restore-files to continue it", err=True)
+        raise
     finally:
         ended.set()
         thread.join()

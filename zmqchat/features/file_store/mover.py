@@ -174,6 +174,7 @@ class Mover:
         if name := await self._store.read(candidates.find_absent, sizes):
             raise BucketUnavailableError(
                 f"files.store: {bucket.address} lacks moved files, such as object {name};"
-                f" copy all objects from {state.address}, or set that bucket again"
+                f" copy all objects from {state.address}, set that bucket again,"
+                " or run restore-files if it is lost"
             )
         await self._store.write(pointers.adopt_bucket, bucket.address, state)

@@ -156,7 +156,10 @@ class ServerRecovery:
         if not (config.files.store and self._has_offsite()):
             self._start()
             return
-        refill_lock.announce(config)  # so that no node takes a file for lost
+        try:
+            refill_lock.announce(config)  # so that no node takes a file for lost
+        except ZmqchatError as error:
+            click.echo(f"warning: cannot record that a refill follows: {error}", err=True)
         try:
             self._start()
         except StartError as error:

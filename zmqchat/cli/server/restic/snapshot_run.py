@@ -11,6 +11,7 @@ from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_run import FAILURES, BackupRun, VanishedDatabaseError
 from zmqchat.cli.server.restic import contents, pieces, shared_bucket
+from zmqchat.cli.server.restic.histories import split_histories
 from zmqchat.cli.server.restic.objects import ObjectTransfer
 from zmqchat.cli.server.restic.repository import (
     ResticRepository,
@@ -23,6 +24,7 @@ from zmqchat.store.db import backup_trail
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.jobs import restore_hold
 
+_FORKED = "has backups of different copies of the database; a cloned machine needs its own target"
 _PAUSED = "nothing is copied off-site until you run zmqchat confirm-restore"
 
 
@@ -108,6 +110,8 @@ class SnapshotRun(BackupRun):
 
     def _prune(self, repository: ResticRepository, snapshots: list[ResticSnapshot]) -> int:
         """Return the number of verified snapshots that there were."""
+        if len(split_histories(snapshots)) > 1:  # they expire together
+            click.echo(f"warning: {repository} {_FORKED}", err=True)
         deletable = backups.without_spared(
             snapshots, lambda one: one.is_verified, lambda one: one.may_be_sound
         )
