@@ -1,10 +1,11 @@
 """The slots of reads that are not the chat's."""
 
 import asyncio
+from types import SimpleNamespace
 
 import pytest
 
-from zmqchat.store.db.read_order import ReadOrder, Requester, Urgency
+from zmqchat.store.db.read_order import LATE_FROM_S, LATE_UNTIL_S, ReadOrder, Requester, Urgency
 
 
 async def start_reads(order, requesters, served):
@@ -49,3 +50,15 @@ async def test_a_request_that_has_written_is_not_dropped():
         await dropped
     await finished
     assert served == [writer]
+
+
+async def test_a_long_queue_prefers_the_requests_that_can_still_finish(monkeypatch):
+    monkeypatch.setattr("zmqchat.store.db.read_order.time", SimpleNamespace(monotonic=lambda: 0))
+    order, served = ReadOrder(2), []
+    patient, late, begun, new = (Requester(Urgency.LIST) for _ in range(4))
+    patient.since -= LATE_UNTIL_S
+    late.since = begun.since = -LATE_FROM_S - 1
+    async with order.admit(begun):
+        tasks = await start_reads(order, (patient, late, begun, new), served)
+    await asyncio.gather(*tasks)
+    assert served == [begun, patient, new, late]

@@ -7,13 +7,19 @@ its remaining reads wait outside. No urgency can take another's slots, so none s
 from __future__ import annotations
 
 import asyncio
+import bisect
 import contextlib
 import enum
-import heapq
 import itertools
+import time
 from collections.abc import AsyncIterator, Iterator
-from typing import Any
+from typing import Any, NamedTuple
 from weakref import WeakKeyDictionary
+
+# A page abandons a request after 12 s. If one has waited this long for its first read, it would
+# probably be abandoned halfway. A client that waits even longer is patient, and gets its turn.
+LATE_FROM_S = 8
+LATE_UNTIL_S = 14
 
 
 class Urgency(enum.Enum):
@@ -33,8 +39,15 @@ class Requester:
     def __init__(self, urgency: Urgency) -> None:
         self.urgency = urgency
         self.number = next(_numbers)
+        self.since = time.monotonic()
+        self.admitted_as: Urgency | None = None  # the urgency of its last read
         self.has_written = False
         self._error: type[Exception] | None = None
+
+    @property
+    def is_late(self) -> bool:
+        age_s = time.monotonic() - self.since
+        return self.urgency is Urgency.LIST and LATE_FROM_S < age_s < LATE_UNTIL_S
 
     def drop_reads(self, error: type[Exception]) -> None:
         """Raise ``error`` in place of any read that needs a slot, unless a write has begun."""
@@ -80,7 +93,8 @@ class ReadOrder:
     async def admit(self, requester: Requester) -> AsyncIterator[None]:
         """Hold a slot for a read that is not the chat's."""
         slots = self._slots[requester.urgency]
-        await slots.acquire(requester.number)
+        await slots.acquire(requester)
+        requester.admitted_as = requester.urgency
         try:
             requester.raise_if_dropped()
             yield
@@ -88,23 +102,33 @@ class ReadOrder:
             slots.release()
 
 
+class _WaitingRead(NamedTuple):
+    """A read that needs a slot."""
+
+    is_first: bool  # of its requester
+    requester: Requester
+    granted: asyncio.Future[None]
+
+
 class _Slots:
     """A semaphore that serves the oldest requester first.
 
     A request needs several reads. If each joined the end of the queue, all requests of a burst
-    would finish together, after their clients' timeouts.
+    would finish together, after their clients' timeouts. While the oldest is late, the newest goes
+    first; otherwise a long queue would spend all its time on requests that never finish.
     """
 
     def __init__(self, count: int) -> None:
-        self.waiting: list[tuple[int, int, asyncio.Future[None]]] = []  # a heap
+        self.waiting: list[_WaitingRead] = []  # begun requests, then the others; oldest first
         self._free = count
 
-    async def acquire(self, requester_number: int) -> None:
+    async def acquire(self, requester: Requester) -> None:
         if self._free:
             self._free -= 1
             return
         granted = asyncio.get_running_loop().create_future()
-        heapq.heappush(self.waiting, (requester_number, next(_numbers), granted))
+        read = _WaitingRead(requester.admitted_as is not requester.urgency, requester, granted)
+        bisect.insort(self.waiting, read, key=lambda one: (one.is_first, one.requester.number))
         try:
             await granted
         except asyncio.CancelledError:
@@ -114,7 +138,9 @@ class _Slots:
 
     def release(self) -> None:
         while self.waiting:
-            *_, granted = heapq.heappop(self.waiting)
+            oldest = self.waiting[0]
+            index = -1 if oldest.is_first and oldest.requester.is_late else 0
+            granted = self.waiting.pop(index).granted
             if not granted.cancelled():
                 granted.set_result(None)
                 return
