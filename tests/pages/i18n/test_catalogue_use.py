@@ -42,6 +42,7 @@ TECHNICAL = {
     ":is(input, button):not([hidden])",
     "label, input, button",
     "strong, button",
+    "#log, body",
     *("input, textarea", ".undo, .action-result button", ".held, #scheduled li"),
     "not all",
     "${section}: {internal: true}",  # a line of nodes.yaml
