@@ -11,7 +11,7 @@ from zmqchat.cli.backup import restore_file
 from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
-from zmqchat.cli.server import refill_lock, setup
+from zmqchat.cli.server import setup
 from zmqchat.cli.server.backup_unit import set_monitored
 from zmqchat.cli.server.certificate import NoCertificateError
 from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout
@@ -23,7 +23,6 @@ from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.cli.server.restic.setup import use_key, use_target
 from zmqchat.config import sqlite_path
 from zmqchat.errors import StartError, ZmqchatError
-from zmqchat.store.jobs import restore_hold
 
 _PAUSED = (
     " E-mail, messengers, webhooks and off-site backups are paused.\n"
@@ -152,6 +151,8 @@ class ServerRecovery:
 
     def _start_before_refill(self) -> None:
         """Start the chat first, since filling a bucket can take hours. Either may fail alone."""
+        from zmqchat.cli.server import refill_lock
+
         config = self._layout.load_config()
         if not (config.files.store and self._has_offsite()):
             self._start()
@@ -168,6 +169,8 @@ class ServerRecovery:
 
     def finish(self) -> None:
         """Call this after the plan, without the backups' lock."""
+        from zmqchat.store.jobs import restore_hold
+
         try:
             self._restore_files()
         except StartError as error:
