@@ -19,7 +19,7 @@ from tests.features.messengers.receiving.shop import (
 from tests.features.privacy.copies import TEXT, erase, places, run_retention
 from tests.settings.admin import admin_node
 from tests.support.accounts import data_of
-from tests.support.client import eventually
+from tests.support.client import eventually, until
 from zmqchat.config import Limits, Retention
 from zmqchat.errors import ErrorCode
 from zmqchat.features.installed import DATA
@@ -79,6 +79,28 @@ async def test_the_backlog_of_a_removed_account_is_still_shown(tmp_path, monkeyp
     async with open_shop(tmp_path, Stalled) as shop:
         await shop.receive(says("See", files=(text_file("slow"),)))
         data_of(await shop.post("messenger/shop/delete"))
+        await eventually(shop.texts, ["See", f"[slow.txt: {NOT_DOWNLOADED}]"])
+
+
+async def test_a_stale_read_does_not_hide_a_removed_accounts_backlog(tmp_path, monkeypatch):
+    has_read, is_removed = asyncio.Event(), asyncio.Event()
+
+    async def read_slowly(query, *arguments, **options):
+        result = await read(query, *arguments, **options)
+        if query is queries.list_backlog_customers:
+            has_read.set()
+            await is_removed.wait()
+        return result
+
+    async with open_shop(tmp_path, Stalled) as shop:
+        read = shop.store.read
+        monkeypatch.setattr(shop.store, "read", read_slowly)
+        shop.services.component(downloads.BacklogWorker).wake()
+        await has_read.wait()
+        await shop.receive(says("See", files=(text_file("slow"),)))
+        data_of(await shop.post("messenger/shop/delete"))
+        await until("the removal", lambda: not shop.messengers.configured, list)
+        is_removed.set()
         await eventually(shop.texts, ["See", f"[slow.txt: {NOT_DOWNLOADED}]"])
 
 

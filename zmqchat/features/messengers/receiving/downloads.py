@@ -83,8 +83,10 @@ class BacklogWorker:
 
     async def _update(self) -> None:
         store = self._services.store
+        # An account may receive a file, and be removed, during the read.
+        had_accounts = bool(self._messengers.configured)
         customers = await store.read(queries.list_backlog_customers)
-        self._is_in_use = bool(customers or self._messengers.configured)
+        self._is_in_use = bool(customers or had_accounts or self._messengers.configured)
         if not customers or await store.read(restore_hold.is_held):
             await self._lease.release()
         elif await self._lease.acquire_or_renew():
