@@ -75,20 +75,3 @@ test("cancelling a load ends its pause and its attempts", async (context) => {
   const send = (api) => loadList(api, controller.signal);
   assert.deepEqual(await listPauses(context, { respond: answer(504), send }), [0]);
 });
-
-test("a page repeats one load at a time, and a history does not wait for that", async (context) => {
-  const pending = [];
-  context.mock.method(globalThis, "fetch", () => new Promise((resolve) => pending.push(resolve)));
-  const nodes = new NodeList(BALANCER);
-  const api = new ChatApi(nodes, { authFor: () => NO_AUTH });
-  const loads = Promise.allSettled([loadList(api), loadList(api), api.history("zoe")]);
-  const counts = [];
-  await drainPromises();
-  while (pending.length > 0) {
-    counts.push(pending.length);
-    for (const resolve of pending.splice(0)) resolve(answer(502)());
-    await drainPromises();
-  }
-  await loads;
-  assert.deepEqual(counts, [3, 2, 2, 2, 2, 1, 1, 1, 1]);
-});

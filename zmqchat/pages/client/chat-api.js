@@ -31,8 +31,6 @@ const CONTENT_TOO_LARGE = 413;
 export class ChatApi {
   wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
   #nodes;
-  /** @type {Promise<unknown>} */
-  #lastRepeat = Promise.resolve();
   #uploadDetector = new RefusalDetector(this);
   #messageDetector = new RefusalDetector(this);
   credentials;
@@ -174,30 +172,16 @@ export class ChatApi {
     const mayWait = !request.body && !request.isUrgent;
     /** @type {Set<string>} */
     const slowNodes = new Set();
-    const triedNodes = new Set();
     let pauses = 0;
     return this.withCredentials(async (node, auth) => {
       if (slowNodes.delete(node)) await pauseAfterTimeout(pauses++, request.signal);
-      const isRepeat = mayWait && triedNodes.has(node);
-      triedNodes.add(node);
-      const send = () => sendOnce(node, request, auth);
       try {
-        return await (isRepeat ? this.#repeatInTurn(send) : send());
+        return await sendOnce(node, request, auth);
       } catch (error) {
         if (mayWait && error instanceof TimedOut) slowNodes.add(node);
         throw error;
       }
     }, request.signal);
-  }
-
-  /**
-   * Repeat one load at a time, or the repeats of many pages would keep a node overloaded.
-   * @param {() => Promise<any>} send
-   */
-  #repeatInTurn(send) {
-    const result = this.#lastRepeat.then(send);
-    this.#lastRepeat = result.catch(() => {}); // its caller handles the error
-    return result;
   }
 
   /**
