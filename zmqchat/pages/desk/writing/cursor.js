@@ -1,6 +1,6 @@
 /**
  * Takes the cursor out of the message field. Until the agent moves it again, her typing changes
- * nothing, and she is told how to return.
+ * nothing, and a hint shows how to return.
  */
 
 import { byId } from "../../ui/dom.js";
