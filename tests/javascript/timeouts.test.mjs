@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { setImmediate as drainPromises } from "node:timers/promises";
 
 import { ChatApi } from "../../zmqchat/pages/client/chat-api.js";
+import { CoalescedLoad } from "../../zmqchat/pages/client/coalesced-load.js";
 import { NodeList } from "../../zmqchat/pages/client/nodes.js";
 import { NO_AUTH, Unreachable } from "../../zmqchat/pages/client/rest.js";
 
@@ -74,4 +75,27 @@ test("cancelling a load ends its pause and its attempts", async (context) => {
   setImmediate(() => controller.abort());
   const send = (api) => loadList(api, controller.signal);
   assert.deepEqual(await listPauses(context, { respond: answer(504), send }), [0]);
+});
+
+test("a page repeats one timed-out load at a time, and an urgent one beside it", async (context) => {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  context.mock.method(globalThis, "fetch", answer(504));
+  const api = new ChatApi(new NodeList(["http://chat"]), { authFor: () => NO_AUTH });
+  const repeats = new Map();
+  const loads = ["queue", "bell", "history"].map((name) => {
+    const repeat = () => new Promise((resolve) => repeats.set(name, resolve));
+    const load = () => (loader.error ? repeat() : loadList(api));
+    const loader = new CoalescedLoad(load, undefined, { isUrgent: name === "history" });
+    return loader.request();
+  });
+  await drainPromises();
+  context.mock.timers.tick(2000);
+  await drainPromises();
+  assert.deepEqual([...repeats.keys()], ["history", "queue"]);
+  for (const finish of repeats.values()) {
+    finish();
+    await drainPromises();
+  }
+  await Promise.all(loads);
+  assert.equal(repeats.size, 3);
 });

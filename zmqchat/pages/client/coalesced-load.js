@@ -5,16 +5,41 @@
  * stale. A load is retried until a node responds.
  */
 
-import { QueryTimeout, rethrowUnexpected, Unreachable } from "./rest.js";
+import { QueryTimeout, rethrowUnexpected, TimedOut, Unreachable } from "./rest.js";
 
 const RETRY_MS = 2000;
 const SLOW_RETRY_MS = 20_000; // back off while the database is overloaded
+const MAX_TURN_MS = 15_000; // a load may itself wait for another one
+
+let lastTurn = Promise.resolve();
+
+/**
+ * A page repeats one timed-out load at a time. A desk has over a dozen, and the repeats of many
+ * desks would keep a node too busy to finish any.
+ * @param {() => Promise<void>} load
+ */
+async function runInTurn(load) {
+  const previous = lastTurn;
+  let endTurn = () => {};
+  lastTurn = new Promise((resolve) => {
+    endTurn = resolve;
+  });
+  await previous;
+  const timer = setTimeout(endTurn, MAX_TURN_MS);
+  try {
+    await load();
+  } finally {
+    clearTimeout(timer);
+    endTurn();
+  }
+}
 
 export class CoalescedLoad {
   /** @type {Error | null} why the last load failed */
   error = null;
   #load;
   #onFailed;
+  #isUrgent;
   #isRunning = false;
   #isRequested = false;
   #isStopped = false;
@@ -22,8 +47,10 @@ export class CoalescedLoad {
   /**
    * @param {() => Promise<void>} load
    * @param {() => void} [onFailed] called after each failed attempt
+   * @param {{isUrgent?: boolean}} [options] whether a chat waits for it, so it takes no turns
    */
-  constructor(load, onFailed) {
+  constructor(load, onFailed, { isUrgent = false } = {}) {
+    this.#isUrgent = isUrgent;
     this.#load = load;
     this.#onFailed = onFailed;
   }
@@ -59,9 +86,13 @@ export class CoalescedLoad {
   }
 
   async #loadOnce() {
-    this.#isRequested = false;
+    const load = () => {
+      this.#isRequested = false;
+      return this.#isStopped ? Promise.resolve() : this.#load();
+    };
+    const needsTurn = this.error instanceof TimedOut && !this.#isUrgent;
     try {
-      await this.#load();
+      await (needsTurn ? runInTurn(load) : load());
       this.error = null;
     } catch (error) {
       rethrowUnexpected(error);

@@ -28,7 +28,7 @@ export class History {
    * @param {() => void} [onFailed]
    */
   constructor(api, conversation, onPage, startSeq = 0, onFailed = undefined) {
-    this.#newerLoader = new CoalescedLoad(() => this.#loadToEnd(), onFailed);
+    this.#newerLoader = new CoalescedLoad(() => this.#loadToEnd(), onFailed, { isUrgent: true });
     this.#api = api;
     this.#conversation = conversation;
     this.#onPage = onPage;
