@@ -20,7 +20,7 @@ import re
 import socket
 import ssl
 import time
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from http import HTTPStatus
 from typing import Any
 
@@ -49,13 +49,14 @@ from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.limits.slots import Slot
 from zmqchat.web.server.lingering import LingeringSockets
+from zmqchat.web.server.proxy_queue import BATCH_SIZE, Accepted, ProxyQueue
 from zmqchat.web.server.stream import CallbackStream, CallbackTlsStream
 from zmqchat.web.server.tls import Certificate
 
 log = logging.getLogger(__name__)
 _throttled_log = RateLimitedLog(log)
 
-ACCEPT_BATCH_SIZE = 8  # one batch takes about 1 ms without TLS
+PROXY_BATCH_SIZE = 128  # a proxy's connections are only queued, which costs little
 ACCEPT_BACKOFF_S = 1.0  # back-off after accept() fails
 HALF_OPEN_PAUSE_S = 0.01  # back-off while all half-open slots are in use
 FINISH_TIMEOUT_S = 1.0  # time for the last requests when the node stops
@@ -172,6 +173,7 @@ class Server(HTTPServer):
         self._certificate = certificate
         self._all_closed = asyncio.Event()
         self._backlog_since: dict[socket.socket, float] = {}  # by listener, until it is drained
+        self._proxy_queue = ProxyQueue(self._serve, limiter.now)
         self._lingering = LingeringSockets()
         self._lingering_proxies = LingeringSockets()  # other clients cannot displace these
         gen_log.addFilter(_should_log)
@@ -188,6 +190,10 @@ class Server(HTTPServer):
         for listener in sockets:
             self._sockets[listener.fileno()] = listener
             self._listen(listener)
+
+    def stop(self) -> None:
+        super().stop()
+        self._proxy_queue.serve_all()
 
     def disable_keep_alive(self) -> None:
         """Close each connection after its next response."""
@@ -222,7 +228,8 @@ class Server(HTTPServer):
             self._handlers[listener.fileno()] = stop
 
     def _accept(self, listener: socket.socket) -> None:
-        for _ in range(ACCEPT_BATCH_SIZE):
+        direct_count = 0
+        for _ in range(PROXY_BATCH_SIZE):
             if self._limiter.sockets.must_pause_accepting:
                 self._pause(listener, HALF_OPEN_PAUSE_S)
                 return
@@ -240,7 +247,14 @@ class Server(HTTPServer):
                 )
                 self._pause(listener, ACCEPT_BACKOFF_S)
                 return
-            self._admit(connection, str(address[0]), address)
+            peer = str(address[0])
+            if self._limiter.proxies.trusts(peer):
+                self._admit(connection, address, self._proxy_queue.add)
+                continue
+            self._admit(connection, address, self._serve)
+            direct_count += 1
+            if direct_count == BATCH_SIZE:
+                break
         now = self._limiter.now()
         self._limiter.page_views.record_wait(self._backlog_since.setdefault(listener, now), now)
 
@@ -249,7 +263,10 @@ class Server(HTTPServer):
         loop.remove_reader(listener)
         loop.call_later(seconds, self._listen, listener)
 
-    def _admit(self, connection: socket.socket, peer: str, address: Any) -> None:
+    def _admit(
+        self, connection: socket.socket, address: Any, proceed: Callable[[Accepted], None]
+    ) -> None:
+        peer = str(address[0])
         if self._certificate is not None and not self._limiter.sockets.allows_tls(peer):
             connection.close()
             return
@@ -257,14 +274,18 @@ class Server(HTTPServer):
         if slots is None:
             connection.close()
             return
+        proceed(Accepted(connection, address, slots, self._limiter.now()))
+
+    def _serve(self, accepted: Accepted) -> None:
+        connection, address, slots, since = accepted
+        peer = str(address[0])
+        self._limiter.page_views.record_wait(since, self._limiter.now())
         try:
             connection.setblocking(False)
             stream = self._make_stream(connection)
         except OSError as error:  # the client has already disconnected
             _throttled_log.warn(f"connection failed: {error.strerror}", peer)
-            connection.close()
-            for slot in slots:
-                slot.release()
+            accepted.close()
             return
         stream.limiter = self._limiter
         is_proxy = self._limiter.proxies.trusts(peer)
