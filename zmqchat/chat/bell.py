@@ -44,7 +44,8 @@ class Bell:
 
     def on_entry(self, entry: Entry) -> None:
         """Deliver notifications after this node has committed an agent's action or note."""
-        if self._is_enabled and entry.kind in bell.TRIGGER_KINDS:
+        is_quiet = entry in self._store.transactions.quiet_entries
+        if self._is_enabled and entry.kind in bell.TRIGGER_KINDS and not is_quiet:
             self._polls.run_on_all_nodes(self.recheck)
             for callback in self._callbacks:
                 callback()

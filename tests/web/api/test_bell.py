@@ -45,6 +45,26 @@ async def test_mentions_reach_only_colleagues_with_access(tmp_path):
         assert error_of(await request(here, "sam", READ, {"entries": [1] * 101}))[0] == 400
 
 
+async def test_bells_are_woken_only_if_one_may_have_changed(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await start_conversation(here, "ann", "sales")
+        woken = []
+        here.node.services.chat.bell.on_notification(lambda: woken.append(True))
+
+        async def wakes(route, **body):
+            woken.clear()
+            await call(here, "root", f"/api/conversations/{here['ann'].user}/{route}", body)
+            return bool(woken)
+
+        assert not await wakes("entries", msg="for the record")
+        assert not await wakes("case", act="give", team="support")
+        assert await wakes("entries", msg="@sam look")
+        assert not await wakes("entries", msg="more for the record")
+        assert await wakes("case", act="give", team="sales")  # hides the mention
+        assert await wakes("case", act="give", to="anna")
+        assert await wakes("case", act="done")  # retires the assignment
+
+
 async def test_unannounced_changes_reach_every_device(tmp_path):
     keep_running("check for notifications")
     async with world(tmp_path) as here:

@@ -39,8 +39,9 @@ class AlertDelivery:
             return AlertContext(settings.teams.viewer_for, self.queue_context(), titles)
 
         context = outbound.sender_context
+        push_sender = AlertSender(context, Medium.PUSH, self.push, alert_context)
         self.senders = (
-            AlertSender(context, Medium.PUSH, self.push, alert_context),
+            push_sender,
             AlertSender(
                 context, Medium.MAIL, self.mail, alert_context, lambda: outbound.mail_sender
             ),
@@ -48,7 +49,7 @@ class AlertDelivery:
         )
         for sender in self.senders:
             outbound.add_sender(sender)
-        services.chat.bell.on_notification(self.send_soon)
+        services.chat.bell.on_notification(push_sender.poll_soon)  # the bell has no other medium
 
     def queue_context(self) -> QueueContext:
         return self._queue.context(self._now_ms())

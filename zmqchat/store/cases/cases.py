@@ -97,7 +97,8 @@ def apply(
     entry = None
     if change.entry is not None:
         entry = add_entry(database, now_ms, customer, change.entry)
-        bell.on_entry(database, now_ms, row.id, entry, change.notices)
+        if not bell.on_entry(database, now_ms, row.id, entry, change.notices):
+            transactions.quiet_entries.add(entry)
     case = read_case(database, customer)
     events.add_change(database.cursor(), heads_before, customer, case, now_ms)
     return case, entry

@@ -17,6 +17,7 @@ from zmqchat.store.db.dialects.base import Clock, Cursor, Database, Statements, 
 from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.migrate import SchemaState
+from zmqchat.store.db.quiet_entries import QuietEntries
 
 ProgressCallback = Callable[[str], None]  # receives the progress of a long operation
 
@@ -48,6 +49,7 @@ class Transactions:
         self.masks_card_numbers = False  # the node sets this from its settings
         self.erased_names = erased_names
         self.events = events or Events(statements)
+        self.quiet_entries = QuietEntries()
         # The store sets this to `threads.find_open_time`.
         self.find_open_thread: Callable[[Database, str], int | None] = lambda _, __: None
         self._statements = statements

@@ -12,7 +12,7 @@ the column ``author``. In a *grouped* list, the newest one stands for all of the
 from __future__ import annotations
 
 import collections
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Mapping
 from typing import Any
 
 import msgspec
@@ -92,9 +92,14 @@ class BellItem(msgspec.Struct, rename="camel"):
 
 
 def on_entry(
-    database: Database, now_ms: int, conversation_id: int, entry: Entry, notices: Iterable[Notice]
-) -> None:
-    """Store the notifications about a new case entry, and retire those that it supersedes."""
+    database: Database, now_ms: int, conversation_id: int, entry: Entry, notices: Collection[Notice]
+) -> bool:
+    """Store the notifications about a new case entry, and retire those that it supersedes.
+
+    Return whether any agent's bell may have changed.
+    """
+    if not notices and not _may_affect_earlier(database, conversation_id, entry):
+        return False
     # A task is a notification that asks the agent to act: an assignment or a snooze reminder.
     assignments = (NotificationKind.ASSIGNED, NotificationKind.ABANDONED)
     tasks = (*assignments, NotificationKind.SNOOZE)
@@ -104,7 +109,7 @@ def on_entry(
         superseded = tasks if entry.author else assignments  # a timer does not cancel a reminder
         _delete(database, _matches_kinds(conversation_id, *superseded) & _IS_UNREAD)
     elif entry.kind in _RATINGS and _mark_rating_unread(database, now_ms, conversation_id, entry):
-        return
+        return True
     for agent, kind, team, is_quiet, handover_of in notices:
         if _receives_notifications(database, agent):
             targets = [] if is_quiet else _push_targets(database, now_ms, agent)
@@ -112,6 +117,21 @@ def on_entry(
             author = handover_of if handover_of and accounts.find(database, handover_of) else None
             notification = Notification(agent, kind, conversation_id, entry.id, author, team)
             notifications.add(database, now_ms, notification, targets)
+    return True
+
+
+def _may_affect_earlier(database: Database, conversation_id: int, entry: Entry) -> bool:
+    """Whether an entry may retire or revive a notification, or change who may see one."""
+    is_plain_note = entry.kind == NOTE and entry.reason is None
+    if is_plain_note or entry.kind not in TRIGGER_KINDS:
+        return False
+    return entry.kind in _RATINGS or bool(_select_any_unread(database, conversation_id))
+
+
+@PreparedQuery
+def _select_any_unread(conversation_id: int) -> Any:
+    query = NotificationTable.select(NotificationTable.id)
+    return query.where(_matches_kinds(conversation_id, *KINDS), _IS_UNREAD).limit(1)
 
 
 def list_askers(database: Database, conversation_id: int, agent: str) -> tuple[str, ...]:
