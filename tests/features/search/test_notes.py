@@ -1,5 +1,7 @@
 """Finding internal notes."""
 
+from unittest import mock
+
 from tests.features.search.searching import index_customers, search_of
 from tests.store.outbound.queued_events import ANNA
 from tests.store.stores import draft, opened, store_draft
@@ -75,3 +77,16 @@ async def test_erasure_and_purge_delete_the_indexed_words(db):
             privacy.erase(transactions, DATA, "u1", desk="super_admin")
             purge.purge(transactions, DATA, days=1)
         assert db.run("SELECT word FROM note_word") == [("recent",)]
+
+
+async def test_a_recent_note_is_checked_again_only_if_it_has_changed(db, monkeypatch):
+    monkeypatch.setattr(word_index, "LOOK_BACK_MS", 3_600_000)
+    async with opened(db) as store:
+        await add_notes(store, "u1", "first")
+        await index_customers(store)
+        with mock.patch.object(word_index.WordIndexer, "_stored_words") as read:
+            await index_customers(store)
+        read.assert_not_called()
+        db.run("UPDATE case_entry SET msg = 'second'")
+        await index_customers(store)
+        assert db.run("SELECT word FROM note_word") == [("second",)]

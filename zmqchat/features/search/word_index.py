@@ -12,11 +12,13 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import LOOK_BACK_MS
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.models import SettingTable, Table, fetch_rows
+from zmqchat.store.models import SettingTable, Table
 
 BATCH_ROWS = 100
 BATCH_WORDS = 1000  # ends a batch early, to keep its transaction short
 MAX_CHAR = "\U0010ffff"  # sorts after any continuation of a prefix
+
+_Rows = list[tuple[Any, ...]]
 
 
 class WordSource(NamedTuple):
@@ -47,6 +49,9 @@ class WordSource(NamedTuple):
         is_its_own = word.owner == self.model.id
         return has_row(word.select().where(is_its_own, word.word >= start, word.word < end))
 
+    def select_existing(self, ids: list[int]) -> Any:
+        return self.model.select(self.model.id).where(self.model.id.in_(ids))
+
     def select_words(self, owners: list[int]) -> Any:
         table: Any = self.word
         return table.select(table.owner, table.word).where(table.owner.in_(owners))
@@ -69,6 +74,8 @@ class WordIndexer:
         self._source = source
         self._select_changed = PreparedQuery(source.select_changed)
         self._select_words = PreparedQuery(source.select_words)
+        self._select_existing = PreparedQuery(source.select_existing)
+        self._checked: set[tuple[Any, ...]] = set()  # the rows of the last step
         self._position: tuple[int, int] | None = None  # time and id of the last row that was read
 
     def step(self, now_ms: int) -> bool:
@@ -80,25 +87,29 @@ class WordIndexer:
         since_ms, last_id = self._position
         committed_before_ms = now_ms - LOOK_BACK_MS
         rows = self._select_changed(reader, since_ms, last_id, BATCH_ROWS)
-        new_words = self._extract_batch(rows)
-        if rows:
-            last_id, last_change_ms, *_ = rows[len(new_words) - 1]
-            self._store(new_words, last_change_ms)
-            if len(rows) == BATCH_ROWS or len(new_words) < len(rows):
-                self._position = (last_change_ms, last_id)
-                return True
+        batch, new_words = self._extract_batch(rows)
+        if new_words:
+            self._store(new_words, last_change_ms=batch[-1][1])
+        self._checked = set(batch)
+        if len(rows) == BATCH_ROWS or len(batch) < len(rows):
+            last_id, last_change_ms, *_ = batch[-1]
+            self._position = (last_change_ms, last_id)
+            return True
         self._position = max(self._position, (committed_before_ms, 0))
         return False
 
-    def _extract_batch(self, rows: list[tuple[Any, ...]]) -> dict[int, set[str]]:
-        """Return each row's words, keyed by row id, stopping after about `BATCH_WORDS` words."""
+    def _extract_batch(self, rows: _Rows) -> tuple[_Rows, dict[int, set[str]]]:
+        """Return the first rows, up to about `BATCH_WORDS` words, and the new ones' words by id."""
         words, count = {}, 0
-        for row_id, _, *values in rows:
+        for number, row in enumerate(rows, 1):
+            if row in self._checked:  # looking back finds each row many times
+                continue
+            row_id, _, *values = row
             words[row_id] = self._source.extract_words(*values)
             count += len(words[row_id])
             if count >= BATCH_WORDS:
-                break
-        return words
+                return rows[:number], words
+        return rows, words
 
     def _store(self, new_words: dict[int, set[str]], last_change_ms: int) -> None:
         """Update the index for rows whose words have changed."""
@@ -106,20 +117,16 @@ class WordIndexer:
         if all(indexed[row_id] == words for row_id, words in new_words.items()):
             return
         table: Any = self._source.word
-        key = self._source.model.id
         database = self._transactions.database
 
         def store() -> bool:
-            save_progress = SettingTable.update(value=str(last_change_ms)).where(
-                SettingTable.key == self._source.since
-            )
-            save_progress.execute(database)  # first, because it locks out other nodes
-            existing = self._source.model.select(key).where(key.in_(list(new_words)))
-            indexed = self._stored_words(
-                database, {row_id for (row_id,) in fetch_rows(database, existing)}
-            )
+            # This comes first, because it locks out other nodes.
+            _update_progress(database, self._source.since, str(last_change_ms))
+            existing = self._select_existing(database, list(new_words))
+            indexed = self._stored_words(database, {row_id for (row_id,) in existing})
             changed = [row_id for row_id in sorted(indexed) if indexed[row_id] != new_words[row_id]]
-            table.delete().where(table.owner.in_(changed)).execute(database)
+            if outdated := [row_id for row_id in changed if indexed[row_id]]:
+                table.delete().where(table.owner.in_(outdated)).execute(database)
             rows = [(row_id, text) for row_id in changed for text in sorted(new_words[row_id])]
             if rows:
                 table.insert_many(rows, [table.owner, table.word]).execute(database)
@@ -132,3 +139,8 @@ class WordIndexer:
         for owner, text in self._select_words(database, list(owners)) if owners else ():
             indexed[owner].add(text)
         return indexed
+
+
+@PreparedQuery
+def _update_progress(key: str, since_ms: str) -> Any:
+    return SettingTable.update(value=since_ms).where(SettingTable.key == key)
