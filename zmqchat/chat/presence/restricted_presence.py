@@ -23,10 +23,13 @@ from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.server_events import PresenceChange
 from zmqchat.store.accounts import accounts
 from zmqchat.store.database import Store
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import owners
 from zmqchat.store.messages.owners import Owner, is_visible
 from zmqchat.tasks import Batcher, Tasks
+
+_Customers = tuple[dict[str, Owner], dict[str, str]]  # their owners and display names
 
 
 @dataclasses.dataclass(slots=True)
@@ -114,8 +117,14 @@ class RestrictedPresence:
         if viewers - previous_lists.keys():
             self.recheck(self._cluster.online.users)
 
-    def on_owner_changed(self, conversation: str) -> None:
-        if conversation in self._cluster.online.users:
+    def on_owner_changed(self, conversation: str, owner: Owner) -> None:
+        if conversation not in self._cluster.online.users:
+            return
+        is_current = all(
+            (conversation in online.users) == is_visible(viewer, owner)
+            for viewer, online in self._lists.items()
+        )
+        if not is_current or self._read_lock.locked():  # that read may return an older owner
             self.recheck([conversation])
 
     def recheck(self, names: Iterable[str]) -> None:
@@ -154,8 +163,7 @@ class RestrictedPresence:
             self.is_busy = False
 
     async def _update(self, names: KeysView[str], only: Collection[Viewer] = ()) -> _OnlineByOwner:
-        owner_by_name = await self._store.read(owners.read, names)
-        display_names = await self._store.read(accounts.display_names, list(owner_by_name))
+        owner_by_name, display_names = await self._read_customers(names)
         online = _OnlineByOwner(names, owner_by_name, self._cluster.online.users)
         for viewer in only or self._find_affected(names, owner_by_name):
             if viewer not in self._lists:
@@ -167,6 +175,16 @@ class RestrictedPresence:
                 sessions = self._hub.sessions_by_user(viewer.user)
                 self._send([one for one in sessions if one.viewer == viewer], change)
         return online
+
+    async def _read_customers(self, names: KeysView[str]) -> _Customers:
+        if not any(name in self._cluster.online.users for name in names):
+            return {}, {}  # they leave every list, whoever owns them
+
+        def read(database: Database) -> _Customers:
+            owner_by_name = owners.read(database, names)
+            return owner_by_name, accounts.display_names(database, owner_by_name)
+
+        return await self._store.read(read)
 
     def _find_affected(
         self, names: KeysView[str], owner_by_name: Mapping[str, Owner]

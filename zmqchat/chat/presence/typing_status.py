@@ -17,6 +17,7 @@ import asyncio
 import contextlib
 from typing import NamedTuple
 
+from zmqchat.chat.presence.viewing import ViewingRepeats
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.chat.sessions.permissions import check_may_type
 from zmqchat.cluster.cluster import Cluster
@@ -142,6 +143,7 @@ class TypingRelay:
         self._cluster = cluster
         self._now = asyncio.get_running_loop().time
         self._activities = ActivityTracker()
+        self._repeats = ViewingRepeats()
         self._frame_number = 0
         self._last_seen: dict[int, tuple[int, int]] = {}  # node -> (incarnation, frame number)
 
@@ -164,9 +166,7 @@ class TypingRelay:
         position = header.incarnation, frame.seq
         if position > self._last_seen.get(header.node, (-1, 0)):
             self._last_seen[header.node] = position
-            self._hub.broadcast_ephemeral(
-                frame.conversation, text_frame(frame.body), frame.audience
-            )
+            self._push(None, frame.conversation, frame.audience, frame.body)
 
     def notify_customer_changed(self, customer: str, display_name: str) -> None:
         """Notify agents that the name or details of a customer have changed."""
@@ -190,8 +190,16 @@ class TypingRelay:
     def _send(
         self, sender: Session | None, conversation: str, audience: Audience, body: bytes
     ) -> None:
-        self._hub.broadcast_ephemeral(conversation, text_frame(body), audience, sender=sender)
+        self._push(sender, conversation, audience, body)
         if self._cluster.may_have_remote_recipients(conversation, audience):
             self._frame_number += 1
             frame = ChatFrame(ChatKind.TYPING, audience, conversation, self._frame_number, body)
             self._bus.publish_chat(frame, self._hub.batcher.max_delay_s())
+
+    def _push(
+        self, sender: Session | None, conversation: str, audience: Audience, body: bytes
+    ) -> None:
+        is_repeat = bool(self._hub.restricted) and self._repeats.record(body, self._now())
+        self._hub.broadcast_ephemeral(
+            conversation, text_frame(body), audience, sender=sender, is_repeat=is_repeat
+        )

@@ -4,7 +4,8 @@ Each such event waits in a queue until its conversation's team and assignee have
 database. A cache would be faster, but if the mesh lost or delayed a change of team, messages would
 leak to the previous team. One query covers all queued events, and their order is preserved. Nothing
 is queued or read unless a restricted agent is connected to this node. If all of them can wait for
-an event (see `batching`), so does the query.
+an event (see `batching`), so does the query. A *repeat*, which tells them nothing new, waits for
+the next query, or for `REPEAT_DELAY_S`.
 
 A conversation's *owner* is its team and assignee. The last known owners are only used to decide who
 gets HIDDEN and ERASED events.
@@ -39,6 +40,7 @@ MAX_KNOWN_OWNERS = 10_000
 # filter then waits `BATCH_DELAY_S` to collect more events for the next query.
 LARGE_BATCH = 16
 BATCH_DELAY_S = 0.025
+REPEAT_DELAY_S = 1.0
 
 
 class _IncomingEvent(NamedTuple):
@@ -77,7 +79,7 @@ class EventFilter:
         self,
         store: Store,
         hub: Hub,
-        on_owner_changed: Callable[[str], None],
+        on_owner_changed: Callable[[str, Owner], None],
         on_revealed: Callable[[str], None],
     ) -> None:
         self._store = store
@@ -90,9 +92,11 @@ class EventFilter:
         self._is_due = False  # whether the queue must be checked now
         self._awaits_tick = False
         self._has_ticked = False  # the queued events have waited once, and must not wait again
+        self._repeat_timer: asyncio.TimerHandle | None = None
         self._tasks = Tasks()
         self.is_busy = False
         hub.push_filtered = self._filter_outgoing
+        hub.push_repeat = self._filter_repeat
 
     @property
     def conversations(self) -> Collection[str]:
@@ -130,12 +134,12 @@ class EventFilter:
         self._start_worker()
 
     def release(self) -> None:
-        """Check the events that wait for the tick."""
+        """Check the events that wait for the tick, and the repeats."""
         if self._queue:
             self._start_worker()
 
     async def stop(self) -> None:
-        self._queue.clear()  # so that a later tick starts nothing
+        self._take_queue()  # so that a later tick starts nothing
         await self._tasks.cancel()
 
     def _filter_outgoing(self, conversation: str, push: PushCallback) -> None:
@@ -153,9 +157,26 @@ class EventFilter:
                 self._hub.batcher.call_at_tick(self._on_tick)
             return
         log.warning("too many pending access checks, restricted agents must reconnect and resume")
-        self._queue.clear()
+        self._take_queue()
         for session in self._hub.restricted:
             session.end(CloseCode.TOO_SLOW)
+
+    def _filter_repeat(self, conversation: str, push: PushCallback) -> None:
+        if len(self._queue) >= MAX_HELD:
+            self._filter_outgoing(conversation, push)
+            return
+        self._queue.append((conversation, push))
+        if self._repeat_timer is None:
+            loop = asyncio.get_running_loop()
+            self._repeat_timer = loop.call_later(REPEAT_DELAY_S, self.release)
+
+    def _take_queue(self) -> list[_QueueEntry]:
+        if self._repeat_timer is not None:
+            self._repeat_timer.cancel()
+            self._repeat_timer = None
+        batch, self._queue = self._queue, []
+        self._is_due = self._has_ticked = False
+        return batch
 
     def _on_tick(self) -> None:
         self._awaits_tick = False
@@ -190,14 +211,19 @@ class EventFilter:
         self._known_owners = collections.OrderedDict(await read_with_retry(read))
 
     async def _process_batch(self) -> None:
-        batch, self._queue = self._queue, []
         has_ticked = self._has_ticked
-        self._is_due = self._has_ticked = False
+        batch = self._take_queue()
         names = {conversation for conversation, _ in batch}
         current_owners = await read_with_retry(lambda: self._store.read(owners.read, names))
         for conversation, owner in current_owners.items():
             self._update_owner(conversation, owner)
+        has_newer_events = bool(self._queue)
         self._dispatch(batch, current_owners)
+        # An agent's typing has just been queued again, for the colleagues. It arrived before the
+        # query, which therefore covers it.
+        is_covered = not has_newer_events and all(name in names for name, _ in self._queue)
+        if is_covered and any(isinstance(entry, _IncomingEvent) for _, entry in batch):
+            self._dispatch(self._take_queue(), current_owners)
         if has_ticked:
             for session in self._hub.restricted:
                 if session.is_held:
@@ -235,4 +261,4 @@ class EventFilter:
         allowed = self._allowed_sessions(owner)
         if previous and not all(is_visible(session.viewer, previous) for session in allowed):
             self._on_revealed(conversation)
-        self._on_owner_changed(conversation)
+        self._on_owner_changed(conversation, owner)

@@ -189,13 +189,14 @@ class Hub:
     """The registry of this node's open sessions.
 
     Agents follow every conversation. *Restricted* agents may see only some of them, so their events
-    go through ``push_filtered``, which `event_filter` provides.
+    go through ``push_filtered`` or ``push_repeat``, which `event_filter` provides.
     """
 
     def __init__(self, get_viewer: Callable[[Identity], Viewer] = lambda _: UNRESTRICTED) -> None:
         self.get_viewer = get_viewer
         self.batcher = Batcher()
         self.push_filtered: Callable[[str, PushCallback], None] = lambda _conversation, _push: None
+        self.push_repeat: Callable[[str, PushCallback], None] = lambda _conversation, _push: None
         self.on_message: Callable[[str], None] = lambda _conversation: None
         # The agents' sessions, split by access. Both are replaced, never changed in place.
         self.restricted: Sequence[Session] = ()
@@ -330,6 +331,7 @@ class Hub:
         audience: Audience,
         *,
         sender: Session | None = None,
+        is_repeat: bool = False,
     ) -> None:
         """Push a short-lived event to ``zmqchat.v1`` clients, except to ``sender``.
 
@@ -341,12 +343,15 @@ class Hub:
                 if session.v1 and session is not sender and session.outbox.has_room():
                     session.push_about(conversation, event)
 
-        self.send(conversation, audience, push)
+        self.send(conversation, audience, push, is_repeat=is_repeat)
 
-    def send(self, conversation: str, audience: Audience, push: PushCallback) -> None:
+    def send(
+        self, conversation: str, audience: Audience, push: PushCallback, *, is_repeat: bool = False
+    ) -> None:
         """Call ``push`` with the sessions in ``audience``.
 
-        Restricted agents are passed in a second call, after their access has been checked.
+        Restricted agents are passed in a second call, after their access has been checked. The
+        check of a repeat may wait for that of another event.
         """
         self.batcher.count_event()
         agents = () if audience is Audience.CUSTOMER else self.unrestricted
@@ -354,7 +359,8 @@ class Hub:
         # Pass a copy: a session whose outbox overflows is removed during the iteration.
         push([*agents, *customers])
         if self.restricted and audience is not Audience.CUSTOMER:
-            self.push_filtered(conversation, push)
+            enqueue = self.push_repeat if is_repeat else self.push_filtered
+            enqueue(conversation, push)
 
     def followers(self, conversation: str) -> list[Session]:
         """Return the sessions of the customer and of all agents, regardless of their access."""
