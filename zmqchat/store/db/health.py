@@ -239,8 +239,9 @@ class HealthRecorder:
 
 def _store_results(transactions: Transactions, results: Sequence[_Result]) -> None:
     # Only jobs that have failed get a row, so that an idle cluster writes nothing.
-    recorded = {service for service, _ in read(transactions.reader)}
-    recorded |= {result.service for result in results if result.cause is not None}
+    recorded = {result.service for result in results if result.cause is not None}
+    if any(result.service.kind in INTERNAL_KINDS for result in results):
+        recorded |= {service for service, _ in read(transactions.reader)}
     results = [
         result
         for result in results

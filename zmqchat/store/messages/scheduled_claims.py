@@ -13,7 +13,7 @@ import math
 from collections.abc import Collection
 from typing import Any
 
-from peewee import fn
+from peewee import Select, fn
 
 from zmqchat.store.cases import case_history
 from zmqchat.store.db.bulk import RowChange
@@ -38,10 +38,9 @@ _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 
 def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
     """Return the seconds until a node must deliver its next message, or infinity."""
-    ((first_due_at,),) = _select_first_due(database)
+    ((first_due_at, local_due_at),) = _select_first_due(database, node)
     if first_due_at is None:
         return math.inf
-    ((local_due_at,),) = _select_first_due_on(database, node)
     due_at = (
         first_due_at + TAKEOVER_DELAY_MS
         if local_due_at is None
@@ -51,13 +50,10 @@ def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
 
 
 @PreparedQuery
-def _select_first_due() -> Any:
-    return ScheduledMessageTable.select(fn.MIN(_due_at))
-
-
-@PreparedQuery
-def _select_first_due_on(node: int) -> Any:
-    return ScheduledMessageTable.select(fn.MIN(_due_at)).where(ScheduledMessageTable.node == node)
+def _select_first_due(node: int) -> Any:
+    """Select the first time on any node, and the first on this one."""
+    first = ScheduledMessageTable.select(fn.MIN(_due_at))
+    return Select(columns=[first, first.where(ScheduledMessageTable.node == node)])
 
 
 def claim_due(
