@@ -5,7 +5,7 @@ from unittest import mock
 
 import pytest
 
-from tests.chat.sessions.test_visibility import open_shop, receive, received
+from tests.chat.sessions.team_shop import open_shop, receive, received
 from zmqchat.chat.presence import typing_status, viewing
 from zmqchat.chat.sessions import event_filter
 from zmqchat.protocol.client_events import Key, Typing
