@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from zmqchat.store.db import key_values
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, reading_once
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.models import SettingTable
 
@@ -30,6 +30,20 @@ def test_query_is_built_once_and_runs_with_new_arguments(db):
         assert select_keys(database, 9, "it's 5%s?") == [("x4",)]
         assert select_keys(database, 9, 7) == [("x1",), ("x2",)]  # compared as text, unlike "07"
     assert len(builds) == 1
+
+
+def test_rows_are_reused_only_within_a_block(db):
+    with open_database(db.url) as transactions, transactions.write():
+        database = transactions.database
+        with reading_once():
+            assert key_values.get(database, "x") is None
+            key_values.put(database, "x", "1")
+            key_values.put(database, "y", "2")
+            assert key_values.get(database, "x") is None
+            assert key_values.get(database, "y") == "2"
+        assert key_values.get(database, "x") == "1"
+        with reading_once():
+            assert key_values.get(database, "x") == "1"
 
 
 def test_unsupported_arguments_are_rejected(db):

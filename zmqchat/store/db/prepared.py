@@ -6,7 +6,9 @@ it. This matters for the queries of every request, and for those that an idle no
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+import contextlib
+from collections.abc import Callable, Iterator, Sequence
+from contextvars import ContextVar
 from typing import Any, Generic, NamedTuple, ParamSpec
 
 import peewee
@@ -16,6 +18,22 @@ from zmqchat.store.db.paging import batched
 from zmqchat.store.models import table_name
 
 _Args = ParamSpec("_Args")
+_Rows = list[tuple[Any, ...]]
+_known_rows = ContextVar[dict[tuple[Any, ...], _Rows] | None]("known_rows", default=None)
+
+
+@contextlib.contextmanager
+def reading_once() -> Iterator[None]:
+    """Within this block, a prepared query runs only once for the same arguments.
+
+    Decorate a blocking function whose helpers need the same rows. It must neither write nor lock.
+    """
+    known = _known_rows.get()
+    token = _known_rows.set({} if known is None else known)
+    try:
+        yield
+    finally:
+        _known_rows.reset(token)
 
 
 class PreparedQuery(Generic[_Args]):
@@ -46,7 +64,17 @@ class PreparedQuery(Generic[_Args]):
         filled: list[Any] = []
         for value in values:
             filled += value.fill(args) if isinstance(value, _Slot) else (value,)
-        return list(database.execute_sql(sql, filled).fetchall())
+        return _fetch(database, sql, filled)
+
+
+def _fetch(database: Database, sql: str, values: list[Any]) -> _Rows:
+    known = _known_rows.get()
+    if known is None:
+        return list(database.execute_sql(sql, values).fetchall())
+    key = (database, sql, *values)
+    if key not in known:
+        known[key] = database.execute_sql(sql, values).fetchall()
+    return list(known[key])
 
 
 def insert_new_rows(
