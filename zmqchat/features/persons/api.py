@@ -13,11 +13,20 @@ from zmqchat.features.persons.overview import PersonOverview, RelatedConversatio
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import reading_once
+from zmqchat.store.db.visibility import Viewer
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
 
 MAX_QUERY_CHARS = 254
+
+
+@reading_once()
+def _read_if_complete(database: Database, name: str, viewer: Viewer) -> PersonOverview | None:
+    """Return None if links must be added first."""
+    return None if links.find_missing(database, name) else overview.read(database, name, viewer)
 
 
 class PersonHandler(ApiHandler):
@@ -43,10 +52,12 @@ class PersonHandler(ApiHandler):
         lists all of a `contact`.
         """
         name, store = await self.checked_conversation(user), self.services.store
-        if await store.read(links.find_missing, name):
+        person = await store.read(_read_if_complete, name, self.viewer)
+        if person is None:
             await store.write(links.add_missing, name)
             await self._notify(await store.read(graph.find_members, name))
-        await self._respond_with_person(name)
+            person = await store.read(overview.read, name, self.viewer)
+        await self._respond_with_person(name, person)
 
     @operation(
         "/api/conversations/{user}/person",
@@ -66,10 +77,9 @@ class PersonHandler(ApiHandler):
         decision.conversation = await self.checked_conversation(decision.conversation)
         store, agent = self.services.store, self.caller.user
         await self._notify(await store.write(decisions.apply, name, decision, agent, self.viewer))
-        await self._respond_with_person(name)
+        await self._respond_with_person(name, await store.read(overview.read, name, self.viewer))
 
-    async def _respond_with_person(self, name: str) -> None:
-        person = await self.services.store.read(overview.read, name, self.viewer)
+    async def _respond_with_person(self, name: str, person: PersonOverview) -> None:
         if person.linked or person.offers or person.threads:
             await self.log_read(ReadKind.OPENED, name)
         self.respond(person)

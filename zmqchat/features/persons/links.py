@@ -42,7 +42,7 @@ def find_missing(database: Database, customer: str) -> list[tuple[str, str]]:
     others = graph.find_members(database, customer) - {graph.to_member(database, customer)}
     members = profiles.read_members(database, others) + profiles.read(database, [customer])
     owners = {address: one.customer for one in members for address in one.verified}
-    return list(_find_verified_pairs(database, customer, owners))
+    return list(_find_verified_pairs(database, customer, owners)) if owners else []
 
 
 def add_missing(transactions: Transactions, customer: str) -> None:

@@ -18,6 +18,7 @@ from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import reading_once
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 
 MAX_OFFERS = 3  # at a time
@@ -50,6 +51,7 @@ class PersonOverview(msgspec.Struct, frozen=True, rename="camel"):
     contact: str = ""
 
 
+@reading_once()
 def read(database: Database, customer: str, viewer: Viewer = UNRESTRICTED) -> PersonOverview:
     members = graph.find_members(database, customer)
     may_offer = profiles.compares_addresses(database)
@@ -84,9 +86,11 @@ def _find_offers(
     database: Database, members: set[str], shown: Sequence[AddressProfile], viewer: Viewer
 ) -> Iterator[AddressProfile]:
     """Yield one conversation of each other person. Hidden members contribute nothing."""
-    decided = members | graph.find_separate(database, members)
     stored = graph.find_neighbours(database, [one.customer for one in shown], PairState.OFFERED)
     addresses = {address for one in shown for address in one.addresses}
+    if not (stored or addresses):
+        return
+    decided = members | graph.find_separate(database, members)
     matches = profiles.find_by_address(database, addresses, decided, viewer)
     for one in (*profiles.read_members(database, stored - decided, viewer), *matches):
         if one.member not in decided:

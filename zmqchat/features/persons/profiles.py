@@ -18,13 +18,12 @@ from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
-from zmqchat.store.db.visibility import IS_LISTED, UNRESTRICTED, Viewer, visible
+from zmqchat.store.db.visibility import IS_LISTED, UNRESTRICTED, Viewer, may_see
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.models import (
     ConversationTable,
     CustomerDetailsTable,
     DetailsWordTable,
-    fetch_rows,
 )
 from zmqchat.store.models.channels import ChannelAddressTable, ChannelPositionTable
 
@@ -49,22 +48,24 @@ def read(
     database: Database, names: Collection[str], viewer: Viewer = UNRESTRICTED
 ) -> list[AddressProfile]:
     """Return the conversations that exist and are visible, most recently changed first."""
-    if not names:
-        return []
-    table, details, outer = ConversationTable, CustomerDetailsTable, peewee.JOIN.LEFT_OUTER
-    query = table.select(
-        table.customer, table.last_seq, table.updated_at, details.details_json, details.edits
-    )
-    query = query.join(details, outer, on=details.customer == table.customer)
-    query = query.where(IS_LISTED, visible(viewer))
     found = [
         AddressProfile(
             name, graph.to_member(database, name), seq, at, _read_addresses(database, name, *stored)
         )
         for batch in batched(names)
-        for name, seq, at, *stored in fetch_rows(database, query.where(table.customer.in_(batch)))
+        for name, seq, at, team, assignee, *stored in _select_listed(database, list(batch))
+        if may_see(viewer, team, assignee)
     ]
     return sorted(found, key=lambda one: (-one.updated_at, one.customer))
+
+
+@PreparedQuery
+def _select_listed(names: list[str]) -> Any:
+    table, details, outer = ConversationTable, CustomerDetailsTable, peewee.JOIN.LEFT_OUTER
+    columns = (table.customer, table.last_seq, table.updated_at, table.team, table.assignee)
+    query = table.select(*columns, details.details_json, details.edits)
+    query = query.join(details, outer, on=details.customer == table.customer)
+    return query.where(IS_LISTED, table.customer.in_(names))
 
 
 def read_members(
@@ -117,6 +118,10 @@ def _select_by_word(word: str) -> Any:
 
 def compares_addresses(database: Database) -> bool:
     """Whether the shop has used more than the chat: a channel, or an import."""
-    return imported.last_import_ms(database) > 0 or any(
-        table.select().exists(database) for table in (ChannelAddressTable, ChannelPositionTable)
-    )
+    return any(_select_channel_use(database)[0]) or imported.last_import_ms(database) > 0
+
+
+@PreparedQuery
+def _select_channel_use() -> Any:
+    tables = (ChannelAddressTable, ChannelPositionTable)
+    return peewee.Select(columns=[peewee.fn.EXISTS(one.select(peewee.SQL("1"))) for one in tables])

@@ -70,6 +70,8 @@ def _read_last_subject(database: Database, customer: str) -> str:
 def _read_visible(
     database: Database, names: Collection[str], viewer: Viewer
 ) -> list[tuple[Any, ...]]:
+    if not names:
+        return []
     table = ConversationTable
     query = table.select(table.updated_at, table.customer, table.is_done)
     query = query.where(IS_LISTED, visible(viewer))
