@@ -203,13 +203,14 @@ def test_a_refused_send_logs_no_read_of_the_next_mail(shop, windows):
 def test_with_the_read_log_the_next_mail_loads_before_any_reload(shop):
     first, second, _ = shop.subjects
     shop.open(first)
+    load_count = len(shop.requests.urls(f"{first}/delivery"))
     shop.page.evaluate(NO_LONG_TIMERS)
-    shop.page.evaluate(f"window.pattern = '{second}|{first}/topics|/send$'")
+    shop.page.evaluate(f"window.pattern = '{second}|{first}/delivery|/send$'")
     shop.send_and_done()
-    # The events arrive before the response, and closing a topic makes the desk load the topics.
+    # The events arrive before the response, and a held letter makes the desk reload its channel.
     expect(shop.desk.log).to_contain_text(re.compile("done", re.IGNORECASE))
     shop.page.evaluate("held.shift().release()")
-    wait_for(shop.page, 1, lambda: shop.requests.urls(f"{first}/topics"))
+    wait_for(shop.page, 1, lambda: shop.requests.urls(f"{first}/delivery")[load_count:])
     urls = shop.page.evaluate("Promise.all(held.map(async (one) => (await one.response).url))")
     assert all(second in url for url in urls[:CONNECTIONS])
     shop.finish_trip()

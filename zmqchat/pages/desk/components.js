@@ -112,6 +112,7 @@ export const ownMessages = new OwnMessages(account?.user ?? desk, account && api
   answerGuard.onOwnAnswers(conversation, seqs);
   chat.extraRowsChanged(); // quotes of own messages are titled "You"
 });
+conversationOpened.subscribe((name) => ownMessages.open(name, roster.summary(name).newest));
 export const actionPause = new ActionPause();
 /** @type {AnswerGuard} */
 export const answerGuard = new AnswerGuard((name) =>
@@ -206,6 +207,7 @@ const session = startSession(account?.user ?? desk, {
   isOwn: (message) => ownMessages.has(message),
   addReceipts: (messages) => {
     delivery.addReceipts(chat.name, messages);
+    ownMessages.follow(chat.messages);
     answerGuard.followEdits(chat.messages);
     if (!isReadOnly) suggestions.follow(chat.messages); // this runs whenever the thread changes
   },

@@ -203,9 +203,15 @@ export class CaseEntries {
     return this.#entries.filter(({ kind }) => kind === "done" || kind === "block").pop()?.reason === "spam";
   }
 
-  /** Whether the case has ever been closed, and so may have several topics. */
-  get wasClosed() {
-    return this.#entries.some(({ kind }) => kind === "done" || kind === "block");
+  /**
+   * A second topic begins only when the customer writes after a closing.
+   * @param {readonly import("../../client/protocol.js").Message[]} messages
+   */
+  mayHaveSeveralTopics(messages) {
+    const closings = this.#entries.filter(({ kind }) => kind === "done" || kind === "block");
+    if (closings.length === 0) return false;
+    if (closings.length > 1 || this.case?.status !== "done") return true;
+    return messages.some(({ sender, createTime }) => sender === this.#resource.key && createTime >= closings[0].createTime);
   }
 
   /** @returns {string} the time of the last "Done"; "" if an agent has reopened the case since */

@@ -9,7 +9,7 @@ import { nullIfNotFound } from "../../client/rest.js";
 import { SENT_PREFIX } from "../../compose/clear-local-data.js";
 import { Resource } from "../../net/resource.js";
 import { browserStorage } from "../../ui/browser/storage.js";
-import { conversationClosed, conversationOpened } from "../state/signals.js";
+import { conversationClosed } from "../state/signals.js";
 
 const MAX_STORED_IDS = 500;
 
@@ -34,7 +34,6 @@ export class OwnMessages {
     this.#storageKey = SENT_PREFIX + user;
     this.#api = api;
     this.#onLoaded = onLoaded;
-    conversationOpened.subscribe((name) => this.open(name));
     conversationClosed.subscribe(() => this.#seqs.close());
   }
 
@@ -62,9 +61,21 @@ export class OwnMessages {
     return this.#api === null || this.isFromThisPage(message) || Boolean(this.#seqs.data?.includes(message.seq));
   }
 
-  /** @param {string | null} conversation the open conversation */
-  open(conversation) {
-    return this.#seqs.open(this.#api ? conversation : null);
+  /**
+   * @param {string} conversation
+   * @param {Message | null} newest as far as the lists know
+   */
+  open(conversation, newest) {
+    if (conversation !== this.#seqs.key) this.#seqs.close();
+    const isFirstQuestion = newest?.seq === 1 && newest.sender === conversation;
+    if (this.#api && !isFirstQuestion) this.#seqs.open(conversation);
+  }
+
+  /** @param {readonly Message[]} thread the open conversation's; it may have got its first answer */
+  follow(thread) {
+    if (this.#api === null || this.#seqs.key !== null) return;
+    const answer = thread.find((one) => one.sender !== one.conversation && !this.isFromThisPage(one));
+    if (answer) this.#seqs.open(answer.conversation);
   }
 
   /** @param {string} conversation one with a new answer that was not sent from this page */

@@ -28,9 +28,10 @@ let requestedState = "";
 
 export function renderTopics() {
   const { status, entries: count, labels: ids } = entries.case ?? {};
-  const state = JSON.stringify([chat.name, entries.wasClosed, status, count, ids]);
+  const isNeeded = entries.mayHaveSeveralTopics(chat.messages);
+  const state = JSON.stringify([chat.name, isNeeded, status, count, ids]);
   if (topicList.key !== chat.name) topicList.close();
-  if (entries.wasClosed && state !== requestedState) topicList.open(chat.name);
+  if (isNeeded && state !== requestedState) topicList.open(chat.name);
   requestedState = state;
   showDividers(listTopics().slice(1));
 }

@@ -6,7 +6,7 @@ import { nullIfNotFound } from "../../client/rest.js";
 import { Resource } from "../../net/resource.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { chat } from "../components.js";
+import { chat, roster } from "../components.js";
 import { usesMessenger } from "../conversation/channels.js";
 import { makeFoldedText } from "./card-extras.js";
 import { hasMailbox } from "./mail-menu.js";
@@ -20,6 +20,7 @@ async function loadNotes(user) {
 export class AbsenceNotes {
   #conversation;
   #notes;
+  #skipsLoad = false;
 
   /**
    * @param {string} conversation
@@ -27,14 +28,23 @@ export class AbsenceNotes {
    */
   constructor(conversation, onLoaded) {
     this.#conversation = conversation;
-    this.#notes = new Resource(loadNotes, onLoaded);
+    this.#notes = new Resource((user) => this.#load(user), onLoaded);
   }
 
-  /** Load them once the conversation has an answer that may have been e-mailed. */
+  /** A conversation without an answer starts with none, and events report the later ones. */
   follow() {
     if (this.#notes.key !== null || !hasMailbox() || usesMessenger(chat.name)) return;
     const hasAnswer = chat.messages.some(({ receiver }) => receiver === chat.name);
-    if (hasAnswer) this.#notes.open(this.#conversation);
+    const isWhole = chat.messages.length === roster.summary(this.#conversation).newest?.seq;
+    this.#skipsLoad = isWhole && !hasAnswer;
+    if (hasAnswer || isWhole) this.#notes.open(this.#conversation);
+  }
+
+  /** @param {string} user */
+  async #load(user) {
+    if (!this.#skipsLoad) return loadNotes(user);
+    this.#skipsLoad = false;
+    return [];
   }
 
   /** @param {{key: number, data?: any}} event */
