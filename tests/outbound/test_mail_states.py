@@ -74,12 +74,12 @@ async def listed_failure(node):
 async def test_each_text_is_sent_once(tmp_path, server):
     async with mailing(tmp_path, server) as (node, post):
         backlog = await answered(node)
-        assert (await post.read_outlook("zoe")).queued == [2]
+        assert (await node.services.store.read(post.read_outlook, "zoe")).queued == [2]
         assert await states(node) == []
         assert (await post.send(backlog)).verdict is Verdict.SENT
         assert (await post.send(backlog)).verdict is Verdict.SKIPPED  # as after a crash
         assert await states(node) == [("sent", None, 1)]
-        assert (await post.read_outlook("zoe")).queued == []
+        assert (await node.services.store.read(post.read_outlook, "zoe")).queued == []
 
         await node.services.store.write(edits.change, "zoe", 2, "anna", "Tomorrow")
         assert (await post.send(await read_backlog(node))).verdict is Verdict.SENT
@@ -116,7 +116,7 @@ async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply,
         assert (await store.read(case_entries.list_entries, "zoe"))[-1].reason == "undelivered"
         assert await listed_failure(node) == reason
         expected = "bad_address" if reason == "no_such_address" else "ready"
-        assert (await post.read_outlook("zoe")).status == expected
+        assert (await node.services.store.read(post.read_outlook, "zoe")).status == expected
 
         await store.write(cases.act, "zoe", close)
         assert (await post.send(backlog)).verdict is Verdict.SKIPPED
@@ -127,7 +127,7 @@ async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply,
         await post.on_address_changed("zoe", "zoe@example.com", "right@example.com")
         assert await states(node) == [("queued", None, 2)]
         assert await listed_failure(node) is None
-        assert (await post.read_outlook("zoe")).status == "ready"
+        assert (await node.services.store.read(post.read_outlook, "zoe")).status == "ready"
         await post.send(await read_backlog(node))
         assert (await states(node), server.mails[-1]["To"]) == (
             [("sent", None, 2)],
@@ -235,17 +235,19 @@ async def test_an_unconfirmed_answer_waits_for_a_report_or_an_agent(tmp_path, ou
 async def test_the_outlook_says_why_no_mail_is_sent(tmp_path, server):
     async with mailing(tmp_path, server) as (node, post):
         store = node.services.store
-        assert (await post.read_outlook("zoe")).status == "no_address"
+        assert (await node.services.store.read(post.read_outlook, "zoe")).status == "no_address"
         backlog = await answered(node)
-        assert (await node.services.outbound.mailer.read_outlook("zoe")).status == "off"
-        assert (await post.read_outlook("zoe")).status == "ready"
+        assert (
+            await node.services.store.read(node.services.outbound.mailer.read_outlook, "zoe")
+        ).status == "off"
+        assert (await node.services.store.read(post.read_outlook, "zoe")).status == "ready"
         server.refusal = "451 4.3.0 later"
         await post.send(backlog)
         await store.health.flush()
-        assert (await post.read_outlook("zoe")).status == "failing"
+        assert (await node.services.store.read(post.read_outlook, "zoe")).status == "failing"
         key = customer_profile.address_key(store.name_hash, "zoe@example.com")
         await store.write(customer_profile.unsubscribe, key)
-        outlook = await post.read_outlook("zoe")
+        outlook = await node.services.store.read(post.read_outlook, "zoe")
         assert (outlook.status, outlook.queued) == ("unsubscribed", [])
 
 

@@ -10,6 +10,7 @@ import time
 from zmqchat.outbound.results import SendResult
 from zmqchat.store.database import Store
 from zmqchat.store.db import health
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import Attempt, ServiceId, clean_cause
 from zmqchat.store.db.health_causes import (
     CodedCause,
@@ -21,13 +22,10 @@ WARNING_INTERVAL_S = 300.0  # per receiver
 MAX_RECEIVERS = 1000  # agents choose the hosts of push services
 
 
-async def is_failing(store: Store, service: ServiceId) -> bool:
+def is_failing(database: Database, store: Store, service: ServiceId) -> bool:
     """Whether the last attempt to use a service, with its current settings, has failed."""
     fingerprint = store.health.fingerprints.get(service, "")
-    return any(
-        found == service and record.fingerprint == fingerprint and record.failing_since
-        for (found, _), record in (await store.read(health.read)).items()
-    )
+    return fingerprint in health.list_failing_fingerprints(database, service)
 
 
 @dataclasses.dataclass

@@ -6,13 +6,14 @@ only hands them over. It passes later reports, such as bounces, to `delivery_sta
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import NamedTuple, Protocol, runtime_checkable
 
 from zmqchat.outbound.gate import Gate
 from zmqchat.protocol.channels import Capabilities, ChannelStatus, SentAnswers
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.outbound.channel_answers import ChannelStep, QueuedAnswer
 
 
@@ -66,8 +67,8 @@ class Channel(Protocol):
     def gate(self) -> Gate:
         """The gate that its attempts pass."""
 
-    async def read_status(self) -> ChannelStatus:
-        """Return whether it can send."""
+    def read_status(self, database: Database) -> ChannelStatus:
+        """Return whether it can send. This runs in a database thread."""
 
     def check_address(self, text: str) -> str:
         """Normalize an address that an agent has entered; raise `Refused` if it is not valid."""
@@ -96,6 +97,6 @@ class ChannelKind(NamedTuple):
     name: str  # as in the names of its customers, and in delivery states
     # Returns the channels in the current settings, by id. An id has at most 32 characters.
     list_channels: Callable[[], Mapping[str, Channel]]
-    read_sent: Callable[[str], Awaitable[list[SentAnswers]]]  # receives a customer's name
+    read_sent: Callable[[Database, str], list[SentAnswers]]  # receives a customer's name
     title: str = ""  # "" if the pages have their own name and icon for it
     icon: str = ""

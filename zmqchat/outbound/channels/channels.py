@@ -24,6 +24,7 @@ from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.channels import addresses, routes, threads
 from zmqchat.store.channels.allowance import get_allowance
 from zmqchat.store.channels.templates import find_template_time
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
@@ -100,13 +101,15 @@ class Channels:
             recorded = await store.write(channel_answers.give_up, customer, rows, reason)
             self._on_recorded(customer, recorded)
 
-    async def read_outlook(self, customer: str, seqs: Sequence[int]) -> ChannelOutlook | None:
+    def read_outlook(
+        self, database: Database, customer: str, seqs: Sequence[int]
+    ) -> ChannelOutlook | None:
         """Describe a conversation's channel; ``seqs`` are the answers with a delivery state."""
-        if (current := await self._find_route(customer)) is None:
+        if (current := self._find_route(database, customer)) is None:
             return None
         route, channel = current.route, self._find_channel(current)
-        status = await channel.read_status() if channel else ChannelStatus.OFF
-        if status is ChannelStatus.READY and await self._store.read(restore_hold.is_held):
+        status = channel.read_status(database) if channel else ChannelStatus.OFF
+        if status is ChannelStatus.READY and restore_hold.is_held(database):
             status = ChannelStatus.FAILING
         outlook = ChannelOutlook(
             kind=channel_answers.get_kind(customer),
@@ -119,26 +122,28 @@ class Channels:
             offered_copies=route.offered_copies,
             subject=route.subject,
             capabilities=channel.capabilities if channel else Capabilities(),
-            seqs=sorted(await self._store.read(routes.find_for_answers, customer, seqs)),
+            seqs=sorted(routes.find_for_answers(database, customer, seqs)),
             threads=[],
             scheduled=[],
         )
         if uses_messenger(customer):
-            return await self._add_allowance(outlook, customer)
+            return self._add_allowance(database, outlook, customer)
         return replace(
             outlook,
-            threads=await self._store.read(threads.list_recent, customer),
-            scheduled=await self._store.read(threads.list_scheduled, customer),
+            threads=threads.list_recent(database, customer),
+            scheduled=threads.list_scheduled(database, customer),
             obstacle=None if route.to else FailureReason.NO_RECIPIENT,
         )
 
-    async def _add_allowance(self, outlook: ChannelOutlook, customer: str) -> ChannelOutlook:
-        if (address := await self._store.read(addresses.find_by_customer, customer)) is None:
+    def _add_allowance(
+        self, database: Database, outlook: ChannelOutlook, customer: str
+    ) -> ChannelOutlook:
+        if (address := addresses.find_by_customer(database, customer)) is None:
             return outlook
         now_ms, template_at = self._context.now_ms(), None
         ends_at, left, reason = get_allowance(outlook.capabilities, address, now_ms)
         if reason and outlook.capabilities.template:
-            template_at = await self._store.read(find_template_time, customer, now_ms)
+            template_at = find_template_time(database, customer, now_ms)
         return replace(
             outlook,
             handle=address.handle,
@@ -148,9 +153,9 @@ class Channels:
             template_time=None if template_at is None else iso_time(template_at),
         )
 
-    async def read_sent(self, customer: str) -> list[SentAnswers]:
+    def read_sent(self, database: Database, customer: str) -> list[SentAnswers]:
         kind = self._kinds.get(channel_answers.get_kind(customer))
-        return await kind.read_sent(customer) if kind and self._router.is_used else []
+        return kind.read_sent(database, customer) if kind and self._router.is_used else []
 
     async def change_route(
         self,
@@ -163,7 +168,7 @@ class Channels:
     ) -> None:
         checked = None
         if copies is not None:
-            channel = self._find_channel(await self._find_route(customer))
+            channel = self._find_channel(await self._store.read(self._find_route, customer))
             if channel is None or not channel.capabilities.copies:
                 raise Refused(ErrorCode.BAD_ARGUMENT, "copies: this conversation cannot have any")
             checked = tuple(map(channel.check_address, copies))
@@ -173,16 +178,16 @@ class Channels:
 
     async def send_again(self, customer: str, viewer: Viewer, seqs: Sequence[int] | None) -> bool:
         """Retry answers that failed or were not confirmed; return whether there were any."""
-        if await self._find_route(customer) is None:
+        if await self._store.read(self._find_route, customer) is None:
             return False
         self._router.is_used = True
         recorded = await self._store.write(channel_answers.queue_again, customer, viewer, seqs)
         self._on_recorded(customer, recorded)
         return recorded.has_changed
 
-    async def _find_route(self, customer: str) -> routes.CurrentRoute | None:
+    def _find_route(self, database: Database, customer: str) -> routes.CurrentRoute | None:
         may_have_one = self._router.is_used or get_customer_channel(customer)
-        return await self._store.read(routes.find_current, customer) if may_have_one else None
+        return routes.find_current(database, customer) if may_have_one else None
 
     def _find_channel(self, current: routes.CurrentRoute | None) -> Channel | None:
         transport = self.transports.get(current.route.channel) if current else None

@@ -27,6 +27,7 @@ from zmqchat.protocol.delivery import FailureReason
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import health
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceId, ServiceKind, Stage, clean_cause
 from zmqchat.store.db.health_causes import (
     smtp_cause_code,
@@ -156,7 +157,7 @@ class MailGateway:
         """Return a mailbox's gateway, which is the same object on every call."""
         if mailbox_id not in self._by_mailbox:
             gateway = MailGateway(self._settings, self._store, mailbox_id, self.tokens)
-            self._by_mailbox[mailbox_id] = gateway
+            self._by_mailbox.setdefault(mailbox_id, gateway)  # database threads call this too
         return self._by_mailbox[mailbox_id]
 
     async def send(
@@ -251,6 +252,6 @@ class MailGateway:
             and record.succeeded_at >= at_ms
         )
 
-    async def is_failing(self) -> bool:
+    def is_failing(self, database: Database) -> bool:
         """Whether the last attempt to use the server, with its current settings, has failed."""
-        return await is_failing(self._store, self._service)
+        return is_failing(database, self._store, self._service)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import logging
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from urllib.parse import urlencode, urljoin
 
 from msgspec.structs import replace
@@ -50,6 +50,7 @@ from zmqchat.settings.merging import MAIL, MergedSettings
 from zmqchat.settings.sections import SecretState
 from zmqchat.store.cases import cases, imported
 from zmqchat.store.database import Store
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.health import clean_cause
 from zmqchat.store.jobs import restore_hold
@@ -110,19 +111,22 @@ class Mailer:
         self._cluster = cluster
         self._now_ms = now_ms
         self.gateway = MailGateway(settings, store)
-        self._origin_finders: list[Callable[[str], Awaitable[MailOrigin | None]]] = []
+        self._origin_finders: list[Callable[[Database, str], MailOrigin | None]] = []
         self.on_recorded: Callable[[str, Recorded], None] = lambda _customer, _recorded: None
         # Results survive a database outage here, so that a sent e-mail is not sent again.
         self._results: list[tuple[str, list[DeliveryResult]]] = []
         self._results_lock = asyncio.Lock()
 
-    def add_origin_finder(self, find: Callable[[str], Awaitable[MailOrigin | None]]) -> None:
-        """Let a feature choose the origin of a customer's chat mail. The first result is used."""
+    def add_origin_finder(self, find: Callable[[Database, str], MailOrigin | None]) -> None:
+        """Let a feature choose the origin of a customer's chat mail. The first result is used.
+
+        ``find`` runs in a database thread.
+        """
         self._origin_finders.append(find)
 
-    async def _find_origin(self, customer: str) -> MailOrigin:
+    def _find_origin(self, database: Database, customer: str) -> MailOrigin:
         for find in self._origin_finders:
-            if (origin := await find(customer)) is not None:
+            if (origin := find(database, customer)) is not None:
                 return origin
         return MailOrigin(self.gateway)
 
@@ -166,27 +170,28 @@ class Mailer:
             config.website(site),
         )
 
-    async def read_outlook(self, customer: str) -> MailOutlook:
-        address = (await self._store.read(customer_profile.find, customer)).preferred_email
-        status, after_s = await self._find_status(customer, address), self.server.settings.after_s
+    def read_outlook(self, database: Database, customer: str) -> MailOutlook:
+        address = customer_profile.find(database, customer).preferred_email
+        status = self._find_status(database, customer, address)
+        after_s = self.server.settings.after_s
         is_sent = status in _SENDING
-        queued = await self._store.read(answer_mails.read_queued, customer) if is_sent else []
+        queued = answer_mails.read_queued(database, customer) if is_sent else []
         due_time = iso_time(min(at for _, at in queued) + int(after_s * 1000)) if queued else None
-        is_imported = await self._store.read(imported.is_only_imported, customer)
+        is_imported = imported.is_only_imported(database, customer)
         seqs = [seq for seq, _ in queued]
         return MailOutlook(status, address, after_s, seqs, due_time, is_imported)
 
-    async def _find_status(self, customer: str, address: str) -> MailStatus:
+    def _find_status(self, database: Database, customer: str, address: str) -> MailStatus:
         if not address:
             return MailStatus.NO_ADDRESS
-        if await self.is_unsubscribed(address):
+        if customer_profile.is_address_unsubscribed(database, self._store.name_hash, address):
             return MailStatus.UNSUBSCRIBED
         if make_receiver(self._settings.merged) is None:
             return MailStatus.OFF
-        if await self._store.read(answer_mails.has_bad_address, customer):
+        if answer_mails.has_bad_address(database, customer):
             return MailStatus.BAD_ADDRESS
-        is_held = not self.server.is_complete or await self._store.read(restore_hold.is_held)
-        is_failing = is_held or await (await self._find_origin(customer)).gateway.is_failing()
+        is_held = not self.server.is_complete or restore_hold.is_held(database)
+        is_failing = is_held or self._find_origin(database, customer).gateway.is_failing(database)
         return MailStatus.FAILING if is_failing else MailStatus.READY
 
     async def is_unsubscribed(self, address: str) -> bool:
@@ -212,7 +217,7 @@ class Mailer:
         """
         address = (await self._store.read(customer_profile.find, customer)).preferred_email
         receiver = make_receiver(self._settings.merged)
-        status = await self._find_status(customer, address)
+        status = await self._store.read(self._find_status, customer, address)
         if receiver is None or status not in _SENDING:
             raise Refused(ErrorCode.FORBIDDEN, f"cannot e-mail {customer!r}: {status}")
         recorded = await self._store.write(
@@ -262,7 +267,7 @@ class Mailer:
         if _awaits_mailbox(self._settings.merged):
             await self._record(unread, DeliveryState.QUEUED, FailureReason.CHANNEL_OFF)
             return Verdict.FAILED
-        origin = await self._find_origin(customer)
+        origin = await self._store.read(self._find_origin, customer)
         if origin.refuses(details.preferred_email):
             await self._record(unread, DeliveryState.FAILED, FailureReason.REFUSED)
             return await self._drop(customer, "the e-mail address is the shop's own")

@@ -59,13 +59,17 @@ def read(
     database: Database, customer: str, *where: Any, limit: int = MAX_REFERENCES
 ) -> list[Pointer]:
     """Return a conversation's pointers, newest first. `ConversationTable` is the other one."""
+    query = select_pointers(customer, *where).limit(limit)
+    return [Pointer(*row) for row in fetch_rows(database, query)]
+
+
+def select_pointers(customer: str, *where: Any) -> Any:
     table, entry, own = CaseReferenceTable, CaseEntryTable, ConversationTable.alias()
     columns = (entry.id, entry.added_reason, ConversationTable.customer)
     query = table.select(*columns, table.first_seq, table.last_seq).join(entry)
     query = query.join(own, on=own.id == entry.conversation)
     query = query.join(ConversationTable, on=ConversationTable.id == table.other)
-    query = query.where(own.customer == customer, *where).order_by(entry.id.desc()).limit(limit)
-    return [Pointer(*row) for row in fetch_rows(database, query)]
+    return query.where(own.customer == customer, *where).order_by(entry.id.desc())
 
 
 def has_reason(reason: ClosingReason | ReferenceReason) -> Any:

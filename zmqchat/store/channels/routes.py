@@ -143,6 +143,8 @@ def find_for_answers(
     database: Database, customer: str, seqs: Collection[int]
 ) -> dict[int, ReplyRoute]:
     """Return, by seq, the routes of those answers that go to a channel."""
+    if not seqs:
+        return {}
     rows = _select_written_after(database, customer, list(seqs))
     if uses_messenger(customer):
         return dict.fromkeys((seq for seq, *_ in rows), _default_route(database, customer))

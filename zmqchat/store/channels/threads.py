@@ -19,6 +19,7 @@ from zmqchat.store.cases.thanks import is_thanks_mail
 from zmqchat.store.channels import addresses, routes
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -83,7 +84,7 @@ def list_recent(database: Database, customer: str) -> list[ChannelThread]:
             parts.setdefault(thread, {}).setdefault(route.parent, part)
             asked = seqs if redirected.isdisjoint(seqs) else []
             questions[thread] = max([questions.get(thread, 0), *asked])
-    answers = _list_answers(database, customer)
+    answers = dict(_select_all_answers(database, customer, RECENT_ANSWERS))
     routed = routes.find_for_answers(database, customer, answers)
     in_chat = (after for seq, after in answers.items() if seq not in routed)
     settled = dict.fromkeys(parts, max([_find_closed_seq(database, customer), *in_chat]))
@@ -124,7 +125,7 @@ def find_open_time(
     redirected = _list_redirected(database, customer) | {redirected_seq}
     own = (route for route in recent if redirected.isdisjoint(route.question_seqs))
     thread_of = {seq: route.first_seq for route in own for seq in route.question_seqs}
-    answers = _list_answers(database, customer, ~case_history.may_be_lost())
+    answers = dict(_select_standing_answers(database, customer, RECENT_ANSWERS))
     routed = routes.find_for_answers(database, customer, answers)
     ends = [(route.first_seq, answers[seq]) for seq, route in routed.items()]
     chosen = [(choose_route(database, draft).first_seq, draft) for draft in drafts]
@@ -191,9 +192,14 @@ def _find_owed_time(
 
 def _list_redirected(database: Database, customer: str) -> set[int]:
     """Return the last seq of each mail that is answered in another conversation."""
+    rows = _select_redirected(database, customer, routes.RECENT)
+    return {references.Pointer(*row).last_seq for row in rows}
+
+
+@PreparedQuery
+def _select_redirected(customer: str, limit: int) -> Any:
     is_redirected = references.has_reason(ClosingReason.REDIRECTED)
-    found = references.read(database, customer, is_redirected, limit=routes.RECENT)
-    return {pointer.last_seq for pointer in found}
+    return references.select_pointers(customer, is_redirected).limit(limit)
 
 
 def list_scheduled(database: Database, customer: str) -> list[ScheduledReply]:
@@ -208,15 +214,20 @@ def _read_scheduled(database: Database, customer: str) -> list[tuple[str, int, R
 
     A held reply settles no question, so its seq is 0.
     """
+    rows = _select_scheduled(database, customer, routes.RECENT)
+    by_key = {routes.answer_key(author, one): (one, seq) for author, one, seq in rows}
+    pinned = routes.find_pinned(database, customer, list(by_key)) if rows else {}
+    return [(*by_key[key], route) for key, route in pinned.items() if route.channel]
+
+
+@PreparedQuery
+def _select_scheduled(customer: str, limit: int) -> Any:
     table = ScheduledMessageTable
     query = table.select(
         table.author, table.client_id, Case(None, [(table.is_held, 0)], table.after_seq)
     )
     query = query.where(table.receiver == customer, table.after_seq.is_null(False))
-    rows = fetch_rows(database, query.order_by(table.due_at).limit(routes.RECENT))
-    by_key = {routes.answer_key(author, one): (one, seq) for author, one, seq in rows}
-    pinned = routes.find_pinned(database, customer, list(by_key)) if rows else {}
-    return [(*by_key[key], route) for key, route in pinned.items() if route.channel]
+    return query.order_by(table.due_at).limit(limit)
 
 
 def _describe(parts: list[ThreadPart], question: int, settled_seq: int) -> ChannelThread:
@@ -225,18 +236,33 @@ def _describe(parts: list[ThreadPart], question: int, settled_seq: int) -> Chann
     return ChannelThread(**asdict(whole), unanswered_seq=unanswered, parts=parts)
 
 
-def _list_answers(database: Database, customer: str, *where: Any) -> dict[int, int]:
-    """Return, by the seq of each recent answer, the seq after which it was written."""
+@PreparedQuery
+def _select_all_answers(customer: str, limit: int) -> Any:
+    return _select_answers(customer).limit(limit)
+
+
+@PreparedQuery
+def _select_standing_answers(customer: str, limit: int) -> Any:
+    return _select_answers(customer).where(~case_history.may_be_lost()).limit(limit)
+
+
+def _select_answers(customer: str) -> Any:
+    """Select each answer's seq, and the seq after which it was written; newest first."""
     table = MessageTable
     query = table.select(table.seq, fn.COALESCE(table.after_seq, table.seq - 1))
     query = query.join(ConversationTable).where(
-        ConversationTable.customer == customer, case_history.is_answer(customer), *where
+        ConversationTable.customer == customer, case_history.is_answer(customer)
     )
-    return dict(fetch_rows(database, query.order_by(table.seq.desc()).limit(RECENT_ANSWERS)))
+    return query.order_by(table.seq.desc())
 
 
 def _find_closed_seq(database: Database, customer: str) -> int:
     """Return the last message before an agent or an import last closed the case, or 0."""
+    return _select_closed_seq(database, customer)[0][0] or 0
+
+
+@PreparedQuery
+def _select_closed_seq(customer: str) -> Any:
     entry, is_own = CaseEntryTable, ConversationTable.customer == customer
     closings = entry.select(fn.MAX(entry.seq)).join(ConversationTable)
     is_final = (entry.author != SYSTEM_AUTHOR[0]) | (entry.seq <= ConversationTable.imported_seq)
@@ -248,5 +274,4 @@ def _find_closed_seq(database: Database, customer: str) -> int:
         fn.COALESCE(later.kind, "") == str(CaseAction.REOPEN),
     )
     is_done = fn.COALESCE(entry.kind, "") == str(CaseAction.DONE)  # avoids the index on kind
-    closings = closings.where(is_own, is_done, is_final, ~fn.EXISTS(undone))
-    return closings.scalar(database) or 0
+    return closings.where(is_own, is_done, is_final, ~fn.EXISTS(undone))

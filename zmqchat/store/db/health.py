@@ -24,6 +24,7 @@ from zmqchat.store.db.health_causes import (
     CodedCause,
     read_legacy_code,
 )
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceHealthTable, fetch_rows
 from zmqchat.tasks import Tasks
@@ -309,6 +310,18 @@ def _matches(service: ServiceId, stage: Stage) -> Any:
     return (
         (table.kind == service.kind) & (table.item == service.item) & (table.stage == stage.value)
     )
+
+
+def list_failing_fingerprints(database: Database, service: ServiceId) -> list[str]:
+    """Return the fingerprint of the settings of each stage that is failing."""
+    rows = _select_failing(database)
+    return [fingerprint for kind, item, fingerprint in rows if ServiceId(kind, item) == service]
+
+
+@PreparedQuery
+def _select_failing() -> Any:
+    table = ServiceHealthTable
+    return table.select(table.kind, table.item, table.fingerprint).where(table.failing_since > 0)
 
 
 def read(database: Database) -> dict[tuple[ServiceId, str], HealthRecord]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Collection, Iterator
 from typing import Any
 
@@ -12,6 +13,7 @@ from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched, first_page
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import ConversationState, Page
 from zmqchat.store.db.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_see, visible
@@ -45,6 +47,20 @@ def read_page(
     return Page(messages if after is not None else messages[::-1], has_more)
 
 
+def _prepare_range(order: Any) -> PreparedQuery[[str, int, int, int]]:
+    def select(conversation: str, after_seq: int, before_seq: int, limit: int) -> Any:
+        query = MessageTable.select(*MESSAGE_ROW).join(ConversationTable)
+        is_between = (MessageTable.seq > after_seq) & (MessageTable.seq < before_seq)
+        query = query.where(ConversationTable.customer == conversation, is_between)
+        return query.order_by(order).limit(limit)
+
+    return PreparedQuery(select)
+
+
+_select_forwards = _prepare_range(MessageTable.seq)
+_select_backwards = _prepare_range(MessageTable.seq.desc())
+
+
 def _iter_messages(
     database: Database,
     conversation: str,
@@ -53,14 +69,12 @@ def _iter_messages(
     batch_size: int,
 ) -> Iterator[client_events.Message]:
     """Yield the messages before or after a seq, in small batches because messages may be long."""
-    order = MessageTable.seq.desc() if after_seq is None else MessageTable.seq
+    select = _select_backwards if after_seq is None else _select_forwards
     while True:
-        where = ConversationTable.customer == conversation
-        if before_seq is not None:
-            where &= MessageTable.seq < _clamp(before_seq)
-        if after_seq is not None:
-            where &= MessageTable.seq > _clamp(after_seq)
-        rows = message_rows(database, where, order, batch_size)
+        low = 0 if after_seq is None else _clamp(after_seq)
+        high = _clamp(sys.maxsize if before_seq is None else before_seq)
+        found = select(database, conversation, low, high, batch_size)
+        rows = [MessageRow._make(row) for row in found]
         yield from (row.to_message() for row in rows)
         if len(rows) < batch_size:
             return
@@ -95,13 +109,18 @@ def message_rows(
 
 def list_own_seqs(database: Database, conversation: str, author: str) -> list[int]:
     """Return the seqs of an account's messages among the newest `OWN_MESSAGES`, in order."""
-    query = (
+    return [seq for (seq,) in _select_own_seqs(database, conversation, author, OWN_MESSAGES)]
+
+
+@PreparedQuery
+def _select_own_seqs(conversation: str, author: str, count: int) -> Any:
+    return (
         MessageTable.select(MessageTable.seq)
         .join(ConversationTable)
         .where(ConversationTable.customer == conversation, MessageTable.author == author)
-        .where(MessageTable.seq > last_seq(database, conversation) - OWN_MESSAGES)
+        .where(MessageTable.seq > ConversationTable.last_seq - count)
+        .order_by(MessageTable.seq)
     )
-    return [seq for (seq,) in fetch_rows(database, query.order_by(MessageTable.seq))]
 
 
 def last_seq(database: Database, conversation: str, before_ms: int | None = None) -> int:

@@ -35,6 +35,7 @@ from zmqchat.store.cases.case_events import (
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages.delivery_rules import ARRIVED, Progress, advance, next_attempt
@@ -302,9 +303,14 @@ def note_failed_copy(
 
 def list_reports(database: Database, conversation: str) -> list[DeliveryReport]:
     """Return a conversation's newest `MAX_REPORTS` states, oldest first."""
+    rows = _select_newest(database, conversation, MAX_REPORTS)
+    return list(_to_reports(rows).values())[::-1]
+
+
+@PreparedQuery
+def _select_newest(conversation: str, limit: int) -> Any:
     query = _select(ConversationTable.customer == conversation)
-    newest = query.order_by(MessageTable.seq.desc()).limit(MAX_REPORTS)
-    return list(_read(database, newest).values())[::-1]
+    return query.order_by(MessageTable.seq.desc()).limit(limit)
 
 
 def was_sent_since(database: Database, conversation: str, since_ms: int) -> bool:
@@ -334,7 +340,10 @@ def _select(where: Any) -> Any:
 
 
 def _read(database: Database, query: Any) -> dict[int, DeliveryReport]:
-    rows = fetch_rows(database, query)
+    return _to_reports(fetch_rows(database, query))
+
+
+def _to_reports(rows: list[tuple[Any, ...]]) -> dict[int, DeliveryReport]:
     return {
         row: DeliveryReport(name, seq, channel, DeliveryState(state), reason, tries, iso_time(at))
         for row, name, seq, channel, state, reason, tries, at in rows

@@ -13,6 +13,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.server_events import LetterFields, ScheduledMessage
 from zmqchat.store.cases import case_history
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages.scheduled import IS_NOTICE, SUMMARY_COLUMNS, time_field
 from zmqchat.store.models import (
     ConversationTable,
@@ -88,8 +89,8 @@ def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
     )
 
 
-def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
-    """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
+@PreparedQuery
+def _select_answers(customer: str, limit: int) -> Any:
     table = ScheduledMessageTable
     disabled_at = UserTable.select(UserTable.disabled_at).where(UserTable.name == _author)
     query = table.select(
@@ -98,7 +99,12 @@ def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
         table.receiver == customer, case_history.is_scheduled_answer(), table.node.is_null(False)
     )
     query = query.select_extend(table.hold_if_answered)
-    rows = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
+    return query.order_by(table.due_at).limit(limit)
+
+
+def list_answers(database: Database, customer: str) -> list[ScheduledAnswer]:
+    """List the next `MAX_LISTED_ANSWERS` answers to a customer, earliest first."""
+    rows = _select_answers(database, customer, MAX_LISTED_ANSWERS)
     return [
         ScheduledAnswer(
             author,

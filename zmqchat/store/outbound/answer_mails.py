@@ -15,6 +15,7 @@ from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
@@ -69,20 +70,28 @@ def find_pending(database: Database, customer: str, seqs: Collection[int]) -> se
 
 def read_queued(database: Database, customer: str) -> list[tuple[int, int]]:
     """Return the seq of each answer that awaits an e-mail, and the time at which it was queued."""
+    rows = _select_queued(database, customer, delivery_states.MAX_REPORTS)
+    return [(seq, at_ms) for seq, at_ms in reversed(rows)]
+
+
+@PreparedQuery
+def _select_queued(customer: str, limit: int) -> Any:
     query = _select(MessageTable.seq, fn.MIN(EventTable.at)).join(EventTable, on=_IS_EVENT)
     query = query.where(ConversationTable.customer == customer, _is_pending())
-    newest = query.group_by(MessageTable.seq).order_by(MessageTable.seq.desc())
-    rows = fetch_rows(database, newest.limit(delivery_states.MAX_REPORTS))
-    return [(seq, at_ms) for seq, at_ms in reversed(rows)]
+    return query.group_by(MessageTable.seq).order_by(MessageTable.seq.desc()).limit(limit)
 
 
 def has_bad_address(database: Database, customer: str) -> bool:
     """Whether the last attempt found no such address. `queue_again` resets this for a new one."""
+    return _select_last_reason(database, customer) == [(FailureReason.NO_SUCH_ADDRESS,)]
+
+
+@PreparedQuery
+def _select_last_reason(customer: str) -> Any:
     table = DeliveryStateTable
     query = table.select(table.reason).join(MessageTable).join(ConversationTable)
     query = query.where(ConversationTable.customer == customer, _IS_MAIL, _IS_UNREAD)
-    reason = query.order_by(MessageTable.seq.desc()).limit(1).scalar(database)
-    return bool(reason == FailureReason.NO_SUCH_ADDRESS)
+    return query.order_by(MessageTable.seq.desc()).limit(1)
 
 
 def has_bounced_since(database: Database, customer: str, since_ms: int) -> bool:

@@ -40,6 +40,7 @@ from zmqchat.store.channels import addresses as channel_addresses
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import reading_once
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs import restore_hold
@@ -167,12 +168,12 @@ class ContactStatusHandler(ApiHandler):
         if email.lower() != details.preferred_email.lower():
             email = ""
         has_bounced = await store.read(answer_mails.has_bounced_since, name, edits.links_revoked_at)
-        sent = await self.services.outbound.channels.read_sent(name)
+        sent = await store.read(self.services.outbound.channels.read_sent, name)
         mailed = (seq for one in sent if not one.is_reply for seq in one.seqs)
         self.respond(
             ContactStatus(
                 await store.read(cases.needs_answer, name),
-                await self._mail_works(),
+                await store.read(self._mail_works),
                 email,
                 await _is_unsubscribed(self.services, name, email, edits),
                 bounced=bool(email) and has_bounced,
@@ -181,12 +182,12 @@ class ContactStatusHandler(ApiHandler):
             )
         )
 
-    async def _mail_works(self) -> bool:
+    def _mail_works(self, database: Database) -> bool:
         outbound = self.services.outbound
         return outbound.can_send_mail and not (
             outbound.mailer.paused
-            or await self.services.store.read(restore_hold.is_held)
-            or await outbound.mailer.gateway.is_failing()
+            or restore_hold.is_held(database)
+            or outbound.mailer.gateway.is_failing(database)
         )
 
 
@@ -250,27 +251,30 @@ class CustomerHandler(ApiHandler):
         `unverified` beside e-mail that has not passed the sender check.
         """
         check_is_agent(self.caller)
-        name, store = await self.checked_conversation(user), self.services.store
-        account = await store.read(accounts.find, name)
-        details, edits = await store.read(customer_profile.find_with_edits, name)
-        heading, config = await store.read(contacts.read_heading, name), self.services.config
-        site = config.find_site(get_customer_site(name) or details.visit.site)
-        fields, record = await self._read_record(name)
+        name = await self.checked_conversation(user)
+        with_record = self._records is not None and bool(self.int_argument("record", 0, 1))
+        profile = await self.services.store.read(self._read_profile, name, self.viewer)
         await self.log_read(ReadKind.OPENED, name)
-        self.respond(
-            ProfileResponse(
-                blocked=account is not None and account.disabled,
-                addresses=tuple(await self._list_addresses(name, details, edits)),
-                site_name=(site.look.name or site.name)
-                if site and len(config.auth.sites) > 1
-                else "",
-                subject=heading.subject,
-                contact=heading.contact,
-                via=heading.via,
-                fields=fields,
-                record=record,
-                **msgspec.structs.asdict(details),
-            )
+        self.respond(profile if with_record else msgspec.structs.replace(profile, record=None))
+
+    @reading_once()
+    def _read_profile(self, database: Database, name: str, viewer: Viewer) -> ProfileResponse:
+        config, records = self.services.config, self._records
+        account = accounts.find(database, name)
+        details, edits = customer_profile.find_with_edits(database, name)
+        heading = contacts.read_heading(database, name)
+        site = config.find_site(get_customer_site(name) or details.visit.site)
+        fields, record = records.read(database, name, viewer, config) if records else ({}, None)
+        return ProfileResponse(
+            blocked=account is not None and account.disabled,
+            addresses=tuple(self._list_addresses(database, name, details, edits)),
+            site_name=(site.look.name or site.name) if site and len(config.auth.sites) > 1 else "",
+            subject=heading.subject,
+            contact=heading.contact,
+            via=heading.via,
+            fields=fields,
+            record=record,
+            **msgspec.structs.asdict(details),
         )
 
     @property
@@ -279,19 +283,12 @@ class CustomerHandler(ApiHandler):
         has_accounts = self.services.access.sign_ins is not None
         return self.services.components.get(RecordHooks) if has_accounts else None
 
-    async def _read_record(self, name: str) -> tuple[dict[str, str], RecordOverview | None]:
-        if self._records is None:
-            return {}, None
-        store, config = self.services.store, self.services.config
-        fields, record = await store.read(self._records.read, name, self.viewer, config)
-        return fields, record if self.int_argument("record", 0, 1) else None
-
-    async def _list_addresses(
-        self, name: str, details: Details, edits: Edits
+    def _list_addresses(
+        self, database: Database, name: str, details: Details, edits: Edits
     ) -> list[CustomerAddress]:
         if get_customer_channel(name) != EMAIL_CHANNEL:
             return list_addresses(details, edits)
-        own = await self.services.store.read(channel_addresses.find_by_customer, name)
+        own = channel_addresses.find_by_customer(database, name)
         if own is None or not own.address:
             return []
         return [CustomerAddress(own.address, "channel", own.is_verified)]

@@ -7,6 +7,7 @@ from typing import Annotated
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.channels import MAX_COPIES, ChannelOutlook, ReplyWindow, SentAnswers
 from zmqchat.protocol.client_events import Number, Seq
 from zmqchat.protocol.delivery import DeliveryReport, MailOutlook
@@ -14,6 +15,8 @@ from zmqchat.protocol.names import get_customer_channel
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import allowance
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import reading_once
 from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound.channel_answers import MAX_LETTER_MESSAGES
 from zmqchat.web.auth.rights import Right
@@ -48,12 +51,16 @@ class ChannelChange(msgspec.Struct, rename="camel"):
 
 
 async def _read_overview(services: Services, name: str) -> DeliveryOverview:
-    channels = services.outbound.channels
+    return await services.store.read(_collect_overview, services.outbound, name)
+
+
+@reading_once()
+def _collect_overview(database: Database, outbound: Outbound, name: str) -> DeliveryOverview:
     # In this order, an answer that is sent in between is in both parts, not in neither.
-    mail = await services.outbound.mailer.read_outlook(name)
-    states = await services.store.read(delivery_states.list_reports, name)
-    channel = await channels.read_outlook(name, [state.seq for state in states])
-    return DeliveryOverview(mail, states, channel, await channels.read_sent(name))
+    mail = outbound.mailer.read_outlook(database, name)
+    states = delivery_states.list_reports(database, name)
+    channel = outbound.channels.read_outlook(database, name, [state.seq for state in states])
+    return DeliveryOverview(mail, states, channel, outbound.channels.read_sent(database, name))
 
 
 class DeliveryHandler(ApiHandler):

@@ -18,6 +18,7 @@ from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import case_entries, cases, repeats
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import visible
 from zmqchat.store.messages import conversations, scheduled_lists
 from zmqchat.store.notifications import looking
@@ -176,6 +177,15 @@ class CaseActsHandler(ApiHandler):
         return await store.read(repeats.find_entry, user, self.caller.user, client_id) is not None
 
 
+def _read_case(
+    database: Database, name: str, after_id: int
+) -> tuple[Case | None, list[Entry], bool]:
+    """Return a case, its entries, and whether it needs an answer."""
+    states = conversations.get_states(database, [name])
+    entries = case_entries.list_entries(database, name, after_id)
+    return states[0].case if states else None, entries, cases.needs_answer(database, name)
+
+
 class CaseEntriesHandler(ApiHandler):
     """Case history."""
 
@@ -192,12 +202,10 @@ class CaseEntriesHandler(ApiHandler):
         """`needsAnswer` is true while a question (not a mere thank-you) is open, even snoozed."""
         after_id = self.int_argument("after", 0, MAX_NUMBER) or 0
         conversation, store = await self.checked_conversation(user), self.services.store
-        states = await store.read(conversations.get_states, [conversation])
-        rows = await store.read(case_entries.list_entries, conversation, after_id)
+        case, rows, needs_answer = await store.read(_read_case, conversation, after_id)
         await self.log_read(ReadKind.OPENED, conversation)
-        needs_answer = await store.read(cases.needs_answer, conversation)
-        queue = self.services.chat.queue
-        case = await queue.with_deadline(conversation, states[0].case) if states else None
+        if case is not None:
+            case = await self.services.chat.queue.with_deadline(conversation, case)
         logged = self.services.config.read_log.enabled
         await self.respond_large(rows, case=case, needsAnswer=needs_answer, readLogEnabled=logged)
 

@@ -108,9 +108,9 @@ async def test_only_new_answers_are_mailed(tmp_path, monkeypatch):
             (mail,) = server.mails
             assert "New answer" in text_of(mail)
             assert "Old answer" not in text_of(mail)
-            assert (await post.read_outlook("zoe")).imported
+            assert (await store.read(post.read_outlook, "zoe")).imported
             await store_draft(store, draft("zoe", "Thanks"))
-            assert not (await post.read_outlook("zoe")).imported
+            assert not (await store.read(post.read_outlook, "zoe")).imported
 
 
 async def test_the_history_is_offered_when_its_address_writes_again(tmp_path):

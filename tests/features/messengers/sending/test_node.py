@@ -44,7 +44,8 @@ async def test_answers_outlast_a_pause_and_an_outage(tmp_path, caplog):
             "both were tried", lambda: len(shop.messenger.tried) > 1, lambda: shop.messenger.tried
         )
         await talk.store.health.flush()
-        assert (await outbound.channels.read_outlook(talk.customer, [])).status == "failing"
+        outlook = await talk.store.read(outbound.channels.read_outlook, talk.customer, [])
+        assert outlook.status == "failing"
         assert (status := await shop.status())["problem"] == "credentials"
         assert "rejected" in caplog.text
         assert TOKEN not in f"{status} {caplog.text}"
@@ -71,4 +72,4 @@ async def test_only_consecutive_lost_responses_are_an_outage(db):
             await talk.answer("Here.")
             await talk.deliver()
             await talk.store.health.flush()
-            assert await talk.channel.read_status() == status
+            assert await talk.store.read(talk.channel.read_status) == status

@@ -30,6 +30,7 @@ from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.channels.allowance import find_mail_obstacle
 from zmqchat.store.channels.automatic_replies import get_announced_opening
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import clean_cause
 from zmqchat.store.outbound.channel_answers import QueuedAnswer
 from zmqchat.web.rest.services import Services
@@ -64,12 +65,12 @@ class MailboxChannel:
     def has_server(self) -> bool:
         return bool(self._gateway.server.settings.server)
 
-    async def read_status(self) -> ChannelStatus:
+    def read_status(self, database: Database) -> ChannelStatus:
         if not self._mailbox.enabled:
             return ChannelStatus.PAUSED
         if not self.has_server:
             return ChannelStatus.OFF
-        is_failing = not self._gateway.server.is_complete or await self._gateway.is_failing()
+        is_failing = not self._gateway.server.is_complete or self._gateway.is_failing(database)
         return ChannelStatus.FAILING if is_failing else ChannelStatus.READY
 
     def check_address(self, text: str) -> str:

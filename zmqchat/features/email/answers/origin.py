@@ -26,6 +26,7 @@ from zmqchat.protocol.delivery import EMAIL_CHANNEL, FailureReason
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.cases import topics
 from zmqchat.store.channels import routes
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import customer_profile, delivery_states
 from zmqchat.web.rest.services import Services
 
@@ -154,18 +155,18 @@ class MailboxOrigin(MailOrigin):
             await self._handover.begin(step)
 
 
-async def find_for_chat_mail(services: Services, customer: str) -> MailOrigin | None:
-    config, store, gateway = services.config, services.store, services.outbound.mailer.gateway
+def find_for_chat_mail(services: Services, database: Database, customer: str) -> MailOrigin | None:
+    config, gateway = services.config, services.outbound.mailer.gateway
     usable = [one for one in config.mailboxes if gateway.for_mailbox(one.id).server.is_complete]
     if not usable:
         return None
-    visit = (await store.read(customer_profile.find, customer)).visit
-    row = await store.read(topics.find_conversation, customer)
+    visit = customer_profile.find(database, customer).visit
+    row = topics.find_conversation(database, customer)
     site, team = get_customer_site(customer) or visit.site, row.team if row else None
     mailbox = choose_mailbox(usable, site, team, to_stored(gateway.server.sender))
     if mailbox is None:
         return None
-    earlier = await store.read(sent_mails.list_for, customer, 2)  # a retry finds itself too
+    earlier = sent_mails.list_for(database, customer, 2)  # a retry finds itself too
     return MailboxOrigin(services, mailbox, earlier=[one for one in earlier if not one.is_reply])
 
 

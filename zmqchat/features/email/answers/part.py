@@ -21,7 +21,7 @@ MAX_LISTED_MAILS = 200
 def _list_sent(database: Database, customer: str) -> list[SentAnswers]:
     mails = [one.describe() for one in sent_mails.list_for(database, customer, MAX_LISTED_MAILS)]
     by_seq = {one.seqs[0]: index for index, one in enumerate(mails) if one.is_reply and one.seqs}
-    routed = routes.find_for_answers(database, customer, by_seq) if by_seq else {}
+    routed = routes.find_for_answers(database, customer, by_seq)
     for seq, route in routed.items():
         if route.letter and route.letter.subject:
             mails[by_seq[seq]] = replace(mails[by_seq[seq]], subject=route.letter.subject)
@@ -36,10 +36,7 @@ def _register(services: Services) -> list[object]:
         mailboxes = (one.config for one in accounts if one.is_active or one.is_paused)
         return {one.channel: MailboxChannel(services, one) for one in mailboxes}
 
-    async def read_sent(customer: str) -> list[SentAnswers]:
-        return await services.store.read(_list_sent, customer)
-
-    services.outbound.channels.add_kind(ChannelKind(EMAIL_CHANNEL, list_channels, read_sent))
+    services.outbound.channels.add_kind(ChannelKind(EMAIL_CHANNEL, list_channels, _list_sent))
     services.outbound.mailer.add_origin_finder(
         functools.partial(origin.find_for_chat_mail, services)
     )

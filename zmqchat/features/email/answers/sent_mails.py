@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -18,11 +19,12 @@ from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.messages import conversations, delivery_states
 from zmqchat.store.messages.delivery_states import DeliveryResult, Recorded
-from zmqchat.store.models import ConversationTable, DeliveryStateTable, MessageTable
+from zmqchat.store.models import ConversationTable, DeliveryStateTable, MessageTable, fetch_rows
 from zmqchat.store.models.sent_mail import SentMailTable
 
 BOUNCE_WINDOW_MS = 5 * 24 * 3600 * 1000  # mail servers retry for about this long
@@ -125,7 +127,13 @@ def _to_copy_columns(sent: SentMail, reasons: Mapping[str, str]) -> dict[str, st
 
 def list_for(database: Database, customer: str, limit: int | None = None) -> list[SentMail]:
     """Return a conversation's newest e-mails, oldest first."""
-    return list(_read(database, ConversationTable.customer == customer, limit))[::-1]
+    rows = _select_newest(database, customer, sys.maxsize if limit is None else limit)
+    return [_from_row(row) for row in reversed(rows)]
+
+
+@PreparedQuery
+def _select_newest(customer: str, limit: int) -> Any:
+    return _select(ConversationTable.customer == customer).limit(limit)
 
 
 def list_recipients(database: Database, viewer: Viewer) -> list[str]:
@@ -244,21 +252,33 @@ def _to_json(value: object) -> str:
 
 def _read(database: Database, where: Any, limit: int | None = None) -> Iterator[SentMail]:
     """Yield the matching e-mails, newest first."""
-    query = SentMailTable.select(SentMailTable, ConversationTable.customer).join(ConversationTable)
-    newest = query.where(where).order_by(SentMailTable.id.desc()).limit(limit)
-    for row in list(newest.namedtuples().execute(database)):
-        copies, blind = (msgspec.json.decode(one or "{}") for one in (row.copies, row.blind_copies))
-        yield SentMail(
-            key=row.reply_key,
-            customer=row.customer,
-            mailbox=row.mailbox,
-            to=row.recipient,
-            copies=tuple(copies),
-            sender=row.sender,
-            attempts=msgspec.json.decode(row.attempts, type=dict[int, int]),
-            is_reply=row.is_reply,
-            is_automatic=row.is_automatic,
-            failed_copies={address: why for address, why in (copies | blind).items() if why},
-            at_ms=row.at,
-            blind_copies=tuple(blind),
-        )
+    return map(_from_row, fetch_rows(database, _select(where).limit(limit)))
+
+
+def _select(where: Any) -> Any:
+    table = SentMailTable
+    query = table.select(
+        *(table.reply_key, ConversationTable.customer, table.mailbox, table.recipient),
+        *(table.sender, table.attempts, table.is_reply, table.is_automatic, table.at),
+        *(table.copies, table.blind_copies),
+    )
+    return query.join(ConversationTable).where(where).order_by(table.id.desc())
+
+
+def _from_row(row: tuple[Any, ...]) -> SentMail:
+    key, customer, mailbox, to, sender, attempts, is_reply, is_automatic, at_ms, *encoded = row
+    copies, blind = (msgspec.json.decode(one or "{}") for one in encoded)
+    return SentMail(
+        key=key,
+        customer=customer,
+        mailbox=mailbox,
+        to=to,
+        copies=tuple(copies),
+        sender=sender,
+        attempts=msgspec.json.decode(attempts, type=dict[int, int]),
+        is_reply=bool(is_reply),
+        is_automatic=bool(is_automatic),
+        failed_copies={address: why for address, why in (copies | blind).items() if why},
+        at_ms=at_ms,
+        blind_copies=tuple(blind),
+    )

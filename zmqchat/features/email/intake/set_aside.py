@@ -136,7 +136,9 @@ def list_page(
         ids = list(itertools.islice(_search(database, ids, words), PAGE_MAILS + 1))
         if len(ids) > PAGE_MAILS:
             ids, next_id = ids[:-1], ids[-2]
-    mark = max((times[row_id] for row_id in ids), default=0)
+    if not ids:
+        return [], next_id, 0
+    mark = max(times[row_id] for row_id in ids)
     return _read_entries(database, table.id.in_(ids) & where, agent), next_id, mark
 
 

@@ -21,6 +21,7 @@ from zmqchat.outbound.sender import SenderContext
 from zmqchat.protocol.channels import ChannelStatus
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import ServiceId, ServiceKind
 from zmqchat.store.outbound.channel_answers import QueuedAnswer
 
@@ -49,11 +50,11 @@ class MessengerChannel:
         self._joins = bool(can.quota) and not (can.edits or messenger.is_repeatable)
         self.gather_ms = GATHER_MS if self._joins else 0
 
-    async def read_status(self) -> ChannelStatus:
+    def read_status(self, database: Database) -> ChannelStatus:
         if not self._config.enabled:
             return ChannelStatus.PAUSED
         service = ServiceId(ServiceKind.MESSENGER_OUT, self._config.id)
-        has_failed = self.messenger.context.problem or await is_failing(self._store, service)
+        has_failed = self.messenger.context.problem or is_failing(database, self._store, service)
         return ChannelStatus.FAILING if has_failed else ChannelStatus.READY
 
     def check_address(self, text: str) -> str:

@@ -11,6 +11,7 @@ from zmqchat.features.messengers.sending.late_edits import LateEditReporter
 from zmqchat.features.record import Feature
 from zmqchat.outbound.channels.channel import ChannelKind
 from zmqchat.protocol.channels import SentAnswers
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.web.rest.services import Services
 
 
@@ -54,7 +55,7 @@ class MessengerChannels:
             self._outbound.retry(messenger.context.config.channel)
 
 
-async def _read_sent(_customer: str) -> list[SentAnswers]:
+def _read_sent(_database: Database, _customer: str) -> list[SentAnswers]:
     """A messenger's answers have no recipients to list."""
     return []
 
