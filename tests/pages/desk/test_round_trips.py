@@ -140,6 +140,8 @@ def test_each_mail_is_one_trip_away(shop):
     expect(shop.page.locator("#case-done")).to_be_enabled()
     loads = shop.requests.urls(second)
     assert len(loads) == len(set(loads))
+    for needless in ("own-messages", "topics"):
+        assert not shop.requests.urls(f"{first}/{needless}")
     shop.page.locator("#case-no-answer").dispatch_event("click")
     shop.finish_trip()
     shop.expect_usable(third)
