@@ -9,6 +9,7 @@ import subprocess
 import sys
 import tempfile
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -157,6 +158,32 @@ def test_write_lock_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
         pytest.raises(peewee.OperationalError, match="database is locked"),
     ):
         waiter.begin()
+
+
+@pytest.mark.parametrize("ending", ["commit", "rollback"])
+def test_writer_sleeps_until_a_transaction_of_its_process_ends(tmp_path, monkeypatch, ending):
+    monkeypatch.setattr(sqlite, "LOCAL_WAIT_S", 2 * PATIENCE_S)
+    monkeypatch.setattr(sqlite, "LOCK_TIMEOUT_S", 2 * PATIENCE_S)
+    dialect = SqliteDialect(str(tmp_path / "chat.db"))
+    dialect.prepare()
+    holder, waiter = (dialect.database(for_writing=True) for _ in range(2))
+    statements, is_waiting = [], threading.Event()
+
+    def write():
+        with waiter.connection_context():
+            waiter.connection().set_trace_callback(statements.append)
+            waiter.begin()
+
+    with ThreadPoolExecutor(1) as pool, holder.connection_context():
+        holder.begin()
+        end = sqlite._transaction_ends[holder.database]
+        wait = end.wait
+        monkeypatch.setattr(end, "wait", lambda seconds: is_waiting.set() or wait(seconds))
+        written = pool.submit(write)
+        assert is_waiting.wait(PATIENCE_S)
+        getattr(holder, ending)()
+        written.result(PATIENCE_S)
+    assert statements == ["BEGIN IMMEDIATE"] * 2
 
 
 @pytest.mark.long

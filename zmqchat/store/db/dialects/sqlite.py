@@ -2,7 +2,8 @@
 
 Several nodes may write to one file. SQLite's busy handler backs off with increasing delays, so one
 writer can starve for seconds while another repeatedly takes the lock. Here, all writers retry every
-0.2 ms instead, which gives them similar wait times.
+0.2 ms instead, which gives them similar wait times. A writer that waits for a thread of its own
+process first sleeps until that transaction ends, since retries would only slow it down.
 
 Files on network file systems are rejected. The write-ahead log relies on shared memory, so nodes on
 different machines would corrupt the database.
@@ -15,7 +16,9 @@ import fcntl
 import os
 import shutil
 import sqlite3
+import threading
 import time
+import weakref
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any
@@ -38,6 +41,7 @@ from zmqchat.store.db.dialects.sqlite_rights import connect, connection_class
 from zmqchat.store.db.dialects.sqlite_sql import SqliteSearch, SqliteStatements
 
 LOCK_POLL_INTERVAL_S = 0.0002  # interval between attempts to take the write lock
+LOCAL_WAIT_S = 0.02  # after this time, a writer polls even if its own process has the lock
 LOCK_TIMEOUT_S = 2.0  # timeout for the write lock; the writer thread then retries
 READ_TIMEOUT_S = 5  # read timeout, which applies for example during crash recovery
 MIGRATION_LOCK_TIMEOUT_S = 60.0
@@ -79,6 +83,9 @@ _DUPLICATE_KEY_CODES = frozenset(
 # break each other's locks, and pysqlite3's errors lack the codes that `error_kind` needs.
 peewee.sqlite3 = sqlite3  # type: ignore[attr-defined]
 
+# By file: signals the end of this process's latest transaction. Only SQLite grants the lock.
+_transaction_ends = weakref.WeakValueDictionary[str, threading.Event]()
+
 
 class FairDatabase(peewee.SqliteDatabase):
     """A database whose transactions take the write lock up front, and wait for it fairly.
@@ -91,6 +98,7 @@ class FairDatabase(peewee.SqliteDatabase):
         factory = connection_class(Path(path))
         super().__init__(path, timeout=READ_TIMEOUT_S, factory=factory, **options)
         self._no_timeout = no_timeout
+        self._thread = threading.local()
 
     def _add_conn_hooks(self, conn: sqlite3.Connection) -> None:
         super()._add_conn_hooks(conn)  # type: ignore[misc]
@@ -99,7 +107,8 @@ class FairDatabase(peewee.SqliteDatabase):
 
     def begin(self, lock_type: str | None = None) -> None:  # noqa: ARG002 - peewee's signature
         """Begin a write transaction; raise OperationalError after `LOCK_TIMEOUT_S`."""
-        deadline = time.monotonic() + LOCK_TIMEOUT_S
+        started_at = time.monotonic()
+        deadline = started_at + LOCK_TIMEOUT_S
         while True:
             try:
                 super().begin("IMMEDIATE")
@@ -109,13 +118,32 @@ class FairDatabase(peewee.SqliteDatabase):
                 if not is_busy or time.monotonic() > deadline:
                     raise
             else:
+                self._thread.end = threading.Event()
+                _transaction_ends[self.database] = self._thread.end
                 return
+            self._wait_to_retry(started_at)
+
+    def _wait_to_retry(self, started_at: float) -> None:
+        end = _transaction_ends.get(self.database)
+        remaining_s = started_at + LOCAL_WAIT_S - time.monotonic()
+        if end is not None and not end.is_set() and remaining_s > 0:
+            end.wait(remaining_s)
+        else:
             time.sleep(LOCK_POLL_INTERVAL_S)
+
+    def _wake_waiters(self) -> None:
+        if end := getattr(self._thread, "end", None):
+            end.set()
+
+    def commit(self) -> None:
+        super().commit()
+        self._wake_waiters()
 
     def rollback(self) -> None:
         """Roll back, unless SQLite has already done so, for example because the disk is full."""
         if self.is_closed() or self.connection().in_transaction:  # type: ignore[no-untyped-call]
             super().rollback()
+        self._wake_waiters()
 
 
 class SqliteDialect:
@@ -144,8 +172,8 @@ class SqliteDialect:
     def database(self, *, for_writing: bool, no_timeout: bool = False) -> Database:
         # Connections move between threads, but only one uses a connection at a time.
         options: dict[str, Any] = {"pragmas": _PRAGMAS, "check_same_thread": False}
+        options["cached_statements"] = CACHED_STATEMENTS
         if for_writing:
-            options["cached_statements"] = CACHED_STATEMENTS
             return FairDatabase(str(self.path), no_timeout=no_timeout, **options)
         return self._plain_database(timeout=READ_TIMEOUT_S, **options)
 
