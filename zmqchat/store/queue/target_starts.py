@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from peewee import fn
@@ -25,11 +25,15 @@ IS_WOKEN = ConversationTable.reminder.is_null(False) & (
 
 
 def read_target_starts(
-    database: Database, rules: DeadlineRules, waiting_since: Mapping[str, int]
+    database: Database,
+    rules: DeadlineRules,
+    waiting_since: Mapping[str, int],
+    maybe_woken: Iterable[str],
 ) -> dict[str, int]:
+    """Only the conversations in ``maybe_woken`` are searched for a snooze that has ended."""
     marks = wait_marks.read(database, waiting_since)
     stored = dict(waiting_since)  # the start with which each wait will be stored
-    for batch in batched(waiting_since):
+    for batch in batched(maybe_woken):
         for name, snoozed_at, paused_since, asked_at in _select_named(database, list(batch)):
             stored[name] = paused_since or asked_at or waiting_since[name]
             if paused_since:  # if a message has just ended the snooze, its mark is not stored yet
