@@ -34,7 +34,7 @@ from zmqchat.protocol.client_events import Rate, Role
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.protocol.names import MAX_NAME_CHARS, mark_hidden_text
-from zmqchat.store.cases import cases, duplicates, forwards, snooze
+from zmqchat.store.cases import cases, duplicates, forwards, references, snooze
 from zmqchat.store.cases.case_events import (
     Action,
     Block,
@@ -135,6 +135,8 @@ class Cases:
     async def hand_over_related(self, conversation: str, action: Action, viewer: Viewer) -> None:
         """Give a conversation's duplicates and forwards its team and assignee."""
         store = self._store
+        if not await store.read(references.has_any, conversation):
+            return
         pending = await store.read(duplicates.list_pending, conversation, viewer)
         if pending:
             self.publish_all(await store.write(duplicates.follow, conversation, pending))

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from zmqchat.store.db import key_values
-from zmqchat.store.db.prepared import PreparedQuery, reading_once
+from zmqchat.store.db.prepared import PreparedQuery, insert_row, reading_once, update_row
 from zmqchat.store.db.transactions import open_database
-from zmqchat.store.models import SettingTable
+from zmqchat.store.models import ConversationTable, SettingTable, fetch_rows
 
 
 def test_query_is_built_once_and_runs_with_new_arguments(db):
@@ -44,6 +44,19 @@ def test_rows_are_reused_only_within_a_block(db):
         assert key_values.get(database, "x") == "1"
         with reading_once():
             assert key_values.get(database, "x") == "1"
+
+
+def test_rows_are_inserted_and_updated_with_columns_in_any_order(db):
+    table = ConversationTable
+    numbers = dict.fromkeys(("last_seq", "customer_read_seq", "desk_read_seq", "updated_at"), 0)
+    with open_database(db.url) as transactions, transactions.write():
+        database = transactions.database
+        ann = insert_row(database, table, numbers | {"customer": "ann", "team": "sales"})
+        bob = insert_row(database, table, numbers | {"team": None, "customer": "bob"})
+        update_row(database, table, ann, {"team": None, "last_seq": 1})
+        update_row(database, table, bob, {"team": "it's 5%s?", "last_seq": 2})
+        query = table.select(table.customer, table.team, table.last_seq).order_by(table.id)
+        assert fetch_rows(database, query) == [("ann", None, 1), ("bob", "it's 5%s?", 2)]
 
 
 def test_unsupported_arguments_are_rejected(db):

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import functools
+from collections.abc import Callable
 from typing import Any
 
 import peewee
@@ -148,6 +150,27 @@ def update_case(
     database: Database, now_ms: int, where: Any, values: dict[Any, Any], *, new_entries: int = 1
 ) -> int:
     """Update the matching cases, advancing their entry count and version; return how many."""
+    return int(_build_update(now_ms, where, values, new_entries).execute(database))
+
+
+def update_case_by_id(
+    database: Database, now_ms: int, row_id: int, values: dict[str, Any], *, new_entries: int
+) -> None:
+    """Like `update_case`, as a prepared query. The values reach the driver unconverted."""
+    update = _prepare_update(tuple(values))
+    update.execute(database, [now_ms, row_id, new_entries, *values.values()])
+
+
+@functools.cache
+def _prepare_update(names: tuple[str, ...]) -> PreparedQuery[...]:
+    def build(now_ms: int, row_id: int, new_entries: int, *values: object) -> Any:
+        columns = dict(zip(names, values, strict=True))
+        return _build_update(now_ms, ConversationTable.id == row_id, columns, new_entries)
+
+    return PreparedQuery(build)
+
+
+def _build_update(now_ms: int, where: Any, values: dict[Any, Any], new_entries: int) -> Any:
     version = ConversationTable.case_version
     next_version = peewee.Case(None, [(version >= now_ms, version + 1)], now_ms)
     updated_at = ConversationTable.updated_at
@@ -156,7 +179,7 @@ def update_case(
         ConversationTable.entries: ConversationTable.entries + new_entries,
         updated_at: peewee.Case(None, [(updated_at > now_ms, updated_at)], now_ms),
     }
-    return int(ConversationTable.update(values).where(where).execute(database))
+    return ConversationTable.update(values).where(where)
 
 
 def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry) -> Entry:
@@ -165,7 +188,9 @@ def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry)
     if new.replaces is not None:
         table.update(kind=kind, msg=new.msg).where(table.id == new.replaces).execute(database)
         return read_entries(database, conversation, table.id == new.replaces)[0]
-    row = ConversationTable.select().where(ConversationTable.customer == conversation).get(database)
+    row = topics.find_conversation(database, conversation)
+    if row is None:
+        raise RuntimeError("an entry needs a locked conversation")
     values = {
         "conversation": row.id,
         "seq": row.last_seq,
@@ -203,6 +228,21 @@ def read_entries(
 ) -> list[Entry]:
     rows = fetch_rows(database, _select_entries(conversation, where, limit))
     return [_entry_from_row(*row) for row in reversed(rows)]
+
+
+class EntryFinder:
+    """Decorates a function that builds a condition on entries, as for a `PreparedQuery`."""
+
+    def __init__(self, build: Callable[..., Any]) -> None:
+        def select(conversation: str, *args: object) -> Any:
+            return _select_entries(conversation, build(*args), 1)
+
+        self._select = PreparedQuery(select)
+
+    def __call__(self, database: Database, conversation: str, *args: object) -> Entry | None:
+        """Return the conversation's newest entry that matches."""
+        rows = self._select(database, conversation, *args)
+        return _entry_from_row(*rows[0]) if rows else None
 
 
 def _select_entries(conversation: str, where: Any, limit: int) -> Any:

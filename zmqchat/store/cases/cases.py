@@ -18,11 +18,12 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_history, case_rules, repeats, topics, wait_marks
 from zmqchat.store.cases.askers import has_asked
 from zmqchat.store.cases.case_entries import (
+    EntryFinder,
     add_entry,
     lock_case,
     read_case,
     read_entries,
-    update_case,
+    update_case_by_id,
 )
 from zmqchat.store.cases.case_events import (
     Action,
@@ -38,6 +39,7 @@ from zmqchat.store.cases.case_state import Author, CaseState, Wait
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import insert_row, update_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_change
 from zmqchat.store.models import (
@@ -81,19 +83,20 @@ def apply(
     before = read_state(transactions, row)
     change = case_rules.decide(before, event, now_ms)
     if isinstance(event, Action):
-        repeats.check_version(database, customer, event)  # the rules' refusals say more
+        if event.seen_version != row.case_version:
+            repeats.check_version(database, customer, event)  # the rules' refusals say more
         if change.entry is not None and event.request_id is not None:
             change = replace(change, entry=replace(change.entry, client_id=event.request_id))
     _save_waits(database, row, before.waits, change.case.waits)
     wait_marks.save(database, row.id, before.marks, change.case.marks)
-    columns, is_row = _to_columns(change.case), ConversationTable.id == row.id
+    columns = _to_columns(change.case)
     changed = {name: value for name, value in columns.items() if value != getattr(row, name)}
     if change.entry is None and changed.keys() <= _SNOOZE_COLUMNS.keys():  # only bookkeeping
         if changed:
-            ConversationTable.update(changed).where(is_row).execute(database)
+            update_row(database, ConversationTable, row.id, changed)
         return None
     heads_before = events.lock_heads(database.cursor(), [customer])
-    update_case(database, now_ms, is_row, changed, new_entries=int(change.entry is not None))
+    update_case_by_id(database, now_ms, row.id, changed, new_entries=int(change.entry is not None))
     entry = None
     if change.entry is not None:
         entry = add_entry(database, now_ms, customer, change.entry)
@@ -128,9 +131,9 @@ def _save_waits(
         values = {name: getattr(wait, name) for name in ("since", "ended_at", "agent")}
         values["reason"] = str(wait.reason)
         if wait.id is None:
-            table.insert(values, conversation=row.id, site=site).execute(database)
+            insert_row(database, table, values | {"conversation": row.id, "site": site})
         elif wait not in before:
-            table.update(values).where(table.id == wait.id).execute(database)
+            update_row(database, table, wait.id, values)
 
 
 def apply_if_exists(
@@ -215,8 +218,12 @@ def find_note(
 ) -> Entry | None:
     if client_id is None:
         return None
-    is_same_note = (CaseEntryTable.author == author) & (CaseEntryTable.client_id == client_id)
-    return next(iter(read_entries(database, conversation, is_same_note)), None)
+    return _find_by_client_id(database, conversation, author, client_id)
+
+
+@EntryFinder
+def _find_by_client_id(author: str, client_id: str) -> Any:
+    return (CaseEntryTable.author == author) & (CaseEntryTable.client_id == client_id)
 
 
 def rate(
@@ -277,16 +284,15 @@ def find_rating(database: Database, customer: str) -> Entry | None:
 
 def find_rating_or_closing(database: Database, customer: str) -> Entry | None:
     """Return the entry that last closed the case, or the rating that followed it."""
+    return _find_rating_or_closing(database, customer)
+
+
+@EntryFinder
+def _find_rating_or_closing() -> Any:
     kinds = [*Rating, CaseAction.DONE]
     # Closing a case again after a thank-you message does not start a new rating.
     is_thanks_closure = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
-    latest = read_entries(
-        database,
-        customer,
-        CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_thanks_closure,
-        1,
-    )
-    return latest[0] if latest else None
+    return CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_thanks_closure
 
 
 def mark_waiting(transactions: Transactions) -> int:

@@ -15,7 +15,7 @@ from typing import Any
 import peewee
 
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, insert_row
 from zmqchat.store.models import CaseEntryTable, TeamMemberTable
 
 IDS_PER_MS = 1000
@@ -25,7 +25,7 @@ MAX_RETRIES = 5  # after a collision with another conversation's entry
 def insert_entry(database: Database, values: dict[str, Any]) -> int:
     """Insert an entry and return its id. The caller must hold the conversation's row lock."""
     if not _select_any_member(database):
-        return int(CaseEntryTable.insert(values).execute(database))
+        return insert_row(database, CaseEntryTable, values)
     ((newest_id,),) = _select_newest_id(database, values["conversation"])
     min_id = max(values["create_time"] * IDS_PER_MS, (newest_id or 0) + 1)
     for _ in range(MAX_RETRIES):
@@ -47,5 +47,5 @@ def _select_newest_id(conversation_id: int) -> Any:
 
 def _insert_with_random_id(database: Database, values: dict[str, Any], min_id: int) -> int:
     entry_id = min_id + secrets.randbelow(IDS_PER_MS)
-    CaseEntryTable.insert(values | {"id": entry_id}).execute(database)
+    insert_row(database, CaseEntryTable, values | {"id": entry_id})
     return entry_id

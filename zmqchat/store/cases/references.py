@@ -12,6 +12,7 @@ from zmqchat.protocol.cases import SEPARATE_REPLY_REASONS, ClosingReason, Refere
 from zmqchat.store.cases import cases, wait_marks
 from zmqchat.store.cases.case_events import DuplicateAdded, Event, RedirectedHere, SnoozeDue
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
@@ -70,6 +71,17 @@ def select_pointers(customer: str, *where: Any) -> Any:
     query = query.join(own, on=own.id == entry.conversation)
     query = query.join(ConversationTable, on=ConversationTable.id == table.other)
     return query.where(own.customer == customer, *where).order_by(entry.id.desc())
+
+
+def has_any(database: Database, customer: str) -> bool:
+    """Whether a conversation points to another one. Few do."""
+    return bool(_select_any(database, customer))
+
+
+@PreparedQuery
+def _select_any(customer: str) -> Any:
+    query = CaseReferenceTable.select(CaseReferenceTable.entry).join(CaseEntryTable)
+    return query.join(ConversationTable).where(ConversationTable.customer == customer).limit(1)
 
 
 def has_reason(reason: ClosingReason | ReferenceReason) -> Any:

@@ -6,9 +6,11 @@ entry, so an entry with a later time is one that the agent has not seen.
 
 from __future__ import annotations
 
+from typing import Any
+
 from zmqchat.errors import NotApplicable, ZmqchatError
 from zmqchat.protocol.cases import Case, CaseAction, Entry, SnoozeReason
-from zmqchat.store.cases.case_entries import read_case, read_entries
+from zmqchat.store.cases.case_entries import EntryFinder, read_case, read_entries
 from zmqchat.store.cases.case_events import Action
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable
@@ -37,9 +39,13 @@ class CaseChanged(NotApplicable):
 
 
 def find_entry(database: Database, conversation: str, author: str, request_id: str) -> Entry | None:
+    return _find_action(database, conversation, author, request_id)
+
+
+@EntryFinder
+def _find_action(author: str, request_id: str) -> Any:
     is_same = (CaseEntryTable.author == author) & (CaseEntryTable.client_id == request_id)
-    entries = read_entries(database, conversation, is_same & _IS_ACTION, 1)
-    return entries[0] if entries else None
+    return is_same & _IS_ACTION
 
 
 def check_is_new(database: Database, conversation: str, action: Action) -> None:
@@ -60,12 +66,17 @@ def check_version(database: Database, conversation: str, action: Action) -> None
     """
     if action.seen_version is None:
         return
+    if _find_decision(database, conversation, action.by[0], action.seen_version):
+        raise CaseChanged(read_case(database, conversation))
+
+
+@EntryFinder
+def _find_decision(agent: str, seen_version: int) -> Any:
     entry = CaseEntryTable
-    is_unseen = entry.create_time > action.seen_version
+    is_unseen = entry.create_time > seen_version
     is_decision = (
-        entry.author.not_in(["", action.by[0]])
+        entry.author.not_in(["", agent])
         | entry.client_id.is_null(False)
         | (entry.kind == str(CaseAction.DONE))
     )
-    if read_entries(database, conversation, is_unseen & _IS_ACTION & is_decision, 1):
-        raise CaseChanged(read_case(database, conversation))
+    return is_unseen & _IS_ACTION & is_decision

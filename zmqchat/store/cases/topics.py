@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterable, Iterator
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 import peewee
@@ -25,7 +25,7 @@ from zmqchat.store.cases.topic_rules import (
     split_topics,
 )
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, insert_row, update_row
 from zmqchat.store.models import (
     KIND_TEXT,
     CaseEntryTable,
@@ -55,6 +55,13 @@ class Topic(msgspec.Struct, rename="camel"):
     rating: str | None = None  # a `Rating`
 
 
+class _StoredTopic(NamedTuple):
+    id: int
+    first_seq: int
+    started_at: int
+    entry_id: int | None
+
+
 def find_conversation(database: Database, customer: str) -> ConversationTable | None:
     for row in _select_conversation(database, customer):
         columns = zip(_CONVERSATION_ROW, row, strict=True)
@@ -77,9 +84,7 @@ def on_entry(database: Database, conversation: ConversationTable, kind: str) -> 
 
 def sync(database: Database, conversation: ConversationTable) -> int | None:
     """Update the topics of a locked conversation; return the newest topic's id, if any."""
-    CaseEntryTable.update(seq=_entry_seq()).where(
-        CaseEntryTable.conversation == conversation.id, CaseEntryTable.seq.is_null()
-    ).execute(database)
+    _fill_entry_seqs(database, conversation.id)
     rows = _newest_rows(database, conversation, _MUTABLE_TOPICS)
     obsolete = {row.first_seq: row for row in rows}
     topic_id, is_ended = None, False
@@ -88,10 +93,18 @@ def sync(database: Database, conversation: ConversationTable) -> int | None:
         is_ended = span.end is not None
     for row in obsolete.values():
         TopicTable.delete().where(TopicTable.id == row.id).execute(database)
-    labels = encode_labels(read_labels(database, topic_id))
-    update = ConversationTable.update(labels=labels, is_topic_ended=is_ended)
-    update.where(ConversationTable.id == conversation.id).execute(database)
+    was_stored = any(row.id == topic_id for row in rows)  # a new topic has no labels
+    labels = encode_labels(read_labels(database, topic_id)) if was_stored else None
+    values = {"labels": labels, "is_topic_ended": is_ended}
+    update_row(database, ConversationTable, conversation.id, values)
     return topic_id
+
+
+@PreparedQuery
+def _fill_entry_seqs(conversation_id: int) -> Any:
+    table = CaseEntryTable
+    update = table.update(seq=_entry_seq())
+    return update.where(table.conversation == conversation_id, table.seq.is_null())
 
 
 def _save(database: Database, conversation: ConversationTable, span: TopicSpan, row: Any) -> int:
@@ -100,9 +113,9 @@ def _save(database: Database, conversation: ConversationTable, span: TopicSpan, 
         end = {"entry": span.end.id, "ended_at": span.end.at, "team": conversation.team}
     if row is None:
         start = {"first_seq": span.first_seq, "started_at": span.started_at}
-        return int(TopicTable.insert(start | end, conversation=conversation.id).execute(database))
+        return insert_row(database, TopicTable, start | end | {"conversation": conversation.id})
     if row.entry_id != end["entry"]:
-        TopicTable.update(end).where(TopicTable.id == row.id).execute(database)
+        update_row(database, TopicTable, row.id, end)
     return int(row.id)
 
 
@@ -144,8 +157,16 @@ def narrow_to_rare_label(database: Database, conversations: Any, label: int) -> 
 
 def _newest_rows(database: Database, conversation: ConversationTable, limit: int) -> list[Any]:
     """Return the newest stored topics, oldest first."""
-    query = TopicTable.select().where(TopicTable.conversation == conversation.id)
-    return list(query.order_by(TopicTable.first_seq.desc()).limit(limit).bind(database))[::-1]
+    rows = _select_newest(database, conversation.id, limit)
+    return [_StoredTopic(*row) for row in reversed(rows)]
+
+
+@PreparedQuery
+def _select_newest(conversation_id: int, limit: int) -> Any:
+    table = TopicTable
+    query = table.select(table.id, table.first_seq, table.started_at, table.entry)
+    query = query.where(table.conversation == conversation_id)
+    return query.order_by(table.first_seq.desc()).limit(limit)
 
 
 def _entry_seq() -> Any:
@@ -163,8 +184,8 @@ def _derive_topics(
     """Compute the topics starting at ``rows[0]``, or all topics if ``rows`` is empty."""
     if rows:
         first = TopicSpan(rows[0].first_seq, rows[0].started_at)
-    elif (oldest := _select_messages(conversation).first(database)) is not None:
-        first = TopicSpan(oldest.seq, oldest.create_time)
+    elif oldest := _select_first_message(database, conversation.id):
+        first = TopicSpan(*oldest[0])
     else:
         return []  # all messages have been purged
     entries = map(StatusEntry._make, _select_entries(database, conversation.id, first.first_seq))
@@ -187,10 +208,22 @@ def _select_entries(conversation_id: int, first_seq: int) -> Any:
     return query.order_by(table.id)
 
 
-def _select_messages(conversation: ConversationTable) -> Any:
+def _select_messages(conversation_id: int) -> Any:
     table = MessageTable
     query = table.select(table.seq, table.create_time, table.kind, table.msg, table.client_id)
-    return query.where(table.conversation == conversation.id).order_by(table.seq)
+    return query.where(table.conversation == conversation_id).order_by(table.seq)
+
+
+@PreparedQuery
+def _select_first_message(conversation_id: int) -> Any:
+    query = _select_messages(conversation_id)
+    return query.select(MessageTable.seq, MessageTable.create_time).limit(1)
+
+
+@PreparedQuery
+def _select_by_author(conversation_id: int, author: str, after_seq: int, limit: int) -> Any:
+    query = _select_messages(conversation_id)
+    return query.where(MessageTable.author == author, MessageTable.seq > after_seq).limit(limit)
 
 
 def _find_next_topic(
@@ -199,10 +232,8 @@ def _find_next_topic(
     for row in stored:  # an imported topic may start with any message
         if after_seq < row.first_seq <= conversation.imported_seq:
             return TopicSpan(row.first_seq, row.started_at)
-    by_customer = _select_messages(conversation).where(MessageTable.author == conversation.customer)
-    rows = fetch_rows(
-        database, by_customer.where(MessageTable.seq > after_seq).limit(MAX_SKIPPED_THANKS + 1)
-    )
+    limit = MAX_SKIPPED_THANKS + 1
+    rows = _select_by_author(database, conversation.id, conversation.customer, after_seq, limit)
     for skipped, (seq, time_ms, kind, msg, client_id) in enumerate(rows):
         may_skip = kind == KIND_TEXT and skipped < MAX_SKIPPED_THANKS
         if may_skip and is_thanks_mail(client_id):
@@ -216,7 +247,7 @@ def _find_next_topic(
 def _read_names(database: Database, conversation: ConversationTable, before_seq: int) -> str:
     """Return the names that a thank-you may contain: the last agent's and the customer's."""
     table = MessageTable
-    answers = _select_messages(conversation).where(
+    answers = _select_messages(conversation.id).where(
         table.seq < before_seq, table.agent.is_null(False)
     )
     latest = answers.select(table.agent).order_by(table.seq.desc()).limit(1)

@@ -7,7 +7,8 @@ it. This matters for the queries of every request, and for those that an idle no
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+import functools
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from typing import Any, Generic, NamedTuple, ParamSpec
 
@@ -55,6 +56,14 @@ class PreparedQuery(Generic[_Args]):
         """Return the rows as the driver does: a boolean column yields 0 or 1."""
         if kwargs:
             raise TypeError("a prepared query takes only positional arguments")
+        sql, filled = self._fill(database, args)
+        return _fetch(database, sql, filled)
+
+    def execute(self, database: Database, args: Sequence[Any]) -> Any:
+        """Run the statement, and return its cursor."""
+        return database.execute_sql(*self._fill(database, args))
+
+    def _fill(self, database: Database, args: Sequence[Any]) -> tuple[str, list[Any]]:
         sizes = [_padded_size(arg) if type(arg) is list else 0 for arg in args]
         key = (type(database), *sizes)
         if key not in self._statements:
@@ -64,7 +73,7 @@ class PreparedQuery(Generic[_Args]):
         filled: list[Any] = []
         for value in values:
             filled += value.fill(args) if isinstance(value, _Slot) else (value,)
-        return _fetch(database, sql, filled)
+        return sql, filled
 
 
 def _fetch(database: Database, sql: str, values: list[Any]) -> _Rows:
@@ -75,6 +84,35 @@ def _fetch(database: Database, sql: str, values: list[Any]) -> _Rows:
     if key not in known:
         known[key] = database.execute_sql(sql, values).fetchall()
     return list(known[key])
+
+
+def insert_row(database: Database, model: Any, values: Mapping[str, object]) -> int:
+    """Insert plain values, and return the generated id. The model's defaults must be constants."""
+    insert = _prepare_insert(model, tuple(values))
+    return int(insert.execute(database, _convert(model, values)).lastrowid)
+
+
+@functools.cache
+def _prepare_insert(model: Any, names: tuple[str, ...]) -> PreparedQuery[...]:
+    return PreparedQuery(lambda *values: model.insert(dict(zip(names, values, strict=True))))
+
+
+def update_row(database: Database, model: Any, row_id: int, values: Mapping[str, object]) -> None:
+    """Set columns of one row to plain values."""
+    update = _prepare_update(model, tuple(values))
+    update.execute(database, [row_id, *_convert(model, values)])
+
+
+@functools.cache
+def _prepare_update(model: Any, names: tuple[str, ...]) -> PreparedQuery[...]:
+    def build(row_id: int, *values: object) -> Any:
+        return model.update(dict(zip(names, values, strict=True))).where(model.id == row_id)
+
+    return PreparedQuery(build)
+
+
+def _convert(model: Any, values: Mapping[str, object]) -> list[object]:
+    return [getattr(model, name).db_value(value) for name, value in values.items()]
 
 
 def insert_new_rows(

@@ -136,20 +136,26 @@ def _select_any_unread(conversation_id: int) -> Any:
 
 def list_askers(database: Database, conversation_id: int, agent: str) -> tuple[str, ...]:
     """List the colleagues who have mentioned an agent here since the agent's last note."""
+    return tuple(author for (author,) in _select_askers(database, conversation_id, agent))
+
+
+@PreparedQuery
+def _select_askers(conversation_id: int, agent: str) -> Any:
     table, entry = NotificationTable, CaseEntryTable
-    own_notes = entry.select(fn.MAX(entry.id)).where(
-        entry.conversation == conversation_id,
-        entry.author == agent,
-        entry.kind == NOTE,
-        entry.by_program.is_null(),
-        fn.COALESCE(entry.reason, entry.added_reason).is_null(),
+    note = CaseEntryTable.alias()
+    last_note = note.select(fn.MAX(note.id)).where(
+        note.conversation == conversation_id,
+        note.author == agent,
+        note.kind == NOTE,
+        note.by_program.is_null(),
+        fn.COALESCE(note.reason, note.added_reason).is_null(),
     )
     mentions = _select(entry.author).where(
         _matches_kinds(conversation_id, NotificationKind.MENTION),
         table.agent == agent,
-        entry.id > (own_notes.scalar(database) or 0),
+        entry.id > fn.COALESCE(last_note, 0),
     )
-    return tuple(author for (author,) in fetch_rows(database, mentions.distinct()))
+    return mentions.distinct()
 
 
 def _receives_notifications(database: Database, agent: str) -> bool:
