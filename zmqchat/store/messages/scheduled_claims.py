@@ -27,7 +27,7 @@ from zmqchat.store.messages.scheduled import (
     read_and_lock,
     start_delivery,
 )
-from zmqchat.store.models import MessageTable, ScheduledMessageTable, fetch_rows
+from zmqchat.store.models import MessageTable, ScheduledMessageTable
 
 TAKEOVER_DELAY_MS = 500
 BATCH_ROWS = 500  # matches the writer's batch size
@@ -73,17 +73,26 @@ def claim_due(
             [message.row for message in processed],
             same_message & ScheduledMessageTable.node.is_null(),
         )
-        is_late = _due_at <= now_ms - TAKEOVER_DELAY_MS
-        is_due = (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | is_late)
-        query = ScheduledMessageTable.select(ScheduledMessageTable.id)
-        query = query.where(is_due, ~is_overtaken(), ~_follows_colleague(now_ms))
-        query = query.order_by(_due_at, ScheduledMessageTable.id)
-        ids = [row_id for (row_id,) in fetch_rows(database, query.limit(BATCH_ROWS))]
+        late_ms = now_ms - TAKEOVER_DELAY_MS
+        is_due = _is_due(node, now_ms, late_ms)
+        ids = [row_id for (row_id,) in _select_due(database, node, now_ms, late_ms, BATCH_ROWS)]
         # Lock by primary key; otherwise, concurrent nodes would wait for every row.
         rows = read_and_lock(database, ScheduledMessageTable.id.in_(ids) & is_due) if ids else []
         delete_rows(database, [row_id for row_id, is_held, *_ in rows if is_held], _is_held)
         rows.sort(key=lambda row: ids.index(row[0]))
         return start_delivery(database, now_ms, [row for row in rows if not row[1]])
+
+
+def _is_due(node: int, now_ms: int, late_ms: int) -> Any:
+    return (_due_at <= now_ms) & ((ScheduledMessageTable.node == node) | (_due_at <= late_ms))
+
+
+@PreparedQuery
+def _select_due(node: int, now_ms: int, late_ms: int, limit: int) -> Any:
+    query = ScheduledMessageTable.select(ScheduledMessageTable.id).where(
+        _is_due(node, now_ms, late_ms), ~is_overtaken(), ~_follows_colleague(now_ms)
+    )
+    return query.order_by(_due_at, ScheduledMessageTable.id).limit(limit)
 
 
 def limit_waits(transactions: Transactions, undo_ms: int) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 from msgspec.structs import replace
 
 from zmqchat.errors import ErrorCode, Refused
@@ -174,12 +176,16 @@ def _update_case(
     if is_undecided or draft.after_seq is not None:
         updates.append(scheduled_answers.confirm_in_transaction(transactions, now_ms, due, seq))
     if due.written_at is not None and not letter.later:
-        is_handover = CaseEntryTable.kind.in_([str(kind) for kind in ASSIGNMENT_ACTIONS])
-        is_handover &= CaseEntryTable.create_time >= due.written_at
-        handovers = case_entries.read_entries(transactions.database, customer, is_handover, 1)
-        event = LetterSent(None if handovers else draft.author, due.written_at)
+        handover = _find_handover(transactions.database, customer, due.written_at)
+        event = LetterSent(None if handover else draft.author, due.written_at)
         updates.append(cases.apply_if_exists(transactions, now_ms, customer, event))
     return [(customer, update) for update in updates if update]
+
+
+@case_entries.EntryFinder
+def _find_handover(since_ms: int) -> Any:
+    is_handover = CaseEntryTable.kind.in_([str(kind) for kind in ASSIGNMENT_ACTIONS])
+    return is_handover & (CaseEntryTable.create_time >= since_ms)
 
 
 def fail(

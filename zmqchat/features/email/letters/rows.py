@@ -18,6 +18,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.server_events import DraftAuthor
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery, insert_row, update_row
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.messages import scheduled
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
@@ -52,8 +53,8 @@ class ColleagueDraft(DraftAuthor, frozen=True):
 
 def find(database: Database, now_ms: int, author: str, client_id: str) -> Row | None:
     """Also find a letter without a record, so that its id never becomes a second letter."""
-    for row in _read(database, _by_id(author, client_id)):
-        return row
+    for columns in _select_by_id(database, author, client_id):
+        return _to_row(*columns)
     if pending := scheduled.find_with_time(database, author, client_id):
         due, due_at = pending
         started_at = due.written_at or now_ms
@@ -94,12 +95,21 @@ def count_drafts(database: Database, author: str) -> int:
 
 
 def _read(database: Database, where: Any) -> list[Row]:
+    return [_to_row(*row) for row in fetch_rows(database, _select_rows(where))]
+
+
+@PreparedQuery
+def _select_by_id(author: str, client_id: str) -> Any:
+    return _select_rows(_by_id(author, client_id))
+
+
+def _select_rows(where: Any) -> Any:
     table = LetterTable
     columns = (table.client_id, table.state, table.version, table.content, table.agent)
     times = (table.started_at, table.updated_at, ScheduledMessageTable.due_at)
     query = table.select(*columns, *times, scheduled.IS_LATER_LETTER, _has_left())
     query = query.join(ScheduledMessageTable, JOIN.LEFT_OUTER, on=_is_same(ScheduledMessageTable))
-    return [_to_row(*row) for row in fetch_rows(database, query.where(where).order_by(table.id))]
+    return query.where(where).order_by(table.id)
 
 
 def _to_row(*columns: Any) -> Row:
@@ -125,7 +135,7 @@ def _to_row(*columns: Any) -> Row:
 
 
 def list_authors(database: Database, teams: TeamDirectory, conversation: str) -> list[DraftAuthor]:
-    found = _read_answers(database, teams, LetterTable.conversation == conversation)
+    found = _to_drafts(teams, _select_answers_in(database, conversation, MAX_LISTED_AUTHORS))
     return [DraftAuthor(one.user, one.agent, one.since) for one, may_send in found if may_send]
 
 
@@ -144,7 +154,16 @@ def find_stranded(database: Database, teams: TeamDirectory) -> set[ColleagueDraf
 def _read_answers(
     database: Database, teams: TeamDirectory, *where: Any
 ) -> list[tuple[ColleagueDraft, bool]]:
-    """Return drafts of answers, each with whether its author can send it."""
+    query = _select_answers(*where).limit(MAX_LISTED_AUTHORS)
+    return _to_drafts(teams, fetch_rows(database, query))
+
+
+@PreparedQuery
+def _select_answers_in(conversation: str, limit: int) -> Any:
+    return _select_answers(LetterTable.conversation == conversation).limit(limit)
+
+
+def _select_answers(*where: Any) -> Any:
     table = LetterTable
     since = fn.MIN(table.started_at)
     query = table.select(table.author, fn.MAX(table.agent), since, table.conversation)
@@ -152,7 +171,11 @@ def _read_answers(
     query = query.join(ConversationTable, on=ConversationTable.customer == table.conversation)
     query = query.where(_is_draft, table.kind == "answer", table.agent != "", ~_has_left(), *where)
     query = query.group_by(table.conversation, table.author)
-    newest = fetch_rows(database, query.order_by(since.desc()).limit(MAX_LISTED_AUTHORS))
+    return query.order_by(since.desc())
+
+
+def _to_drafts(teams: TeamDirectory, newest: list[Any]) -> list[tuple[ColleagueDraft, bool]]:
+    """Return drafts of answers, each with whether its author can send it."""
     return [
         (
             ColleagueDraft(user, agent, iso_time(started_at), conversation),
@@ -175,11 +198,15 @@ def put(database: Database, author: str, agent: str, row: Row) -> None:
         "started_at": row.started_at,
         "updated_at": row.updated_at,
     }
-    where = _by_id(author, row.id)
-    if LetterTable.select().where(where).exists(database):
-        LetterTable.update(values).where(where).execute(database)
+    if stored := _select_row_id(database, author, row.id):
+        update_row(database, LetterTable, stored[0][0], values)
     else:
-        LetterTable.insert(values, author=author, client_id=row.id).execute(database)
+        insert_row(database, LetterTable, values | {"author": author, "client_id": row.id})
+
+
+@PreparedQuery
+def _select_row_id(author: str, client_id: str) -> Any:
+    return LetterTable.select(LetterTable.id).where(_by_id(author, client_id))
 
 
 def mark_sent(database: Database, now_ms: int, author: str, client_id: str) -> None:

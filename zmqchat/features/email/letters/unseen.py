@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import zlib
-from typing import Annotated
+from typing import Annotated, Any
 
 import msgspec
 
@@ -14,6 +14,7 @@ from zmqchat.protocol.cases import NOTE, CaseAction, Entry, ReferenceReason
 from zmqchat.protocol.client_events import Number
 from zmqchat.store.cases import case_entries, case_history
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages import scheduled
 from zmqchat.store.messages.scheduled_lists import MAX_LISTED_ANSWERS
 from zmqchat.store.models import (
@@ -21,7 +22,6 @@ from zmqchat.store.models import (
     ConversationTable,
     MessageTable,
     ScheduledMessageTable,
-    fetch_rows,
 )
 
 _AnswerName = Annotated[str, msgspec.Meta(max_length=80)]
@@ -57,17 +57,39 @@ def check(database: Database, case: ConversationTable, author: str, seen: SeenRo
 
 
 def _has_mail(database: Database, case: ConversationTable, seen: SeenRows) -> bool:
+    return bool(_select_mail(database, case.id, case.customer, seen.seq))
+
+
+@PreparedQuery
+def _select_mail(conversation_id: int, customer: str, after_seq: int) -> Any:
     table = MessageTable
-    query = table.select().where(table.conversation == case.id, table.seq > seen.seq)
-    return bool(query.where(table.author == case.customer, ~table.is_withdrawn).exists(database))
+    query = table.select(table.seq)
+    query = query.where(table.conversation == conversation_id, table.seq > after_seq)
+    return query.where(table.author == customer, ~table.is_withdrawn).limit(1)
 
 
 def _has_answer(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> bool:
+    answers = _select_others_answers(database, case.id, case.customer, seen.seq, author)
+    return any(not _was_seen_held(key or "", msg, seen) for key, msg in answers)
+
+
+def _select_answers(conversation_id: int, customer: str, after_seq: int) -> Any:
     table = MessageTable
-    query = table.select(table.client_id, table.msg)
-    query = query.where(table.conversation == case.id, table.seq > seen.seq)
-    query = query.where(case_history.is_answer(case.customer), table.author != author)
-    return any(not _was_seen_held(key or "", msg, seen) for key, msg in fetch_rows(database, query))
+    query = table.select(table.client_id)
+    query = query.where(table.conversation == conversation_id, table.seq > after_seq)
+    return query.where(case_history.is_answer(customer))
+
+
+@PreparedQuery
+def _select_others_answers(conversation_id: int, customer: str, after_seq: int, author: str) -> Any:
+    query = _select_answers(conversation_id, customer, after_seq)
+    return query.select_extend(MessageTable.msg).where(MessageTable.author != author)
+
+
+@PreparedQuery
+def _select_own_answers(conversation_id: int, customer: str, after_seq: int, author: str) -> Any:
+    query = _select_answers(conversation_id, customer, after_seq)
+    return query.where(MessageTable.author == author)
 
 
 def _was_seen_held(client_id: str, msg: str, seen: SeenRows) -> bool:
@@ -78,10 +100,7 @@ def _was_seen_held(client_id: str, msg: str, seen: SeenRows) -> bool:
 
 def _has_held(database: Database, case: ConversationTable, author: str, seen: SeenRows) -> bool:
     """Only as many count as a desk can show."""
-    table = ScheduledMessageTable
-    query = table.select(table.author, table.client_id, table.msg)
-    query = query.where(table.receiver == case.customer, case_history.is_scheduled_answer())
-    pending = fetch_rows(database, query.order_by(table.due_at).limit(MAX_LISTED_ANSWERS))
+    pending = _select_held(database, case.customer, MAX_LISTED_ANSWERS)
     return any(
         # The row of a plain message remains for a moment after its delivery.
         not scheduled.find_delivered(database, colleague, client_id, case.customer)
@@ -90,16 +109,28 @@ def _has_held(database: Database, case: ConversationTable, author: str, seen: Se
     )
 
 
+@PreparedQuery
+def _select_held(customer: str, limit: int) -> Any:
+    table = ScheduledMessageTable
+    query = table.select(table.author, table.client_id, table.msg)
+    query = query.where(table.receiver == customer, case_history.is_scheduled_answer())
+    return query.order_by(table.due_at).limit(limit)
+
+
+@PreparedQuery
+def _select_own_held(customer: str, author: str) -> Any:
+    table = ScheduledMessageTable
+    query = table.select(table.client_id).where(table.author == author)
+    return query.where(table.receiver == customer, case_history.is_scheduled_answer())
+
+
 def _has_own_answer(
     database: Database, case: ConversationTable, author: str, seen: SeenRows
 ) -> bool:
     """Whether the author has sent an answer of which this browser knew nothing."""
     if seen.own is None:
         return False
-    table = ScheduledMessageTable
-    query = table.select(table.client_id).where(table.author == author)
-    query = query.where(table.receiver == case.customer, case_history.is_scheduled_answer())
-    held = {client_id for (client_id,) in fetch_rows(database, query)}
+    held = {client_id for (client_id,) in _select_own_held(database, case.customer, author)}
     stored = _list_own_stored(database, case, author, seen.seq)
     if not stored.issubset(seen.own):
         return True
@@ -112,11 +143,8 @@ def _list_own_stored(
     database: Database, case: ConversationTable, author: str, after_seq: int
 ) -> set[str]:
     """Return client ids, without the number that the further messages of a letter add."""
-    table = MessageTable
-    query = table.select(table.client_id)
-    query = query.where(table.conversation == case.id, table.seq > after_seq)
-    query = query.where(case_history.is_answer(case.customer), table.author == author)
-    return {(client_id or "").partition(".")[0] for (client_id,) in fetch_rows(database, query)}
+    answers = _select_own_answers(database, case.id, case.customer, after_seq, author)
+    return {(client_id or "").partition(".")[0] for (client_id,) in answers}
 
 
 def _classify(entry: Entry, author: str, assignee: str | None) -> str | None:
