@@ -34,6 +34,15 @@ def test_a_desk_costs_the_difference_between_two_installations():
     assert row.endswith("one queue | 5.00 | 0.50 | 0.10 | 40 → 12.00 |")
 
 
+def test_a_conversation_has_its_statements_and_its_conditions():
+    old = {"cpu_ms_each": 200, "statements_each": 400, "answer_p50_ms": 30}
+    runs = [{"old_one_node": old, "one_node": old | {"statements_each": 300}}]
+    *_, row = comparison.table(runs, Plan(), Build("old"))
+    assert row == "| its statements | 400 | 300 | 0.75 | 30 → 30 |"
+    *_, line = comparison.conditions(report.summary(runs), Plan(conversations=22))
+    assert "24 conversations per run, at 1.67 per second" in line
+
+
 def test_unfinished_work_counts_with_its_time_so_far():
     records = [
         {"kind": "message", "at": 101, "acked": 102, "connected": True},
@@ -77,6 +86,10 @@ def test_sizing_adds_the_conversations_to_the_idle_cost():
 @pytest.mark.parametrize(
     ("only", "row"),
     [
+        ("sqlite", "one node with SQLite"),
+        ("mariadb", "2 nodes with MariaDB"),
+        ("next", "to the next mail"),
+        ("sparse", "1 per second"),
         ("shared", "per open desk"),
         ("teams", "6 agents against 4"),
         ("notes", "statements per note"),

@@ -13,37 +13,48 @@ from tests.support.release_commits import RELEASES
 from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster import comparison
-from tests.tools.bench.cluster.scenarios import NAMES, ClusterBench, Plan
+from tests.tools.bench.cluster.scenarios import EVERYDAY, NAMES, ClusterBench, Plan
 from tests.tools.bench.cluster.storms.run import StormPlan
 from tests.tools.bench.workspace import workspace
 
 _QUICK = Plan(runs=1, seconds=1, nodes=2, team_size=2, teams=3)
 _QUICK = _QUICK._replace(untouched=5, chats=5, closed=2, warm_up=200)
+_QUICK = _QUICK._replace(conversations=4, sqlite_agents=2, mails=2)
 _QUICK_STORMS = StormPlan(desks=4, widgets=8, storm_teams=2, storm_chats=2)
 _QUICK = _QUICK._replace(storms=_QUICK_STORMS._replace(storm_seconds=4, surge_seconds=4))
 _FOLDER = click.Path(path_type=Path, file_okay=False)
 
 
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
-    names = NAMES if value is None else [name.strip() for name in value.split(",")]
+    if value is None:
+        return list(NAMES)
+    names = [name.strip() for name in value.replace("everyday", ",".join(EVERYDAY)).split(",")]
     if unknown := [name for name in names if name not in NAMES]:
         raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(NAMES)}")
     return list(dict.fromkeys(names))
 
 
 @click.command()
-@click.option("--only", callback=_chosen, metavar="NAMES", help=f"Any of {','.join(NAMES)}.")
+@click.option(
+    "--only",
+    callback=_chosen,
+    metavar="NAMES",
+    help=f"Any of {', '.join(NAMES)}; everyday is the first {len(EVERYDAY)}.",
+)
 @click.option(
     "--build", default=RELEASES[-1], help="A commit or virtual environment. [the last release]"
 )
 @click.option("--alone", is_flag=True, help="Measure no other build.")
 @click.option("--all-large", is_flag=True, help="Give the other build the 500 desks too.")
+@click.option("--peers", is_flag=True, help="Add the Node.js chats to steady.")
 @click.option("--runs", type=click.IntRange(1), help="Number of alternations. [3]")
 @click.option("--seconds", type=click.FloatRange(0.1), help="Minimum length of a turn. [3]")
-@click.option("--nodes", type=click.IntRange(1), help="For teams, notes and messages. [4]")
+@click.option("--nodes", type=click.IntRange(1), help="Of a cluster with working agents. [4]")
 @click.option("--team-size", type=click.IntRange(1), help="Agents per team. [25]")
 @click.option("--teams", type=click.IntRange(2), help="Of the large installation. [20]")
-@click.option("--rate", type=click.FloatRange(0.01), help="Conversations/s in teams. [1.67]")
+@click.option("--rate", type=click.FloatRange(0.01), help="Conversations per second. [1.67]")
+@click.option("--conversations", type=click.IntRange(1), help="Per turn at that rate. [24]")
+@click.option("--mails", type=click.IntRange(1), help="Per turn of next. [8]")
 @click.option("--untouched", type=click.IntRange(1), help="Desks in the shared queue. [40]")
 @click.option("--waiting", type=click.IntRange(0), help="Backlog in each queue. [0]")
 @click.option("--warm-up", type=click.IntRange(0), help="Messages before steady and burst. [20000]")
@@ -78,6 +89,7 @@ def main(build: str, alone: bool, quick: bool, folder: Path | None, **options: A
     print(", ".join(f"{key} {value}" for key, value in machine.items()), end="\n\n")
     print(*report.table(result), sep="\n")
     print(*comparison.table(bench.runs, plan, other), "", sep="\n")
+    print(*comparison.conditions(result, plan), "", sep="\n")
     print(*comparison.storm_tables(bench.runs, other), sep="\n")
     print(*comparison.sizing(result, plan), sep="\n")
     if wrong := failures + report.faults(result):

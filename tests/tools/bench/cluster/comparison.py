@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from tests.tools.bench.builds import CHECKOUT, Build
-from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.scenarios import SPARSE_PER_S, Plan
 from tests.tools.bench.cluster.storms.figures import HELD_S, NEW_CHAT_S
 from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.report import Run, Summary
@@ -55,6 +55,11 @@ def _rows(plan: Plan) -> list[Row]:
     def row(title: str, scenario: str, latency: str, value: Formula | None = None) -> Row:
         return Row(title, value or _figure(scenario), _figure(scenario, f"{latency}p50_ms"))
 
+    def costs(title: str, scenario: str, latency: str) -> Iterator[Row]:
+        yield row(title, scenario, latency)
+        yield row("its statements", scenario, latency, _figure(scenario, "statements_each"))
+        yield row("its desk requests", scenario, latency, _figure(scenario, "desk_requests_each"))
+
     def desk_requests(run: Run, build: Build) -> float:
         return _figure("shared_many", "untouched_requests_each")(run, build) / plan.untouched
 
@@ -69,15 +74,29 @@ def _rows(plan: Plan) -> list[Row]:
     to_search = _ratio(steady, steady, Build("socketio_search"))
     to_spaced = _ratio(steady, steady, Build("socketio_spaced"))
     burst = _figure("windowed", "messages_per_cpu_s")
+    cluster = f"{plan.nodes} nodes with MariaDB"
+    database = _figure("several_nodes", "database_cpu_ms_each")
+    message = f"CPU ms per message, {plan.nodes} nodes with teams"
     return [
+        *costs("CPU ms per conversation, one node with SQLite", "one_node", "answer_"),
+        *costs(f"CPU ms per conversation, {cluster}", "several_nodes", "answer_"),
+        row("its CPU ms in the database", "several_nodes", "answer_", database),
+        *costs("CPU ms from *Send and done* to the next mail", "next", "next_"),
         row("an untouched desk's requests per conversation", "shared_many", "row_", desk_requests),
         row("CPU ms per open desk and conversation, one queue", "shared_many", "row_", desk_cpu),
-        row(f"CPU ms per conversation, {small} agents in teams", "teams_small", "row_"),
-        row(f"CPU ms per conversation, {large} agents in teams", "teams_large", "row_"),
-        row(f"the same, {large} agents against {small}", "teams_large", "row_", growth),
+        *costs(f"CPU ms per conversation, {small} agents in teams", "teams_small", "row_"),
+        *costs(f"CPU ms per conversation, {large} agents in teams", "teams_large", "row_"),
+        row(
+            f"CPU time per conversation, {large} agents against {small}",
+            "teams_large",
+            "row_",
+            growth,
+        ),
         row(f"statements per note, {plan.nodes} nodes", "notes", "note_", statements),
-        row(f"CPU ms per message, {plan.nodes} nodes with teams", "messages", "answer_"),
-        row("steady messages per CPU second, against Node.js with search", "steady", "", to_search),
+        *costs(f"{message}, {plan.messages_per_s} per second", "messages", "answer_"),
+        *costs(f"{message}, {SPARSE_PER_S} per second", "sparse", "answer_"),
+        row("steady messages per CPU second", "steady", "", steady),
+        row("the same, against Node.js with search", "steady", "", to_search),
         row("the same, against tuned Node.js with spaced commits", "steady", "", to_spaced),
         row("messages per CPU second in a burst", "windowed", "", burst),
         row(
@@ -100,6 +119,20 @@ def table(runs: Sequence[Run], plan: Plan, other: Build) -> Iterator[str]:
         latencies = (_median(_evaluate(row.latency, runs, one)) for one in (other, CHECKOUT))
         cells = (row.title, *map(_spread, (theirs, ours, ratios)), " → ".join(latencies))
         yield f"| {' | '.join(cells)} |"
+
+
+def conditions(result: Summary, plan: Plan) -> Iterator[str]:
+    """Costs depend on the rate, since close events share commits and reads."""
+    pace = f"{plan.conversations_per_turn} conversations per run, at {plan.rate:.2f} per second"
+    by_scenario = {
+        "one_node": f"SQLite: {pace}, for {plan.sqlite_agents} agents in one queue.",
+        "several_nodes": f"MariaDB: {pace}, for two teams of {plan.team_size} agents.",
+        "teams_large": f"Teams of {plan.team_size} agents: {pace}.",
+        "next": f"*Send and done*: {plan.mails} mails per run, for one agent on SQLite, "
+        "with each answer's draft and delivery.",
+    }
+    yield f"Runs: {plan.runs}. With desks, CPU time is that of all nodes, less their idle cost."
+    yield from (text for scenario, text in by_scenario.items() if scenario in result)
 
 
 def storm_tables(runs: Sequence[Run], other: Build) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""One build's nodes on MariaDB, with earlier conversations, a mailbox and open desks."""
+"""One build's nodes and database, with earlier conversations, a mailbox and open desks."""
 
 from __future__ import annotations
 
@@ -8,9 +8,10 @@ import functools
 import math
 import os
 import shutil
+import sqlite3
 import subprocess
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, Self, TypeVar
 
@@ -18,9 +19,9 @@ from tests.support.accounts import PASSWORD, Person, ask, data_of, sign_in, visi
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.databases import MariaServer, Server
 from tests.support.mail_servers import MailServers
-from tests.support.processes import read_thread_files
+from tests.support.processes import ZMQCHAT, read_thread_files
 from tests.tools.bench.builds import Build
-from tests.tools.bench.cluster import staff
+from tests.tools.bench.cluster import sqlite_statements, staff
 from tests.tools.bench.cluster.simulated_desks import Desk, run_desks
 from tests.tools.bench.load import Figures, settle
 from tests.tools.bench.servers import BenchError
@@ -86,11 +87,33 @@ class CopiedServer(MariaServer):
         shutil.copytree(template, self.folder)
 
 
+class CountedFile:
+    """An SQLite database for one node, which counts its statements in a second file."""
+
+    def __init__(self, folder: Path) -> None:
+        self._path = folder / "chat.db"
+        self.counter = folder / "statements"
+        self.counter.write_bytes(sqlite_statements.COUNTER.pack(0))
+
+    def fresh(self) -> str:
+        return f"sqlite:///{self._path}"
+
+    def connection(self, _name: str) -> contextlib.closing[sqlite3.Connection]:
+        return contextlib.closing(sqlite3.connect(self._path, isolation_level=None))
+
+    def count_statements(self) -> int:
+        return int(*sqlite_statements.COUNTER.unpack(self.counter.read_bytes()))
+
+
 class Installation:
     """The cluster exists while `running`."""
 
     def __init__(
-        self, build: Build, shape: Shape, server: Server, mail: MailServers | None = None
+        self,
+        build: Build,
+        shape: Shape,
+        server: Server | CountedFile,
+        mail: MailServers | None = None,
     ) -> None:
         self.build = build
         self.shape = shape
@@ -108,7 +131,7 @@ class Installation:
         self.cluster = ClusterProcesses(
             folder,
             nodes=self.shape.nodes,
-            own_argv=lambda _name, argv: self.build.command(argv[1:]),
+            own_argv=self._node_command,
             **self._settings() | keys,
         )
         with self.cluster, self._server.connection(self._url.rpartition("/")[2]) as self._link:
@@ -125,11 +148,9 @@ class Installation:
     def url(self, number: int) -> str:
         return self.cluster.urls[number % self.shape.nodes]
 
-    def query(self, sql: str, *values: object) -> int:
+    def query(self, sql: str) -> int:
         """Return the last column of the only row."""
-        with self._link.cursor() as cursor:
-            cursor.execute(sql, values)
-            return int(cursor.fetchone()[-1])
+        return int(self._execute(sql)[0][-1])
 
     async def await_index(self) -> None:
         await settle(lambda: self.query(_UNINDEXED), poll_s=0.25, stall_s=30)
@@ -138,25 +159,46 @@ class Installation:
 
     async def read_counters(self) -> Figures:
         """Everything that has been used since the start."""
-        assert self._server.process is not None
         desks = await asyncio.gather(*(desk("count") for desk in self.desks))
         nodes = [process.pid for process in self.cluster.processes.values()]
         return {
             "seconds": time.monotonic(),
             "cpu_ms": sum(map(_cpu_ms_with_children, nodes)),
-            "database_cpu_ms": _cpu_ms(self._server.process.pid),
             "generator_cpu_ms": sum(_cpu_ms(one.pid) for one in self._generators),
-            "statements": self.query("SHOW GLOBAL STATUS LIKE 'Questions'"),
+            **self._read_database_counters(),
             "untouched_requests": sum(one["requests"] for one in desks[self.shape.agents :]),
             **{f"desk_{name}": sum(one[name] for one in desks) for name in desks[0]},
         }
 
     def read_peaks(self) -> Figures:
         memory_kib = max(process.rss_kib() for process in self.cluster.processes.values())
+        peaks = {"mb_per_node": memory_kib * 1024 / 1e6}
+        if isinstance(self._server, Server):
+            peaks["database_connections"] = self._read_status("Max_used_connections")
+        return peaks
+
+    def _read_database_counters(self) -> Figures:
+        if isinstance(self._server, CountedFile):  # its CPU time is part of the node's
+            return {"database_cpu_ms": 0, "statements": self._server.count_statements()}
+        assert self._server.process is not None
         return {
-            "mb_per_node": memory_kib * 1024 / 1e6,
-            "database_connections": self.query("SHOW GLOBAL STATUS LIKE 'Max_used_connections'"),
+            "database_cpu_ms": _cpu_ms(self._server.process.pid),
+            "statements": self._read_status("Questions"),
         }
+
+    def _read_status(self, name: str) -> int:
+        return self.query(f"SHOW GLOBAL STATUS LIKE '{name}'")
+
+    def _execute(self, sql: str) -> Any:
+        cursor = self._link.cursor()
+        cursor.execute(sql)
+        return cursor.fetchall()
+
+    def _node_command(self, _name: str, argv: Sequence[str]) -> Sequence[str]:
+        if isinstance(self._server, CountedFile):
+            counting = (sqlite_statements.__file__, str(self._server.counter))
+            return self.build.command((*counting, *argv[len(ZMQCHAT) :]))
+        return self.build.command(argv[1:])
 
     def _settings(self) -> dict[str, Any]:
         settings: dict[str, Any] = {"database": self._url, "auth": {"mode": "accounts"}}
@@ -168,8 +210,7 @@ class Installation:
     async def _add_history(self) -> None:
         self.earlier = await map_numbers(self._add_question, self.shape.closed * self.shape.teams)
         await self.await_index()
-        with self._link.cursor() as cursor:
-            cursor.execute(_CLOSE_YESTERDAY)
+        self._execute(_CLOSE_YESTERDAY)
         await map_numbers(self._add_question, self.shape.waiting * self.shape.teams)
 
     async def _add_question(self, number: int) -> Person:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import random
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Collection
 
 from tests.support.mail_servers import Account
 from tests.tools.bench.cluster.installation import Installation
@@ -16,7 +16,13 @@ from tests.tools.bench.servers import BenchError
 KINDS = ("mail", "new", "returning", "new")  # conversations arrive in this order
 _OFFLINE_S = 6  # until the desks have learnt that a customer has left
 _LATE_S = 0.5  # for delayed read marks, and the jobs that a change wakes
-_DONE = "SELECT count(*) FROM conversation WHERE is_done AND customer IN %s"
+_DONE = "SELECT count(*) FROM conversation WHERE is_done AND customer IN ({})"
+
+
+def _check_closed(installation: Installation, conversations: Collection[str]) -> None:
+    closed = installation.query(_DONE.format(", ".join(map(repr, conversations))))
+    if count := len(conversations) - closed:
+        raise BenchError(f"{count} conversations were not closed")
 
 
 class PacedLoad(Load):
@@ -61,8 +67,7 @@ class Conversations(PacedLoad):
             await asyncio.to_thread(self._senders.pop().await_mails)
         await asyncio.sleep(_LATE_S)
         await super().finish()
-        if count := len(self._served) - self.installation.query(_DONE, tuple(self._served)):
-            raise BenchError(f"{count} conversations were not closed")
+        _check_closed(self.installation, self._served)
 
     async def _serve(self, number: int) -> None:
         kind = KINDS[number % len(KINDS)]
@@ -80,6 +85,52 @@ class Conversations(PacedLoad):
         assert self.installation.mail is not None
         self._senders.append(self.installation.mail.account())
         return self._senders[-1]
+
+
+class MailQueue(Load):
+    """One agent answers waiting mails with *Send and done*, which opens the next.
+
+    A mail's cost includes its answer's draft and delivery, but not its own arrival.
+    """
+
+    def __init__(self, installation: Installation, count: int, runs: int) -> None:
+        super().__init__(installation)
+        self._count = count
+        self._total = count * runs + 2  # one warms up, and the last is only opened
+        self._desk = installation.desks[0]
+        self._waiting: dict[str, tuple[str, Account]] = {}  # by the mail's reference
+        self._answered: dict[str, Account] = {}  # by conversation
+
+    async def warm_up(self) -> None:
+        await asyncio.gather(*(self._add_mail() for _ in range(self._total)))
+        self._open = min(self._waiting)
+        await self._desk("open", self._waiting[self._open][0])
+        await self._desk("see", "log", self._open)
+        await self._desk("settle")
+        await self._answer()
+
+    async def run(self) -> int:
+        for _ in range(self._count):
+            await self._answer()
+        return self._count
+
+    async def finish(self) -> None:
+        for sender in self._answered.values():
+            await asyncio.to_thread(sender.await_mails)
+        await asyncio.sleep(_LATE_S)
+        await super().finish()
+        _check_closed(self.installation, self._answered)
+
+    async def _add_mail(self) -> None:
+        assert self.installation.mail is not None
+        sender = self.installation.mail.account()
+        conversation, reference = await self.people.begin_mail(self._desk, sender)
+        self._waiting[reference] = conversation, sender
+
+    async def _answer(self) -> None:
+        conversation, sender = self._waiting.pop(self._open)
+        self._open = await self.people.answer_and_advance(self._desk, list(self._waiting))
+        self._answered[conversation] = sender
 
 
 class OpenChats(PacedLoad):

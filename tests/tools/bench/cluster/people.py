@@ -78,6 +78,15 @@ class People:
 
     async def mail(self, desk: Desk, sender: Account) -> str:
         """A whole conversation of two mails; return its name. The answer is still held for Undo."""
+        conversation, reference = await self.begin_mail(desk, sender)
+        await self._take(desk, conversation, reference)
+        await self.note(desk)
+        await self._draft(desk)
+        await self._press(desk, "send-done")
+        return conversation
+
+    async def begin_mail(self, desk: Desk, sender: Account) -> tuple[str, str]:
+        """Return the conversation, and the reference in its text."""
         mailbox = self._installation.mailbox
         assert mailbox is not None
         reference = f"Order {next(self._references)}"
@@ -86,12 +95,18 @@ class People:
         mailbox.put(sender.compose(mailbox.address, text, subject=reference))
         conversation, shown_at = await desk("find", reference)
         self.latencies["mail"].append(shown_at - sent_at)
-        await self._take(desk, conversation, reference)
-        await self.note(desk)
-        await desk("fill", "text", self._make_text())
-        await desk("awaitDraft")
-        await self._press(desk, "send-done")
-        return str(conversation)
+        return conversation, reference
+
+    async def answer_and_advance(self, desk: Desk, waiting: list[str]) -> str:
+        """Answer the open mail; return the reference of the waiting one that the desk opens."""
+        await self._draft(desk)
+        await desk("settle")
+        sent_at = time.monotonic()
+        await desk("click", "send-done")
+        reference = await desk("see", "log", *waiting)
+        self.latencies["next"].append(time.monotonic() - sent_at)
+        await desk("settle")
+        return str(reference)
 
     async def begin_chat(
         self, desk: Desk, number: int, returning: Person | None = None
@@ -139,6 +154,10 @@ class People:
         await customer.write(text)
         self.latencies["stored"].append(await customer.time_of(text) - sent_at)
         return text, sent_at
+
+    async def _draft(self, desk: Desk) -> None:
+        await desk("fill", "text", self._make_text())
+        await desk("awaitDraft")
 
     async def _take(self, desk: Desk, conversation: str, text: str) -> None:
         await desk("open", conversation)

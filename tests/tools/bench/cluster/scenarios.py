@@ -21,8 +21,8 @@ from tests.support.browser.sites import SECRET, shop_server
 from tests.support.mail_servers import MailServers
 from tests.tools.bench import scenarios
 from tests.tools.bench.builds import CHECKOUT, Build
-from tests.tools.bench.cluster.installation import CopiedServer, Installation, Shape
-from tests.tools.bench.cluster.loads import KINDS, Conversations, Messages, Notes
+from tests.tools.bench.cluster.installation import CopiedServer, CountedFile, Installation, Shape
+from tests.tools.bench.cluster.loads import KINDS, Conversations, MailQueue, Messages, Notes
 from tests.tools.bench.cluster.page_views import PageViews, run_chromium
 from tests.tools.bench.cluster.storms.run import FAILOVERS, StormPlan, Storms
 from tests.tools.bench.cluster.turns import Load, take_turns
@@ -31,8 +31,10 @@ from tests.tools.bench.report import Run
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
 
-NAMES = ("steady", "burst", "shared", "notes", "messages", "views", "teams", *FAILOVERS, "surge")
+EVERYDAY = ("sqlite", "mariadb", "next", "steady", "burst")
+NAMES = (*EVERYDAY, "shared", "notes", "messages", "sparse", "views", "teams", *FAILOVERS, "surge")
 PEERS = (Build("socketio_search"), Build("socketio_spaced"))
+SPARSE_PER_S = 1  # messages; too few to share a commit or a read
 _NOTES_PER_S = 4
 _MIN_IDLE_S = 5  # the interval of the recovery poll
 
@@ -46,19 +48,36 @@ class Plan(NamedTuple):
     nodes: int = 4
     team_size: int = 25
     teams: int = 20  # of the large installation; the small one has two
-    rate: float = 500 * 12 / 3600  # conversations per second, in both
+    rate: float = 500 * 12 / 3600  # conversations per second, in both and on SQLite
+    conversations: int = 24  # per turn, at least
+    sqlite_agents: int = 10
+    mails: int = 8  # per turn of ``next``
     untouched: int = 40
     chats: int = 20  # for notes and messages
     closed: int = 60  # per team: more than a desk loads, so a returning customer is new to it
     waiting: int = 0
     warm_up: int = Settings().warm_up  # messages before ``steady`` and ``burst``
     all_large: bool = False
+    peers: bool = False
     profile: Path | None = None
     storms: StormPlan = StormPlan()
 
     @property
     def failovers(self) -> list[str]:
         return [name for name in FAILOVERS if name in self.only]
+
+    @property
+    def conversations_per_turn(self) -> int:
+        rounds = math.ceil(self.conversations / len(KINDS))
+        return max(rounds * len(KINDS), self.count(self.rate, len(KINDS)))
+
+    @property
+    def messages_per_s(self) -> int:
+        return 2 * self.chats
+
+    def in_teams(self, teams: int) -> Shape:
+        agents = teams * self.team_size
+        return Shape(self.nodes, agents, teams, closed=self.closed, waiting=self.waiting)
 
     def count(self, rate: float, multiple: int = 1) -> int:
         """The number of units in one turn."""
@@ -78,7 +97,7 @@ class ClusterBench:
 
     def run(self, name: str) -> None:
         if name == "steady":
-            self._relay("steady", [*self._builds, *PEERS])
+            self._relay("steady", [*self._builds, *(PEERS if self._plan.peers else ())])
         elif name == "burst":
             self._relay("windowed", list(self._builds))
         elif name == "surge":
@@ -117,16 +136,39 @@ class ClusterBench:
         self._record(measured)
 
     async def _run_with_desks(self, name: str) -> None:
-        _require_mariadb()
         by_name = {
+            "sqlite": self._sqlite,
+            "mariadb": self._mariadb,
+            "next": self._next,
             "shared": self._shared,
             "notes": self._notes,
             "messages": self._messages,
+            "sparse": self._sparse,
             "views": self._views,
             "teams": self._teams,
         }
         async with self._stack:
             await by_name[name]()
+
+    async def _sqlite(self) -> None:
+        plan = self._plan
+        shape = Shape(1, plan.sqlite_agents, closed=plan.closed, waiting=plan.waiting)
+        started = await self._start(shape, mail=self._start_mail(), on_sqlite=True)
+        await self._measure(self._conversations("one_node", started))
+
+    async def _mariadb(self) -> None:
+        started = await self._start(self._plan.in_teams(2), mail=self._start_mail())
+        await self._measure(self._conversations("several_nodes", started))
+
+    async def _next(self) -> None:
+        plan = self._plan
+        shape = Shape(nodes=1, agents=1, closed=plan.closed)
+        started = await self._start(shape, mail=self._start_mail(), on_sqlite=True)
+        await self._measure([("next", MailQueue(one, plan.mails, plan.runs)) for one in started])
+
+    def _conversations(self, name: str, started: list[Installation]) -> list[tuple[str, Load]]:
+        count = self._plan.conversations_per_turn
+        return [(name, Conversations(one, count, self._plan.rate)) for one in started]
 
     async def _shared(self) -> None:
         """One queue, with and without untouched desks. The difference is their cost."""
@@ -142,13 +184,11 @@ class ClusterBench:
 
     async def _teams(self) -> None:
         plan, mail = self._plan, self._start_mail()
-        shape = Shape(plan.nodes, 2 * plan.team_size, 2, closed=plan.closed, waiting=plan.waiting)
-        small = await self._start(shape, mail=mail)
-        shape = shape._replace(agents=plan.teams * plan.team_size, teams=plan.teams)
+        small = await self._start(plan.in_teams(2), mail=mail)
+        shape = plan.in_teams(plan.teams)
         large = await self._start(shape, () if plan.all_large else [CHECKOUT], mail)
-        count = plan.count(plan.rate, len(KINDS))
-        loads = [("teams_small", Conversations(one, count, plan.rate)) for one in small]
-        loads += [("teams_large", Conversations(one, count, plan.rate)) for one in large]
+        loads = self._conversations("teams_small", small)
+        loads += self._conversations("teams_large", large)
         await self._measure(loads)
 
     async def _notes(self) -> None:
@@ -160,9 +200,15 @@ class ClusterBench:
     async def _messages(self) -> None:
         plan = self._plan
         started = await self._start(Shape(plan.nodes, plan.chats, teams=5))
-        rate = 2 * plan.chats
+        rate = plan.messages_per_s
         count = plan.count(rate, multiple=rate)
         await self._measure([("messages", Messages(one, count, rate)) for one in started])
+
+    async def _sparse(self) -> None:
+        plan = self._plan
+        started = await self._start(Shape(plan.nodes, plan.chats, teams=5))
+        count = plan.count(SPARSE_PER_S, multiple=plan.chats)
+        await self._measure([("sparse", Messages(one, count, SPARSE_PER_S)) for one in started])
 
     async def _views(self) -> None:
         site = self._stack.enter_context(shop_server(self._folder))
@@ -175,6 +221,10 @@ class ClusterBench:
         count = math.ceil(self._plan.seconds / 3)
         await self._measure([("views", PageViews(one, site, browser, count)) for one in started])
 
+    def _start_mariadb(self, folder: Path) -> CopiedServer:
+        _require_mariadb()
+        return self._stack.enter_context(CopiedServer(folder / "database"))
+
     def _start_mail(self) -> MailServers:
         if not mail_servers.is_installed():
             raise BenchError(f"{mail_servers.MISSING}; scripts/test --long installs them")
@@ -185,6 +235,8 @@ class ClusterBench:
         shape: Shape,
         builds: Sequence[Build] = (),
         mail: MailServers | None = None,
+        *,
+        on_sqlite: bool = False,
         **keys: Any,
     ) -> list[Installation]:
         """Start an installation per build, which runs until the scenario ends."""
@@ -192,7 +244,7 @@ class ClusterBench:
         for build in builds or self._builds:
             self._log(f"starting {build.name or 'this checkout'}: {shape}")
             folder = Path(self._stack.enter_context(tempfile.TemporaryDirectory(dir=self._folder)))
-            server = self._stack.enter_context(CopiedServer(folder / "database"))
+            server = CountedFile(folder) if on_sqlite else self._start_mariadb(folder)
             running = Installation(build, shape, server, mail).running(folder, **keys)
             started.append(await self._stack.enter_async_context(running))
         return started

@@ -84,11 +84,11 @@ export class Desk {
     this.#components.renderers.push(() => {
       for (const listener of this.#onRender) listener();
     });
-    this.#slowUnattendedRenders();
+    this.slowUnattendedRenders();
   }
 
   /** One process cannot render hundreds of pages after each event. It still handles each at once. */
-  #slowUnattendedRenders() {
+  slowUnattendedRenders() {
     const { renderPace } = this.#components;
     const render = renderPace.request.bind(renderPace);
     let timer;
@@ -124,8 +124,14 @@ export class Desk {
     this.#components.navigation.choose(conversation, true);
   }
 
-  async see(id, text) {
-    await until(() => this.#document.getElementById(id).textContent.includes(text));
+  /** Wait until an element has one of the texts, and return that. */
+  async see(id, ...texts) {
+    const find = () => {
+      const { textContent } = this.#document.getElementById(id);
+      return texts.find((text) => textContent.includes(text));
+    };
+    await until(find);
+    return find();
   }
 
   async click(id) {
