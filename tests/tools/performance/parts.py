@@ -8,7 +8,8 @@ import shutil
 import statistics
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -71,8 +72,8 @@ def backups(folders: Folders) -> list[Run]:
     return alternate(("backups",), [CHECKOUT], SETTINGS, folders.scratch, RUNS)
 
 
-def cluster(folders: Folders) -> list[Run]:
-    plan = Plan(only=("teams", "messages", "views", *FAILOVERS, "surge"), runs=RUNS)
+def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
+    plan = Plan(only=names, runs=RUNS)
     bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
     for name in plan.only:
         bench.run(name)
@@ -160,7 +161,10 @@ def _inject(seed: int, folder: Path) -> Figures:
 
 
 PARTS: dict[str, Callable[[Folders], list[Run]]] = {
-    "cluster": cluster,
+    "conversations": partial(cluster, ("sqlite", "teams")),
+    "further-loads": partial(cluster, ("next", "messages", "sparse", "views")),
+    "failovers": partial(cluster, FAILOVERS),
+    "surge": partial(cluster, ("surge",)),
     "speed": speed,
     "node": node,
     "searches": searches,

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Mapping, Sequence
 
 from tests.support.processes import ROOT
 from tests.tools.bench.cluster.comparison import STORM_TITLES, sizing_table
-from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.scenarios import SPARSE_PER_S, Plan
 from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.report import Summary
 from tests.tools.faults.promises import PROMISES
@@ -29,7 +30,13 @@ def _row(title: str, scenarios: Sequence[str], figure: str, unit: str = "") -> S
     return title, *(f"{{{scenario}.{figure}}} {unit}".rstrip() for scenario in scenarios)
 
 
-_TEAMS = ("teams_small", "teams_large")
+def _cost(title: str, scenario: str) -> Sequence[str]:
+    time = f"{{{scenario}.cpu_ms_each with range}} ms of CPU time"
+    return title, f"{time}, and {{{scenario}.statements_each}} statements"
+
+
+_PLAN = Plan()
+_SIZES = ("one_node", "teams_small", "teams_large")
 _DATABASES = ("sqlite", "mariadb")
 _MOVED = ("backups_few_moved", "backups_many_moved")
 _MESHES = ("direct", "forwarder")
@@ -45,19 +52,31 @@ TABLES: dict[str, Rows] = {
         _speed("Node.js, tuned", "socketio_spaced_"),
     ),
     "teams": (
-        ("Agents", "50", "500"),
-        _row("nodes' CPU time per conversation", _TEAMS, "cpu_ms_each with range", "ms"),
-        _row("database's CPU time per conversation", _TEAMS, "database_cpu_ms_each", "ms"),
-        _row("from agent to customer, median", _TEAMS, "answer_p50_ms", "ms"),
-        _row("memory per node", _TEAMS, "mb_per_node", "MB"),
+        ("Installation", "One node, SQLite", "Four nodes, MariaDB", "The same, larger"),
+        ("agents", f"{_PLAN.sqlite_agents} in one queue", "50 in teams", "500 in teams"),
+        ("conversations per hour", *[f"{_PLAN.rate * 3600:,.0f}"] * len(_SIZES)),
+        _row("conversations per run", _SIZES, "count"),
+        _row("nodes' CPU time per conversation", _SIZES, "cpu_ms_each with range", "ms"),
+        (
+            "database's CPU time per conversation",
+            "included",
+            "{teams_small.database_cpu_ms_each} ms",
+            "{teams_large.database_cpu_ms_each} ms",
+        ),
+        _row("statements per conversation", _SIZES, "statements_each"),
+        _row("from agent to customer, median", _SIZES, "answer_p50_ms", "ms"),
+        _row("memory per node", _SIZES, "mb_per_node", "MB"),
     ),
     "costs": (
         ("Further load", "Cost for the nodes"),
-        (
-            "a message among 20 agents, with typing and read marks",
-            "{messages.cpu_ms_each} ms of CPU time",
+        _cost("answering an e-mail with *Send and done* and opening the next, on SQLite", "next"),
+        _cost(
+            f"a message among {_PLAN.chats} agents on four nodes, with typing and read marks, "
+            f"at {SPARSE_PER_S} per second",
+            "sparse",
         ),
-        ("a page view of a signed-in customer, on two nodes", "{views.cpu_ms_each} ms"),
+        _cost(f"the same at {_PLAN.messages_per_s} per second", "messages"),
+        _cost("a page view of a signed-in customer, on two nodes; {views.count} per run", "views"),
         ("an idle connection", "{connects.kib_per_connection} KiB"),
         (
             "two idle nodes with SQLite",
@@ -149,12 +168,35 @@ TABLES: dict[str, Rows] = {
 
 def format_all(result: Summary, commit: str, machine: Mapping[str, object]) -> dict[str, str]:
     """Return the paragraphs by the names in their markers."""
-    hardware = f"{machine['cores']} cores ({machine['cpu']})"
     return {
-        "machine": f"Commit {commit}, with Python {machine['python']}, on {hardware}.",
+        "machine": f"Commit {_describe(commit, machine)}.",
         **{name: format_table(rows, result) for name, rows in TABLES.items()},
-        "sizing": "\n".join(sizing_table(result, Plan())),
+        "sizing": "\n".join(sizing_table(result, _PLAN)),
     }
+
+
+def format_some(result: Summary, commit: str, machine: Mapping[str, object]) -> dict[str, str]:
+    """Return the tables that have all their figures. The manual's others keep their commit."""
+    paragraphs = {}
+    for name, rows in TABLES.items():
+        with contextlib.suppress(KeyError):
+            paragraphs[name] = format_table(rows, result)
+    if not paragraphs:
+        return {}
+    headings = ", ".join(f"*{TABLES[name][0][0]}*" for name in paragraphs)
+    (earlier,) = (one for one in MARKED.finditer(PAGES[0].read_text()) if one[2] == "machine")
+    lines = earlier[0].removeprefix(earlier[1]).splitlines()
+    lines = [line for line in lines if not line.startswith(f"{headings}:")]
+    lines.append(f"{headings}: commit {_describe(commit, machine)}.")
+    paragraphs["machine"] = "\n".join(lines)
+    if "teams" in paragraphs:
+        paragraphs["sizing"] = "\n".join(sizing_table(result, _PLAN))
+    return paragraphs
+
+
+def _describe(commit: str, machine: Mapping[str, object]) -> str:
+    hardware = f"{machine['cores']} cores ({machine['cpu']})"
+    return f"{commit}, with Python {machine['python']}, on {hardware}"
 
 
 def format_table(rows: Rows, result: Summary) -> str:
@@ -169,7 +211,11 @@ def format_table(rows: Rows, result: Summary) -> str:
 
 
 def replace_marked(page: str, paragraphs: Mapping[str, str]) -> str:
-    return MARKED.sub(lambda match: f"{match[1]}{paragraphs[match[2]]}\n", page)
+    def replace(match: re.Match[str]) -> str:
+        marker, name = match.groups()
+        return f"{marker}{paragraphs[name]}\n" if name in paragraphs else match[0]
+
+    return MARKED.sub(replace, page)
 
 
 def _round(value: float) -> str:
