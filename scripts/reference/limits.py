@@ -244,7 +244,7 @@ SECTIONS = {
         "such searches by meaning": f"{help_search.MODEL_SEARCHES_PER_S} per second on a node;"
         " further ones compare only words",
         "a customer's requests for offered articles": f"{matcher.REQUESTS_PER_MIN} per minute",
-        "message that *It helped* closes": f"one clause of {matcher.MAX_CLAUSE_BYTES} bytes;"
+        "message that a helpful article closes": f"one clause of {matcher.MAX_CLAUSE_BYTES} bytes;"
         " with more, the customer keeps waiting",
     },
     "Accounts and customers": {
