@@ -5,11 +5,13 @@ import re
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 import pytest
 
-from tests.features.email.intake.shop import SALES, open_shop
+from tests.features.email.intake.shop import ANN, SALES, TOM, open_shop, verified
+from tests.support.client import eventually
 from tests.support.scoped_tokens import scoped
 
 pytestmark = pytest.mark.long
@@ -105,6 +107,7 @@ async def test_it_leaves_drafts_until_its_token_is_revoked(tmp_path):
         assert (letter["content"]["msg"], letter["content"]["program"]) == ("Today", "laptop")
         (note,) = (await call(client, "read_notes", conversation=chat))["notes"]
         assert note["author"].endswith("(API: laptop)")
+        assert note["warnings"] == ["A program wrote it."]
         assert len((await call(client, "list_conversations"))["conversations"]) == 2
 
         await shop.call("/api/messages", {"receiver": chat, "msg": "Sent", "interim": True}, "faq")
@@ -118,6 +121,55 @@ async def test_it_leaves_drafts_until_its_token_is_revoked(tmp_path):
         (token,) = await shop.call("/api/me/tokens", who="anna")
         await shop.call(f"/api/tokens/{token['id']}/revoke", {}, "anna")
         assert "unauthenticated" in await refusal(client, "list_conversations")
+
+
+async def test_it_gets_what_the_desk_shows_around_a_text(tmp_path):
+    async with open_shop(tmp_path) as shop, await make_client(shop, tmp_path) as client:
+        await shop.receive("My refund?\n\nOn Monday, Shop wrote:\n> We owe you", **verified())
+        name = await shop.customer()
+        key = await shop.sent_key(name, copies=(TOM,))
+        await shop.reply(key, "Use my new account", Authentication_Results="mx; dmarc=fail")
+        await shop.reply(key, "I agree", Cc=ANN, **verified(TOM))
+        await shop.call(f"/api/customers/{name}/note", {"text": "Free shipping"})
+        later = {"receiver": name, "msg": "Paid", "deliverAt": int(time.time() + 3600) * 1000}
+        await shop.call("/api/messages", later, "anna")
+
+        page = await call(client, "read_conversation", conversation=name)
+        assert [one["from"] for one in page["messages"]] == ["customer", "unverified", "other"]
+        own, forged, copied = page["messages"]
+        assert (own["warnings"], own["mail"]["sender"]["address"]) == ([], ANN)
+        assert "may be forged" in forged["warnings"][0]
+        assert copied["warnings"] == ["The sender is not this conversation's customer."]
+        assert "already scheduled" in page["warnings"][0]
+        assert page["customer"]["note"]["text"] == "Free shipping"
+        assert (await call(client, "read_notes", conversation=name))["customer"] == page["customer"]
+        assert await call(client, "read_message", conversation=name, seq=2) == forged
+        folded = {"conversation": name, "folded": True}
+        assert "We owe you" in (await call(client, "read_message", seq=1, **folded))["text"]
+        assert "no folded text" in await refusal(client, "read_message", seq=2, **folded)
+
+        chat = await shop.chat()
+        await shop.call("/api/messages", {"msg": "Hi\U000e0070\U000e0061\U000e0079"}, "ann")
+        assert (await call(client, "read_message", conversation=chat, seq=2))["text"] == "Hi\ufffd"
+        await shop.node.jobs.run("index messages")
+        (match,) = (await call(client, "search", query="account"))["matches"]
+        assert "unverified" not in match
+        matches = (await call(client, "search", query=ANN))["matches"]
+        assert chat in [one["conversation"] for one in matches if one.get("unverified")]
+
+
+async def test_it_learns_that_an_answer_has_not_arrived(tmp_path):
+    """The mailbox has no server for sending."""
+    async with open_shop(tmp_path) as shop, await make_client(shop, tmp_path) as client:
+        await shop.receive()
+        name = await shop.customer()
+        await shop.call("/api/messages", {"receiver": name, "msg": "Today"}, "anna")
+
+        async def has_warning():
+            message = await call(client, "read_message", conversation=name, seq=2)
+            return "Delivery" in str(message["warnings"])
+
+        await eventually(has_warning, True)
 
 
 def test_it_names_a_missing_variable():
