@@ -77,7 +77,12 @@ async def serve(bot: Client, question: Message, buttons: Sequence[str] = ()) -> 
         text = None if question.wants_person else await answer(conversation)
         if await is_escalated(bot, customer):  # an agent took over meanwhile
             return
-        await bot.send(text or ESCALATION_TEXT, to=customer, buttons=buttons if text else ())
+        await bot.send(
+            text or ESCALATION_TEXT,
+            to=customer,
+            buttons=buttons if text else (),
+            client_id=f"answer-{question.id}",  # a second copy of this bot adds no second answer
+        )
         if text is None:
             await bot.act(CaseAction.WAIT, on=customer)
     except (Refused, Unanswered, Unreachable) as error:
@@ -96,4 +101,9 @@ async def main(node: str, token: str, buttons: Sequence[str] = ()) -> None:
 
 
 if __name__ == "__main__":
-    asyncio.run(main(sys.argv[1], Path(sys.argv[2]).read_text(), sys.argv[3:]))
+    if len(sys.argv) < 3 or "://" not in sys.argv[1]:
+        sys.exit(__doc__)
+    try:
+        asyncio.run(main(sys.argv[1], Path(sys.argv[2]).read_text(), sys.argv[3:]))
+    except (OSError, Refused, Unreachable) as failure:
+        sys.exit(str(failure))

@@ -8,6 +8,7 @@ For a real messenger, replace `read_messages` and `show`.
 
 import asyncio
 import contextlib
+import os
 import sqlite3
 import sys
 import uuid
@@ -106,9 +107,22 @@ async def main(node: str, channel: str, secrets: dict[str, str], port: int) -> N
                 print(f"cannot send: {error}", file=sys.stderr)
 
 
+def read_secrets(file: Path) -> dict[str, str]:
+    with contextlib.suppress(yaml.YAMLError):  # its text would quote a secret
+        match yaml.safe_load(file.read_bytes()):
+            case {"token": str(token), "secret": str(secret)} if token and secret:
+                return {"token": token, "secret": secret}
+    sys.exit(f"{file}: expected YAML with the keys token and secret")
+
+
 if __name__ == "__main__":
-    if len(sys.argv) != 5:
+    if len(sys.argv) != 5 or "://" not in sys.argv[1]:
         sys.exit(__doc__)
     url, channel_id, secrets_file, port_text = sys.argv[1:]
-    values = yaml.safe_load(Path(secrets_file).read_bytes())
-    asyncio.run(main(url, channel_id, values, int(port_text)))
+    if not (port_text.isdecimal() and 0 < int(port_text) < 2**16):
+        sys.exit(f"expected a port from 1 to 65535, not {port_text!r}")
+    os.umask(0o077)  # other users of this machine must not read the customers' files
+    try:
+        asyncio.run(main(url, channel_id, read_secrets(Path(secrets_file)), int(port_text)))
+    except OSError as failure:
+        sys.exit(str(failure))

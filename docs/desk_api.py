@@ -1,9 +1,11 @@
-"""REST calls and a webhook server for triage.py, warehouse.py and staff.py."""
+"""REST calls, argument checks and a webhook server for triage.py, warehouse.py and staff.py."""
 
 import base64
 import hmac
 import json
 import os
+import re
+import sys
 import time
 from collections.abc import Callable
 from email.message import Message
@@ -46,6 +48,36 @@ def call(*path: str, body: object = None, **query: object) -> Any:
             time.sleep(float(error.headers.get("Retry-After", 1)))
 
 
+def run(main: Callable[[list[str]], None]) -> None:
+    """Call `main` with the arguments. A failure ends with its explanation and the status 1."""
+    if sys.argv[1:]:  # otherwise `main` prints its usage
+        check_environment()
+    try:
+        main(sys.argv[1:])
+    except (RefusalError, OSError) as error:
+        sys.exit(str(error))
+
+
+def check_environment() -> None:
+    if not os.environ.get("ZMQCHAT_URL", "").startswith(("https://", "http://")):
+        sys.exit("ZMQCHAT_URL: expected the desk's address, such as https://chat.example.com")
+    if not re.fullmatch(r"[!-~]+", os.environ.get("ZMQCHAT_TOKEN", "")):
+        sys.exit("ZMQCHAT_TOKEN: expected a token")
+
+
+def check_teams(teams: list[str]) -> None:
+    known = [team["id"] for team in call("teams")["data"]["teams"]]
+    for team in teams:
+        if team not in known:
+            sys.exit(f"unknown team {team!r}; existing teams: {', '.join(known) or 'none'}")
+
+
+def parse_port(text: str) -> int:
+    if not (text.isdecimal() and 0 < int(text) < 2**16):
+        sys.exit(f"expected a port from 1 to 65535, not {text!r}")
+    return int(text)
+
+
 def is_genuine(headers: Message, body: bytes, secret: bytes) -> bool:
     """Whether a node sent this, within the last five minutes."""
     sent_at = headers.get("Webhook-Timestamp", "")
@@ -57,7 +89,7 @@ def is_genuine(headers: Message, body: bytes, secret: bytes) -> bool:
 
 def listen(port: int, handle: Callable[[dict[str, Any]], None]) -> None:
     """Pass each webhook event to `handle`. If that raises, the node sends the event again."""
-    secret = os.environ["WEBHOOK_SECRET"].encode()
+    secret = os.environ.get("WEBHOOK_SECRET", "").encode()
     if not secret:
         raise SystemExit("WEBHOOK_SECRET is empty")
 

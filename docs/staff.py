@@ -9,13 +9,14 @@ See docs/developers/examples.md.
 
 import os
 import sys
+from typing import Any
 
-from desk_api import RefusalError, call
+from desk_api import RefusalError, call, check_teams, run
 
 
 def join(user: str, name: str, email: str, teams: list[str]) -> None:
     check_teams(teams)
-    accounts = {account["user"]: account for account in call("team", "accounts")["data"]}
+    accounts = read_accounts()
     if user not in accounts:
         invite(user, name, email)
     elif accounts[user]["disabled"] or accounts[user]["email"].lower() != email.lower():
@@ -27,11 +28,8 @@ def join(user: str, name: str, email: str, teams: list[str]) -> None:
         print(user, "is a member of", team)
 
 
-def check_teams(teams: list[str]) -> None:
-    known = [team["id"] for team in call("teams")["data"]["teams"]]
-    for team in teams:
-        if team not in known:
-            sys.exit(f"unknown team {team!r}; existing teams: {', '.join(known) or 'none'}")
+def read_accounts() -> dict[str, Any]:
+    return {account["user"]: account for account in call("team", "accounts")["data"]}
 
 
 def invite(user: str, name: str, email: str) -> None:
@@ -45,25 +43,41 @@ def invite(user: str, name: str, email: str) -> None:
 
 
 def leave(user: str, successors: list[str]) -> None:
-    """Hand over first, since disabling unassigns. Access ends even if the handover fails."""
+    """Disable last: it unassigns the conversations, so a repeat could not hand them over."""
+    account = read_accounts().get(user)
+    if account is None:
+        sys.exit(f"unknown account {user!r}")
+    if account["disabled"]:
+        print(user, "is already disabled; conversations that were not handed over are unassigned")
+        return
+    if successors:
+        hand_over(user, successors)
+    call("team", "accounts", user, body={"disabled": True})
+    print("disabled", user)
+
+
+def hand_over(user: str, successors: list[str]) -> None:
+    """The node checks all successors before it moves a conversation."""
+    advice = f"{user} can still sign in: repeat the command, or omit the successors"
+    handover = {"assignee": user, "scope": "open", "to": successors}
     try:
-        if successors:
-            handover = {"assignee": user, "scope": "open", "to": successors}
-            result = call("workload", "share-out", body=handover)["data"]
-            print(f"handed over: {sum(result['shares'].values())}, skipped: {result['skipped']}")
-    finally:
-        call("team", "accounts", user, body={"disabled": True})
-        print("disabled", user)
+        result = call("workload", "share-out", body=handover)["data"]
+    except (RefusalError, OSError) as error:
+        sys.exit(f"{error}\n{advice}")
+    print(f"handed over: {sum(result['shares'].values())}, skipped: {result['skipped']}")
+    if result["skipped"]:  # they changed during the handover
+        sys.exit(advice)
+
+
+def main(arguments: list[str]) -> None:
+    match arguments:
+        case ["join", user, name, email, *teams]:
+            join(user, name, email, teams)
+        case ["leave", user, *successors]:
+            leave(user, successors)
+        case _:
+            sys.exit(__doc__)
 
 
 if __name__ == "__main__":
-    try:
-        match sys.argv[1:]:
-            case ["join", user, name, email, *teams]:
-                join(user, name, email, teams)
-            case ["leave", user, *successors]:
-                leave(user, successors)
-            case _:
-                sys.exit(__doc__)
-    except RefusalError as refusal:
-        sys.exit(str(refusal))
+    run(main)

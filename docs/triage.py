@@ -9,13 +9,13 @@ It needs the webhook event `message`; see docs/developers/examples.md.
 import sys
 from typing import Any, NamedTuple
 
-from desk_api import RefusalError, call, listen
+from desk_api import RefusalError, call, check_teams, listen, parse_port, run
 
 
 class Rule(NamedTuple):
     """What happens to a question that contains a word."""
 
-    word: str  # in lower case
+    word: str
     team: str  # its id
     label: str
     is_urgent: bool = False
@@ -28,7 +28,7 @@ RULES = [
 
 
 def choose_rule(text: str) -> Rule | None:
-    return next((rule for rule in RULES if rule.word in text.casefold()), None)
+    return next((rule for rule in RULES if rule.word.casefold() in text.casefold()), None)
 
 
 def is_unattended(case: dict[str, Any] | None, entries: list[dict[str, Any]]) -> bool:
@@ -74,7 +74,13 @@ def handle(event: dict[str, Any]) -> None:
         print(f"skipped {customer}: {refusal}", file=sys.stderr)
 
 
-if __name__ == "__main__":
-    if len(sys.argv) != 2:
+def main(arguments: list[str]) -> None:
+    if len(arguments) != 1:
         sys.exit(__doc__)
-    listen(int(sys.argv[1]), handle)
+    port = parse_port(arguments[0])
+    check_teams([rule.team for rule in RULES])
+    listen(port, handle)
+
+
+if __name__ == "__main__":
+    run(main)

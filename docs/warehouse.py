@@ -10,13 +10,14 @@ See docs/developers/examples.md.
 
 import contextlib
 import json
+import os
 import sqlite3
 import sys
 from collections.abc import Iterator
 from datetime import datetime
 from typing import Any
 
-from desk_api import RefusalError, call, listen
+from desk_api import call, listen, parse_port, run
 
 LOOK_BACK_S = 10  # a change can become visible this long after its `updatedAt`
 SCHEMA = """
@@ -84,16 +85,18 @@ def handle(event: dict[str, Any]) -> None:
         copy(event["conversation"])
 
 
+def main(arguments: list[str]) -> None:
+    os.umask(0o077)  # other users of this machine must not read the transcripts
+    match arguments:
+        case ["sync"]:
+            sync()
+        case ["prune"]:
+            prune()
+        case ["listen", port]:
+            listen(parse_port(port), handle)
+        case _:
+            sys.exit(__doc__)
+
+
 if __name__ == "__main__":
-    try:
-        match sys.argv[1:]:
-            case ["sync"]:
-                sync()
-            case ["prune"]:
-                prune()
-            case ["listen", port]:
-                listen(int(port), handle)
-            case _:
-                sys.exit(__doc__)
-    except RefusalError as refusal:
-        sys.exit(str(refusal))
+    run(main)

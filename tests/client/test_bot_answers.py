@@ -1,4 +1,4 @@
-"""Parsing of the answers file of docs/bot.py."""
+"""The answers of docs/bot.py."""
 
 import importlib.util
 import types
@@ -6,6 +6,9 @@ import types
 import pytest
 
 from tests.support.processes import ROOT
+from tests.support.shop import Shop
+from tests.web.world import world
+from zmqchat.client import Client, Token
 
 ANSWERS = """\
 Person, human:
@@ -44,3 +47,16 @@ async def test_answers_are_found(bot, tmp_path, monkeypatch, question, expected)
     monkeypatch.setattr(bot, "KNOWN", bot.read_answers(tmp_path / "answers.yaml"))
     asked = types.SimpleNamespace(msg=question)
     assert await bot.answer([asked]) == expected
+
+
+@pytest.mark.long
+async def test_a_question_gets_one_answer(bot, tmp_path):
+    async with world(tmp_path, {}) as here:
+        shop = Shop(here.node, here["root"], here.everybody)
+        await shop.call("/api/messages", {"msg": "When are you open?"}, "carl")
+        token = Token(here["faq"].headers["Authorization"].removeprefix("Bearer "))
+        for _ in range(2):
+            async with Client.connect(here.url, token) as client:
+                question, *_ = await client.history("carl")
+                await bot.serve(client, question)
+        assert len(await shop.history("carl")) == 2

@@ -2,8 +2,10 @@
 
 import asyncio
 import contextlib
+import os
 import re
 import sqlite3
+import subprocess
 import sys
 from pathlib import Path
 
@@ -107,6 +109,7 @@ async def test_warehouse_learns_of_messages_withdrawals_and_erasures(tmp_path):
             await shop.call("/api/messages", {"receiver": f"shop:{number}", "msg": "Hi"}, "faq")
         await shop.run("sync")
         assert (count(), count("My PIN")) == (101, 1)
+        assert (tmp_path / "warehouse.db").stat().st_mode & 0o077 == 0
         with shop.start("listen", shop.port) as listener:
             await shop.call("/api/conversations/carl/messages/1", {"act": "withdraw"}, "carl")
             await wait_for_events(listener, 1)
@@ -144,10 +147,35 @@ async def test_a_successor_gets_the_waiting_customer(tmp_path):
         assert "/sign-in#link=" in await shop.run(*join)
         assert "already has an account\ncara is a member of billing" in await shop.run(*join)
         assert "cara" in str((await shop.call("/api/teams"))["teams"])
-        for _ in range(2):
-            await shop.run("leave", "anna", "cara")
+        assert "unknown account" in await shop.run("leave", "ana", "cara", exit_code=1)
+        assert "can still sign in" in await shop.run("leave", "anna", "cara", "benn", exit_code=1)
+        assert (await shop.cases())["carl"]["assignee"] == "anna"
+        assert "handed over: 1" in await shop.run("leave", "anna", "cara")
+        assert "already disabled" in await shop.run("leave", "anna", "cara")
         case = (await shop.cases())["carl"]
         assert (case["assignee"], case["waitingSince"]) == ("cara", since)
         assert (await shop.ask("/api/conversations", who="anna")).code in (401, 403)
-        assert "disabled cara" in await shop.run("leave", "cara", "mistyped", exit_code=1)
+        assert "disabled cara" in await shop.run("leave", "cara")
         assert "already exists" in await shop.run(*join, exit_code=1)
+
+
+@pytest.mark.parametrize(
+    ("command", "variables", "error"),
+    [
+        ("warehouse.py sync", {"ZMQCHAT_URL": ""}, "ZMQCHAT_URL: expected"),
+        ("warehouse.py listen 9002", {}, "WEBHOOK_SECRET is empty"),
+        ("staff.py leave cara", {"ZMQCHAT_TOKEN": ""}, "ZMQCHAT_TOKEN: expected"),
+        ("triage.py 90001", {}, "expected a port"),
+        ("bot.py faq.token", {}, "An example bot"),
+        ("bridge.py http:// app /dev/null 9000", {}, "/dev/null: expected YAML"),
+    ],
+)
+def test_a_wrong_argument_is_explained_and_creates_nothing(tmp_path, command, variables, error):
+    program, *arguments = command.split()
+    argv = [sys.executable, "-B", DOCS / program, *arguments]
+    env = os.environ | {"ZMQCHAT_URL": "http://", "ZMQCHAT_TOKEN": "t", "WEBHOOK_SECRET": ""}
+    options = {"env": env | variables, "cwd": tmp_path, "capture_output": True, "text": True}
+    result = subprocess.run(argv, check=False, **options)
+    assert result.returncode == 1
+    assert result.stderr.startswith(error)
+    assert not list(tmp_path.glob("*.db"))
