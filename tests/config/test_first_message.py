@@ -71,6 +71,8 @@ def test_words_come_between_the_choice_and_the_other_rules(route, changes, team)
         ("words", 'bill*,"credit  note"; bill, ,VAT.', ["bill", "credit note", "VAT"]),
         ("words", "- a\r\n• b\n2. c\td / e OR 24/7", [*"abcde", "24/7"]),
         ("words", "发票，退款、付款；账单　收据", ["发票", "退款", "付款", "账单", "收据"]),
+        ("words", "404, 500; 4711,4712", ["404", "500", "4711", "4712"]),
+        ("senders", 'a.de\n<b@b.de>, "C.de" <c@c.de>', ["a.de", "b@b.de", "c@c.de"]),
         ("senders", "@A.example *@b.example,*.c.example", ["a.example", "b.example", "c.example"]),
         ("senders", "https://www.a.example/x; mailto:b@b.example", ["a.example", "b@b.example"]),
         ("senders", 'Li, Al <A@a.de>; "B., C" <b@b.de>', ["a@a.de", "b@b.de"]),
@@ -103,3 +105,18 @@ def test_the_problem_names_the_invalid_entry():
     with pytest.raises(InvalidSetting) as raised:
         parse("senders", ["a.example, PayPal; b.example"])
     assert raised.value.problems[0].entry == "PayPal"
+
+
+@pytest.mark.parametrize(
+    ("path", "typed", "entry"),
+    [
+        ("words", "bill, 1,000 euros", "1,000"),
+        ("words", "€9,99", "9,99"),
+        ("senders", "Market.de <pay@market.de>", "Market.de <pay@market.de>"),
+        ("senders", "Al <a@a.de>; b.de<b@c.de>", "b.de<b@c.de>"),
+    ],
+)
+def test_ambiguous_entries_are_refused(path, typed, entry):
+    with pytest.raises(InvalidSetting, match="ambiguous") as raised:
+        parse(path, [typed])
+    assert raised.value.problems[0].entry == entry

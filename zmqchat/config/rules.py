@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from typing import TypeVar
 
+from zmqchat.config.doubtful_entries import find_unsplit_words
 from zmqchat.config.formats import (
     ENDPOINT,
     Address,
@@ -37,6 +38,7 @@ def find_warnings(config: Config) -> Iterator[str]:
     for index, text in enumerate(config.texts):
         if is_retired(text.key):
             yield f"texts[{index}].key: {text.key} is no longer used; see zmqchat/i18n/en.toml"
+    yield from find_unsplit_words(config.teams)
 
 
 def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: bool) -> str:

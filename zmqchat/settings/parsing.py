@@ -26,7 +26,7 @@ from zmqchat.config.sections.teams import with_implied_shared_limit
 from zmqchat.config.values import find_errors, format_value, is_valid, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import is_blank, one_line
-from zmqchat.settings.pasted_lists import split_senders, split_words
+from zmqchat.settings.pasted_lists import AmbiguousEntryError, split_senders, split_words
 from zmqchat.settings.sections import all_sections, editable_keys
 
 MAX_ITEMS = 400  # the maximum number of list entries, or of translations of one text
@@ -96,11 +96,20 @@ def parse_changes(card_id: CardId, raw_values: Mapping[str, Any]) -> Values:
     if card_id.section == "routing":
         raw_values = with_implied_shared_limit(dict(raw_values))
     keys, parsers = editable_keys(card_id.section), all_sections()[card_id.section].parsers
-    values = {
-        path: _parse(value, keys[path], parsers.get(path)) if path in keys else value
-        for path, value in raw_values.items()
-    }
-    if problems := [error for pair in values.items() if (error := check_value(card_id, *pair))]:
+    values = dict(raw_values)
+    problems = []
+    for path, value in raw_values.items():
+        try:
+            if path in keys:
+                values[path] = _parse(value, keys[path], parsers.get(path))
+        except AmbiguousEntryError as error:
+            entry = format_value(error.entry)
+            message = f"{card_id.label}: {path}: {entry} is ambiguous: {error}"
+            problems.append(SettingProblem(path, "invalid", message, entry))
+            continue
+        if problem := check_value(card_id, path, values[path]):
+            problems.append(problem)
+    if problems:
         raise InvalidSetting(problems)
     return values
 

@@ -20,6 +20,7 @@ from zmqchat import config
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.nodes import get_cluster_secret
+from zmqchat.config.doubtful_entries import find_split_entries
 from zmqchat.config.environment import SECRET_FILE_VARIABLES
 from zmqchat.config.secrets import list_secret_files, read_store_credentials
 from zmqchat.errors import ConfigError, StartError
@@ -293,6 +294,10 @@ def check_stored_settings(cfg: config.Config) -> Iterator[Finding]:
         yield ok_finding("settings", "the settings configured in the browser are valid")
     for warning in merged.config.sso.warnings():
         yield warning_finding("single sign-on", warning, "see docs/owners/sso.md")
+    for team in merged.config.teams:
+        for warning in find_split_entries(team):
+            advice = "remove the entry that you do not need from the team's rules"
+            yield warning_finding("settings", f"team {team.id}: {warning}", advice)
 
 
 def check_clock(machine: str, behind_ms: int) -> Finding:

@@ -1,0 +1,28 @@
+"""Doubtful words and senders stay valid, and get a warning."""
+
+from pathlib import Path
+
+from zmqchat.cli.diagnosis.checks import check_stored_settings
+from zmqchat.config import load
+
+NODES = "nodes: [{name: a, http: '127.0.0.1:8001', mesh: 'tcp://127.0.0.1:5601'}]\n"
+
+
+def test_a_list_in_one_item_stays_a_phrase(tmp_path):
+    words = ["invoice, refund", "1,000 euros"]
+    file = tmp_path / "nodes.yaml"
+    file.write_text(f"{NODES}teams: [{{id: billing, name: Billing, words: {words}}}]")
+    warnings = []
+    assert load(file, warnings=warnings).teams[0].words == words
+    (warning,) = warnings
+    assert "'invoice, refund' matches only as one phrase" in warning
+
+
+def test_the_doctor_names_stored_halves_of_an_entry(run):
+    rules = "words: ['1', 000 euros, '404', '500'], senders: [a.de, pay@a.de, b.de, c@c.de]"
+    Path("nodes.yaml").write_text(NODES)
+    Path("settings.yaml").write_text(f"teams: [{{id: billing, name: Billing, {rules}}}]")
+    assert run("settings", "import", "settings.yaml").code == 0
+    _, number, sender = check_stored_settings(load(Path("nodes.yaml")))
+    assert "'1' and '000 euros' are two words" in number.text
+    assert "a.de matches all its senders" in sender.text
