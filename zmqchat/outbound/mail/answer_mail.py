@@ -126,7 +126,7 @@ def build_answer_email(
     agent, *others = {answer.agent for answer in content.answers}
     if agent and agent != shop and not others:
         name = one_line(t("answer_mail.from", agent=agent, name=shop))
-    subject = subject or t("answer_mail.subject", name=inline(shop, t.direction))
+    subject = subject or _default_subject(t, shop, is_notice=_is_notice(content, links))
     mail = new_mail(name, sender, to, subject_prefix + subject, message_id)
     if links:
         offer_unsubscribe(mail, links.one_click_unsubscribe)
@@ -144,6 +144,22 @@ def build_answer_email(
 def describe_signature(template: str, agent: str | None, branding: Branding, t: Translator) -> str:
     """Return the text below an agent's reply."""
     return _Writer(AnswerContent((), signature=template), t, branding, None).sign(agent).text
+
+
+def _is_notice(content: AnswerContent, links: ChatLinks | None) -> bool:
+    """Whether this is a chat mail that answers nothing."""
+    return links is not None and all(answer.interim for answer in content.answers)
+
+
+def _default_subject(t: Translator, shop: str, *, is_notice: bool) -> str:
+    """A shop's own subject also applies to notices, unless it has one for them too."""
+    name = inline(shop, t.direction)
+    has_one_subject = t.is_replaced("answer_mail.subject") and not t.is_replaced(
+        "answer_mail.notice_subject"
+    )
+    if is_notice and not has_one_subject:
+        return t("answer_mail.notice_subject", name=name)
+    return t("answer_mail.subject", name=name)
 
 
 def _attach(mail: EmailMessage, file: File, content: bytes) -> None:
@@ -190,7 +206,8 @@ class _Writer:
             if content.quote:
                 yield self._quote(content.quote)
             return
-        if t.is_replaced("answer_mail.intro") or not any(map(self._caption, content.answers)):
+        has_text = any(map(self._caption, content.answers))
+        if t.is_replaced("answer_mail.intro") or not (has_text or _is_notice(content, self._links)):
             yield _paragraph([self._line(t("answer_mail.intro"))])
         groups = [list(group) for _, group in itertools.groupby(content.answers, _signer)]
         for group in groups:
