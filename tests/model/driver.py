@@ -176,8 +176,12 @@ class Driver:
         receipt = self._run(send)
         return receipt.message and receipt.message.seq
 
+    def add_customer(self, customer: str) -> None:
+        self._write(accounts.save_customer, customer, customer)
+
     def send_notice(self, customer: str, *, is_scheduled: bool) -> int:
-        request = Send("It has shipped.", BOT, customer, f"m{self.now_ms}", interim=True)
+        client_id = f"m{self.now_ms}"
+        request = Send("It has shipped.", BOT, customer, client_id, interim=True, start_done=True)
         due_ms = self.now_ms + 1000 if is_scheduled else None
         receipt = self._run(self._node.scheduled.send(request, self._identity(BOT), due_ms))
         return self.release(BOT, self.now_ms) if is_scheduled else receipt.message.seq

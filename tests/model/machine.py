@@ -106,8 +106,13 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
     def teardown(self) -> None:
         self.product.close()
 
-    @initialize(auto_assign=st.booleans(), has_prompt_timers=st.booleans(), is_imported=seldom)
-    def open_shop(self, auto_assign, has_prompt_timers, is_imported=False):
+    @initialize(
+        auto_assign=st.booleans(),
+        has_prompt_timers=st.booleans(),
+        is_imported=seldom,
+        starts_done=seldom,
+    )
+    def open_shop(self, auto_assign, has_prompt_timers, is_imported=False, starts_done=False):
         self.product.configure(SETTINGS)
         self.set_automatic_assignment(enabled=auto_assign)
         for team, agent in TEAMS.items():
@@ -117,6 +122,10 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             self.product.now_ms += 1000
             if is_imported:
                 self._import_question(customer)
+            elif starts_done:
+                self.product.add_customer(customer)
+                self.bot_sends_notice(customer, is_scheduled=False, fails=False, withdraw=False)
+                self.records[customer].is_done = True
             else:
                 self.customer_writes(customer=customer, kind="question")
         self.has_prompt_timers = has_prompt_timers

@@ -256,11 +256,18 @@ STORIES = {
 }
 
 
-def tell(url: str, story: list[Step], *, is_imported: bool = False) -> None:
+def tell(
+    url: str, story: list[Step], *, is_imported: bool = False, starts_done: bool = False
+) -> None:
     with contextlib.ExitStack() as stack:
         machine = CaseMachine(url)
         stack.callback(machine.teardown)
-        machine.open_shop(auto_assign=is_imported, has_prompt_timers=True, is_imported=is_imported)
+        machine.open_shop(
+            auto_assign=is_imported,
+            has_prompt_timers=True,
+            is_imported=is_imported,
+            starts_done=starts_done,
+        )
         for next_step in story:
             machine.happen(next_step)
             machine.nobody_is_forgotten()
@@ -273,6 +280,13 @@ def tell(url: str, story: list[Step], *, is_imported: bool = False) -> None:
 )
 def test_story(new_sqlite, story):
     tell(new_sqlite(), STORIES[story])
+
+
+@pytest.mark.long
+def test_a_question_waits_in_a_case_that_started_as_done(new_sqlite):
+    notice = step("bot_sends_notice", is_scheduled=True, fails=False, withdraw=False)
+    story = [LATER, THANKS, MAIL, notice, ANSWER, notice, CLOSE, RATE, EXPIRY]
+    tell(new_sqlite(), story, starts_done=True)
 
 
 def test_a_forward_is_handed_over_with_its_source(new_sqlite):

@@ -237,6 +237,8 @@ class Cases:
             if state.updated_at_ms < time.time() * 1000 - cases.WEEK_MS:
                 return  # the case is too old to ask for a rating
             entry = await self._store.read(cases.find_rating_or_closing, session.user)
+            if entry is None and not await self._store.read(cases.was_closed, session.user):
+                return
         except StoreUnavailable:
             return  # asking for a rating is optional
         if entry and entry.reason in UNRATED_REASONS:

@@ -77,6 +77,7 @@ class Options(TypedDict, total=False):
     wants_person: bool
     generated: bool
     interim: bool
+    start_done: bool
 
 
 class Client:
@@ -211,6 +212,7 @@ class Client:
         wants_person: bool = False,
         generated: bool = False,
         interim: bool = False,
+        start_done: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> Message | Receipt:
         """Send a message. Return the stored message, or a receipt if it was scheduled.
@@ -220,7 +222,8 @@ class Client:
         bot's text is read as a subset of Markdown; ``buttons`` are the labels to offer below it.
         With ``wants_person``, no bot can end the customer's wait. ``generated`` marks an agent's or
         bot's text as machine-generated. With ``interim``, a bot's message is a notice, which ends
-        no wait. Raise `Refused` with the node's error code, or `Unanswered`.
+        no wait; with ``start_done`` too, a conversation that it creates starts as done.
+        Raise `Refused` with the node's error code, or `Unanswered`.
         """
         return await self._enqueue(
             text,
@@ -233,6 +236,7 @@ class Client:
             wants_person=wants_person,
             generated=generated,
             interim=interim,
+            start_done=start_done,
         )
 
     def send_soon(
@@ -248,6 +252,7 @@ class Client:
         wants_person: bool = False,
         generated: bool = False,
         interim: bool = False,
+        start_done: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message in the background; ``on_done`` gets what `send` returns or raises."""
@@ -267,6 +272,7 @@ class Client:
             wants_person=wants_person,
             generated=generated,
             interim=interim,
+            start_done=start_done,
         )
         outcome.add_done_callback(report_outcome)
 
@@ -276,10 +282,11 @@ class Client:
         *,
         to: str | None = None,
         interim: bool = False,
+        start_done: bool = False,
         **when: Unpack[DeliveryTime],
     ) -> None:
         """Send a message once, without waiting for the result or retrying."""
-        self._enqueue(text, to, None, schedule_fields(when), interim=interim)
+        self._enqueue(text, to, None, schedule_fields(when), interim=interim, start_done=start_done)
 
     async def edit(self, message: Message, text: str, *, formatted: bool | None = None) -> Message:
         """Replace the text of this user's message; raise `Refused` if it is too late to edit.
@@ -377,6 +384,7 @@ class Client:
         to: str | None = None,
         timeout: float = 60,  # noqa: ASYNC109 - the message's expiry
         interim: bool = False,
+        start_done: bool = False,
     ) -> AsyncIterator[Receipt]:
         """Send a message if the block succeeds, and cancel it if the block raises.
 
@@ -385,7 +393,9 @@ class Client:
         """
         client_id = new_client_id()
         hold_ms = round(timeout * 1000)
-        receipt = await self._enqueue(text, to, client_id, {"holdMs": hold_ms}, interim=interim)
+        receipt = await self._enqueue(
+            text, to, client_id, {"holdMs": hold_ms}, interim=interim, start_done=start_done
+        )
         try:
             yield cast("Receipt", receipt)
         except BaseException:
@@ -431,6 +441,7 @@ class Client:
         wants_person: bool = False,
         generated: bool = False,
         interim: bool = False,
+        start_done: bool = False,
     ) -> asyncio.Future[Message | Receipt]:
         sender, desk = self._sender, self.welcome.desk
         if sender != desk:
@@ -453,6 +464,7 @@ class Client:
             wants_person=wants_person,
             generated=generated,
             interim=interim,
+            start_done=start_done,
         )
         return self._send_queue.put(to if sender == desk else sender, request, schedule)
 

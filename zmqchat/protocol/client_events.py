@@ -152,6 +152,7 @@ class Send(msgspec.Struct, frozen=True, rename="camel", gc=False):
     reply_route: Number | None = None  # of the `ChannelThread` that the agent saw; 0 for none
     generated: bool = False  # only for agents and bots
     interim: bool = False  # only for bots: a notice, which answers nothing
+    start_done: bool = False  # only with `interim`: a conversation that it creates is done
 
 
 class MarkRead(msgspec.Struct, frozen=True, gc=False):

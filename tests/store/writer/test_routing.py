@@ -117,6 +117,26 @@ async def test_the_first_message_after_notices_selects_the_team(db, text, route,
         assert (await asyncio.gather(*sent))[-1].case.team == team
 
 
+async def test_the_first_question_is_routed_in_a_case_that_started_as_done(db):
+    def first(customer):
+        return send(store, replace(notice(customer), start_done=True))
+
+    async with opened(db) as store:
+        teams = [*TEAMS, TeamConfig("bills", "Bills", words=["invoice"])]
+        store.set_routing(teams, Routing())
+        store.set_keep_done_on_thanks(enabled=True)
+        await store.write(bots.renew, "faq", None)
+        for name in ("direct", "polite"):
+            assert (await first(name)).case.status == "done"
+        assert (await store_draft(store, draft("polite", "Thanks!"))).case.status == "done"
+        async with one_batch(store, db):
+            first("batch")
+            asked = [send(store, draft(name, "invoice")) for name in ("direct", "polite", "batch")]
+        for stored in await asyncio.gather(*asked):
+            assert (stored.case.status, stored.case.team) == ("open", "bills")
+            assert stored.case.waiting_since
+
+
 async def test_an_ordinary_message_counts_no_notices(db, monkeypatch):
     async with opened(db) as store:
         store.set_routing(TEAMS, Routing(default_team="support"))

@@ -1,5 +1,7 @@
 """A bot's notice is delivered, and answers nothing."""
 
+from types import SimpleNamespace
+
 import pytest
 
 from tests.support.accounts import error_of
@@ -7,10 +9,13 @@ from tests.support.shop import Shop
 from tests.web.world import world
 from zmqchat.client import Client, Refused, Token
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.cases import cases
+from zmqchat.store.db import nodes
 from zmqchat.store.messages import scheduled_lists
 
 WAITING = "/api/conversations?list=waiting"
 NOTICE = {"receiver": "carl", "msg": "It has shipped.", "interim": True}
+QUIET = NOTICE | {"startDone": True}
 
 
 async def with_question(here):
@@ -69,6 +74,60 @@ async def test_the_receiver_must_be_a_possible_customer(tmp_path, db):
             await shop.call("/api/messages", NOTICE | {"receiver": name})
 
 
+async def read_statuses(shop):
+    rows = await shop.call("/api/conversations")
+    return {row["conversation"]: row["case"]["status"] for row in rows}
+
+
+async def test_only_a_new_conversation_starts_as_done(tmp_path, db):
+    async with world(tmp_path, {"database": db.url}) as here:
+        shop = await with_question(here)
+        await shop.call("/api/messages", NOTICE | {"receiver": "shop:old"})
+        for name in ("carl", "shop:old", "shop:rest"):
+            await shop.call("/api/messages", QUIET | {"receiver": name})
+        plain = {"receiver": "shop:plain", "delayMs": 3_600_000, "holdIfAnswered": True}
+        await shop.call("/api/messages", NOTICE | plain)
+        token = Token(here["faq"].headers["Authorization"].removeprefix("Bearer "))
+        async with Client.connect(here.url, token) as bot:
+            await bot.send("Now", to="shop:socket", interim=True, start_done=True)
+            await bot.send("Later", to="shop:later", interim=True, start_done=True, delay=3600)
+            async with bot.prepared("Held", to="shop:held", interim=True, start_done=True):
+                assert not any(one.answered_by_colleague for one in await bot.scheduled())
+        db.run("UPDATE scheduled_message SET due_at = 1")
+        await here.node.jobs.run("deliver scheduled messages")
+        expected = dict.fromkeys(("carl", "shop:old", "shop:plain"), "open")
+        expected |= dict.fromkeys(("shop:rest", "shop:socket", "shop:later", "shop:held"), "done")
+        assert await read_statuses(shop) == expected
+        assert not db.run("SELECT id FROM case_entry")
+
+
+async def test_a_rating_needs_a_closing(tmp_path):
+    async def is_asked():
+        frames = []
+        session = SimpleNamespace(user="carl", push=frames.append)
+        await shop.services.chat.cases._offer_rating(session)
+        return bool(frames), await shop.store.read(cases.awaits_rating, "carl", 4)
+
+    async with world(tmp_path) as here:
+        shop = Shop(here.node, here["faq"], here.everybody)
+        await shop.call("/api/messages", QUIET)
+        await shop.call("/api/messages", {"msg": "Thank you!"}, "carl")
+        assert await read_statuses(shop) == {"carl": "done"}
+        assert await is_asked() == (False, False)
+        await shop.call("/api/messages", {"msg": "When does it arrive?"}, "carl")
+        await shop.call("/api/messages", {"receiver": "carl", "msg": "Today."}, "anna")
+        await shop.call("/api/conversations/carl/case", {"act": "done"}, "anna")
+        assert await is_asked() == (True, True)
+
+
+async def test_it_starts_open_while_an_older_node_runs(tmp_path, monkeypatch):
+    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_7.value)
+    async with world(tmp_path) as here:
+        shop = Shop(here.node, here["faq"], here.everybody)
+        await shop.call("/api/messages", QUIET)
+        assert await read_statuses(shop) == {"carl": "open"}
+
+
 async def test_refusals(tmp_path):
     async with world(tmp_path) as here:
         shop = await with_question(here)
@@ -76,6 +135,7 @@ async def test_refusals(tmp_path):
             ("anna", {}, "forbidden"),
             ("carl", {"receiver": None}, "forbidden"),
             ("faq", {"clientId": "template:1"}, "bad_event"),
+            ("faq", {"interim": False, "startDone": True}, "bad_event"),
         ):
             assert error_of(await shop.ask("/api/messages", NOTICE | fields, who))[1] == error
         assert len(await shop.history("carl")) == 1

@@ -209,6 +209,8 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         raise Refused(ErrorCode.FORBIDDEN, "only customers can set `wantsPerson`", send.client_id)
     if send.interim:
         _check_notice(send, identity)
+    elif send.start_done:
+        raise Refused(ErrorCode.BAD_EVENT, "`startDone` requires `interim`", send.client_id)
     return Draft(
         conversation=conversation,
         author=identity.user,
@@ -229,6 +231,7 @@ def make_draft(send: Send, identity: Identity, login_epoch: int | None = None) -
         reply_route=send.reply_route,
         generated=send.generated,
         is_interim=send.interim,
+        start_done=send.start_done,
     )
 
 

@@ -43,7 +43,9 @@ def count_topics(
         topics = topics.where(_is_answered_by(scope.agent))
     ended = topics.where(TopicTable.ended_at.between(first_ms, last_ms))
     done = _count_by_label(database, ended)
-    still_open = _count_by_label(database, topics.where(TopicTable.ended_at.is_null()))
+    # The topic of a case that started as done has no end.
+    is_open = TopicTable.ended_at.is_null() & ~ConversationTable.is_done
+    still_open = _count_by_label(database, topics.where(is_open))
     rows = [
         LabelFigures(
             label.id, label.name, label.colour, done.get(label.id, 0), still_open.get(label.id, 0)

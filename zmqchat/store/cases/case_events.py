@@ -45,6 +45,10 @@ class DeskWrote(Event, frozen=True):
     open_thread_at: int | None = None  # the time of the oldest mail that it leaves unanswered
 
 
+class StartedDone(Event, frozen=True):
+    """A notice with ``startDone`` created the conversation."""
+
+
 class CustomerEdited(Event, frozen=True):
     """The customer replaced the text of a message."""
 

@@ -15,6 +15,7 @@ said that an article helped. An answer whose delivery is unknown counts as not d
     an agent writes              -       no                              the agent, if none
     a bot writes                 -       no                              -
       a notice                   -       -                               -
+      a first one, `startDone`   done    -                               -
       a person is wanted (6)     -       -                               -
     an answer is withdrawn       (3)     again, if no later one stands   -
     an answer is not delivered   (3)     yes, if no later one stands     -

@@ -271,9 +271,19 @@ def awaits_rating(database: Database, customer: str, seq: int) -> bool:
     if row is None or not row.is_done or not has_asked(database, customer):
         return False
     last = find_rating_or_closing(database, customer)
+    if last is None and not was_closed(database, customer):
+        return False
     if last is not None and (last.kind != CaseAction.DONE or last.reason in UNRATED_REASONS):
         return False
     return case_history.find_any_answer(database, row, MessageTable.seq > seq) is None
+
+
+def was_closed(database: Database, customer: str) -> bool:
+    """Whether a case has ever been closed. One that only started as done has nothing to rate."""
+    kind = fn.COALESCE(CaseEntryTable.kind, "")  # avoids the large index on kind
+    closings = CaseEntryTable.select().join(ConversationTable)
+    closings = closings.where(ConversationTable.customer == customer, kind == str(CaseAction.DONE))
+    return bool(closings.exists(database))
 
 
 def find_rating(database: Database, customer: str) -> Entry | None:

@@ -65,6 +65,13 @@ def _desk_wrote(case: CaseState, event: events.DeskWrote, now_ms: int) -> Change
     return Change(replace(waits.end(case, now_ms, _ANSWERED, event.author), waiting_since=open_at))
 
 
+def _started_done(case: CaseState, _event: events.StartedDone, _now_ms: int) -> Change:
+    """Without an entry, this is no closing for topics, ratings and statistics."""
+    if case.last_seq or case.waiting_since is not None:
+        return Change(case)
+    return Change(replace(case, is_done=True))
+
+
 def _customer_edited(case: CaseState, event: events.CustomerEdited, now_ms: int) -> Change:
     """Any edit may add a question, even if the original was answered or only said thanks."""
     if event.is_thanks:
@@ -215,6 +222,7 @@ RULES: Final[Rules] = {
     events.CustomerWrote: _customer_wrote,
     events.PersonRequested: _person_requested,
     events.DeskWrote: _desk_wrote,
+    events.StartedDone: _started_done,
     events.CustomerEdited: _customer_edited,
     events.AnswerWithdrawn: _answer_withdrawn,
     events.CopyFailed: _copy_failed,

@@ -42,6 +42,7 @@ class FeatureLevel(enum.IntEnum):
     RATING_LINKS = 12
     SEPARATE_REPLIES = 13
     TAGGED_SENDERS = 14
+    START_DONE = 15
 
 
 # The level that this node registers. A plain int, so that mypy rejects it in `list_outdated`: such

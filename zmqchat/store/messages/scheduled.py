@@ -38,6 +38,8 @@ _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 IS_LATER_LETTER = ScheduledMessageTable.letter.contains('"later":true')
 AWAITS_UNDO = ScheduledMessageTable.letter.is_null(False) & ~IS_LATER_LETTER
 IS_NOTICE = ScheduledMessageTable.after_seq == ANSWERS_NOTHING
+# No answer overtakes a notice, which has no ``written_at``, so its row can reuse this column.
+_start_done = ScheduledMessageTable.hold_if_answered
 
 
 class DueMessage(NamedTuple):
@@ -117,6 +119,7 @@ def insert(
     row = {field: getattr(draft, field.name.removeprefix("is_")) for field in _DRAFT_COLUMNS}
     if draft.is_interim:
         row[table.after_seq] = ANSWERS_NOTHING
+        row[_start_done] = draft.start_done
     elif is_reply:
         row[table.after_seq] = last_seq
         row[table.written_at] = now_ms
@@ -303,7 +306,7 @@ def read_and_lock(database: Database, where: Any) -> list[tuple[Any, ...]]:
 def _select_rows(where: Any) -> Any:
     table = ScheduledMessageTable
     query = table.select(table.id, _is_held, table.written_at, table.letter, *_DRAFT_COLUMNS)
-    return query.where(where)
+    return query.select_extend(_start_done).where(where)
 
 
 def start_delivery(
@@ -337,6 +340,7 @@ def _draft_from_row(
     is_formatted: int | None,
     button_count: int,
     is_generated: int,
+    start_done: int,
 ) -> Draft:
     by_desk = agent is not None
     is_notice = after_seq == ANSWERS_NOTHING
@@ -352,6 +356,7 @@ def _draft_from_row(
         reply_to=reply_to,
         after_seq=None if is_notice else after_seq,
         is_interim=is_notice,
+        start_done=is_notice and bool(start_done),
         formatted=bool(is_formatted),
         button_count=button_count,
         generated=bool(is_generated),

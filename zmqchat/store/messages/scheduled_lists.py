@@ -80,7 +80,7 @@ def _to_message(row: tuple[Any, ...]) -> ScheduledMessage:
         reply_to=reply_to,
         formatted=bool(is_formatted),
         buttons=read_labels(msg, button_count),
-        answered_by_colleague=bool(is_held and hold_if_answered),
+        answered_by_colleague=bool(is_held and hold_if_answered and not is_notice),
         letter=letter and msgspec.json.decode(letter, type=LetterFields),
         generated=bool(is_generated) or msgspec.UNSET,
         customer_wrote_since=bool(has_later_question and not is_notice) or msgspec.UNSET,

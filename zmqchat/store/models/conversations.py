@@ -113,7 +113,8 @@ class ScheduledMessageTable(Table):
     written_at = peewee.BigIntegerField(null=True)  # older nodes don't set it
     is_formatted = peewee.BooleanField(null=True)
     button_count = peewee.SmallIntegerField(default=0)
-    hold_if_answered = peewee.BooleanField(default=False)  # by a colleague, before it is due
+    # By a colleague, before it is due. In a notice, this column stores `Draft.start_done`.
+    hold_if_answered = peewee.BooleanField(default=False)
     letter = free_text(peewee.TextField(null=True))  # JSON; the e-mail feature delivers such a row
     is_generated = peewee.BooleanField(default=False)
 

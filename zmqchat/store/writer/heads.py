@@ -14,7 +14,13 @@ from msgspec.structs import replace
 
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import VISITOR_PREFIX, get_customer_channel, get_customer_site
-from zmqchat.store.cases.case_events import CustomerWrote, DeskWrote, Event, PersonRequested
+from zmqchat.store.cases.case_events import (
+    CustomerWrote,
+    DeskWrote,
+    Event,
+    PersonRequested,
+    StartedDone,
+)
 from zmqchat.store.cases.case_rules import decide, wants_person
 from zmqchat.store.cases.case_state import CaseState
 from zmqchat.store.db.dialects.base import (
@@ -92,21 +98,19 @@ class Heads:
 
         If the author has read all earlier messages, the new one is marked as read too. If
         ``is_thanks`` is set, the message needs no answer, so it neither reopens the case nor starts
-        a wait. An interim message leaves the case unchanged.
+        a wait. An interim message leaves an existing case unchanged.
         """
         head = self._changed[draft.conversation] = self.by_customer[draft.conversation]
         last_seq = head.last_seq
         is_opening = last_seq < self._opening_length
         if last_seq == 0:
-            self._change_case(head)
-            if draft.team is not None:
-                head.team = draft.team
-            elif self._router is not None:
-                head.team = self._router.select_team(head.customer, draft.route, draft)
+            self._start_case(head, draft)
         elif draft.is_first_question:
             self._route_after_greeting(head, draft)
         elif not draft.by_desk and head.assignee is None and head.waiting_since is None:
             self._route_after_notices(head, draft)
+            if is_opening and head.is_done and not head.entries:  # thanks may have left it done
+                self._route_follow_up(head, draft)
         elif is_opening and not draft.by_desk:
             self._route_follow_up(head, draft)
         if is_opening:
@@ -168,6 +172,16 @@ class Heads:
         self._statements.update_heads(self._cursor, SEQ_COLUMNS, without_case)
         self._statements.update_heads(self._cursor, CASE_COLUMNS, with_case)
         self._statements.insert_ended_waits(self._cursor, list(self._ended_waits.values()))
+
+    def _start_case(self, head: HeadRow, draft: Draft) -> None:
+        """Set the team and the status for a conversation's first message."""
+        self._change_case(head)
+        if draft.team is not None:
+            head.team = draft.team
+        elif self._router is not None:
+            head.team = self._router.select_team(head.customer, draft.route, draft)
+        if draft.start_done and not head.entries:  # a note can precede the first message
+            self._apply(head, StartedDone())
 
     def _route_after_greeting(self, head: HeadRow, draft: Draft) -> None:
         """Apply the teams' words, unless the staff have already acted on the case."""

@@ -48,6 +48,7 @@ class NewMessage(msgspec.Struct, rename="camel"):
     buttons: tuple[str, ...] = ()  # only for agents and bots
     generated: bool = False  # only for agents and bots
     interim: bool = False  # only for bots: a notice, which answers nothing
+    start_done: bool = False  # only with `interim`: a conversation that it creates is done
     wants_person: bool = False  # only for customers
     hold_if_answered: bool = False  # hold a scheduled answer if a colleague answers first
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
@@ -134,6 +135,7 @@ class MessagesHandler(SenderHandler):
             body.reply_route,
             body.generated,
             body.interim,
+            body.start_done,
         )
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),
