@@ -22,7 +22,7 @@ class CustomerNote(msgspec.Struct, frozen=True):
 
 
 class SharedRecord(msgspec.Struct, frozen=True, rename="camel"):
-    """The record of another conversation that has proved the same address."""
+    """The record of another account that has proved the same address. It may have no messages."""
 
     conversation: str
     channel: str  # its kind; "" for the chat

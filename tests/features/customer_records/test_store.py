@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from tests.features.persons.customers import PAULA, customers, expire
+from tests.store.stores import draft, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.customer_records import overview, queries
 from zmqchat.features.installed import DATA
@@ -13,6 +14,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.db.visibility import Viewer
+from zmqchat.store.messages import customer_profile
 from zmqchat.store.person import Identifiers
 
 ANNA = Viewer("anna")
@@ -75,6 +77,26 @@ async def test_only_a_proven_address_shares_records(db):
 
         await shop.decide(chat, "unlink", first)
         assert (await read(shop, second), await read(shop, chat)) == (["mail"], ["chat"])
+
+
+async def test_an_account_needs_no_conversation_to_share_its_record(db):
+    ben = Viewer("ben", frozenset())
+    async with customers(db) as shop:
+        mail = await shop.sender()
+        await shop.store.write(customer_profile.update, "shop:typed", {"email": PAULA})
+        await shop.verify_by_site("shop:other", f"anna.{PAULA}")
+        await shop.verify_by_site("shop:paula")
+        for name in ("shop:typed", "shop:other", "shop:paula"):
+            await write(shop, name, name)
+        assert await read(shop, mail, ben) == ["shop:paula"]
+        assert mail in await shop.store.read(overview.list_showing, "shop:paula")
+        assert await shop.related(mail) == (set(), set())
+
+        await store_draft(shop.store, draft("shop:paula", "hello"))
+        for updated_at in (1, 0):  # listed, then expired
+            change = f"team = 'billing', updated_at = {updated_at}"
+            db.run(f"UPDATE conversation SET {change} WHERE customer = 'shop:paula'")
+            assert (await read(shop, mail), await read(shop, mail, ben)) == (["shop:paula"], [])
 
 
 async def test_a_form_cannot_change_it_and_no_address_shares_nothing(db):

@@ -19,7 +19,8 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
-from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
+from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_see
+from zmqchat.store.messages import owners
 from zmqchat.store.models.customer_records import CustomerRecordTable
 
 
@@ -47,8 +48,8 @@ def _select_any() -> Any:
 
 def list_showing(database: Database, customer: str) -> set[str]:
     """List the recent conversations that show this customer's record."""
-    owners = [customer, *_list_same_person(database, customer, UNRESTRICTED)]
-    return {name for owner in owners for name in contacts.list_recent(database, owner)}
+    same_person = [customer, *_list_same_person(database, customer, UNRESTRICTED)]
+    return {name for owner in same_person for name in contacts.list_recent(database, owner)}
 
 
 def _list_same_person(database: Database, customer: str, viewer: Viewer) -> list[str]:
@@ -60,8 +61,21 @@ def _list_same_person(database: Database, customer: str, viewer: Viewer) -> list
         return []
     without = graph.find_separate(database, graph.find_members(database, customer))
     without.add(graph.to_member(database, customer))
-    found = profiles.find_by_address(database, owned, without, viewer)
-    return [one.customer for one in found if owned.intersection(list_owned(database, one.customer))]
+    candidates = profiles.find_candidates(database, owned, without)
+    listed = profiles.read_members(database, candidates, viewer)
+    names = [one.customer for one in listed if not owned.isdisjoint(one.addresses)]
+    unlisted = candidates - {one.member for one in listed}
+    names += _list_without_conversation(database, unlisted, viewer)
+    return [name for name in names if owned.intersection(list_owned(database, name))]
+
+
+def _list_without_conversation(database: Database, unlisted: set[str], viewer: Viewer) -> list[str]:
+    """List the chat accounts that have no conversation. An expired one still has its team."""
+    names = sorted(name for name in unlisted if not get_customer_channel(name))
+    if not names:
+        return []
+    existing = owners.read(database, names)
+    return [name for name in names if name not in existing or may_see(viewer, *existing[name])]
 
 
 def _read_others(database: Database, customer: str, viewer: Viewer) -> Iterator[SharedRecord]:

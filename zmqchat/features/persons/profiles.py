@@ -94,10 +94,16 @@ def read_handle(database: Database, customer: str) -> str:
 def find_by_address(
     database: Database, addresses: Collection[str], without: set[str], viewer: Viewer = UNRESTRICTED
 ) -> list[AddressProfile]:
-    """Find the members that have any of these addresses, except those in ``without``.
+    """Find the members that have any of these addresses, except those in ``without``."""
+    found = read_members(database, find_candidates(database, addresses, without), viewer)
+    return [one for one in found if not one.addresses.keys().isdisjoint(addresses)]
+
+
+def find_candidates(database: Database, addresses: Collection[str], without: set[str]) -> set[str]:
+    """Find the members that may have any of these addresses, with or without a conversation.
 
     Visitors are found in the search index, which also covers those of earlier releases. It ignores
-    accents and matches the ends of addresses, so its results are compared again.
+    accents and matches the ends of addresses, so the caller must compare the results again.
     """
     names = set[str]()
     for address in addresses:
@@ -105,8 +111,7 @@ def find_by_address(
         names.update(name for (name,) in _select_by_word(database, word))
         names.update(contacts.list_anchors(database, address))
     members = {graph.to_member(database, name) for name in names - without}
-    found = read_members(database, members - without, viewer)
-    return [one for one in found if not one.addresses.keys().isdisjoint(addresses)]
+    return members - without
 
 
 @PreparedQuery
