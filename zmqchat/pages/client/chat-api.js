@@ -27,7 +27,6 @@ import {
 
 const HISTORY_PAGE_SIZE = 100;
 const CONTENT_TOO_LARGE = 413;
-const NO_NODE = "no node is reachable";
 
 export class ChatApi {
   wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
@@ -231,8 +230,9 @@ export class ChatApi {
    * @returns {Promise<T>}
    */
   async #withFailover(authFor, attempt, signal) {
-    /** @type {Error} */
-    let lastError = new Unreachable(NO_NODE);
+    /** @type {Error | undefined} */
+    let lastError;
+    let hasTimedOut = false;
     const queue = this.#nodes.inOrder();
     const maxAttempts = queue.length + MAX_BALANCER_RETRIES;
     for (const node of queue) {
@@ -246,14 +246,15 @@ export class ChatApi {
         if (error instanceof Unreachable) this.#nodes.markFailed(node);
         else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
         else throw error;
-        if (error instanceof TimedOut && lastError.message === NO_NODE) lastError = new TimedOut(NO_NODE);
+        hasTimedOut ||= error instanceof TimedOut;
         const isBalancer = error instanceof BadGateway || this.#nodes.shared.has(node);
         // Another node may be behind another proxy, but this one would refuse again.
         if (error instanceof ProxyRefused) lastError = error;
         else if (isBalancer && queue.length < maxAttempts) queue.push(node);
       }
     }
-    throw lastError;
+    const Failure = hasTimedOut ? TimedOut : Unreachable;
+    throw lastError ?? new Failure("no node is reachable");
   }
 
   /**
