@@ -96,6 +96,7 @@ class Store:
     ) -> None:
         self.location = dialect.location  # the address of the database, without its password
         self.clock: Clock = dialect.statements.now_ms if clock is None else lambda _: clock()
+        self._now_sql = dialect.statements.now_sql if clock is None else None
         self.outdated = asyncio.Event()  # set once the database has another epoch; see `follow`
         self._dialect = dialect
         self._threads = DatabaseThreadPool(dialect)
@@ -425,7 +426,7 @@ class Store:
 
         Returns infinity if no message is scheduled.
         """
-        return await self.read(scheduled_claims.seconds_until_due, node, self.clock)
+        return await self.read(scheduled_claims.seconds_until_due, node, self.clock, self._now_sql)
 
     def open_files(self, worker: SlowWorker | None = None) -> FileReader:
         """Return a reader for one request. With a ``worker``, its queries run there."""

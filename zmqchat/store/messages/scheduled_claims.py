@@ -9,11 +9,12 @@ An answer with ``hold_if_answered`` becomes a held message if a colleague has an
 
 from __future__ import annotations
 
+import functools
 import math
 from collections.abc import Collection
 from typing import Any
 
-from peewee import Select, fn
+from peewee import SQL, Select, fn
 
 from zmqchat.store.cases import case_history
 from zmqchat.store.db.bulk import RowChange
@@ -36,9 +37,12 @@ _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held
 
 
-def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
-    """Return the seconds until a node must deliver its next message, or infinity."""
-    ((first_due_at, local_due_at),) = _select_first_due(database, node)
+def seconds_until_due(database: Database, node: int, clock: Clock, now_sql: str | None) -> float:
+    """Return the seconds until a node must deliver its next message, or infinity.
+
+    With ``now_sql``, the same statement reads the time, and ``clock`` is not needed.
+    """
+    ((first_due_at, local_due_at, now_ms),) = _prepare_first_due(now_sql)(database, node)
     if first_due_at is None:
         return math.inf
     due_at = (
@@ -46,14 +50,21 @@ def seconds_until_due(database: Database, node: int, clock: Clock) -> float:
         if local_due_at is None
         else min(local_due_at, first_due_at + TAKEOVER_DELAY_MS)
     )
-    return float(due_at - clock(database.cursor())) / 1000
+    if now_ms is None:
+        now_ms = clock(database.cursor())
+    return float(due_at - now_ms) / 1000
 
 
-@PreparedQuery
-def _select_first_due(node: int) -> Any:
-    """Select the first time on any node, and the first on this one."""
-    first = ScheduledMessageTable.select(fn.MIN(_due_at))
-    return Select(columns=[first, first.where(ScheduledMessageTable.node == node)])
+@functools.cache
+def _prepare_first_due(now_sql: str | None) -> PreparedQuery[int]:
+    """Select the first time on any node, the first on this one, and the current time."""
+
+    def build(node: int) -> Any:
+        first = ScheduledMessageTable.select(fn.MIN(_due_at))
+        local = first.where(ScheduledMessageTable.node == node)
+        return Select(columns=[first, local, SQL(now_sql or "NULL")])
+
+    return PreparedQuery(build)
 
 
 def claim_due(

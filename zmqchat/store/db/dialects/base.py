@@ -236,6 +236,8 @@ class Statements(Protocol):
     call `lock_names_exclusive`. An erasure therefore never misses a name being written.
     """
 
+    now_sql: str | None  # `now_ms` as an expression, if the time comes from a server
+
     def now_ms(self, cursor: Cursor) -> int:
         """Return the Unix time in milliseconds, from the database server if there is one."""
 

@@ -45,9 +45,11 @@ from zmqchat.store.db.rows import FILE_COLUMNS, MESSAGE_COLUMNS, FileRow, Messag
 class MysqlStatements:
     """The statements of a batch; see `zmqchat.store.db.dialects.base.Statements`."""
 
+    now_sql: str | None = "CAST(UNIX_TIMESTAMP(NOW(3)) * 1000 AS SIGNED)"
+
     def now_ms(self, cursor: Cursor) -> int:
         """Return the database server's time, because node clocks may differ."""
-        cursor.execute("SELECT CAST(UNIX_TIMESTAMP(NOW(3)) * 1000 AS SIGNED)")
+        cursor.execute(f"SELECT {self.now_sql}")
         return int(cursor.fetchone()[0])
 
     def lock_names_shared(self, cursor: Cursor) -> None:

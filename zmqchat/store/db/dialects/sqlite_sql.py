@@ -67,6 +67,8 @@ _decode_logins = msgspec.json.Decoder(list[tuple[str, int, str, int]]).decode
 class SqliteStatements:
     """The statements of a batch; see `zmqchat.store.db.dialects.base.Statements`."""
 
+    now_sql: str | None = None
+
     def now_ms(self, cursor: Cursor) -> int:  # noqa: ARG002 - required by the protocol
         """Return the local clock's time; with SQLite, all nodes run on one machine."""
         return time.time_ns() // 1_000_000
