@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 from peewee import JOIN, fn
@@ -22,7 +22,7 @@ from zmqchat.store.cases.case_state import (
 )
 from zmqchat.store.cases.thanks import is_question, is_thanks
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, reading_once
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -43,6 +43,20 @@ ANSWERS_NOTHING = -1  # the ``after_seq`` of a scheduled notice
 _IS_BOT = UserTable.is_bot | (UserTable.role == Role.BOT)
 
 
+class _RecentMessage(NamedTuple):
+    """The columns of a message that the state of its case depends on."""
+
+    seq: int
+    create_time: int
+    edit_time: int | None
+    author: str
+    agent: str | None
+    msg: str
+    file: str | None
+    is_withdrawn: int
+
+
+@reading_once()
 def read_state(database: Database, row: ConversationTable) -> CaseState:
     """Read the state of a conversation whose row is locked."""
     account = accounts.find(database, row.customer)
@@ -138,58 +152,59 @@ def _find_thanks_time(
 
 def _is_only_thanks(database: Database, row: ConversationTable, since: int) -> bool:
     """Whether a wait began with the customer's thanks, and nothing else has followed."""
-    recent = _select_recent(database, row.id, RECENT_MESSAGES)
-    agent, answer = next(((agent, text) for _, _, _, agent, text, _ in recent if agent), ("", ""))
+    recent = _list_recent(database, row)
+    agent, answer = next(((one.agent, one.msg) for one in recent if one.agent), ("", ""))
     if is_question(answer):
         return False
     said = [
-        (sent_at, file is None and is_thanks(text, agent))
-        for sent_at, edited_at, author, _, text, file in recent
-        if author == row.customer and max(sent_at, edited_at or 0) >= since
+        (one.create_time, one.file is None and is_thanks(one.msg, agent))
+        for one in recent
+        if one.author == row.customer and max(one.create_time, one.edit_time or 0) >= since
     ]
     is_only = any(at == since for at, _ in said) and all(thanks for _, thanks in said)
     return is_only and find_requeue_time(database, row, since) is None
 
 
+def _list_recent(database: Database, row: ConversationTable) -> list[_RecentMessage]:
+    return [_RecentMessage(*one) for one in _select_recent(database, row.id, RECENT_MESSAGES)]
+
+
 @PreparedQuery
 def _select_recent(conversation_id: int, limit: int) -> Any:
     message = MessageTable
-    columns = (message.create_time, message.edit_time, message.author, message.agent, message.msg)
-    query = message.select(*columns, message.file).where(message.conversation == conversation_id)
+    columns = [getattr(message, name) for name in _RecentMessage._fields]
+    query = message.select(*columns).where(message.conversation == conversation_id)
     return query.order_by(message.seq.desc()).limit(limit)
 
 
 def _find_edit_time(database: Database, row: ConversationTable) -> int:
     after_seq = row.last_seq - RECENT_MESSAGES
-    ((edited_at,),) = _select_edit_time(database, row.id, row.customer, after_seq)
-    return int(edited_at or 0)
-
-
-@PreparedQuery
-def _select_edit_time(conversation_id: int, customer: str, after_seq: int) -> Any:
-    message = MessageTable
-    return message.select(fn.MAX(message.edit_time + 0)).where(
-        message.conversation == conversation_id,
-        message.seq > after_seq,
-        message.author == customer,
-        ~message.is_withdrawn,
+    times = (
+        one.edit_time or 0
+        for one in _list_recent(database, row)
+        if one.seq > after_seq and one.author == row.customer and not one.is_withdrawn
     )
+    return max(times, default=0)
 
 
 def find_requeue_time(database: Database, row: ConversationTable, after_ms: int) -> int | None:
     """Return when a person, or a failed edit, first queued the customer after a time."""
+    at: int | None = _select_requeue_time(database, row.id, after_ms)[0][0]
+    return at
+
+
+@PreparedQuery
+def _select_requeue_time(conversation_id: int, after_ms: int) -> Any:
     entry = CaseEntryTable
     kind = fn.COALESCE(entry.kind, "")  # avoids the large index on kind
     is_for_team = (kind == str(CaseAction.ASSIGN)) & entry.assignee.is_null()
     is_marked = kind.in_([str(CaseAction.WAIT), str(CaseAction.URGENT)])
-    query = entry.select(fn.MIN(entry.create_time + 0)).where(
-        entry.conversation == row.id,
+    return entry.select(fn.MIN(entry.create_time + 0)).where(
+        entry.conversation == conversation_id,
         entry.create_time + 0 > after_ms,
         (entry.author != SYSTEM_AUTHOR[0]) | (entry.added_reason == str(RequeueReason.NOT_CHANGED)),
         is_for_team | is_marked,
     )
-    at: int | None = query.scalar(database)
-    return at
 
 
 def find_question_time(database: Database, row: ConversationTable, where: Any) -> int | None:

@@ -24,25 +24,23 @@ MAX_RETRIES = 5  # after a collision with another conversation's entry
 
 def insert_entry(database: Database, values: dict[str, Any]) -> int:
     """Insert an entry and return its id. The caller must hold the conversation's row lock."""
-    if not _select_any_member(database):
+    ((has_teams, newest_id),) = _select_teams_and_newest(database, values["conversation"])
+    if not has_teams:
         return insert_row(database, CaseEntryTable, values)
-    ((newest_id,),) = _select_newest_id(database, values["conversation"])
     min_id = max(values["create_time"] * IDS_PER_MS, (newest_id or 0) + 1)
     for _ in range(MAX_RETRIES):
-        with contextlib.suppress(peewee.IntegrityError), database.atomic():
+        # A duplicate key undoes only its statement, so no savepoint is needed.
+        with contextlib.suppress(peewee.IntegrityError):
             return _insert_with_random_id(database, values, min_id)
     return _insert_with_random_id(database, values, min_id)
 
 
 @PreparedQuery
-def _select_any_member() -> Any:
-    return TeamMemberTable.select(TeamMemberTable.agent).limit(1)
-
-
-@PreparedQuery
-def _select_newest_id(conversation_id: int) -> Any:
+def _select_teams_and_newest(conversation_id: int) -> Any:
     table = CaseEntryTable
-    return table.select(peewee.fn.MAX(table.id)).where(table.conversation == conversation_id)
+    members = TeamMemberTable.select(TeamMemberTable.agent)
+    newest = table.select(peewee.fn.MAX(table.id)).where(table.conversation == conversation_id)
+    return peewee.Select(columns=[peewee.fn.EXISTS(members), newest])
 
 
 def _insert_with_random_id(database: Database, values: dict[str, Any], min_id: int) -> int:
