@@ -12,6 +12,7 @@ the column ``author``. In a *grouped* list, the newest one stands for all of the
 from __future__ import annotations
 
 import collections
+import functools
 from collections.abc import Collection, Mapping
 from typing import Any
 
@@ -261,15 +262,32 @@ def get_unread_states(database: Database, viewers: Mapping[str, Viewer]) -> dict
 
 def list_items(database: Database, viewer: Viewer, *, grouped: bool = False) -> list[BellItem]:
     """List an agent's notifications, newest first. Read and unread ones are capped separately."""
-    items = _list_matching(database, viewer, _IS_UNREAD, MAX_UNREAD, grouped=grouped)
-    items += _list_matching(database, viewer, ~_IS_UNREAD, MAX_READ_ITEMS, grouped=grouped)
+    select_unread = _prepare_items(viewer.visible_teams, is_read=False, grouped=grouped)
+    select_read = _prepare_items(viewer.visible_teams, is_read=True, grouped=grouped)
+    unread = select_unread(database, viewer.user, MAX_UNREAD)
+    read = select_read(database, viewer.user, MAX_READ_ITEMS)
+    items = _to_items(database, unread + read, grouped=grouped)
     unique = {item.entry: item for item in items}  # one may have been read between the queries
     return sorted(unique.values(), key=lambda item: (item.time, item.entry), reverse=True)
 
 
+@functools.lru_cache(maxsize=512)
+def _prepare_items(
+    visible_teams: frozenset[str] | None, *, is_read: bool, grouped: bool
+) -> PreparedQuery[str, int]:
+    """Agents who see the same teams share a statement."""
+
+    def build(agent: str, limit: int) -> Any:
+        where = ~_IS_UNREAD if is_read else _IS_UNREAD
+        return _select_items(Viewer(agent, visible_teams), where, limit, grouped=grouped)
+
+    return PreparedQuery(build)
+
+
 def find_unread(database: Database, viewer: Viewer, notification: int) -> BellItem | None:
     where = _IS_UNREAD & (NotificationTable.id == notification)
-    return next(iter(_list_matching(database, viewer, where, 1)), None)
+    rows = fetch_rows(database, _select_items(viewer, where, 1))
+    return next(iter(_to_items(database, rows)), None)
 
 
 def _quoted_text() -> Any:
@@ -288,9 +306,7 @@ def _quoted_text() -> Any:
     return fn.SUBSTR(text, 1, MAX_QUOTED_CHARS)
 
 
-def _list_matching(
-    database: Database, viewer: Viewer, where: Any, limit: int, *, grouped: bool = False
-) -> list[BellItem]:
+def _select_items(viewer: Viewer, where: Any, limit: int, *, grouped: bool = False) -> Any:
     table, entry = NotificationTable, CaseEntryTable
     conditions = [table.agent == viewer.user, visible(viewer), where]
     if grouped:
@@ -305,7 +321,12 @@ def _list_matching(
         .join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == entry.author)
         .where(*conditions)
     )
-    rows = fetch_rows(database, query.order_by(table.id.desc()).limit(limit))
+    return query.order_by(table.id.desc()).limit(limit)
+
+
+def _to_items(
+    database: Database, rows: list[tuple[Any, ...]], *, grouped: bool = False
+) -> list[BellItem]:
     colleagues = {row[1]: row[-1] for row in rows if grouped and row[-1]}  # by entry
     names = accounts.display_names(database, {row[0] for row in rows}.union(colleagues.values()))
     handovers = {entry_id: names.get(user, user) for entry_id, user in colleagues.items()}
