@@ -25,11 +25,11 @@ from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, insert_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import conversations
-from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
+from zmqchat.store.models import ConversationTable, MessageTable
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 
 NO_CHANNEL = "no-channel"  # no channel has this id, so the answers fail
@@ -58,7 +58,7 @@ def add(database: Database, now_ms: int, customer: str, seq: int, route: ReplyRo
 
 
 def _insert(database: Database, route: ReplyRoute, **columns: Any) -> None:
-    ReplyRouteTable.insert(route=msgspec.json.encode(route).decode(), **columns).execute(database)
+    insert_row(database, ReplyRouteTable, columns | {"route": msgspec.json.encode(route).decode()})
 
 
 def answer_key(author: str, client_id: str | None, message_id: int = 0) -> str:
@@ -89,10 +89,14 @@ def _select_pinned(customer: str, keys: list[str]) -> Any:
 
 
 def find(database: Database, customer: str, row: int) -> ReplyRoute | None:
+    return next((_decode(route) for (route,) in _select_row(database, customer, row)), None)
+
+
+@PreparedQuery
+def _select_row(customer: str, row: int) -> Any:
     table = ReplyRouteTable
     query = table.select(table.route).where(table.customer == customer, table.id == row)
-    query = query.where(table.answer == "")
-    return next((_decode(route) for (route,) in fetch_rows(database, query)), None)
+    return query.where(table.answer == "")
 
 
 def list_rows(database: Database, customer: str, limit: int) -> list[RouteRow]:
@@ -214,6 +218,8 @@ def _default_route(database: Database, customer: str) -> ReplyRoute:
 
 def find_current(database: Database, customer: str) -> CurrentRoute | None:
     """Return a conversation's last route to a channel, if it has ever had one."""
+    if not filter_customers(database, [customer]):  # most chats, which then take one query
+        return None
     if route := _find_after(database, customer, [_AFTER_ALL]).get(_AFTER_ALL):
         return CurrentRoute(route, is_active=True)
     recent = list_recent(database, customer, 2)  # `change` never adds two rows for the chat

@@ -14,7 +14,7 @@ import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from peewee import fn
+from peewee import Node, fn
 
 from zmqchat.errors import StartError, StoreUnavailable
 from zmqchat.protocol.names import one_line
@@ -24,7 +24,7 @@ from zmqchat.store.db.health_causes import (
     CodedCause,
     read_legacy_code,
 )
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, update_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceHealthTable, fetch_rows
 from zmqchat.tasks import Tasks
@@ -269,19 +269,29 @@ def store_result(
 def _store(database: Database, result: _Result, at_ms: int) -> None:
     table, row = ServiceHealthTable, _matches(result.service, result.stage)
     empty = HealthRecord(result.fingerprint)._asdict()
-    stored = fetch_rows(database, table.select(table.fingerprint, table.slow_since).where(row))
+    stored = _select_stored(database, result.service.kind, result.service.item, result.stage.value)
     if not stored:
         insert = table.insert(**result.service._asdict(), stage=result.stage.value, **empty)
         insert.on_conflict_ignore().execute(database)
     elif stored[0][0] != result.fingerprint:
         table.update(empty).where(row).execute(database)
     values = _changed_values(result, at_ms)
-    table.update(values).where(row).execute(database)
+    if stored and not any(isinstance(value, Node) for value in values.values()):
+        update_row(database, table, stored[0][2], values)  # the usual success, as a prepared query
+    else:
+        table.update(values).where(row).execute(database)
     was_slow = bool(stored) and stored[0][1] is not None
     if result.stage is Stage.CONNECTION and was_slow and values.get("slow_since", 0) is None:
         # Slow connections explain the slow deliveries, so there is no need to wait for the next.
         delivery = _matches(result.service, Stage.DELIVERY)
         table.update(slow_since=None).where(delivery).execute(database)
+
+
+@PreparedQuery
+def _select_stored(kind: str, item: str, stage: str) -> Any:
+    table = ServiceHealthTable
+    query = table.select(table.fingerprint, table.slow_since, table.id)
+    return query.where(table.kind == kind, table.item == item, table.stage == stage)
 
 
 def _changed_values(result: _Result, at_ms: int) -> dict[str, Any]:

@@ -101,10 +101,12 @@ def messages_by_id(database: Database, message_id: int) -> list[client_events.Me
 def message_rows(
     database: Database, where: Any, order_by: Any, limit: int | None = None
 ) -> list[MessageRow]:
-    query = (
-        MessageTable.select(*MESSAGE_ROW).join(ConversationTable).where(where).order_by(order_by)
-    )
+    query = select_messages(where, order_by)
     return [MessageRow._make(row) for row in fetch_rows(database, query.limit(limit))]
+
+
+def select_messages(where: Any, order_by: Any) -> Any:
+    return MessageTable.select(*MESSAGE_ROW).join(ConversationTable).where(where).order_by(order_by)
 
 
 def list_own_seqs(database: Database, conversation: str, author: str) -> list[int]:
@@ -127,9 +129,14 @@ def last_seq(database: Database, conversation: str, before_ms: int | None = None
     """Return the highest seq, or 0; with ``before_ms``, consider only earlier messages."""
     if before_ms is not None:
         return _last_seq_before(database, conversation, _clamp(before_ms))
+    rows = _select_last_seq(database, conversation)
+    return int(rows[0][0]) if rows else 0
+
+
+@PreparedQuery
+def _select_last_seq(conversation: str) -> Any:
     query = ConversationTable.select(ConversationTable.last_seq)
-    query = query.where(ConversationTable.customer == conversation)
-    return int(query.bind(database).scalar() or 0)
+    return query.where(ConversationTable.customer == conversation)
 
 
 def _last_seq_before(database: Database, conversation: str, before_ms: int) -> int:

@@ -35,7 +35,7 @@ from zmqchat.store.cases.case_events import (
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.prepared import PreparedQuery, insert_row, update_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages.delivery_rules import ARRIVED, Progress, advance, next_attempt
@@ -169,11 +169,11 @@ def _store(
         "at": now_ms if is_news else old.at,
     }
     if old is None:
-        insert = table.insert(values, conversation=row.id, message=message_id, channel=channel)
-        row_id = insert.execute(database)
+        key = {"conversation": row.id, "message": message_id, "channel": channel}
+        row_id = insert_row(database, table, values | key)
     else:
         row_id = old.id
-        table.update(values).where(table.id == row_id).execute(database)
+        update_row(database, table, row_id, values)
     if not is_news:
         return None
     transactions.events.add_delivery(database.cursor(), row.customer, row_id, now_ms)
@@ -324,7 +324,12 @@ def read_by_id(database: Database, ids: Collection[int]) -> dict[int, DeliveryRe
 
 
 def changed_since(database: Database, since_ms: int) -> list[DeliveryReport]:
-    return list(_read(database, _select(DeliveryStateTable.at >= since_ms)).values())
+    return list(_to_reports(_select_changed(database, since_ms)).values())
+
+
+@PreparedQuery
+def _select_changed(since_ms: int) -> Any:
+    return _select(DeliveryStateTable.at >= since_ms)
 
 
 def export_for_person(database: Database, name: str) -> Iterator[dict[str, Any]]:

@@ -26,7 +26,9 @@ from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
 from zmqchat.store.cases.case_history import ANSWERS_NOTHING
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Draft
+from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import conversations, files
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
@@ -264,17 +266,29 @@ def remove_undelivered(database: Database, author: str, client_id: str) -> DueMe
 
 
 def lock(database: Database, author: str, client_id: str) -> DueMessage | None:
-    return next(map(_from_row, read_and_lock(database, _by_client_id(author, client_id))), None)
+    select = _select_for_update if database.for_update else _select_one
+    return next((_from_row(row[:-1]) for row in select(database, author, client_id)), None)
 
 
 def find_with_time(
     database: Database, author: str, client_id: str
 ) -> tuple[DueMessage, int] | None:
     """Return a message and its due time, without a lock."""
-    query = _select_rows(_by_client_id(author, client_id)).select_extend(_due_at)
-    for row in fetch_rows(database, query):
+    for row in _select_one(database, author, client_id):
         return _from_row(row[:-1]), row[-1]
     return None
+
+
+def _select_with_time(author: str, client_id: str) -> Any:
+    return _select_rows(_by_client_id(author, client_id)).select_extend(_due_at)
+
+
+_select_one = PreparedQuery(_select_with_time)
+
+
+@PreparedQuery
+def _select_for_update(author: str, client_id: str) -> Any:
+    return _select_with_time(author, client_id).for_update()
 
 
 def is_claimed(database: Database, author: str, client_id: str) -> bool:
@@ -373,11 +387,24 @@ def find_delivered(
     database: Database, author: str, client_id: str | None, conversation: str | None = None
 ) -> list[Message]:
     """Find the stored message with this client id. If there are several, return the newest."""
+    if conversation is None:
+        rows = _select_delivered_anywhere(database, author, client_id)
+    else:
+        rows = _select_delivered_to(database, author, client_id, conversation)
+    return [MessageRow._make(row).to_message() for row in rows]
+
+
+def _select_delivered(author: str, client_id: str | None) -> Any:
     where = (MessageTable.client_id == client_id) & (MessageTable.author == author)
-    if conversation is not None:
-        where &= ConversationTable.customer == conversation
-    newest = conversations.message_rows(database, where, MessageTable.id.desc(), 1)
-    return [row.to_message() for row in newest]
+    return conversations.select_messages(where, MessageTable.id.desc()).limit(1)
+
+
+_select_delivered_anywhere = PreparedQuery(_select_delivered)
+
+
+@PreparedQuery
+def _select_delivered_to(author: str, client_id: str | None, conversation: str) -> Any:
+    return _select_delivered(author, client_id).where(ConversationTable.customer == conversation)
 
 
 def time_field(due_at: int, is_held: int) -> dict[str, Any]:

@@ -45,13 +45,17 @@ def list_by_author(
     database: Database, author: str, after: str, limit: int
 ) -> list[ScheduledMessage]:
     """List an author's scheduled messages in client id order, starting after ``after``."""
+    return [_to_message(row) for row in _select_by_author(database, author, after, limit)]
+
+
+@PreparedQuery
+def _select_by_author(author: str, after: str, limit: int) -> Any:
     condition = (_author == author) & (_client_id > after)
     table = ScheduledMessageTable
     details = (table.reply_to, table.is_formatted, table.button_count, table.hold_if_answered)
     query = table.select(*SUMMARY_COLUMNS, *details, table.letter, table.is_generated)
     query = query.select_extend(IS_NOTICE, _has_later_question())
-    rows = fetch_rows(database, query.where(condition).order_by(_client_id).limit(limit))
-    return [_to_message(row) for row in rows]
+    return query.where(condition).order_by(_client_id).limit(limit)
 
 
 def _has_later_question() -> Any:

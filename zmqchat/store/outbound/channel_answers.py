@@ -28,6 +28,7 @@ from zmqchat.store.channels.templates import TEMPLATE_PREFIX
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.queue import MessageJob
 from zmqchat.store.db.records import Draft
 from zmqchat.store.db.rows import MessageRow
@@ -284,9 +285,13 @@ def claim(
 
 def _list_own(database: Database, answers: Sequence[QueuedAnswer], token: str) -> list[int]:
     """List the events that are still queued, and have no other claim."""
-    query = EventTable.select(EventTable.id).where(EventTable.id.in_([one.row for one in answers]))
+    return [row for (row,) in _select_own(database, [one.row for one in answers], token)]
+
+
+@PreparedQuery
+def _select_own(rows: list[int], token: str) -> Any:
     is_own = fn.COALESCE(EventTable.target, token) == token
-    return [row for (row,) in fetch_rows(database, query.where(is_own))]
+    return EventTable.select(EventTable.id).where(EventTable.id.in_(rows), is_own)
 
 
 def finish(

@@ -27,6 +27,8 @@ from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import File, Message
 from zmqchat.store.channels import contacts, foreign_mail, routes
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.messages import conversations, customer_profile
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable
@@ -82,24 +84,34 @@ class QuoteSource(msgspec.Struct, rename="camel"):
 
 def find_mail(database: Database, customer: str, seq: int) -> QuoteSource | None:
     """Return the received mail that has this message."""
-    table = IncomingMailTable
-    query = table.select(
-        table.envelope, table.mailbox, table.address, table.folded, table.seq, table.last_seq
-    )
-    query = query.where(table.customer == customer, table.seq <= seq, table.last_seq >= seq)
-    query = query.order_by(table.seq.desc()).limit(1)
-    for envelope, mailbox, owner, folded, *seqs in fetch_rows(database, query):
+    for envelope, mailbox, owner, folded, first, last in _select_mail(database, customer, seq):
         mail = msgspec.json.decode(envelope, type=QuoteSource)
         authorship = foreign_mail.read_authorship(envelope)
         mail.is_redirected_copy = authorship.is_redirected_copy
         if authorship.is_foreign(owner):
             mail.is_foreign = True
             mail.sender = mail.via
-        messages = read_messages(database, customer, MessageTable.seq.between(*seqs))
+        rows = _select_range(database, customer, first, last)
+        messages = [MessageRow._make(row).to_message() for row in rows]
         if messages and messages[0].agent:
             mail.recipient = contacts.read_heading(database, customer).contact
         return msgspec.structs.replace(mail, mailbox=mailbox, folded=folded, messages=messages)
     return None
+
+
+@PreparedQuery
+def _select_mail(customer: str, seq: int) -> Any:
+    table = IncomingMailTable
+    query = table.select(
+        table.envelope, table.mailbox, table.address, table.folded, table.seq, table.last_seq
+    )
+    query = query.where(table.customer == customer, table.seq <= seq, table.last_seq >= seq)
+    return query.order_by(table.seq.desc()).limit(1)
+
+
+@PreparedQuery
+def _select_range(customer: str, first_seq: int, last_seq: int) -> Any:
+    return _select_messages(customer, MessageTable.seq.between(first_seq, last_seq))
 
 
 def find_answered(database: Database, customer: str, route: ReplyRoute) -> QuoteSource | None:
@@ -171,10 +183,13 @@ def _find_imported_answer(database: Database, customer: str, seq: int) -> QuoteS
 
 
 def read_messages(database: Database, customer: str, where: Any) -> list[Message]:
+    rows = fetch_rows(database, _select_messages(customer, where))
+    return [MessageRow._make(row).to_message() for row in rows]
+
+
+def _select_messages(customer: str, where: Any) -> Any:
     where &= (ConversationTable.customer == customer) & ~MessageTable.is_withdrawn
-    return [
-        row.to_message() for row in conversations.message_rows(database, where, MessageTable.seq)
-    ]
+    return conversations.select_messages(where, MessageTable.seq)
 
 
 async def read_translator(services: Services, customer: str) -> Translator:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from typing import Any, NamedTuple
 
 import msgspec
@@ -10,6 +11,7 @@ from peewee import Case
 from zmqchat.features.email.intake.originals import HAS_ORIGINAL, MailRow, deleted_error
 from zmqchat.features.email.intake.records import Envelope, MailText, ReceivedMail
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.models import fetch_rows
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 
@@ -34,13 +36,7 @@ def in_conversation(customer: str) -> Any:
 
 def list_page(database: Database, customer: str, before: int | None = None) -> list[ReceivedMail]:
     """Return the newest mails that start before a seq, oldest first."""
-    table = IncomingMailTable
-    columns = (table.id, table.seq, table.last_seq, table.folded != "", HAS_ORIGINAL)
-    first_folded = Case(None, [(table.seq == 1, table.folded)], "")
-    query = table.select(table.envelope, first_folded, *columns).where(in_conversation(customer))
-    if before is not None:
-        query = query.where(table.seq < before)
-    rows = fetch_rows(database, query.order_by(table.seq.desc()).limit(PAGE_MAILS))
+    rows = _select_page(database, customer, sys.maxsize if before is None else before, PAGE_MAILS)
     mails = []
     for stored, folded, row_id, seq, last_seq, has_folded, has_original in reversed(rows):
         envelope = decode_envelope(stored)
@@ -55,6 +51,15 @@ def list_page(database: Database, customer: str, before: int | None = None) -> l
         )
         mails.append(mail)
     return mails
+
+
+@PreparedQuery
+def _select_page(customer: str, before: int, limit: int) -> Any:
+    table = IncomingMailTable
+    columns = (table.id, table.seq, table.last_seq, table.folded != "", HAS_ORIGINAL)
+    first_folded = Case(None, [(table.seq == 1, table.folded)], "")
+    query = table.select(table.envelope, first_folded, *columns).where(in_conversation(customer))
+    return query.where(table.seq < before).order_by(table.seq.desc()).limit(limit)
 
 
 def read_logo_seqs(database: Database, customer: str) -> dict[str, int]:
