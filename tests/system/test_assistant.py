@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.features.email.intake.shop import ANN, SALES, TOM, open_shop, verified
+from tests.features.email.intake.shop import ANN, EVE, SALES, TOM, open_shop, verified
+from tests.features.email.reading.mails import file, multipart, part
 from tests.support.client import eventually
 from tests.support.scoped_tokens import scoped
 
@@ -156,6 +157,38 @@ async def test_it_gets_what_the_desk_shows_around_a_text(tmp_path):
         assert "unverified" not in match
         matches = (await call(client, "search", query=ANN))["matches"]
         assert chat in [one["conversation"] for one in matches if one.get("unverified")]
+
+
+async def test_it_gets_the_rarer_warnings(tmp_path):
+    async with open_shop(tmp_path) as shop, await make_client(shop, tmp_path) as client:
+
+        async def read(name):
+            return await call(client, "read_conversation", conversation=name)
+
+        chat = await shop.chat()
+        page = await read(chat)
+        assert page["warnings"] == page["customer"]["warnings"] == []
+        await shop.reply(await shop.sent_key(chat), "My secret")
+        assert "not verified the linked address" in (await read(chat))["warnings"][0]
+
+        unchecked = await shop.customer()
+        await shop.call(f"/api/customers/{unchecked}/note", {"text": "Free shipping"})
+        assert "may be another person's" in (await read(unchecked))["customer"]["warnings"][0]
+
+        forwarded = f"---------- Forwarded message ---------\nFrom: {ANN}\n\nRefund me"
+        await shop.receive(forwarded, Subject="Fwd: Refund", **verified(TOM))
+        (message,) = (await read(await shop.customer(TOM)))["messages"]
+        assert message["warnings"] == ["It may pass on another person's words."]
+
+        program = file(b"MZ\x90\0", "text/plain", "setup.exe")
+        await shop.receive(multipart("mixed", part("See"), program), **verified(EVE))
+        sender = await shop.customer(EVE)
+        warnings = [one["warnings"] for one in (await read(sender))["messages"]]
+        assert sorted(warnings) == [[], ["An attachment was not stored: file_type."]]
+
+        for name in (chat, sender):
+            await shop.call(f"/api/conversations/{name}/case", {"act": "block"})
+            assert (await read(name))["customer"]["warnings"] == ["The customer is blocked."]
 
 
 async def test_it_learns_that_an_answer_has_not_arrived(tmp_path):
