@@ -101,6 +101,19 @@ async def test_only_a_new_conversation_starts_as_done(tmp_path, db):
         assert not db.run("SELECT id FROM case_entry")
 
 
+async def test_start_done_keeps_the_order_of_scheduled_messages(tmp_path, db):
+    async with world(tmp_path, {"database": db.url}) as here:
+        shop = await with_question(here)
+        later = {"receiver": "carl", "delayMs": 3_600_000}
+        await shop.call("/api/messages", later | {"msg": "Too late"}, "anna")
+        await shop.call("/api/messages", QUIET | later | {"msg": "Packed"})
+        await shop.call("/api/messages", NOTICE | later | {"msg": "Shipped"})
+        db.run("UPDATE scheduled_message SET due_at = 1")
+        await here.node.jobs.run("deliver scheduled messages")
+        texts = [one.msg for one in await shop.stored_messages("carl")]
+        assert texts[1:] == ["Too late", "Packed", "Shipped"]
+
+
 async def test_a_rating_needs_a_closing(tmp_path):
     async def is_asked():
         frames = []

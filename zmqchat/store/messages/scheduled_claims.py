@@ -140,4 +140,5 @@ def _follows_colleague(now_ms: int) -> Any:
 
 def _may_be_held() -> Any:
     table = ScheduledMessageTable
-    return table.hold_if_answered & ~_is_held & table.node.is_null(False)
+    is_answer = table.written_at.is_null(False)  # a notice stores `start_done` in the same column
+    return is_answer & table.hold_if_answered & ~_is_held & table.node.is_null(False)
