@@ -89,7 +89,7 @@ class StagedHistory:
         self.waits = Buffer(Wait)
         self.topics: list[Topic] = []
         self.has_files = False
-        self.has_closings = False
+        self.has_closings = False  # the entries include every closing, so none is derived
 
     def read(self) -> None:
         seq = 0
@@ -109,6 +109,17 @@ class StagedHistory:
             self._context.report.skip(Skip.LIMIT, f"{self.history.place}: labels", excess)
             self._check_count(len(self.topics), MAX_TOPICS, "topics")
         self.topics.sort(key=lambda topic: topic.first_seq)
+        self.has_closings |= self._has_started_done()
+
+    def _has_started_done(self) -> bool:
+        """Whether an archive's case has been done since its first notice, without a closing."""
+        if not (self._context.source.is_archive and self.history.conversation.done):
+            return False
+        may_have_waited = self.history.waits is None or self.waits.size > 0
+        if may_have_waited or any(topic.ended_at for topic in self.topics):
+            return False
+        first = next(iter(self.messages), None)
+        return first is not None and first.interim and first.author != self.name
 
     @property
     def size(self) -> int:

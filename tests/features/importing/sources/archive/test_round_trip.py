@@ -157,6 +157,23 @@ async def test_round_trip_and_second_run(old, db, tmp_path):
     assert_equal(first, await export_archive(db, tmp_path / "second.zip"))
 
 
+async def test_a_case_that_started_as_done_gains_no_closing(old, db, tmp_path):
+    async with opened(old) as store:
+        await say(store, "shop:42", "It has shipped.", "crm", is_interim=True, start_done=True)
+    first, second = tmp_path / "first.zip", tmp_path / "second.zip"
+    import_archive(db, await export_archive(old, first))
+    assert db.run("SELECT is_done FROM conversation") == [(1,)]
+    assert not db.run("SELECT kind FROM case_entry")
+    assert import_archive(db, first).added == ImportCounts()
+
+    async with opened(old) as store:
+        await say(store, "shop:42", "When does it arrive?")
+        await store.write(cases.act, "shop:42", Close(ANNA))
+    import_archive(db, await export_archive(old, first))
+    await export_archive(db, second)
+    assert read_datasets(second)["topics"] == read_datasets(first)["topics"]
+
+
 async def test_round_trip_after_deletions(old, db, tmp_path):
     await fill(old)
     erase(old, "anna")
