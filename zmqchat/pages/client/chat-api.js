@@ -253,8 +253,8 @@ export class ChatApi {
         else if (isBalancer && queue.length < maxAttempts) queue.push(node);
       }
     }
-    const Failure = hasTimedOut ? TimedOut : Unreachable;
-    throw lastError ?? new Failure("no node is reachable");
+    const failure = new Unreachable("no node is reachable");
+    throw lastError ?? (hasTimedOut ? new TimedOut(failure.message) : failure);
   }
 
   /**
