@@ -51,3 +51,8 @@ async def test_late_queue_drops_an_abandoned_read_but_no_change(connect):
     connections = [read, connect("change", b"POST /", leaves=True), connect("patient")]
     assert await serve(connections, waited_s=LATE_S + 1, count=2) == ["change", "patient"]
     assert counter.count("") == 0
+
+
+async def test_readiness_check_goes_first(connect):
+    connections = [connect("old"), connect("check", b"GET /readyz HTTP/1.1"), connect("new", b"")]
+    assert await serve(connections, waited_s=0, count=3) == ["check", "old", "new"]

@@ -17,6 +17,7 @@ from zmqchat.web.limits.slots import Slot
 
 BATCH_SIZE = 8  # connections per turn of the event loop; they take about 1 ms without TLS
 LATE_S = 2.0  # pages wait 4 s for a response, and 5 s for a WebSocket
+_READINESS_REQUEST = b"GET /readyz"
 _PEER_CLOSED = getattr(select, "POLLRDHUP", select.POLLHUP)  # only Linux has the first
 
 
@@ -28,15 +29,19 @@ class Accepted(NamedTuple):
     slots: tuple[Slot, Slot]
     since: float
 
+    def is_readiness_check(self) -> bool:
+        return self._peek(len(_READINESS_REQUEST)) == _READINESS_REQUEST
+
     def is_abandoned_read(self) -> bool:
         poll = select.poll()
         poll.register(self.connection, _PEER_CLOSED)
-        if not poll.poll(0):
-            return False
+        return bool(poll.poll(0)) and self._peek(4) in (b"", b"GET ")
+
+    def _peek(self, size: int) -> bytes:
         try:
-            return self.connection.recv(4, socket.MSG_PEEK | socket.MSG_DONTWAIT) in (b"", b"GET ")
-        except OSError:
-            return True
+            return self.connection.recv(size, socket.MSG_PEEK | socket.MSG_DONTWAIT)
+        except OSError:  # nothing has arrived yet, or the connection was reset
+            return b""
 
     def close(self) -> None:
         self.connection.close()
@@ -55,6 +60,9 @@ class ProxyQueue:
     def add(self, accepted: Accepted) -> None:
         if not self._waiting:
             asyncio.get_running_loop().call_soon(self._serve_batch)
+        elif accepted.is_readiness_check():  # if it timed out, the proxy would drop this node
+            self._waiting.appendleft(accepted)
+            return
         self._waiting.append(accepted)
 
     def serve_all(self) -> None:
