@@ -42,7 +42,10 @@ def test_the_command_writes_every_table_of_the_page():
     assert "|---" not in tables.MARKED.sub("", performance)
 
 
-def test_the_readme_repeats_the_measured_speed():
-    row = re.search(r"\| zmqchat \| ([\d,]+) [^|]*\| ([\d,]+) ", tables.PAGES[0].read_text())
-    headline = f"{row[1]} messages per CPU second in bursts, and {row[2]} under steady load"
-    assert headline in (ROOT / "README.md").read_text()
+def test_the_readme_repeats_the_measured_figures():
+    page = tables.PAGES[0].read_text()
+    delay = re.search(r"to the other screen, p95[^|]*\| ([\d.]+) ", page)[1]
+    cost = re.search(r"nodes' CPU time per conversation \| (\d+) ", page)[1]
+    readme = (ROOT / "README.md").read_text()
+    assert f"reach the other screen within {delay} s" in readme
+    assert f"costs {cost} ms of CPU time" in readme
