@@ -11,7 +11,7 @@ import pytest
 from tests.support.processes import PATIENCE_S
 from zmqchat.errors import StoreUnavailable
 from zmqchat.jobs import Jobs
-from zmqchat.tasks import GRID_S, PeriodicTask, Tasks, align_to_grid
+from zmqchat.tasks import GRID_S, Batcher, PeriodicTask, Tasks, align_to_grid
 
 
 async def test_failed_task_is_logged_and_reported(caplog: pytest.LogCaptureFixture) -> None:
@@ -140,3 +140,24 @@ async def test_database_outage_is_logged_once(caplog: pytest.LogCaptureFixture) 
     assert [record.getMessage() for record in caplog.records] == [
         "cannot read, will retry: away"
     ] * 2
+
+
+@pytest.mark.parametrize("turns", [1, 2], ids=["waiting", "running"])
+async def test_a_stopped_batch_is_unavailable_to_its_callers(turns: int) -> None:
+    """A request that meets a node's shutdown gets 503, and tries another node."""
+    batcher = Batcher(lambda _: asyncio.Event().wait())
+    caller = asyncio.create_task(batcher.submit("a"))
+    for _ in range(turns):
+        await asyncio.sleep(0)
+    await batcher.stop()
+    (error,) = await asyncio.gather(caller, return_exceptions=True)
+    assert isinstance(error, StoreUnavailable)
+
+
+async def test_a_cancelled_caller_leaves_the_batch_to_the_others() -> None:
+    batcher = Batcher(lambda items: asyncio.sleep(0, items))
+    first, second = (asyncio.create_task(batcher.submit(item)) for item in "ab")
+    await asyncio.sleep(0)
+    first.cancel()
+    assert await second == {"a", "b"}
+    assert first.cancelled()

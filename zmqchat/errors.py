@@ -138,6 +138,13 @@ class StoreUnavailable(ZmqchatError):  # noqa: N818 - names a state
     """The database is unavailable, or failed for a temporary reason."""
 
 
+class NodeStopping(StoreUnavailable):
+    """The node's shutdown ended a database call. Only another node can repeat it."""
+
+    def __init__(self) -> None:
+        super().__init__("this node is stopping")
+
+
 class QueryTimeout(StoreUnavailable):
     """The database is up, but one query took too long, so an immediate retry is pointless."""
 

@@ -11,7 +11,7 @@ import time
 from collections.abc import Awaitable, Callable, Coroutine, Iterable
 from typing import Any, Generic, TypeVar
 
-from zmqchat.errors import StartError, StoreUnavailable
+from zmqchat.errors import NodeStopping, StartError, StoreUnavailable
 
 log = logging.getLogger(__name__)
 
@@ -98,13 +98,21 @@ class Batcher(Generic[T, _Result]):
         self._current_batch: asyncio.Task[_Result] | None = None
 
     async def submit(self, item: T) -> _Result:
-        """Add an item to the next batch, and return the result of that batch."""
+        """Add an item to the next batch, and return the result of that batch.
+
+        Raises `NodeStopping` if `stop` ends the batch.
+        """
         self._items.add(item)
         if self._next_batch is None:
             self._next_batch = asyncio.create_task(self._run_after(self._current_batch))
             # If all callers are cancelled, nothing else retrieves the task's exception.
             self._next_batch.add_done_callback(retrieve_exception)
-        return await asyncio.shield(self._next_batch)
+        try:
+            return await asyncio.shield(self._next_batch)
+        except asyncio.CancelledError:
+            if is_cancelled():
+                raise
+            raise NodeStopping from None
 
     async def _run_after(self, previous: asyncio.Task[_Result] | None) -> _Result:
         if previous is not None and not previous.done():

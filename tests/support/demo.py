@@ -23,7 +23,7 @@ def demo_process(folder: Path, *program: str, **env: str) -> Iterator[Process]:
     env |= {"HOME": str(home), "TMPDIR": str(home)}
     with Process(folder / "demo.log", (*program, "demo"), cwd=home, env=env) as process:
         yield process
-    assert "Traceback" not in process.output
+    assert "Traceback" not in process.output, process.output
     assert [file.name for file in home.iterdir()] == ["nodes.yaml"]
     wait_until(lambda: not processes_in(home), "no process", state=lambda: processes_in(home))
 

@@ -10,7 +10,7 @@ import logging
 from collections.abc import Awaitable, Callable
 from typing import TypeVar
 
-from zmqchat.errors import StoreUnavailable
+from zmqchat.errors import NodeStopping, StoreUnavailable
 from zmqchat.log import RateLimitedLog
 from zmqchat.store.accounts import access_checks
 from zmqchat.store.database import Store
@@ -65,6 +65,8 @@ async def read_with_retry(read: Callable[[], Awaitable[_Result]]) -> _Result:
     while True:
         try:
             return await read()
+        except NodeStopping:
+            raise
         except StoreUnavailable as error:
             _throttled_log.warn(
                 "cannot read conversation state, will retry", "conversations", str(error)

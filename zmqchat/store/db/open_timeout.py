@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Awaitable
 from typing import TypeVar
 
-from zmqchat.errors import StoreUnavailable
+from zmqchat.errors import NodeStopping, StoreUnavailable
 from zmqchat.tasks import is_cancelled
 from zmqchat.timeouts import scaled
 
@@ -25,4 +25,4 @@ async def with_open_timeout(operation: Awaitable[_Result]) -> _Result:
     except asyncio.CancelledError:
         if is_cancelled():
             raise
-        raise StoreUnavailable("this node is stopping") from None
+        raise NodeStopping from None
