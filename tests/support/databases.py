@@ -262,7 +262,8 @@ class MysqlServer(Server):
 
     def _shipped_command(self) -> Sequence[str]:
         service = read_services("compose.cluster.yaml")["mysql"]
-        return (*mysql.server_command(), *service["command"])
+        # Unlike that file's MySQL 8.4, newer versions start with GTIDs, and so look replicated.
+        return (*mysql.server_command(), *service["command"], "--gtid-mode=OFF")
 
     def install(self) -> None:
         assert mysql.is_fetched(), mysql.MISSING
