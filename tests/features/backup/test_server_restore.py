@@ -304,6 +304,8 @@ def test_replicated_database_is_restored_beyond_its_limit(server_type, tmp_path)
         reports = []
         restore(url, file, report=reports.append)
         assert reports.count("copied 1 of 1 rows of message") == 2
+        # As after stopping a node, MySQL Router keeps the closed connections for a while.
+        asyncio.run(add_customer(SimpleNamespace(url=url), "carl"))
         interrupt_restore(url, file)
         with pytest.raises(HalfRestoredError):
             inspect_database(url)

@@ -282,7 +282,12 @@ class ConnectionWatchdog:
         try:
             with contextlib.closing(self._connect()) as probe, probe.cursor() as cursor:
                 cursor.execute("SHOW PROCESSLIST")
-                return any(row[0] == self._connection_id for row in cursor.fetchall())
+                is_listed = any(row[0] == self._connection_id for row in cursor.fetchall())
+                # MySQL Router keeps a closed connection for 5 s. While that uses our database, a
+                # restore takes it for a running node.
+                with contextlib.suppress(pymysql.Error):
+                    probe.select_db("information_schema")
+                return is_listed
         except pymysql.Error as error:
             # An error such as "too many connections" still shows that the server is alive.
             code = error.args[0] if error.args else None  # CR_* codes are client-side errors
