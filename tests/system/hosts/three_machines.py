@@ -36,7 +36,7 @@ defaults
     timeout server 75s
 listen chat
     mode http
-    bind :443 ssl crt provider.pem
+    bind :443 ssl crt provider.pem alpn h2,http/1.1
     http-request set-header X-Forwarded-For %[src]
     http-request set-header X-Forwarded-Proto https
     balance roundrobin
