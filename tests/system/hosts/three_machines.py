@@ -171,6 +171,18 @@ class ThreeMachines:
         for host in self.hosts.values():
             wait_for_member(host, cluster_size=3, local_state_comment="Synced")
 
+    def list_dead_connections(self):
+        """The client addresses of database connections that only the server still has."""
+        served = set()
+        held = set()
+        for host in self.hosts.values():
+            for line in host.run("ss -Htn state established").splitlines():
+                local, peer = line.split()[2:4]
+                held.add(local)
+                if local.endswith(":3306"):
+                    served.add(peer)
+        return served - held
+
     def reboot_together(self, *numbers):
         hosts = [self.hosts[number] for number in numbers]
         cut_power(hosts)
@@ -331,9 +343,12 @@ def main(mail_servers, browser, lan):
     chats = open_chats(browser, third)
 
     failures = Failures(machines, chats, mail)
-    for fail in (failures.cut_off, failures.kill):
-        for number in (1, 2, 3):
-            fail(number)
+    for number in (1, 2, 3):
+        failures.cut_off(number)
+    list_dead = machines.list_dead_connections
+    wait_until(lambda: not list_dead(), "no dead connection", state=list_dead, every_s=1)
+    for number in (1, 2, 3):
+        failures.kill(number)
     failures.lose_first(visitor)
     failures.lose_two()
     stop_and_check(machines, chats, mail)
