@@ -82,6 +82,8 @@ async def test_a_lone_repeat_arrives(tmp_path, monkeypatch):
 
 async def test_presence_reads_nothing_for_an_assignment_or_a_departure(tmp_path, monkeypatch):
     monkeypatch.setattr("zmqchat.cluster.engine.LINGER_S", 0.01)
+    # After a pause of the process, her status would first be unknown, which needs a check.
+    monkeypatch.setattr("zmqchat.cluster.presence.ClusterPresence.hold_until", mock.Mock())
     async with open_shop(tmp_path) as shop:
         await shop.customer("zoe", "sales")
         seller, zoe = await shop.agent("seller"), await shop.second.enter("zoe")
