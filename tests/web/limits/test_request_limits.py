@@ -75,6 +75,22 @@ async def test_idle_connection_is_closed_but_not_counted(tmp_path: Path) -> None
         assert not +node.services.limiter.rejection_counts
 
 
+async def test_unused_connection_of_a_proxy_counts_as_idle(tmp_path: Path) -> None:
+    short = limits(header_timeout_s=TIMEOUT_S, idle_timeout_s=40 * TIMEOUT_S)
+    async with (
+        one_node(tmp_path, limits=short, trusted_proxies=["127.0.0.1"]) as node,
+        raw_connection(node) as (reader, writer),
+        raw_connection(node) as (never_used, _),
+    ):
+        await fetch(f"{node.record.url}/livez")  # the node has accepted the earlier connections
+        await skip_time(2 * TIMEOUT_S)
+        writer.write(b"GET /livez HTTP/1.1\r\nHost: h\r\n\r\n")
+        assert b"200 OK" in await reader.readuntil(b"\r\n\r\n")
+        await skip_time(40 * TIMEOUT_S)
+        assert await rest_of(never_used) == b""
+        assert not +node.services.limiter.rejection_counts
+
+
 async def test_unread_responses_are_limited_per_address(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -175,7 +175,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     header_timeout_s: Annotated[
         _Seconds,
         "Time limit for the TLS handshake and the headers of the first request on a connection, in"
-        " seconds. Slower connections are closed.",
+        " seconds. Slower connections are closed. A trusted proxy gets `idle_timeout_s` instead.",
     ] = 10
     idle_timeout_s: Annotated[
         _Seconds,

@@ -92,6 +92,7 @@ class ClientStream(CallbackStream):
     limiter: Limiter
     slot: Slot
     half_open_slot: Slot  # held until the first request's headers have arrived
+    is_proxy = False  # whether the peer is a trusted proxy
     had_request = False  # whether a request has been received on this connection
     has_unread_body = False
     max_body_bytes = MAX_BODY_BYTES  # of the current request
@@ -288,8 +289,8 @@ class Server(HTTPServer):
             accepted.close()
             return
         stream.limiter = self._limiter
-        is_proxy = self._limiter.proxies.trusts(peer)
-        stream.lingering = self._lingering_proxies if is_proxy else self._lingering
+        stream.is_proxy = self._limiter.proxies.trusts(peer)
+        stream.lingering = self._lingering_proxies if stream.is_proxy else self._lingering
         stream.slot, stream.half_open_slot = slots
         self._limiter.sockets.add_half_open(peer, stream)
         self.handle_stream(stream, address)
@@ -325,7 +326,8 @@ class _Request(HTTPMessageDelegate):
         assert isinstance(connection.stream, ClientStream)  # nosec B101 # noqa: S101 - see _make_stream
         self._stream: ClientStream = connection.stream
         limits = limiter.limits
-        if self._stream.had_request:
+        # A proxy pools connections that it has opened but not used yet, like its idle ones.
+        if self._stream.had_request or self._stream.is_proxy:
             self._set_timeout(IDLE_LIMIT, limits.idle_timeout_s)
         else:
             self._set_timeout("header_timeout_s", limits.header_timeout_s)
