@@ -141,6 +141,14 @@ async def test_it_starts_open_while_an_older_node_runs(tmp_path, monkeypatch):
         assert await read_statuses(shop) == {"carl": "open"}
 
 
+async def test_an_older_node_finds_no_flag_to_misread(tmp_path, db, monkeypatch):
+    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_7.value)
+    async with world(tmp_path, {"database": db.url}) as here:
+        shop = Shop(here.node, here["faq"], here.everybody)
+        await shop.call("/api/messages", QUIET | {"delayMs": 3_600_000})
+        assert list(db.run("SELECT hold_if_answered FROM scheduled_message")) == [(0,)]
+
+
 async def test_refusals(tmp_path):
     async with world(tmp_path) as here:
         shop = await with_question(here)
