@@ -114,7 +114,8 @@ async def test_start_done_keeps_the_order_of_scheduled_messages(tmp_path, db):
         assert texts[1:] == ["Too late", "Packed", "Shipped"]
 
 
-async def test_a_rating_needs_a_closing(tmp_path):
+@pytest.mark.parametrize("acts", [["done"], ["block", "unblock"]])
+async def test_a_rating_needs_a_closing(tmp_path, acts):
     async def is_asked():
         frames = []
         session = SimpleNamespace(user="carl", push=frames.append)
@@ -129,7 +130,8 @@ async def test_a_rating_needs_a_closing(tmp_path):
         assert await is_asked() == (False, False)
         await shop.call("/api/messages", {"msg": "When does it arrive?"}, "carl")
         await shop.call("/api/messages", {"receiver": "carl", "msg": "Today."}, "anna")
-        await shop.call("/api/conversations/carl/case", {"act": "done"}, "anna")
+        for act in acts:
+            await shop.call("/api/conversations/carl/case", {"act": act}, "anna")
         assert await is_asked() == (True, True)
 
 

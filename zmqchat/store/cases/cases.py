@@ -11,7 +11,15 @@ from msgspec.structs import replace
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.protocol.cases import UNRATED_REASONS, Case, CaseAction, ClosingReason, Entry, Rating
+from zmqchat.protocol.cases import (
+    CLOSING_ACTIONS,
+    UNRATED_REASONS,
+    Case,
+    CaseAction,
+    ClosingReason,
+    Entry,
+    Rating,
+)
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.accounts import accounts
@@ -281,9 +289,9 @@ def awaits_rating(database: Database, customer: str, seq: int) -> bool:
 def was_closed(database: Database, customer: str) -> bool:
     """Whether a case has ever been closed. One that only started as done has nothing to rate."""
     kind = fn.COALESCE(CaseEntryTable.kind, "")  # avoids the large index on kind
-    closings = CaseEntryTable.select().join(ConversationTable)
-    closings = closings.where(ConversationTable.customer == customer, kind == str(CaseAction.DONE))
-    return bool(closings.exists(database))
+    is_closing = kind.in_([str(action) for action in CLOSING_ACTIONS])
+    entries = CaseEntryTable.select().join(ConversationTable)
+    return bool(entries.where(ConversationTable.customer == customer, is_closing).exists(database))
 
 
 def find_rating(database: Database, customer: str) -> Entry | None:
