@@ -191,7 +191,7 @@ _ERROR_KINDS = frozenset(
 )
 _HANG_ADVICE = (
     "check its machine and network. If the process is hung, zmqchat up and systemd restart it"
-    " after 20 s. Otherwise, kill it and run: zmqchat node --name {}"
+    " after 20 s. Otherwise, end it with kill -9 and run: zmqchat node --name {}"
 )
 _BROKEN_FORWARDER_ADVICE = dict.fromkeys(("forwarder", "unheard"), "fix the forwarder, see above")
 _ADVICE = {  # {} is the name of the node, forwarder or webhook
