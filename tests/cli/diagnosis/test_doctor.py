@@ -61,11 +61,12 @@ def cluster(tmp_path: Path) -> Iterator[ClusterProcesses]:
 
 
 def findings(run: Run, cluster: ClusterProcesses) -> tuple[int, dict[str, list[str]]]:
-    """Return the exit code of `doctor`, and its findings by verdict."""
+    """Return the exit code of `doctor`, and its findings by verdict, with their advice."""
     done = run("doctor", "--json", "--config", str(cluster.config_file))
-    found: dict[str, list[str]] = {"fine": [], "doubtful": [], "wrong": []}
+    found: dict[str, list[str]] = {"fine": [], "doubtful": [], "wrong": [], "advice": []}
     for one in json.loads(done.out):
         found[one["verdict"]].append(f"{one['subject']}: {one['text']}")
+        found["advice"].append(one["advice"])
         assert bool(one["advice"]) is (one["verdict"] != "fine")
     return done.code, found
 
@@ -89,6 +90,7 @@ def test_doctor_finds_problems(run: Run, cluster: ClusterProcesses, tmp_path: Pa
     open_file, silent = found["wrong"]
     assert open_file.startswith(f"secrets: {tmp_path}/shop.secret is accessible to all accounts")
     assert silent == "cluster: n1 is not responding: timed out after 2 s"
+    assert any("kill -9 and run: zmqchat node --name n1" in one for one in found["advice"])
     other = "configuration: n2 is running with a different configuration: mesh"
     assert other in found["doubtful"]
 
