@@ -329,6 +329,17 @@ def test_engines_use_no_clock_and_no_io() -> None:
     )
 
 
+def test_timeouts_cannot_lose_a_cancellation() -> None:
+    """Use `asyncio.timeout`: in Python 3.11, `wait_for` ignores a cancellation as its work ends."""
+    calls = [
+        (module, name)
+        for module, file in MODULES.items()
+        for name in re.findall(r"asyncio\.(timeout|wait_for)\(", file.read_text())
+    ]
+    assert calls
+    forbid((module, name) for module, name in calls if name == "wait_for")
+
+
 def test_the_test_library_imports_no_tests() -> None:
     """Tests import `tests.support` and `tests.tools`, never the other way round."""
     library = ("tests.support", "tests.tools")

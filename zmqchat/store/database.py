@@ -262,7 +262,8 @@ class Store:
 
         if not follower.is_probe_due:
             with contextlib.suppress(StoreUnavailable, TimeoutError):
-                await asyncio.wait_for(write(witness, retry_for_s=0), WITNESS_TIMEOUT_S)
+                async with asyncio.timeout(WITNESS_TIMEOUT_S):
+                    await write(witness, retry_for_s=0)
                 return
         probe = functools.partial(follower.probe, database)
         try:

@@ -371,3 +371,20 @@ async def test_sqlite_has_no_counters(tmp_path):
     async with following(file) as store:
         await store_draft(store, draft("ann", "hello"))
     assert not file.run("SELECT key FROM setting WHERE key LIKE 'writes %'")
+
+
+async def test_check_that_is_cancelled_as_it_ends_lets_its_job_stop(db, monkeypatch):
+    """A job that lost its cancellation would wait for its next run, and the node for the job."""
+    monkeypatch.setattr(RARE_PROBES, PATIENCE_S)
+    monkeypatch.setattr("zmqchat.store.database.WITNESS_TIMEOUT_S", PATIENCE_S)
+    async with following(db) as store:
+        write = store._threads.write_separately
+
+        async def write_and_cancel(*arguments, **options):
+            await write(*arguments, **options)
+            check.cancel()
+
+        monkeypatch.setattr(store._threads, "write_separately", write_and_cancel)
+        check = asyncio.create_task(store.check_server())
+        await asyncio.wait([check])
+        assert check.cancelled()

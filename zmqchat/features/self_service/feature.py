@@ -19,7 +19,8 @@ _CHECK_TIMEOUT_S = scaled(0.25)  # the chat's page must load during a database o
 
 async def _may_have_articles(library: Library) -> bool:
     try:
-        replies = await asyncio.wait_for(library.read(), _CHECK_TIMEOUT_S)
+        async with asyncio.timeout(_CHECK_TIMEOUT_S):
+            replies = await library.read()
     except (TimeoutError, StoreUnavailable):
         return True
     return any(reply.public for reply in replies)

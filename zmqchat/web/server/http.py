@@ -206,7 +206,8 @@ class Server(HTTPServer):
         if self._connections:
             self._all_closed.clear()
             with contextlib.suppress(TimeoutError):
-                await asyncio.wait_for(self._all_closed.wait(), FINISH_TIMEOUT_S)
+                async with asyncio.timeout(FINISH_TIMEOUT_S):
+                    await self._all_closed.wait()
 
     async def close_all_connections(self) -> None:
         await super().close_all_connections()

@@ -51,7 +51,8 @@ async def run_check(
     if context.problem:
         return context.problem
     try:
-        return await asyncio.wait_for(check(), CHECK_TIMEOUT_S)
+        async with asyncio.timeout(CHECK_TIMEOUT_S):
+            return await check()
     except StoreUnavailable:
         raise
     except TimeoutError:

@@ -84,7 +84,8 @@ class SharedValues:
         try:
             while not (value := await self.read(name)) or value == stale:
                 if lease.is_held:
-                    value, ttl_s = await asyncio.wait_for(create(), CREATE_TIMEOUT_S)
+                    async with asyncio.timeout(CREATE_TIMEOUT_S):
+                        value, ttl_s = await create()
                     await self.write(name, value, ttl_s)
                     break
                 if not await lease.acquire_or_renew():
