@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 import gzip
+import time
 
 import brotli
 import pytest
+from tornado.httpclient import AsyncHTTPClient
 from tornado.httputil import HTTPHeaders, HTTPServerRequest, RequestStartLine
 
-from zmqchat.web.server.compression import Compression
+from tests.web.one_node import one_node
+from zmqchat.web.assets.bundle import page_script
+from zmqchat.web.assets.static import version
+from zmqchat.web.server.compression import Compression, compress_cached
 
 STYLES = b"a{top:0}" * 100
 DECODERS = {"br": brotli.decompress, "gzip": gzip.decompress, None: bytes}
@@ -28,3 +33,21 @@ def test_page_files_use_the_best_accepted_encoding(accepted: str, encoding: str 
     assert headers.get("Content-Encoding") == encoding
     assert headers["Vary"] == "Accept-Encoding"
     assert DECODERS[encoding](body) == STYLES
+
+
+async def test_the_first_request_for_the_largest_script_costs_little(tmp_path) -> None:
+    """Every node compresses it after its start, while customers wait for their own pages."""
+    script = page_script("desk", version())
+    start = time.process_time()
+    gzip.compress(script)
+    gzip_s = time.process_time() - start
+    compress_cached.cache_clear()
+    async with one_node(tmp_path) as node:
+        url = f"{node.record.url}/pages/{version()}/page-desk.js"
+        start = time.process_time()
+        response = await AsyncHTTPClient().fetch(
+            url, headers={"Accept-Encoding": "gzip, br"}, decompress_response=False
+        )
+        request_s = time.process_time() - start
+    assert brotli.decompress(response.body) == script
+    assert request_s < 10 * gzip_s
