@@ -1,5 +1,8 @@
 """Handing over all of an agent's work, and what follows if she is disabled without that."""
 
+import asyncio
+
+from tests.features.privacy.persons import erase, left
 from tests.support.accounts import ask, data_of
 from tests.support.scoped_tokens import scoped
 from tests.support.waits import StoredWait, store_waits
@@ -90,6 +93,18 @@ async def test_a_grouped_list_has_one_notification_per_handover(tmp_path, db):
         body = {"entries": [handover["entry"]], "grouped": True}
         await call(here, "sam", "/api/notifications/read", body)
         assert await read_grouped() == [single]
+
+
+async def test_erasing_the_colleague_keeps_the_notifications_of_her_handover(tmp_path, db):
+    async with two_teams(tmp_path, database=db.url) as here:
+        names = await give_anna(here, [None, None])
+        await call(here, "anna", "/api/messages", {"receiver": "u0", "msg": "I will ask."})
+        await call(here, "root", PATH, ALL_OF_ANNA | {"to": ["sam"]})
+        await asyncio.to_thread(erase, db, "anna")
+        assert await read_bell(here, "sam", "assigned") == set(names)
+        grouped = await call(here, "sam", "/api/notifications?grouped=1")
+        assert ["handoverOf" in item for item in grouped] == [False, False]
+        assert "notification" not in left(db, "anna")
 
 
 def store_threads(transactions, names, contacts):

@@ -256,7 +256,8 @@ def _notification_rows(database: Database, person: Person) -> Iterator[RowChange
     table = NotificationTable
     yield RowChange(table, in_own_conversation(database, person, table))
     yield RowChange(table, table.agent == person.name)
-    yield RowChange(table, table.author == person.name)
+    # The author is the colleague whose work was handed over. The new assignee still needs the row.
+    yield RowChange(table, table.author == person.name, {"author": None})
 
 
 NOTIFICATION = PersonalData(
