@@ -51,3 +51,11 @@ async def rest_of(reader: asyncio.StreamReader) -> bytes:
         with contextlib.suppress(ConnectionResetError):
             return await reader.read()
     return b""
+
+
+async def skip_time(seconds: float) -> None:
+    """Advance the event loop's clock, and let the timers that are due run."""
+    loop = asyncio.get_running_loop()
+    clock = loop.time
+    loop.time = lambda: clock() + seconds  # type: ignore[method-assign]  # the loop ends with the test
+    await asyncio.sleep(0.001)

@@ -10,19 +10,11 @@ from urllib.parse import urlsplit
 import pytest
 
 from tests.support.client import DESK, V1Client, fetch, until
-from tests.web.limits.limited_node import limited, limits, raw_connection, rest_of
+from tests.web.limits.limited_node import limited, limits, raw_connection, rest_of, skip_time
 from tests.web.one_node import GENEROUS, one_node
 from zmqchat.web.server import http
 
 TIMEOUT_S = 10
-
-
-async def skip_time(seconds: float) -> None:
-    """Advance the event loop's clock, and let the timers that are due run."""
-    loop = asyncio.get_running_loop()
-    clock = loop.time
-    loop.time = lambda: clock() + seconds  # type: ignore[method-assign]  # the loop ends with the test
-    await asyncio.sleep(0.001)
 
 
 @pytest.mark.parametrize(
@@ -89,6 +81,24 @@ async def test_unused_connection_of_a_proxy_counts_as_idle(tmp_path: Path) -> No
         await skip_time(40 * TIMEOUT_S)
         assert await rest_of(never_used) == b""
         assert not +node.services.limiter.rejection_counts
+
+
+async def test_header_timeout_starts_at_the_first_byte_of_a_proxy(tmp_path: Path) -> None:
+    short = limits(header_timeout_s=TIMEOUT_S, idle_timeout_s=300 * TIMEOUT_S)
+    async with (
+        one_node(tmp_path, limits=short, trusted_proxies=["127.0.0.1"]) as node,
+        raw_connection(node) as (reader, writer),
+    ):
+        counts = node.services.limiter.rejection_counts
+        await fetch(f"{node.record.url}/livez")  # the node has accepted the earlier connection
+        await skip_time(2 * TIMEOUT_S)
+        for part in (b"GET /livez HTTP/1.1\r\n", b"Host: h\r\n"):  # the second gains no time
+            assert not +counts
+            writer.write(part)
+            await fetch(f"{node.record.url}/livez")  # the node has read it
+            await skip_time(0.6 * TIMEOUT_S)
+        assert +counts == {"header_timeout_s": 1}
+        assert await rest_of(reader) == b""
 
 
 async def test_unread_responses_are_limited_per_address(

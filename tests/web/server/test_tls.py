@@ -20,6 +20,7 @@ from tornado.websocket import websocket_connect
 from tests.support.certificates import make_authority, openssl
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S, unverified_tls
+from tests.web.limits.limited_node import skip_time
 from tests.web.one_node import one_node
 from zmqchat.client import Client, Name
 from zmqchat.config import Limits, Tls
@@ -124,10 +125,13 @@ async def test_plain_http_on_the_tls_port_is_logged_once(
 
 
 @pytest.mark.parametrize("sent", [b"", b"\x16\x03\x01\x02\x00\x01"], ids=["nothing", "a part"])
-async def test_stalled_handshake_times_out(tmp_path: Path, tls: Tls, sent: bytes) -> None:
+@pytest.mark.parametrize("proxies", [[], ["127.0.0.1"]], ids=["client", "proxy"])
+async def test_stalled_handshake_times_out(
+    tmp_path: Path, tls: Tls, sent: bytes, proxies: list[str]
+) -> None:
     """It has the same timeout as the first request's headers, and releases its slot."""
-    short = Limits(header_timeout_s=0.3)
-    async with one_node(tmp_path, tls=tls, limits=short) as node:
+    short = Limits(header_timeout_s=0.3, idle_timeout_s=3600)
+    async with one_node(tmp_path, tls=tls, limits=short, trusted_proxies=proxies) as node:
         parts = urlsplit(node.record.url)
         reader, writer = await asyncio.open_connection(parts.hostname, parts.port)
         writer.write(sent)
@@ -136,6 +140,23 @@ async def test_stalled_handshake_times_out(tmp_path: Path, tls: Tls, sent: bytes
         assert node.services.limiter.rejection_counts["header_timeout_s"] == 1
         assert node.services.limiter.connections == 0
         writer.close()
+
+
+async def test_connection_of_a_proxy_is_idle_after_its_handshake(tmp_path: Path, tls: Tls) -> None:
+    limits = Limits(header_timeout_s=100, idle_timeout_s=3600)
+    async with one_node(tmp_path, tls=tls, limits=limits, trusted_proxies=["127.0.0.1"]) as node:
+        parts, counts = urlsplit(node.record.url), node.services.limiter.rejection_counts
+        _, writer = await asyncio.open_connection(parts.hostname, parts.port, ssl=unverified_tls())
+        with contextlib.closing(writer):
+            await served(node)  # the node has finished the earlier handshake
+            await skip_time(200)
+            assert not +counts
+            writer.write(b"GET /livez HTTP/1.1\r\n")
+            await served(node)  # the node has read it
+            await skip_time(200)
+            assert +counts == {"header_timeout_s": 1}
+        with contextlib.suppress(OSError):
+            await writer.wait_closed()
 
 
 async def test_a_new_certificate_is_for_new_connections(

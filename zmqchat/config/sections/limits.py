@@ -175,7 +175,8 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     header_timeout_s: Annotated[
         _Seconds,
         "Time limit for the TLS handshake and the headers of the first request on a connection, in"
-        " seconds. Slower connections are closed. A trusted proxy gets `idle_timeout_s` instead.",
+        " seconds. Slower connections are closed. A trusted proxy's connection counts as idle until"
+        " the first byte of that request.",
     ] = 10
     idle_timeout_s: Annotated[
         _Seconds,

@@ -8,6 +8,9 @@ and does not report timeouts. In this server, each connection has one timer at a
                                               (or upload_timeout_s)
              -> answered -> idle_timeout_s -> headers of the next request -> …
 
+A trusted proxy pools connections that it has not used yet. Such a connection is idle until the
+first byte of its first request, which starts header_timeout_s.
+
 Once a WebSocket takes over the stream, these timeouts end, and it pings the client instead.
 """
 
@@ -100,6 +103,14 @@ class ClientStream(CallbackStream):
     rate_limited_count = 0  # consecutive 429 responses
     received_at = 0.0  # monotonic time of the current request's headers, and then of its end
     _timer: asyncio.TimerHandle | None = None
+    _unused_connection: HTTP1Connection | None = None  # a proxy's, until its first byte
+
+    def read_from_fd(self, buf: bytearray | memoryview) -> int | None:
+        byte_count = super().read_from_fd(buf)
+        if byte_count and self._unused_connection is not None:
+            self.start_header_timer(self._unused_connection)
+            self._unused_connection = None
+        return byte_count
 
     async def read_until_regex(self, regex: bytes, max_bytes: int | None = None) -> bytes:
         """Reject a request with too many header lines before Tornado parses the headers."""
@@ -109,6 +120,16 @@ class ClientStream(CallbackStream):
             self.close(error)
             raise StreamClosedError(error)
         return header_block
+
+    def start_header_timer(self, connection: HTTP1Connection) -> None:
+        self.start_timer("header_timeout_s", self.limiter.limits.header_timeout_s, connection)
+
+    def start_idle_timer(self, connection: HTTP1Connection) -> None:
+        self.start_timer(IDLE_LIMIT, self.limiter.limits.idle_timeout_s, connection)
+
+    def idle_until_first_byte(self, connection: HTTP1Connection) -> None:
+        self._unused_connection = connection
+        self.start_idle_timer(connection)
 
     def start_timer(self, limit: str, seconds: float, connection: HTTP1Connection) -> None:
         self.stop_timer()
@@ -144,6 +165,7 @@ class ClientStream(CallbackStream):
             self.lingering.add(self.socket)
         super().close_fd()
         self.stop_timer()
+        self._unused_connection = None
         self.end_half_open()
         self.slot.release()
 
@@ -159,6 +181,17 @@ class ClientStream(CallbackStream):
 
 class ClientTlsStream(ClientStream, CallbackTlsStream):
     """A `ClientStream` over TLS."""
+
+    def idle_until_first_byte(self, connection: HTTP1Connection) -> None:
+        """The handshake has the same time limit as any client's."""
+
+        def on_handshake(handshake: asyncio.Future[Any]) -> None:
+            if handshake.exception() is None and self._unused_connection is not None:
+                self.start_idle_timer(connection)
+
+        self._unused_connection = connection
+        self.start_header_timer(connection)
+        self.wait_for_handshake().add_done_callback(on_handshake)
 
 
 class Server(HTTPServer):
@@ -326,12 +359,12 @@ class _Request(HTTPMessageDelegate):
         self._body_bytes = 0
         assert isinstance(connection.stream, ClientStream)  # nosec B101 # noqa: S101 - see _make_stream
         self._stream: ClientStream = connection.stream
-        limits = limiter.limits
-        # A proxy pools connections that it has opened but not used yet, like its idle ones.
-        if self._stream.had_request or self._stream.is_proxy:
-            self._set_timeout(IDLE_LIMIT, limits.idle_timeout_s)
+        if self._stream.had_request:
+            self._stream.start_idle_timer(connection)
+        elif self._stream.is_proxy:
+            self._stream.idle_until_first_byte(connection)
         else:
-            self._set_timeout("header_timeout_s", limits.header_timeout_s)
+            self._stream.start_header_timer(connection)
 
     def headers_received(
         self, start_line: RequestStartLine | ResponseStartLine, headers: HTTPHeaders
