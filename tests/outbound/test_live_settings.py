@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import socket
 import ssl
@@ -18,10 +19,15 @@ from tests.support.accounts import ask, data_of
 from tests.support.certificates import make_authority
 from tests.support.client import eventually, until
 from tests.web.world import world
+from zmqchat.config.cards import CardId
 from zmqchat.outbound import addresses, event_sender, http
+from zmqchat.outbound.event_sender import EventSender
+from zmqchat.settings import editing
 from zmqchat.store.jobs import leases, restore_hold
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.outbound import deliveries, event_queue
+
+UPDATE_JOB = "update the senders"
 
 
 @pytest.fixture(autouse=True)
@@ -82,11 +88,42 @@ async def test_webhook_is_added_changed_paused_and_deleted(
         await post(here, card, changes={"paused": True})
         await store_draft(store, draft("zoe", "4"))
         await post(here, f"{card}/delete")
-        receiver = deliveries.stored_receiver_name("crm")
-        await eventually(lambda: store.read(deliveries.list_recent, receiver), [])
-        await store_draft(store, draft("zoe", "5"))
-        assert await store.read(event_queue.list_receivers) == set()
         await until("no sender", lambda: not event_senders(outbound), lambda: outbound.senders)
+        receiver = deliveries.stored_receiver_name("crm")
+
+        async def clean_up() -> list[object]:
+            """Return what is left. A write that was under way needs the next periodic run."""
+            await here.node.jobs.run(UPDATE_JOB)
+            attempts = await store.read(deliveries.list_recent, receiver)
+            return [*attempts, *await store.read(event_queue.list_receivers)]
+
+        await eventually(clean_up, [])
+        await store_draft(store, draft("zoe", "5"))
+        assert await store.read(event_queue.count, receiver) == 0
+
+
+async def test_cleanup_is_repeated_once_the_sender_of_a_deleted_webhook_has_stopped(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A cleanup can see the deletion before the node has reloaded its settings."""
+    poll = EventSender.poll
+    monkeypatch.setattr(EventSender, "poll", lambda _: asyncio.sleep(0))  # only the test polls
+    async with world(tmp_path) as here:
+        services, card = here.node.services, "settings/webhook/crm"
+        store, settings, outbound = services.store, services.settings, services.outbound
+        await post(here, card, changes={"url": "https://crm.shop.example", "paused": True})
+        await post(here, f"{card}/secret")
+
+        async with settings._reload_lock:
+            editor = editing.Editor(settings.sources)
+            await store.write(editing.delete, editor, CardId("webhook", "crm"))
+            await here.node.jobs.run(UPDATE_JOB)
+            (sender,) = event_senders(outbound)
+            await poll(sender)
+            await store_draft(store, draft("zoe", "late"))
+        await settings.reload()
+        await until("no sender", lambda: not event_senders(outbound), lambda: outbound.senders)
+        await eventually(lambda: store.read(event_queue.list_receivers), set())
 
 
 async def test_mail_server_is_entered_tested_and_held_after_a_restore(
