@@ -95,7 +95,8 @@ async def fetch(conversation: str, part: str, before: int | None = None) -> Any:
 
 
 async def fetch_profile(conversation: str) -> Any:
-    return (await request(f"/api/customers/{quote(conversation, safe='')}", record=1))["data"]
+    path = f"/api/customers/{quote(conversation, safe='')}"
+    return (await request(path, record=1, allAccounts=1))["data"]
 
 
 def find_mail(mails: list[Json], seq: int) -> Json | None:

@@ -19,8 +19,8 @@ TEAMS = [
 ]
 
 
-def parse(path, value):
-    return parse_changes(CardId("team", "billing"), {path: value})[path]
+def parse(path, value, *, is_strict=True):
+    return parse_changes(CardId("team", "billing"), {path: value}, is_strict=is_strict)[path]
 
 
 @pytest.mark.parametrize(

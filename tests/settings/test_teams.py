@@ -93,6 +93,16 @@ async def test_team_without_active_members_is_visible_to_all(tmp_path):
                 assert may_see(admin.settings.teams.viewer_for("ben"), "sales", "lea") is value
 
 
+async def test_commas_between_numbers_are_refused_only_on_request(tmp_path):
+    changes = {"words": ["outage,error 500,502,503"]}
+    async with shop(tmp_path) as (admin, _, _):
+        assert await admin.problems("team/sales?strict=1", changes=changes) == {"words": "invalid"}
+        card = await admin.change("team/sales", changes)
+        assert card["values"]["words"] == ["outage", "error 500", "502", "503"]
+        problems = await admin.problems("team/sales", changes={"senders": ["a.de <pay@a.de>"]})
+        assert problems == {"senders": "invalid"}
+
+
 async def test_deleting_a_team_removes_its_members_and_the_default(tmp_path):
     async with shop(tmp_path) as (admin, _, _):
         data_of(await admin.post("team/sales/delete"))

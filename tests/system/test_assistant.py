@@ -14,6 +14,8 @@ from tests.features.email.intake.shop import ANN, EVE, SALES, TOM, open_shop, ve
 from tests.features.email.reading.mails import file, multipart, part
 from tests.support.client import eventually
 from tests.support.scoped_tokens import scoped
+from zmqchat.protocol.customer_profile import CustomerAttributes
+from zmqchat.store.messages import customer_profile
 
 pytestmark = pytest.mark.long
 
@@ -134,6 +136,10 @@ async def test_it_gets_what_the_desk_shows_around_a_text(tmp_path):
         await shop.call(f"/api/customers/{name}/note", {"text": "Free shipping"})
         later = {"receiver": name, "msg": "Paid", "deliverAt": int(time.time() + 3600) * 1000}
         await shop.call("/api/messages", later, "anna")
+        proven = CustomerAttributes(ANN, is_email_verified=True)  # an account that never chatted
+        await shop.store.write(customer_profile.update, "shop:42", {"proven": proven})
+        await shop.call("/api/customers/shop:42", {"fields": {"Plan": "gold"}})
+        await shop.node.jobs.run("index messages")
 
         page = await call(client, "read_conversation", conversation=name)
         assert [one["from"] for one in page["messages"]] == ["customer", "unverified", "other"]
@@ -143,6 +149,7 @@ async def test_it_gets_what_the_desk_shows_around_a_text(tmp_path):
         assert copied["warnings"] == ["The sender is not this conversation's customer."]
         assert "already scheduled" in page["warnings"][0]
         assert page["customer"]["note"]["text"] == "Free shipping"
+        assert [one["fields"] for one in page["customer"]["otherRecords"]] == [{"Plan": "gold"}]
         assert (await call(client, "read_notes", conversation=name))["customer"] == page["customer"]
         assert await call(client, "read_message", conversation=name, seq=2) == forged
         folded = {"conversation": name, "folded": True}

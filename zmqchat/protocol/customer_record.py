@@ -22,7 +22,10 @@ class CustomerNote(msgspec.Struct, frozen=True):
 
 
 class SharedRecord(msgspec.Struct, frozen=True, rename="camel"):
-    """The record of another account that has proved the same address. It may have no messages."""
+    """The record of another conversation that has proved the same address.
+
+    With `allAccounts=1`, `conversation` can also name an account that has no conversation.
+    """
 
     conversation: str
     channel: str  # its kind; "" for the chat

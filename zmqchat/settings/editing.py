@@ -75,13 +75,15 @@ def change(
     card_id: CardId,
     raw_values: Mapping[str, Any],
     expected: Mapping[str, Any],
+    *,
+    is_strict: bool = False,
 ) -> Card:
     """Update a card's values, creating the card if necessary.
 
     ``expected`` holds the values that the admin last saw. Raises `Refused` if the change is invalid
     or conflicts with another admin's change.
     """
-    values = parse_changes(card_id, raw_values)
+    values = parse_changes(card_id, raw_values, is_strict=is_strict)
     with edit_transaction(transactions, editor) as edit:
         card = edit.card(card_id)
         current, defaults = card.values, new_card(card_id).values

@@ -26,7 +26,12 @@ from zmqchat.config.sections.teams import with_implied_shared_limit
 from zmqchat.config.values import find_errors, format_value, is_valid, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import is_blank, one_line
-from zmqchat.settings.pasted_lists import AmbiguousEntryError, split_senders, split_words
+from zmqchat.settings.pasted_lists import (
+    AmbiguousEntryError,
+    split_senders,
+    split_words,
+    split_words_strictly,
+)
 from zmqchat.settings.sections import all_sections, editable_keys
 
 MAX_ITEMS = 400  # the maximum number of list entries, or of translations of one text
@@ -88,10 +93,12 @@ def parse_card_id(section: str, item: str) -> CardId:
     return card_id
 
 
-def parse_changes(card_id: CardId, raw_values: Mapping[str, Any]) -> Values:
+def parse_changes(
+    card_id: CardId, raw_values: Mapping[str, Any], *, is_strict: bool = False
+) -> Values:
     """Normalize the values, replacing empty values with their defaults.
 
-    Raises `Refused` if any value is invalid.
+    Raises `Refused` if any value is invalid, or with ``is_strict``, for a word such as 1,000.
     """
     if card_id.section == "routing":
         raw_values = with_implied_shared_limit(dict(raw_values))
@@ -101,7 +108,8 @@ def parse_changes(card_id: CardId, raw_values: Mapping[str, Any]) -> Values:
     for path, value in raw_values.items():
         try:
             if path in keys:
-                values[path] = _parse(value, keys[path], parsers.get(path))
+                entries = _split_entries(value, keys[path], is_strict=is_strict)
+                values[path] = _parse(entries, keys[path], parsers.get(path))
         except AmbiguousEntryError as error:
             entry = format_value(error.entry)
             message = f"{card_id.label}: {path}: {entry} is ambiguous: {error}"
@@ -168,8 +176,6 @@ def _is_empty(value: object) -> bool:
 def _parse(value: Any, key: KeySpec, parser: Callable[[str], str] | None) -> Any:
     if _is_empty(value):
         return None if key.required else key.default
-    if key.item_spec is not None and (split := _SPLITTERS.get(key.item_spec.value_format)):
-        value = _split_entries(value, split)
     if key.item_spec is not None and isinstance(value, list) and len(value) <= MAX_ITEMS:
         items = [_parse(item, key.item_spec, parser) for item in value if not _is_empty(item)]
         if key.item_spec.value_format is formats.DAYS_OFF and all(
@@ -190,8 +196,12 @@ def _parse(value: Any, key: KeySpec, parser: Callable[[str], str] | None) -> Any
     return normalize(value, key)
 
 
-def _split_entries(value: object, split: Callable[[str], list[str]]) -> object:
-    """Split lines that have several entries. `check_value` reports anything else."""
+def _split_entries(value: object, key: KeySpec, *, is_strict: bool) -> object:
+    """Split lines that have several words or senders. `check_value` reports anything else."""
+    splitters = _STRICT_SPLITTERS if is_strict else _SPLITTERS
+    split = splitters.get(key.item_spec.value_format) if key.item_spec else None
+    if split is None or _is_empty(value):
+        return value
     lines: list[Any] = value if isinstance(value, list) else [value]
     if not all(isinstance(line, str) and len(line) <= _MAX_PASTED_CHARS for line in lines):
         return value
@@ -237,6 +247,7 @@ _SPLITTERS: dict[formats.ValueFormat | None, Callable[[str], list[str]]] = {
     formats.WORD: split_words,
     formats.SENDER: split_senders,
 }
+_STRICT_SPLITTERS = _SPLITTERS | {formats.WORD: split_words_strictly}
 _PARSERS: dict[formats.ValueFormat | None, Callable[[str], str]] = {
     formats.ORIGIN: lambda text: _split_url(text)[0],
     formats.SITE_ORIGIN: _parse_site_origin,

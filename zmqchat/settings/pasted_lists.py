@@ -31,11 +31,16 @@ class AmbiguousEntryError(ValueError):
 
 def split_words(text: str) -> list[str]:
     """Spaces join the words of a phrase, except in Chinese."""
+    entries = _WORD_SEPARATOR.split(_clean(text))
+    return [entry.strip(f" *{_QUOTES}").rstrip(".。") or entry for entry in entries]
+
+
+def split_words_strictly(text: str) -> list[str]:
+    """Like `split_words`, but refuse a comma that a person may have meant as part of a number."""
     if number := _NUMBER_WITH_COMMA.search(text):
         advice = "a number cannot contain a comma; between two entries, add a space after it"
         raise AmbiguousEntryError(number[0], advice)
-    entries = _WORD_SEPARATOR.split(_clean(text))
-    return [entry.strip(f" *{_QUOTES}").rstrip(".。") or entry for entry in entries]
+    return split_words(text)
 
 
 def split_senders(text: str) -> list[str]:

@@ -4,6 +4,8 @@ import pytest
 
 from tests.features.email.intake.shop import ANN, open_shop, verified
 from tests.support.accounts import error_of
+from zmqchat.protocol.customer_profile import CustomerAttributes
+from zmqchat.store.messages import customer_profile
 
 pytestmark = pytest.mark.long
 
@@ -41,6 +43,19 @@ async def test_fields_are_refused_for_a_name_that_no_customer_can_have(tmp_path)
             path = f"/api/customers/{name}"
             assert error_of(await shop.ask(path, {"fields": {"a": 1}})) == (404, "not_found")
             assert "fields" not in await shop.call(path)
+
+
+async def test_an_account_without_a_conversation_is_listed_only_on_request(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        proven = CustomerAttributes(ANN, is_email_verified=True)
+        await shop.store.write(customer_profile.update, "shop:42", {"proven": proven})
+        await shop.call("/api/customers/shop:42", {"fields": {"Plan": "gold"}})
+        await shop.receive(**verified())
+        await shop.node.jobs.run("index messages")
+        path = f"/api/customers/{await shop.customer()}?record=1"
+        assert (await shop.call(path))["record"]["others"] == []
+        (other,) = (await shop.call(f"{path}&allAccounts=1"))["record"]["others"]
+        assert (other["conversation"], other["fields"]) == ("shop:42", {"Plan": "gold"})
 
 
 async def test_an_unverified_mail_marks_the_record_of_a_verified_contact(tmp_path):

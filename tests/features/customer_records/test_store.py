@@ -25,7 +25,7 @@ async def write(shop, name, text, seen=None):
 
 
 async def read(shop, name, viewer=ANNA):
-    _, record = await shop.store.read(overview.read, name, viewer, None)
+    _, record = await shop.store.read(overview.read, name, viewer, None, all_accounts=True)
     return [one.note.text for one in (record, *record.others) if one.note]
 
 
@@ -97,6 +97,8 @@ async def test_an_account_needs_no_conversation_to_share_its_record(db):
             change = f"team = 'billing', updated_at = {updated_at}"
             db.run(f"UPDATE conversation SET {change} WHERE customer = 'shop:paula'")
             assert (await read(shop, mail), await read(shop, mail, ben)) == (["shop:paula"], [])
+            _, record = await shop.store.read(overview.read, mail, ANNA, None)
+            assert len(record.others) == updated_at  # by default, only a listed conversation
 
 
 async def test_a_form_cannot_change_it_and_no_address_shares_nothing(db):

@@ -55,6 +55,8 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     expect(page.get_by_text("/pricing or /sale/, and the language is French")).to_be_visible()
     enter(page, "Words in the first message", "devis, ???, facture")
     expect(field(page, "Words in the first message")).to_contain_text("“???” is not valid.")
+    enter(page, "Words in the first message", "devis, 1,000 euros")
+    expect(field(page, "Words in the first message")).to_contain_text("“1,000” is not valid.")
     enter(page, "Words in the first message", "devis, bon de commande")
     is_saved(page, "Words in the first message")
     expect(page.get_by_text("“devis” or “bon de commande”; or if the page")).to_be_visible()

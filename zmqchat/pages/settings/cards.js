@@ -78,7 +78,8 @@ export class Card {
           values.length > 0 ? JSON.stringify(values) : "",
         ),
     };
-    this.update(await saveValues((body) => send(this.url, body), unconfirmed, changes, expected));
+    const url = "words" in changes ? `${this.url}?strict=1` : this.url; // 1,000 may be one number
+    this.update(await saveValues((body) => send(url, body), unconfirmed, changes, expected));
   }
 
   /**

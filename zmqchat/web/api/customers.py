@@ -56,7 +56,7 @@ from zmqchat.web.rest.services import Services
 class RecordHooks(NamedTuple):
     """The component through which a feature adds the customer's record to the details."""
 
-    read: Callable[[Database, str, Viewer, Config], tuple[dict[str, str], RecordOverview]]
+    read: Callable[[Database, str, Viewer, Config, bool], tuple[dict[str, str], RecordOverview]]
     set_fields: Callable[[Services, str, Viewer, FieldChanges], Awaitable[dict[str, str]]]
 
 
@@ -229,7 +229,7 @@ class CustomerHandler(ApiHandler):
         Right.SIGNED_IN,
         "Get a customer's details",
         only=Only.AGENT,
-        query={"record": Literal[0, 1]},
+        query={"record": Literal[0, 1], "allAccounts": Literal[0, 1]},
         response=ProfileResponse,
         scope=Scope.READ,
     )
@@ -248,23 +248,31 @@ class CustomerHandler(ApiHandler):
         `fields` are those of your back end. `record=1` adds the rest of the
         [customer's record](../agents/customers.md#keep-a-note-about-a-customer): the team's `note`,
         and in `others` the records of conversations that have proved the same address. It is
-        `unverified` beside e-mail that has not passed the sender check.
+        `unverified` beside e-mail that has not passed the sender check. With `allAccounts=1`,
+        `others` also has the records of accounts that have no conversation.
         """
         check_is_agent(self.caller)
         name = await self.checked_conversation(user)
         with_record = self._records is not None and bool(self.int_argument("record", 0, 1))
-        profile = await self.services.store.read(self._read_profile, name, self.viewer)
+        all_accounts = bool(self.int_argument("allAccounts", 0, 1))
+        profile = await self.services.store.read(
+            self._read_profile, name, self.viewer, all_accounts
+        )
         await self.log_read(ReadKind.OPENED, name)
         self.respond(profile if with_record else msgspec.structs.replace(profile, record=None))
 
     @reading_once()
-    def _read_profile(self, database: Database, name: str, viewer: Viewer) -> ProfileResponse:
+    def _read_profile(
+        self, database: Database, name: str, viewer: Viewer, all_accounts: bool
+    ) -> ProfileResponse:
         config, records = self.services.config, self._records
         account = accounts.find(database, name)
         details, edits = customer_profile.find_with_edits(database, name)
         heading = contacts.read_heading(database, name)
         site = config.find_site(get_customer_site(name) or details.visit.site)
-        fields, record = records.read(database, name, viewer, config) if records else ({}, None)
+        fields, record = (
+            records.read(database, name, viewer, config, all_accounts) if records else ({}, None)
+        )
         return ProfileResponse(
             blocked=account is not None and account.disabled,
             addresses=tuple(self._list_addresses(database, name, details, edits)),

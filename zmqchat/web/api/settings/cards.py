@@ -6,7 +6,7 @@ A card is identified by a ``section``, such as "site", and an ``item``, its id i
 from __future__ import annotations
 
 import secrets
-from typing import Annotated, Any
+from typing import Annotated, Any, Literal
 
 import msgspec
 
@@ -131,6 +131,7 @@ class SettingsCardHandler(CardsHandler):
         "/api/settings/{section}/{item}",
         Right.ADMIN,
         "Change settings",
+        query={"strict": Literal[0, 1]},
         request=CardChange,
         response=SettingsCard,
         accounts_only=True,
@@ -147,15 +148,24 @@ class SettingsCardHandler(CardsHandler):
         The error `invalid_setting` lists `problems` in `data`. If a setting's current value differs
         from its value in `expected`, the error is `setting_conflict`, with the current `card` in
         `data`.
+
+        Commas separate a team's `words`. `strict=1` refuses a comma that may be part of a number,
+        as in `1,000`; use it for text that a person has typed.
         """
         body, card_id = self.parse_body(CardChange), parse_card_id(section, item)
+        is_strict = bool(self.int_argument("strict", 0, 1))
         declared = all_sections()[card_id.section]
         if body.changes.keys() & declared.own_keys:
             keys = " and ".join(f"`{key}`" for key in declared.own_keys)
             raise Refused(ErrorCode.BAD_ARGUMENT, f"set {keys} at {declared.own_route}")
         try:
             card = await self.services.store.write(
-                editing.change, self.editor, card_id, body.changes, body.expected
+                editing.change,
+                self.editor,
+                card_id,
+                body.changes,
+                body.expected,
+                is_strict=is_strict,
             )
         except editing.SettingConflict as conflict:
             await self.respond_with_conflict(conflict)
