@@ -78,6 +78,11 @@ def read_thread_files(pid: int | str, name: str) -> list[str]:
     return texts
 
 
+def child_pids(pid: int | str) -> set[int]:
+    """The ids of a process's children; Linux only."""
+    return {int(child) for text in read_thread_files(pid, "children") for child in text.split()}
+
+
 def thread_states(pid: int) -> str:
     """One letter per thread of a process, such as S for sleeping or T for stopped; Linux only."""
     return "".join(stat.rpartition(") ")[2][0] for stat in read_thread_files(pid, "stat"))

@@ -1,0 +1,67 @@
+"""Measures each test's CPU time, with its fixtures and child processes, and lists the slowest."""
+
+from __future__ import annotations
+
+import itertools
+import os
+from collections import Counter
+from collections.abc import Generator
+from pathlib import Path
+
+import pytest
+
+from tests.support.linux import IS_LINUX
+from tests.support.processes import child_pids
+
+SLOWEST_FILES_SHOWN = 15
+
+
+def total_cpu_s() -> float:
+    """CPU seconds of this process and its descendants; on Linux, also of those that still run."""
+    return _cpu_ticks(os.getpid()) / os.sysconf("SC_CLK_TCK") if IS_LINUX else sum(os.times()[:4])
+
+
+def _cpu_ticks(pid: int) -> int:
+    try:
+        fields = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+        children = child_pids(pid)
+    except OSError:  # it has ended
+        return 0
+    own_and_ended_children = fields[11:15]  # see proc_pid_stat(5)
+    return sum(map(int, own_and_ended_children)) + sum(map(_cpu_ticks, children))
+
+
+class CpuTimes:
+    """A pytest plug-in. The times travel with the reports, from the workers to the summary."""
+
+    def __init__(self) -> None:
+        self._start_s = 0.0
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self) -> None:
+        self._start_s = total_cpu_s()
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
+        report = yield
+        if report.when == "teardown":
+            report.cpu_s = max(0, total_cpu_s() - self._start_s)  # an orphan takes its time along
+        return report
+
+    def pytest_terminal_summary(
+        self, terminalreporter: pytest.TerminalReporter, config: pytest.Config
+    ) -> None:
+        files, tests = Counter(), Counter()
+        for report in itertools.chain(*terminalreporter.stats.values()):
+            if hasattr(report, "cpu_s"):
+                files[report.fspath] += report.cpu_s
+                tests[report.nodeid] += report.cpu_s
+        if (limit_s := config.getoption("--cpu-above")) is not None:
+            terminalreporter.section(f"tests above {limit_s} s of CPU time")
+            for test, seconds in tests.most_common():
+                if seconds > limit_s:
+                    terminalreporter.line(f"{seconds:.2f} s {test}")
+        if len(files) > SLOWEST_FILES_SHOWN:
+            terminalreporter.section(f"slowest files, of {files.total():.0f} s of CPU time")
+            for file, seconds in files.most_common(SLOWEST_FILES_SHOWN):
+                terminalreporter.line(f"{seconds:.0f} s {file}")
