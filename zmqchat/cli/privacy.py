@@ -154,7 +154,7 @@ def _export_user(config: Config, name: str, output: Path | None, *, linked: bool
     from zmqchat.features.privacy import privacy
     from zmqchat.store.messages.moved_chunks import make_command_fetch
 
-    with open_database(config) as transactions:
+    with _open_repaired(config) as transactions:
         names = _choose_conversations(transactions, name, linked=linked)
         with contextlib.redirect_stdout(sys.stderr):  # stdout may be the export
             if len(names) > 1 and not confirm_action(f"Export {_describe(names)}?", yes=yes):
@@ -164,6 +164,16 @@ def _export_user(config: Config, name: str, output: Path | None, *, linked: bool
         with _open_output(output) as target:
             _write_lines(itertools.chain(*exports), target)
     return SUCCESS
+
+
+@contextlib.contextmanager
+def _open_repaired(config: Config) -> Iterator[Transactions]:
+    """No node may have run yet since an upgrade, a restore or an import."""
+    from zmqchat.features.email.corrections import merged_senders
+
+    with open_database(config) as transactions:
+        merged_senders.repair_all(transactions)
+        yield transactions
 
 
 def _choose_conversations(transactions: Transactions, name: str, *, linked: bool) -> list[str]:
@@ -246,7 +256,7 @@ def erase(
         raise click.UsageError("--verify checks one user; omit --email")
     if verify and linked:
         raise click.UsageError("--verify checks one user; omit --linked")
-    with open_database(config) as transactions:
+    with _open_repaired(config) as transactions:
         names = [name] if name else []
         if name and not verify:
             names = _choose_conversations(transactions, name, linked=linked)

@@ -45,7 +45,7 @@ class ReplyRoute(msgspec.Struct, frozen=True, omit_defaults=True):
     sender: str = ""  # an alias of the mailbox
     letter: LetterOptions | None = None  # only in the route of one answer
     stops_bots: bool = False  # a bot's answer would reach a program, and could start a loop
-    tagged_to: str = ""  # ``to`` with the tag that its help desk wants on the answer
+    tagged_to: str = ""  # only in what release 0.8 stored: the real ``to``, with its ``+tag``
 
     @property
     def parent(self) -> tuple[int, ...]:

@@ -26,6 +26,7 @@ from zmqchat.cli.diagnosis.checks import (
     warning_finding,
 )
 from zmqchat.cli.diagnosis.image_checks import check_image_defaults
+from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
 from zmqchat.cli.diagnosis.ops import fetch_status
 from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.cli.server.layout import ServerLayout
@@ -87,6 +88,7 @@ def run_checks(file: Path | None) -> list[Finding]:
     findings += checks.check_certificate_file(cfg)
     findings += checks.check_database(cfg)
     findings += checks.check_stored_settings(cfg)
+    findings += check_shared_addresses(cfg)
     server = ServerLayout()
     is_server = file.resolve() == server.config.resolve()
     if is_server:

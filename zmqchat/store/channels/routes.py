@@ -35,7 +35,7 @@ from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
 NO_CHANNEL = "no-channel"  # no channel has this id, so the answers fail
 RECENT = 200  # routes that are searched for a thread
 _AFTER_ALL = 2**62  # a seq
-_decode = msgspec.json.Decoder(ReplyRoute).decode
+_decode_stored = msgspec.json.Decoder(ReplyRoute).decode
 
 
 class CurrentRoute(NamedTuple):
@@ -50,6 +50,11 @@ class RouteRow(NamedTuple):
 
     id: int
     route: ReplyRoute
+
+
+def decode(stored: str) -> ReplyRoute:
+    route = _decode_stored(stored)
+    return replace(route, to=route.tagged_to, tagged_to="") if route.tagged_to else route
 
 
 def add(database: Database, now_ms: int, customer: str, seq: int, route: ReplyRoute) -> None:
@@ -78,7 +83,7 @@ def unpin(database: Database, customer: str, key: str) -> None:
 
 
 def find_pinned(database: Database, customer: str, keys: list[str]) -> dict[str, ReplyRoute]:
-    return {key: _decode(route) for key, route in _select_pinned(database, customer, keys)}
+    return {key: decode(route) for key, route in _select_pinned(database, customer, keys)}
 
 
 @PreparedQuery
@@ -89,7 +94,7 @@ def _select_pinned(customer: str, keys: list[str]) -> Any:
 
 
 def find(database: Database, customer: str, row: int) -> ReplyRoute | None:
-    return next((_decode(route) for (route,) in _select_row(database, customer, row)), None)
+    return next((decode(route) for (route,) in _select_row(database, customer, row)), None)
 
 
 @PreparedQuery
@@ -102,7 +107,7 @@ def _select_row(customer: str, row: int) -> Any:
 def list_rows(database: Database, customer: str, limit: int) -> list[RouteRow]:
     """Return a conversation's routes, newest first."""
     rows = _select_rows(database, customer, limit)
-    return [RouteRow(row, _decode(route)) for row, route in rows]
+    return [RouteRow(row, decode(route)) for row, route in rows]
 
 
 @PreparedQuery
@@ -183,7 +188,7 @@ def _find_after(database: Database, customer: str, seqs: Collection[int]) -> dic
     has_chat, found = not get_customer_channel(customer), {}
     for seq in seqs:
         _, encoded, ended_by = next((row for row in rows if row[0] <= seq), (0, "{}", None))
-        route = _decode(encoded)
+        route = decode(encoded)
         if not has_chat:
             found[seq] = route if route.channel else _default_route(database, customer)
         elif route.channel and (ended_by is None or seq < ended_by):

@@ -36,7 +36,9 @@ class AnsweringShop(Shop):
     async def question(self, **headers):
         mail = self.ann.compose(self.account.address, "Where is my tent?", **headers)
         await self.receive(mail)
-        self.customer = (await self.store.read(addresses.find_all, str(mail["From"])))[0].customer
+        found = await self.store.read(addresses.find_all, str(mail["From"]))
+        found = found or await self.store.read(addresses.find_all, str(mail["Reply-To"]))
+        self.customer = found[0].customer
         return mail
 
     async def answer(self, msg="It ships today.", who="anna", **fields):

@@ -229,6 +229,8 @@ def may_join(letter: Letter, matter: Matter) -> bool:
         return False
     if letter.parent is None:
         return letter.author == matter.contact and not letter.via
+    if letter.via:
+        return letter.author == matter.contact
     return letter.author in matter.named and matter.contact in letter.people
 
 

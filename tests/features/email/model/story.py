@@ -22,6 +22,7 @@ PROGRAM_HEADERS = (
     {"Auto-Submitted": "auto-generated", "X-Auto-Response-Suppress": "All"},
 )
 FORWARD_HEADER = "---------- Forwarded message ---------\nFrom: Kim\nDate: 5 Jan 2026\nSubject: "
+MARKET, HELP_DESK = "messages@market.example", "help@supplier.example"
 RECENT = 6  # people mostly react to one of the last letters, so that threads grow
 WEIGHTS: dict[str, int] = {}
 
@@ -190,6 +191,43 @@ class Writers(Cast):
         letter = self.draft(buyer, via="no-reply@market.example", is_verified=False)
         letter.topic, letter.prefix = "Question from a buyer", self.pick(["", "Re: "])
         letter.headers = self.pick(PROGRAM_HEADERS)
+        await self.ask(letter)
+
+    def _draft_tagged(self, sender: str, parent: Letter | None = None, author: str = "") -> Letter:
+        """A marketplace has one tag per buyer, and a help desk a new one per ticket."""
+        tag = f"buyer{self.rng.randrange(3)}" if sender == MARKET else self.new_mark("ticket")
+        author = author or sender.replace("@", f"+{tag}@")
+        return self.draft(author, parent, via=sender, is_verified=False)
+
+    def _pick_tagged(self) -> tuple[Letter, str]:
+        """Return a letter in a thread that came with a tag, and the sender of that thread."""
+        letter = self.pick_letter(
+            lambda one: (
+                one.matter.letters[0].via in (MARKET, HELP_DESK)
+                and not one.matter.letters[0].source
+                and one.matter.contact in one.people
+            )
+        )
+        return letter, letter.matter.letters[0].via
+
+    @step(4)
+    async def write_with_a_tag(self):
+        letter = self._draft_tagged(self.pick([MARKET, HELP_DESK]))
+        if letter.via == MARKET:
+            letter.topic, letter.prefix = "Question about a listing", self.pick(["", "Re: "])
+        await self.ask(letter)
+
+    @step(4)
+    async def reply_with_the_same_tag(self):
+        parent, sender = self._pick_tagged()
+        await self.ask(self._draft_tagged(sender, parent, parent.matter.contact))
+
+    @step(4)
+    async def reply_with_another_tag(self):
+        """It refers to another buyer's mail, or to our answer to that buyer."""
+        parent, sender = self._pick_tagged()
+        letter = self._draft_tagged(sender, parent)
+        letter.text = f"Can you look at {letter.mark}?"
         await self.ask(letter)
 
     @step(2)

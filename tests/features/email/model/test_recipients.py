@@ -66,6 +66,20 @@ async def test_forwards_follow_a_handover(tmp_path, db):
         await story.check()
 
 
+@pytest.mark.parametrize("make_db", ["sqlite"], indirect=True)
+async def test_each_tag_of_a_sender_is_another_person(tmp_path, db):
+    async with open_shop(tmp_path, db) as shop:
+        story = Story(shop, 1)
+        await story.play(3, ["write_with_a_tag"])
+        await story.play(3, ["answer"])
+        await story.play(14, ["reply_with_the_same_tag", *["reply_with_another_tag", "answer"] * 2])
+        strangers = [one for one in story.ledger.letters if one.via and one.parent]
+        assert any(
+            one.parent.is_ours and one.author != one.parent.matter.contact for one in strangers
+        )
+        await story.play(2, ["erase"])
+
+
 @pytest.mark.large
 @pytest.mark.parametrize("seed", range(FIRST_SEED, FIRST_SEED + 20))
 async def test_long_search(tmp_path, db, seed):

@@ -11,12 +11,7 @@ from zmqchat.config import MailboxConfig
 from zmqchat.errors import InvalidField, NotApplicable
 from zmqchat.features.email.answers import contents, quotes, rating_links, sent_mails, threads
 from zmqchat.features.email.answers.origin import MailboxOrigin
-from zmqchat.features.email.answers.own_addresses import (
-    can_send_to,
-    is_own_address,
-    list_untagged,
-    to_stored,
-)
+from zmqchat.features.email.answers.own_addresses import can_send_to, is_own_address, to_stored
 from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.channels.channel import Handover, HandoverResult
 from zmqchat.outbound.mail.answer_mail import MAX_ATTACHED_BYTES, AnswerContent, build_answer_email
@@ -186,11 +181,7 @@ class MailboxChannel:
         self, origin: MailboxOrigin, first: QueuedAnswer, content: AnswerContent, t: Translator
     ) -> OutgoingMail:
         customer, route = first.message.conversation, first.route
-        contact = smtp_address(clean_email(route.to))  # replies, limits and erasure go by it
-        # An imported route can hold any text, and the agent has seen only the contact.
-        has_tag = can_send_to(route.tagged_to) and route.to in list_untagged(route.tagged_to)
-        to = smtp_address(clean_email(route.tagged_to)) if has_tag else contact
-        cc = _to_smtp(origin.copies)
+        to, cc = smtp_address(clean_email(route.to)), _to_smtp(origin.copies)
         # A forger must not be able to send a text of theirs through the away reply.
         is_away = get_announced_opening(first.message) is not None
         mail = build_answer_email(
@@ -211,7 +202,7 @@ class MailboxChannel:
             mail["Auto-Submitted"] = "auto-replied"
             mail["X-Auto-Response-Suppress"] = "OOF, AutoReply"
         threads.set_parent(mail, route, self._services.clock.now_ms())
-        origin.mark(mail, str(first.row), contact, content.answers)
+        origin.mark(mail, str(first.row), to, content.answers)
         return OutgoingMail(to, mail.as_bytes(), (*cc, *_to_smtp(origin.blind_copies)))
 
 

@@ -9,7 +9,6 @@ from typing import Any, NamedTuple
 import msgspec
 from peewee import fn
 
-from zmqchat.features.email.answers.own_addresses import list_untagged
 from zmqchat.features.email.answers.reply_keys import find_keys, rank_references
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailReport
 from zmqchat.protocol import formatted_text
@@ -17,7 +16,6 @@ from zmqchat.protocol.channels import SentAnswers
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_entries import lock_case
-from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -179,20 +177,12 @@ def find_bounced(database: Database, mailbox: str, mail: Mail, now_ms: int) -> S
     table, report = SentMailTable, mail.report
     if mail.kind is not MailKind.BOUNCE or report is None or report.message_id or mail.in_reply_to:
         return None
-    failed = [one.address for one in report.recipients]
-    untagged = [base for one in failed for base in list_untagged(one)[-1:]]
-    where = table.recipient.in_(failed + untagged)
+    where = table.recipient.in_([one.address for one in report.recipients])
     where &= (table.mailbox == mailbox) & (table.at > now_ms - BOUNCE_WINDOW_MS)
     latest: dict[str, SentMail] = {}
     for sent in _read(database, where, MAX_BOUNCE_CANDIDATES):
-        if sent.to in failed or _find_tagged(database, sent) in failed:
-            latest.setdefault(sent.customer, sent)
+        latest.setdefault(sent.customer, sent)
     return min(latest.values(), key=lambda sent: _has_failed(database, sent), default=None)
-
-
-def _find_tagged(database: Database, sent: SentMail) -> str:
-    found = routes.find_for_answers(database, sent.customer, list(sent.attempts))
-    return next((route.tagged_to for route in found.values()), "")
 
 
 def _has_failed(database: Database, sent: SentMail) -> bool:

@@ -1,7 +1,36 @@
 """What this part of the feature adds to a node."""
 
-from zmqchat.features.email.corrections import sender_rules_api, set_aside_api
+from __future__ import annotations
+
+from zmqchat.features.email.corrections import merged_senders, sender_rules_api, set_aside_api
 from zmqchat.features.email.corrections.data import DATA
 from zmqchat.features.record import Feature
+from zmqchat.tasks import PeriodicTask
+from zmqchat.web.rest.services import Services
 
-PART = Feature(routes={"E-mail": [set_aside_api, sender_rules_api]}, data=DATA)
+REPAIR_INTERVAL_S = 60.0
+
+
+def _tasks(services: Services) -> list[PeriodicTask]:
+    has_run = False
+
+    async def repair() -> None:
+        nonlocal has_run
+        store = services.store
+        progress: merged_senders.Progress | None = await store.read(merged_senders.read_progress)
+        while progress:
+            progress = await store.write(merged_senders.repair_next, progress)
+        has_run = True
+
+    task = PeriodicTask(
+        "separate merged e-mail senders",
+        repair,
+        lambda: REPAIR_INTERVAL_S,
+        # A mailbox that was removed may have left such threads.
+        is_needed=lambda: not has_run or bool(services.config.mailboxes),
+    )
+    task.run_soon()
+    return [task]
+
+
+PART = Feature(routes={"E-mail": [set_aside_api, sender_rules_api]}, data=DATA, tasks=_tasks)

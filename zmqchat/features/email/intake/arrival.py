@@ -27,7 +27,6 @@ class Arrival(NamedTuple):
     is_taken: bool = False  # an agent has taken it from the set-aside list
     is_in_sent: bool = False  # it was read from the Sent folder
     received_ms: int | None = None  # by the mail server, if known
-    has_old_nodes: bool = False  # looked up only for a tagged sender
 
     @property
     def is_per_thread(self) -> bool:
@@ -44,8 +43,6 @@ class Arrival(NamedTuple):
     def writer(self) -> MailAddress | None:
         """The customer, if the mail starts a thread; None if no address can be answered."""
         sender, named = self.mail.sender, self.reply_address
-        if self.tagged_sender:
-            return sender
         if named and (self.is_per_thread or self.is_from_website or sender is None):
             return named
         if sender is None or sender.address in self.own:
@@ -74,21 +71,16 @@ class Arrival(NamedTuple):
         is_person = not (is_ours or is_no_reply(address) or address in mail.list_addresses)
         return named[0] if is_person and not is_sender else None
 
-    @property
-    def tagged_address(self) -> str:
-        """The address in ``Reply-To`` if it only adds a tag to the sender's, as help desks do."""
-        sender, named = self.mail.sender, self.reply_address
-        if not (sender and named):
-            return ""
-        is_relay = is_no_reply(sender.address) or sender.address in self.mail.list_addresses
-        is_tagged = sender.address in list_untagged(named.address)
-        return named.address if is_tagged and not is_relay else ""
+    def has_other_tag(self, contact: str) -> bool:
+        """Whether the mail and a contact share a sender's address, but not its ``+tag``.
 
-    @property
-    def tagged_sender(self) -> str:
-        """`tagged_address`, if it stands for the sender and is no contact of its own."""
-        is_sender = self.is_per_thread and not (self.is_from_website or self.has_old_nodes)
-        return self.tagged_address if is_sender else ""
+        A marketplace has one tag per buyer, so they may be different people.
+        """
+        sender, writer = self.mail.sender, self.writer
+        if not (sender and writer) or writer.address == contact:
+            return False
+        is_shared = sender.address in (contact, *list_untagged(contact))
+        return is_shared and sender.address in list_untagged(writer.address)
 
     def move_to(self, channel: str) -> Arrival:
         """Give a reply to the mailbox of its conversation, if it went there too."""

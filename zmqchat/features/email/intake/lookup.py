@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.features.email.answers import sent_mails
-from zmqchat.features.email.answers.own_addresses import list_untagged
 from zmqchat.features.email.answers.sent_mails import SentMail
 from zmqchat.features.email.intake import queries, rules, sender_rules, staff_mail, subjects
 from zmqchat.features.email.intake.arrival import Arrival
@@ -28,7 +27,6 @@ from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.channels.addresses import ChannelAddress
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.messages import customer_profile
@@ -69,9 +67,6 @@ def complete(database: Database, arrival: Arrival) -> Arrival:
         rule = sender_rules.find_action(
             database, mailbox_id, sender.address, is_verified=is_verified
         )
-    # Upgrade from 0.7: its nodes would send the answer without the tag.
-    if arrival.tagged_sender and nodes.list_outdated(database, nodes.FeatureLevel.TAGGED_SENDERS):
-        arrival = arrival._replace(has_old_nodes=True)
     return arrival._replace(rule=rule)
 
 
@@ -91,8 +86,6 @@ def find_place(database: Database, arrival: Arrival) -> Aside | Placement:
     people = {
         one.address for one in (writer, None if arrival.is_from_website else mail.sender) if one
     }
-    if arrival.tagged_sender:  # it may be a blocked contact itself
-        people.add(arrival.tagged_sender)
     facts = MailFacts(
         sent,
         answered,
@@ -150,12 +143,12 @@ def _read_referred(
     if not (ids := [*mail.in_reply_to, *reversed(mail.references)][: 2 * rules.MAX_REFERENCES]):
         return
     writers = [one.address for one in (mail.sender, arrival.writer) if one]
-    if arrival.tagged_sender:
-        writers.append(arrival.tagged_sender)
     others = [one for one in rules.list_recipients(mail) if one not in arrival.own]
-    others += [base for one in others for base in list_untagged(one)]
     people = list(dict.fromkeys((*writers, *others[: 2 * MAX_COPIES])))
-    names = _list_by_id(database, ids, None if of_anyone else people)
+    # A mail does not join the thread of its sender's other tag, but that thread gets a pointer.
+    names = _list_by_id(
+        database, ids, lambda to: of_anyone or to in people or arrival.has_other_tag(to)
+    )
     found = [addresses.find_by_customer(database, one) for one in names]
     # Imported mails, and those that 0.4 has stored, are not in the index.
     found += (addresses.find(database, channel, one) for one in people)
@@ -168,12 +161,12 @@ def _read_referred(
     )
 
 
-def _list_by_id(database: Database, ids: list[str], people: list[str] | None) -> list[str]:
+def _list_by_id(database: Database, ids: list[str], is_wanted: Callable[[str], bool]) -> list[str]:
     table, known = IncomingMailTable, ChannelAddressTable
     address = known.select(known.address).where(known.customer == table.customer)
     query = table.select(table.customer, address).where(table.id_hash.in_([*map(hash_id, ids)]))
     rows = fetch_rows(database, query.order_by(table.id.desc()).limit(routes.RECENT))
-    names = (name for name, to in rows if people is None or to in people)
+    names = (name for name, to in rows if is_wanted(to or ""))
     return list(dict.fromkeys(names))[:MAX_REFERRED]
 
 
@@ -188,11 +181,8 @@ def _add_contact(database: Database, arrival: Arrival, facts: MailFacts, address
         return facts
     via, same = rules.get_via(mail, arrival.writer), None
     answers_chat = facts.answered is not None and facts.answered.is_chat
-    may_be_relayed = via or arrival.is_from_website or arrival.tagged_sender
-    if subjects.is_reply(mail.subject) and not (may_be_relayed or answers_chat):
+    if subjects.is_reply(mail.subject) and not (via or arrival.is_from_website or answers_chat):
         same = _find_by_subject(database, mail.subject, recent, per_sender)
-    if same and same.subject is not None and any(route.tagged_to for route in same.routes):
-        same = None  # its tag may stand for one of many people who write through this sender
     return facts._replace(
         same_subject=same,
         open_thread=next(

@@ -49,9 +49,7 @@ class MailTarget(NamedTuple):
         return not get_customer_channel(self.customer)
 
     def is_recipient_of(self, mail: Mail) -> bool:
-        """Whether a mail also went to the customer, perhaps with a tag that they asked for."""
-        tagged = (route.tagged_to for route in self.routes if route.to == self.to)
-        return not {self.to, *tagged}.isdisjoint(rules.list_recipients(mail))
+        return self.to in rules.list_recipients(mail)
 
 
 class MailFacts(NamedTuple):
@@ -144,14 +142,12 @@ def _find_participant(arrival: Arrival, facts: MailFacts, target: MailTarget) ->
     """Return the writer of a mail that the conversation's customer may read."""
     mail, sender, writer = arrival.mail, arrival.mail.sender, arrival.writer
     sent = facts.sent if target is facts.answered else None
-    if sender is None or not target.is_proven:
+    if sender is None or not target.is_proven or arrival.has_other_tag(target.to):
         return None
     if sender.address == target.to:
         return sender
     if target.is_recipient_of(mail) and sender.address in _list_named(target, sent):
         return sender
-    if arrival.tagged_sender:  # a conversation's contact can itself be the tagged address
-        writer = arrival.reply_address
     # A marketplace or a second account passes the customer's reply on.
     is_passed_on = not target.is_chat and (sent is not None or sender.address == target.via)
     return writer if is_passed_on and writer and writer.address == target.to else None
@@ -290,26 +286,12 @@ def _make_route(
         named = (*sent_copies, *(one for route in same for one in route.offered_copies))
         offered = tuple(one for one in named if rules.is_left_out(one, recent))
         copies = tuple(one for one in sent_copies if one not in offered)
-    latest = next((one for one in recent if one.first_seq == first_seq), None)
-    tagged_to = _choose_tagged(arrival, target, thread or latest)
-    previous = ReplyRoute(target.channel, target.to, copies, offered, tagged_to=tagged_to)
+    previous = ReplyRoute(target.channel, target.to, copies, offered)
     address = writer.address if writer else ""
     is_verified = bool(arrival.check(writer))
     route = rules.make_route(mail, address, previous, arrival.own, is_verified=is_verified)
     alias = find_alias(arrival.move_to(target.channel).mailbox, rules.list_recipients(mail))
     return replace(route, first_seq=first_seq, sender=alias)
-
-
-def _choose_tagged(arrival: Arrival, target: MailTarget, thread: ReplyRoute | None) -> str:
-    """Only the customer changes a thread's tag, and not with mail that fails the sender check."""
-    sender = arrival.mail.sender
-    is_customer = sender is not None and sender.address == target.to
-    is_doubtful = bool(target.customer) and arrival.check(sender) is False
-    earlier = thread.tagged_to if thread and thread.to == target.to else ""
-    if not is_customer or is_doubtful:
-        return earlier
-    # A thread that has a tag still needs one after the settings have changed.
-    return arrival.tagged_address if earlier else arrival.tagged_sender
 
 
 def _screen(

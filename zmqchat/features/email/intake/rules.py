@@ -117,8 +117,7 @@ def make_route(
     others = [
         address
         for address in dict.fromkeys((*present, *(one.address for one in mail.reply_to)))
-        if address not in (previous.to, previous.tagged_to)
-        if address not in own and address not in relays
+        if address != previous.to and address not in own and address not in relays
         if is_email(address)
     ]
     allowed = set(previous.copies)
@@ -138,5 +137,4 @@ def make_route(
         mail.thread_index,
         is_automated=mail.is_automated,
         stops_bots=mail.stops_bots,
-        tagged_to=previous.tagged_to,
     )

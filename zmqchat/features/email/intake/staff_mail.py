@@ -145,8 +145,7 @@ def add_answer(
     event = ScheduledAnswerSent(Answer(now_ms, author), written_at, asked_at)
     update = cases.apply_if_exists(transactions, now_ms, customer, event)
     results = [DeliveryResult(one.message.seq, DeliveryState.SENT) for one in stored]
-    keys = (_to_bounce_key(mail.message_id, to) for to in (route.to, route.tagged_to) if to)
-    if any(receipts.has_key(database, key) for key in keys):
+    if receipts.has_key(database, _to_bounce_key(mail.message_id, route.to)):
         failed = (DeliveryState.FAILED, FailureReason.REFUSED)
         results = [DeliveryResult(one.seq, *failed) for one in results]
     recorded = delivery_states.apply(transactions, now_ms, customer, EMAIL_CHANNEL, results)
@@ -165,10 +164,9 @@ def record_bounce(database: Database, report: MailReport, id_hash: str) -> SentM
         table.id_hash == id_hash, MessageTable.agent.is_null(False)
     )
     for customer, mailbox, first, last in fetch_rows(database, query.limit(1)):
-        route = routes.find_for_answers(database, customer, [first]).get(first, ReplyRoute())
-        has_failed = route.to in failed or route.tagged_to in failed
-        attempts = dict.fromkeys(range(first, last + 1), 1) if has_failed else {}
-        return SentMail("", customer, mailbox, route.to, attempts=attempts)
+        to = routes.find_for_answers(database, customer, [first]).get(first, ReplyRoute()).to
+        attempts = dict.fromkeys(range(first, last + 1), 1) if to in failed else {}
+        return SentMail("", customer, mailbox, to, attempts=attempts)
     return None
 
 

@@ -263,9 +263,8 @@ def _make_envelope(arrival: Arrival, placement: Aside | Placement) -> Envelope:
 def _suggest(arrival: Arrival, writer: MailAddress | None) -> MailAddress | None:
     mail = arrival.mail
     is_in_doubt = writer is None or arrival.is_from_website or mail.has_form_fields
-    named = None if arrival.tagged_sender else arrival.reply_address
-    if named or not (is_in_doubt or mail.kind is MailKind.FORWARD):
-        return named
+    if arrival.reply_address or not (is_in_doubt or mail.kind is MailKind.FORWARD):
+        return arrival.reply_address
     return suggest_customer(mail, arrival.own)
 
 

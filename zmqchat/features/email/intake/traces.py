@@ -86,6 +86,8 @@ def _erase_address(transactions: Transactions, address: str, person: Person) -> 
     database = transactions.database
     row_count = 0
     for row_id, customer, first, last in list_mails(database, address):
+        changes = _remove_recipient(database, customer, address)
+        row_count += sum(change.apply_gradually(transactions) for change in changes)
         row_count += erase_mail(transactions, row_id, customer, range(first, last + 1))
     changes = _remove_address(database, address, person)
     return row_count + sum(change.apply_gradually(transactions) for change in changes)
@@ -114,6 +116,22 @@ def erase_mail(transactions: Transactions, row_id: int, customer: str, seqs: ran
         changes.append(RowChange(known, known.customer == customer, {"subject": ""}))
     changes += list_deletions((mail.id == row_id) & (mail.customer == customer))
     return sum(change.apply_gradually(transactions) for change in changes)
+
+
+def _remove_recipient(database: Database, customer: str, address: str) -> Iterator[RowChange]:
+    """A thread in which release 0.8 merged several people has answers to each of them."""
+
+    def without_recipient(route: dict[str, Any]) -> None:
+        if route.get("to") == address:
+            del route["to"]
+
+    is_own = ReplyRouteTable.customer == customer
+    yield from rewrite(database, ReplyRouteTable.route, is_own, without_recipient)
+    own = ConversationTable.select(ConversationTable.id).where(
+        ConversationTable.customer == customer
+    )
+    sent = SentMailTable
+    yield RowChange(sent, sent.conversation.in_(own) & (sent.recipient == address))
 
 
 def _remove_address(database: Database, address: str, person: Person) -> Iterator[RowChange]:

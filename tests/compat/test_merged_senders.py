@@ -1,0 +1,250 @@
+"""Release 0.8 stored all buyers of a marketplace under its shared address."""
+
+import asyncio
+import contextlib
+import itertools
+import json
+from types import SimpleNamespace
+
+import pytest
+from tornado.httpclient import AsyncHTTPClient
+
+from tests.compat.releases import V0_8, by_release, unpack
+from tests.features.email.model.sink import Sink
+from tests.features.email.reading.mails import mail
+from tests.features.importing.sources.archive.archives import export_archive, import_archive
+from tests.features.privacy.copies import places
+from tests.settings.admin import admin_node
+from tests.support.accounts import ask, data_of
+from tests.support.client import eventually
+from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
+from tests.support.jobs import SENDERS, keep_running
+from tests.support.processes import PATIENCE_S
+from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
+from zmqchat.config import MailboxConfig, Node
+from zmqchat.features.email.corrections import merged_senders
+from zmqchat.store.db.transactions import open_database
+
+pytestmark = [pytest.mark.long, pytest.mark.cluster]
+
+MARKET = "orders@market.example"
+REPAIR = "separate merged e-mail senders"
+ONLY_SQLITE = pytest.mark.parametrize("make_db", ["sqlite"], indirect=True)
+
+_numbers = itertools.count()
+
+
+def tag(name, address=MARKET):
+    return address.replace("@", f"+{name}@")
+
+
+class Market:
+    """Uses the node at ``url``: that of 0.8 until `upgrade`."""
+
+    def __init__(self, shop, cluster, sink):
+        self.shop, self.cluster, self.sent, self.url = shop, cluster, sink.sent, cluster.urls[0]
+
+    async def upgrade(self):
+        await asyncio.to_thread(self.cluster.stop, "n1")
+        self.url = self.shop.url
+        await self.shop.node.jobs.run(REPAIR)
+
+    async def call(self, path, body=None):
+        return data_of(await ask(self.url + path, self.shop.person, body))
+
+    async def write(self, name, text, subject="Tent", sender=MARKET, dmarc="pass", **headers):
+        """Hand over a buyer's mail, and return its conversation, or None."""
+        path = "/api/mailboxes/support"
+        token = (await self.call(f"{path}/token", {}))["token"]
+        headers = {
+            "Authentication_Results": f"mx; dmarc={dmarc} header.from={sender.partition('@')[2]}",
+            "From": f"{name.title()} via Market <{sender}>",
+            "Reply_To": tag(name, sender),
+            "Message_ID": f"<{next(_numbers)}@x>",
+        } | headers
+        await AsyncHTTPClient().fetch(
+            f"{self.url}{path}/mail",
+            method="POST",
+            body=mail(text, Subject=subject, **headers),
+            headers={"Authorization": f"Bearer {token}", "Content-Type": "message/rfc822"},
+            request_timeout=PATIENCE_S,
+        )
+        rows = await self.call("/api/conversations?list=all")
+        return next((row["conversation"] for row in rows if text in str(row["lastMessage"])), None)
+
+    async def answer(self, name):
+        receipt = await self.call("/api/messages", {"receiver": name, "msg": "It has left."})
+        await eventually(
+            lambda: self.call(f"/api/conversations/{name}/delivery"),
+            lambda found: (
+                (receipt["message"]["seq"], "sent")
+                in [(one["seq"], one["state"]) for one in found["states"]]
+            ),
+        )
+        return self.sent[-1]
+
+    async def export(self, name):
+        return (await self.shop.ask(f"/api/customers/{name}/export")).body.decode()
+
+    async def erase(self, name, **body):
+        path, body = f"/api/customers/{name}/erasure", {"confirm": "erase", **body}
+        await eventually(
+            lambda: self.shop.ask(path, body), lambda got: got.code != 503 and data_of(got)["done"]
+        )
+
+    async def list_of(self, address):
+        rows = await self.call(f"/api/conversations?list=all&contact={address.replace('+', '%2B')}")
+        return {row["conversation"] for row in rows}
+
+
+@contextlib.asynccontextmanager
+async def open_market(folder, db):
+    """A node of 0.8, beside one of this version whose jobs the test runs."""
+    keep_running(SENDERS)
+    unpack(V0_8, release := folder / V0_8)
+    with Sink() as sink:
+        mailbox = {"id": "support", "address": "support@shop.example", "trusted_server": "mx"}
+        mailbox |= {"smtp_server": f"127.0.0.1:{sink.port}", "smtp_security": "none"}
+        mailbox |= {"conversation_per": "thread"}
+        cluster = ClusterProcesses(
+            folder,
+            nodes=1,
+            own_argv=by_release(release, ()),
+            database=db.url,
+            auth={"mode": "accounts"},
+            mailboxes=[mailbox],
+        )
+        own = {"mailboxes": [MailboxConfig(**mailbox)], "nodes": [Node("new", "127.0.0.1:0")]}
+        async with admin_node(folder, database=db.url, cluster=DEFAULTS["cluster"], **own) as shop:
+            with cluster:
+                yield Market(shop, cluster, sink)
+
+
+async def test_each_buyer_gets_her_own_threads(tmp_path, db, monkeypatch):
+    monkeypatch.setattr(merged_senders, "MAX_THREADS", 2)
+    async with open_market(tmp_path, db) as market:
+        ann = await market.write("ann", "Send it to 4 Mill Road.")
+        pegs = await market.write("ann", "Are there pegs?", "Pegs")
+        bob = await market.write("bob", "Is it waterproof?")
+        ours = await market.answer(ann)
+        await market.call(f"/api/customers/{ann}/note", {"text": "Refund agreed"})
+        await market.call(f"/api/customers/{ann}", {"displayName": "Ann Ashby", "edit": True})
+        content = {"kind": "answer", "conversation": bob, "to": MARKET, "msg": "Yes, it is."}
+        await market.call(
+            f"/api/drafts/{'a' * 32}", {"version": "tab12345.1", "replaces": [], "content": content}
+        )
+        before = await market.export(bob)
+        assert all(one in before for one in ("Mill Road", "Refund", "Ashby"))
+
+        await market.upgrade()
+
+        assert await market.list_of(tag("ann")) == {ann, pegs}
+        assert await market.list_of(tag("bob")) == {bob}
+        export = await market.export(bob)
+        assert "waterproof" in export
+        for secret in ("Mill Road", "Refund", "Ashby", tag("ann")):
+            assert secret not in export
+        assert (await market.call(f"/api/drafts/{'a' * 32}"))["content"]["to"] == tag("bob")
+        (card,) = await market.call(f"/api/conversations/{bob}/mails")
+        assert (card["sender"]["address"], card["via"]["address"]) == (tag("bob"), MARKET)
+
+        parent = {"In_Reply_To": ours.mail["Message-ID"].strip()}
+        assert await market.write("ann", "When?", "Re: Tent", **parent) == ann
+        assert await market.write("bob", "And mine?", "Re: Tent", **parent) not in (ann, None)
+        for name, buyer in ((ann, "ann"), (bob, "bob")):
+            assert (await market.answer(name)).recipients == [tag(buyer)]
+
+        await market.erase(ann)
+        assert not await asyncio.to_thread(places, db, "Mill Road", "Are there pegs", tag("ann"))
+        assert "waterproof" in await market.export(bob)
+
+
+@pytest.mark.parametrize("dmarc", ["pass", "none"])
+@ONLY_SQLITE
+async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc):
+    """Without a passed check, 0.8 kept answering the first buyer."""
+    async with open_market(tmp_path, db) as market:
+        both = await market.write("ann", "Send it to 4 Mill Road.", Message_ID="<first@x>")
+        parent = {"In_Reply_To": "<first@x>", "dmarc": dmarc}
+        assert await market.write("eli", "Can I collect it?", "Re: Tent", **parent) == both
+        eli = await market.write("eli", "Is there a bag?", "Bag")
+
+        await market.upgrade()
+
+        last = "eli" if dmarc == "pass" else "ann"
+        assert (await market.answer(both)).recipients == [tag(last)]
+        export = await market.export(eli)
+        assert ("collect" in export, "Mill Road" in export) == (True, False)
+        await market.erase(eli)
+        assert not await asyncio.to_thread(places, db, "collect it", tag("eli"))
+        assert await asyncio.to_thread(places, db, "Mill Road")
+
+
+@ONLY_SQLITE
+async def test_a_person_with_one_tag_keeps_her_note_and_name(tmp_path, db):
+    async with open_market(tmp_path, db) as market:
+        names = [
+            await market.write("shop", one, one, "kim@home.example") for one in ("Tent", "Bag")
+        ]
+        await market.call(f"/api/customers/{names[0]}/note", {"text": "Refund agreed"})
+        await market.call(f"/api/customers/{names[0]}", {"displayName": "Kim Ashby", "edit": True})
+
+        await market.upgrade()
+
+        assert await market.list_of("kim+shop@home.example") == set(names)
+        record = json.dumps(await market.call(f"/api/customers/{names[1]}?record=1"))
+        assert "Refund agreed" in record
+        assert "Kim Ashby" in await market.export(names[1])
+
+
+@ONLY_SQLITE
+async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_path, db):
+    async with open_market(tmp_path, db) as market:
+
+        async def diagnose():
+            findings = check_shared_addresses(market.shop.services.config)
+            return [one.text for one in await asyncio.to_thread(list, findings)]
+
+        async def act(name, action):
+            await market.call(f"/api/conversations/{name}/case", {"act": action})
+
+        names = [await market.write(one, f"I am {one}.") for one in ("ann", "bob", "max")]
+        await market.call(f"/api/conversations/{names[2]}/spam", {})
+        await act(names[0], "block")
+        await market.upgrade()
+
+        rule, block = await diagnose()
+        assert f"a spam rule for {MARKET}" in rule
+        assert f"a block of {MARKET}" in block
+        assert all(name in block for name in names)
+
+        await market.call("/api/mailboxes/support/sender-rules", {"sender": MARKET, "action": None})
+        for name in names:
+            await act(name, "unblock")
+        await act(names[0], "block")
+        assert await diagnose() == []
+        assert await market.write("bob", "Where is my tent?")
+
+
+@ONLY_SQLITE
+async def test_threads_from_a_running_old_node_and_from_its_archive(tmp_path, db, monkeypatch):
+    monkeypatch.setattr(merged_senders, "OVERLAP_MS", -1000)
+    async with open_market(tmp_path, db) as market:
+        ann = await market.write("ann", "Send it to 4 Mill Road.", Message_ID="<first@x>")
+        archive = await export_archive(db, tmp_path / "archive.zip")
+        await market.shop.node.jobs.run(REPAIR)
+
+        # The old node continues a repaired thread, and merges a new one.
+        assert await market.write("ann", "When?", "Re: Tent", In_Reply_To="<first@x>") == ann
+        assert (await market.answer(ann)).recipients == [tag("ann")]
+        bob = await market.write("bob", "Is it waterproof?")
+        await market.shop.node.jobs.run(REPAIR)
+        assert await market.list_of(tag("bob")) == {bob}
+
+    other = SimpleNamespace(url=f"sqlite:///{tmp_path}/imported.db")
+    for _ in range(2):
+        import_archive(other, archive)
+        with open_database(other.url) as transactions:
+            merged_senders.repair_all(transactions)
+            stored = transactions.database.execute_sql("SELECT address FROM channel_address")
+            assert stored.fetchall() == [(tag("ann"),)]
