@@ -10,7 +10,6 @@ from tests.web.world import world
 from zmqchat.client import Client, Refused, Token
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import cases
-from zmqchat.store.db import nodes
 from zmqchat.store.messages import scheduled_lists
 
 WAITING = "/api/conversations?list=waiting"
@@ -133,22 +132,6 @@ async def test_a_rating_needs_a_closing(tmp_path, acts):
         for act in acts:
             await shop.call("/api/conversations/carl/case", {"act": act}, "anna")
         assert await is_asked() == (True, True)
-
-
-async def test_it_starts_open_while_an_older_node_runs(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_7.value)
-    async with world(tmp_path) as here:
-        shop = Shop(here.node, here["faq"], here.everybody)
-        await shop.call("/api/messages", QUIET)
-        assert await read_statuses(shop) == {"carl": "open"}
-
-
-async def test_an_older_node_finds_no_flag_to_misread(tmp_path, db, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_7.value)
-    async with world(tmp_path, {"database": db.url}) as here:
-        shop = Shop(here.node, here["faq"], here.everybody)
-        await shop.call("/api/messages", QUIET | {"delayMs": 3_600_000})
-        assert list(db.run("SELECT hold_if_answered FROM scheduled_message")) == [(0,)]
 
 
 async def test_refusals(tmp_path):

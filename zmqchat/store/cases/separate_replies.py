@@ -6,7 +6,6 @@ from zmqchat.protocol.cases import ReferenceReason
 from zmqchat.store.cases import cases, references, topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import RepliedSeparately
-from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import CaseEntryTable
 
@@ -16,9 +15,6 @@ MAX_PER_MESSAGE = 10  # any reader of a mail can reply from any number of addres
 def record(transactions: Transactions, now_ms: int, answered: str, reply: str) -> cases.Updates:
     """Add a pointer to both, unless ``answered`` has this one since its last message."""
     database = transactions.database
-    # Upgrade from 0.7: its transcripts fail on an entry with an unknown reason.
-    if nodes.list_outdated(database, nodes.FeatureLevel.SEPARATE_REPLIES):
-        return []
     lock_case(database, answered)
     source = topics.find_conversation(database, answered)
     if source is None or answered == reply:

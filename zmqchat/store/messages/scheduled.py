@@ -24,7 +24,6 @@ from zmqchat.store.accounts import nonces
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
 from zmqchat.store.cases.case_history import ANSWERS_NOTHING
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -122,10 +121,7 @@ def insert(
     row = {field: getattr(draft, field.name.removeprefix("is_")) for field in _DRAFT_COLUMNS}
     if draft.is_interim:
         row[table.after_seq] = ANSWERS_NOTHING
-        # Upgrade from 0.7: its nodes would read the column as `hold_if_answered`.
-        row[_start_done] = draft.start_done and not nodes.list_outdated(
-            database, nodes.FeatureLevel.START_DONE
-        )
+        row[_start_done] = draft.start_done
     elif is_reply:
         row[table.after_seq] = last_seq
         row[table.written_at] = now_ms

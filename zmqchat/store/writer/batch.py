@@ -53,7 +53,6 @@ class Batch:
     the cases that stay closed or snoozed because the customer only said thanks.
     ``find_bot_obstacle``, if set, returns why a customer's messenger takes no automatic message.
     ``find_receiver_problem``, if set, returns why a notice cannot start a conversation.
-    ``may_start_done`` returns whether all nodes support `Draft.start_done`.
     """
 
     def __init__(
@@ -67,7 +66,6 @@ class Batch:
         find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None,
         find_open_thread: OpenThreadFinder | None = None,
         find_receiver_problem: Callable[[str], str | None] | None = None,
-        may_start_done: Callable[[], bool] = lambda: True,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
@@ -81,7 +79,6 @@ class Batch:
         self._find_bot_obstacle = find_bot_obstacle
         self._find_open_thread = find_open_thread
         self._find_receiver_problem = find_receiver_problem
-        self._may_start_done = may_start_done
         # Each job is paired with its index in ``results``.
         self._pending: list[tuple[int, MessageJob]] = []
         # Drafts with the same key as an earlier draft in this batch.
@@ -119,7 +116,6 @@ class Batch:
         has_new_customers = not customers <= heads.by_customer.keys()
         if has_new_customers:
             self._refuse_misaddressed(heads.by_customer)
-            self._gate_start_done()
         self._refuse_bots(cursor, statements, now_ms)
         if has_new_customers:
             self._create_conversations(cursor, statements, heads)
@@ -295,13 +291,6 @@ class Batch:
             if problem := self._find_receiver_problem(draft.conversation):
                 self._refuse(index, draft, ErrorCode.NOT_FOUND, problem)
         self._drop_resolved()
-
-    def _gate_start_done(self) -> None:
-        # Upgrade from 0.7: its nodes ask the customer to rate any case that is done.
-        jobs = [job for _, job in self._pending if job.draft.start_done]
-        if jobs and not self._may_start_done():
-            for job in jobs:
-                job.draft = msgspec.structs.replace(job.draft, start_done=False)
 
     def _refuse_bots(self, cursor: Cursor, statements: Statements, now_ms: int) -> None:
         """Refuse bots' undeliverable answers, or make them interim: the customer keeps waiting."""

@@ -26,7 +26,7 @@ import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.store.cases.closing import ThanksFinder
-from zmqchat.store.db import following, nodes
+from zmqchat.store.db import following
 from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
 from zmqchat.store.db.events import Events
@@ -260,11 +260,7 @@ class Writer:
             self.find_bot_obstacle,
             self.find_open_thread,
             self.find_receiver_problem,
-            self._may_start_done,
         )
-
-    def _may_start_done(self) -> bool:
-        return not nodes.list_outdated(self.database, nodes.FeatureLevel.START_DONE)
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         batch = self._make_batch(jobs)

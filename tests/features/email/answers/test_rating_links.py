@@ -33,7 +33,6 @@ from zmqchat.features.privacy import privacy
 from zmqchat.protocol.tokens import Purpose, Tokens
 from zmqchat.store.cases import cases
 from zmqchat.store.channels import rating_tokens
-from zmqchat.store.db import nodes
 from zmqchat.store.db.transactions import open_database
 
 pytestmark = pytest.mark.long
@@ -210,12 +209,3 @@ async def test_without_thumbs_a_yes_below_the_quote_is_new(rating_shop):
         letter = await send(shop)
         assert not token_of(letter)
         assert "Yes" in await reply(shop, letter, f"Thanks!\n\n{HEADER}{text_of(letter)}\nYes")
-
-
-async def test_it_starts_when_all_nodes_are_new(rating_shop, monkeypatch):
-    async with rating_shop() as shop:
-        for level in (nodes.FeatureLevel.RELEASE_0_7, nodes.FeatureLevel.RATING_LINKS):
-            is_old = level is nodes.FeatureLevel.RELEASE_0_7
-            monkeypatch.setattr(nodes, "FEATURE_LEVEL", level.value)
-            await shop.store.write(nodes.register, "other", http="127.0.0.1:1", url="", mesh="")
-            assert (token_of(await send(shop, done=is_old)) is None) is is_old

@@ -7,7 +7,6 @@ from tests.features.email.intake.threads import open_threads, put, read_rows
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.store.cases import references, separate_replies
-from zmqchat.store.db import nodes
 
 pytestmark = pytest.mark.long
 
@@ -62,11 +61,3 @@ async def test_pointers_are_limited_and_displace_no_duplicate(tmp_path, monkeypa
         names = [await put(shop, "Re: Tent", key, From=f"{one}@work.example") for one in "abc"]
         expected = [("has_duplicate", duplicate), ("separate_reply", names[1])]
         assert await read_pointers(shop, ann) == expected
-
-
-async def test_no_pointer_is_added_while_an_old_node_runs(tmp_path, monkeypatch):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.RELEASE_0_7.value)
-    async with open_threads(tmp_path) as shop:
-        ann = await put(shop, "Tent")
-        assert await put(shop, "Re: Tent", await shop.sent_key(ann), From=TOM, Cc=ANN)
-        assert await shop.call(f"/api/conversations/{ann}/entries") == []

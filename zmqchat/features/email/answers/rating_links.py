@@ -5,13 +5,10 @@ from __future__ import annotations
 from zmqchat.config import MailboxConfig
 from zmqchat.outbound.channels.channel import Handover
 from zmqchat.protocol.channels import ReplyRoute
-from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.cases import cases
 from zmqchat.store.channels import rating_tokens
-from zmqchat.store.db import nodes
-from zmqchat.store.db.dialects.base import Database
 from zmqchat.web.rest.services import Services
 
 
@@ -25,7 +22,7 @@ async def make(
     if any(one.is_automatic for one in handover.answers) or not _answers_one_person(route):
         return ""
     answer = handover.answers[-1].message
-    if not await services.store.read(_may_ask, answer):
+    if not await services.store.read(cases.awaits_rating, answer.conversation, answer.seq):
         return ""
     claims = rating_tokens.make_claims(answer, services.clock.now_ms())
     page = services.outbound.mailer.page_url(get_customer_site(answer.conversation), language)
@@ -36,10 +33,3 @@ def _answers_one_person(route: ReplyRoute) -> bool:
     if route.copies or (route.letter and route.letter.blind_copies):
         return False
     return bool(route.question_seqs)  # a forward and a new e-mail have none
-
-
-def _may_ask(database: Database, answer: Message) -> bool:
-    if not cases.awaits_rating(database, answer.conversation, answer.seq):
-        return False
-    # Upgrade from 0.7: its nodes refuse the link, and take quoted thumbs for new text.
-    return not nodes.list_outdated(database, nodes.FeatureLevel.RATING_LINKS)
