@@ -20,7 +20,7 @@ START_S = int(datetime.datetime(2026, 12, 22, 9, tzinfo=datetime.UTC).timestamp(
 STOPPED_CLOCK = str(Path(__file__).with_name("stopped_clock.py"))
 RANDOM_ID = re.compile(r"[0-9a-f]{32,}")
 FILE = {
-    "auth": {"mode": "accounts"},
+    "auth": {"mode": "accounts", "sites": [{"name": "shop", "origins": ["https://shop.example"]}]},
     "teams": [{"id": "sales", "name": "Sales"}],
     "mailboxes": [{"id": "trade", "address": "trade@shop.example", "conversation_per": "thread"}],
 }
@@ -75,14 +75,15 @@ class Day:
         created = data_of(await self._request("root", "/api/tokens", body))
         self.people[name] = bearer(created["user"], created["token"])
 
-    async def receive_mail(self, customer, text):
+    async def receive_mail(self, customer, text, *headers, subject="Hi"):
+        headers += (f"From: {customer}@home.example", "To: trade@shop.example")
         self.wait(30)
         token = data_of(await self._request("root", "/api/mailboxes/trade/token", {}))["token"]
         await AsyncHTTPClient().fetch(
             f"{self.url}/api/mailboxes/trade/mail",
             method="POST",
             headers={"Authorization": f"Bearer {token}", "Content-Type": "message/rfc822"},
-            body=f"From: {customer}@home.example\nTo: trade@shop.example\nSubject: Hi\n\n{text}",
+            body="\n".join([*headers, f"Subject: {subject}", "", text]),
             request_timeout=PATIENCE_S,
         )
         listed = (await self.ask("root", "/api/conversations?list=all"))["data"]

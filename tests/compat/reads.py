@@ -14,13 +14,14 @@ PARAMETERS = {
     "mailbox": "trade",
     "id": "draft-answer",
 }
-DAYS = "from=2026-12-20&to=2026-12-31"  # when the stores were written
+DAYS = "from=2026-12-20&to=2027-01-02"  # when the stores were written
 PERIODS = [DAYS, f"{DAYS}&counting=team"]
 FIGURES = ("conversations", "target", "unanswered", "wait")
 QUERIES = {
     "/api/conversations": [f"list={name}" for name in ("waiting", "snoozed", "mine", "all")],
     "/api/customers/{user}": ["", "record=1"],
     "/api/letter-defaults": ["mailbox=trade"],
+    "/api/notifications": ["", "grouped=1"],
     "/api/numbers": [DAYS],
     "/api/numbers/conversations": [f"{one}&figure={name}" for one in PERIODS for name in FIGURES],
     "/api/numbers/groups": [f"{one}&by={by}" for one in PERIODS for by in ("agent", "channel")],

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from tests.cli import runner
-from tests.compat.releases import LAST, RELEASES, by_release, unpack
+from tests.compat.releases import LAST, RELEASES, V0_6, by_release, unpack
 from tests.support.cluster_processes import ClusterProcesses
 from zmqchat import config
 from zmqchat.cli.server.layout import ServerLayout
@@ -47,7 +47,8 @@ def execute(database, sql, *values):
 
 @pytest.fixture(scope="module")
 def old(tmp_path_factory):
-    with node_of(TOO_OLD, tmp_path_factory.mktemp("old"), shared=True) as cluster:
+    """The newest release whose database is sure to have pending migrations."""
+    with node_of(V0_6, tmp_path_factory.mktemp("old"), shared=True) as cluster:
         yield cluster
 
 

@@ -30,6 +30,9 @@ async def use_scoped_tokens(day):
     await day.post("laptop", "/api/conversations/kim/entries", msg="Order 4711")
     await day.answer("laptop", "kim", "Yes.", status=403)
 
+    day.customers["shop:42"] = "shop:42"
+    await day.answer("crm", "shop:42", "It is packed.", interim=True, startDone=True)
+
 
 async def answer_questions(day):
     await day.write("ada", "Do you have the blue lamp?", clientId="a")
@@ -92,7 +95,15 @@ async def handle_mail(day):
     await day.receive_mail("ida", "Do you sell tents?")
     content = {"kind": "answer", "conversation": day.customers["ida"], "msg": "We do."}
     await day.post("root", "/api/drafts/draft-answer", version="page.1", content=content)
-    await day.receive_mail("jon", "We have moved.")
+
+    html = "<p>Do you sell <b>red</b> kites?<table border=1><tr><td>Size<td>M</table>"
+    await day.receive_mail("lou", html, "Content-Type: text/html", "Message-ID: <lou@x>")
+    headers = ("In-Reply-To: <lou@x>", "Cc: lou@home.example")
+    await day.receive_mail("max", "And in blue?", *headers, subject="Re: Hi")
+    await day.act("root", "max", "give", to="anna")
+    await day.post("root", "/api/workload/share-out", assignee="anna", scope="open", to=["root"])
+
+    await day.receive_mail("jon", "We have moved.")  # the last text to be indexed
     await day.act("anna", "jon", "done", noAnswerNeeded=True)
 
 
@@ -116,10 +127,13 @@ async def test_every_change_and_read_gives_the_same_values(tmp_path):
             lambda: day.ask("root", "/api/search?q=moved"), lambda got: "jon" in str(got)
         )
         await day.post("crm", "/api/conversation-search", q="parcel", filters=["status:open"])
+        await day.post("crm", "/api/conversation-search?matching=wide", q="dov parcel")
         reads = {
             path: await day.ask("root", path) for path in sorted(released_reads(day.customers))
         }
         assert reads[f"/api/numbers?{DAYS}"]["data"]["total"]["answers"] > 5
+        assert reads["/api/conversations/lou/mails?"]["data"][0]["layout"]
+        assert reads["/api/conversations/lou/references?"]["data"][0]["conversation"] == "max"
         assert not [one for path, one in reads.items() if "/numbers" in path and "error" in one]
         del reads["/api/push/key?"]  # random
         return day.responses | reads

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import re
 import subprocess
 import sys
@@ -11,15 +12,29 @@ from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any, NamedTuple
 
+import msgspec
 import pytest
 
 from tests.compat.letters import ALL_RECIPIENTS, check_letters_leave
-from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, unpack
+from tests.compat.releases import (
+    LAST,
+    RELEASES,
+    V0_1,
+    V0_2,
+    V0_3,
+    V0_4,
+    V0_5,
+    V0_6,
+    V0_7,
+    V0_8,
+    unpack,
+)
 from tests.compat.write_stores import OBJECTS, UPGRADED_FROM, fill, restore, restore_bucket
 from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.backup import backup
 from zmqchat.features.customer_records import queries as records
+from zmqchat.features.email.layout.records import Layout
 from zmqchat.features.installed import DATA
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.search.service import Search
@@ -33,7 +48,7 @@ from zmqchat.store.accounts import (
     report_tokens,
     scoped_tokens,
 )
-from zmqchat.store.cases import case_entries, wait_marks
+from zmqchat.store.cases import case_entries, cases, references, wait_marks
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects import dialect_from_url
@@ -44,9 +59,10 @@ from zmqchat.store.messages import (
     conversations,
     customer_profile,
     files,
+    scheduled,
     scheduled_lists,
 )
-from zmqchat.store.models import tables
+from zmqchat.store.models import ScheduledMessageTable, tables
 from zmqchat.store.objects import pointers, sealing
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.writer import logins
@@ -83,6 +99,12 @@ CUSTOMERS = {
 }
 CUSTOMERS[V0_6] = [*CUSTOMERS[V0_5], "uma@home.example", "orders@mill.example", "Vic"]
 CUSTOMERS[V0_7] = [*CUSTOMERS[V0_6], "Wes"]
+CUSTOMERS[V0_8] = [
+    *CUSTOMERS[V0_7],
+    "kay@home.example",
+    "tom@home.example",
+    *["orders@market.example"] * 2,
+]
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
 Rows = dict[str, list[dict[str, Any]]]
@@ -178,7 +200,7 @@ async def test_accounts_are_preserved(old: Old) -> None:
         signed_out = await store.read(access_checks.signed_out_since, 0)
         ended = {one for one in signed_out if "challenge" not in one}
         # The node of an upgraded store has purged older records, and ended expired sign-ins.
-        if old.release in (V0_6, V0_7):
+        if old.release in RELEASES[5:]:
             assert {"a sign-in of 0.6", "push-sam's sign-in"} <= ended
         elif old.release in UPGRADED_FROM:
             assert "sam's sign-in" in ended
@@ -288,6 +310,31 @@ async def test_tokens_records_and_moved_files_of_0_7_are_readable(old: Old) -> N
         assert await store.read(has_moved_files_mark)
 
 
+@pytest.mark.parametrize("old", [V0_8], indirect=True)
+async def test_layouts_pointers_ratings_and_notices_of_0_8_are_readable(old: Old) -> None:
+    async with store_of(old) as store:
+        names = {one.display_name: one.name for one in await store.read(accounts.read)}
+        kay, tom = names["kay@home.example"], names["tom@home.example"]
+        for customer, expected in ((kay, ("separate_reply", tom)), (tom, ("replies_to", kay))):
+            (pointer,) = await store.read(references.read, customer)
+            assert (pointer.reason, pointer.other) == expected
+        rating = await store.read(cases.find_rating, kay)
+        assert (rating.kind, rating.msg) == ("good", "Quick!")
+
+        envelopes = [json.loads(row["envelope"]) for row in old.after["incoming_mail"]]
+        (stored,) = (one["layout"] for one in envelopes if one.get("layout"))
+        layout = msgspec.json.decode(stored, type=Layout)
+        text = (await store.read(conversations.read_page, kay)).messages[0].msg
+        marked = {(one.kind, text[one.start : one.end]) for one in layout.marks}
+        assert {("bold", "red"), ("link", "kites")} <= marked
+
+        (state,) = await store.read(conversations.get_states, ["shop:now"])
+        assert state.case.status == "done"
+        is_quiet = ScheduledMessageTable.client_id == "quiet-notice"
+        (row,) = await store.read(scheduled.read_and_lock, is_quiet)
+        assert scheduled._from_row(row).draft.start_done
+
+
 @pytest.mark.long
 async def test_the_last_release_works_with_newer_tables(
     make_db: Callable[[Path], TempDatabase], tmp_path: Path, garage
@@ -297,7 +344,7 @@ async def test_the_last_release_works_with_newer_tables(
     restore(db, UPGRADED_FROM[LAST])
     migrate(dialect_from_url(db.url))
     fill(db, LAST, tmp_path / "objects")
-    restore_bucket(garage, tmp_path / "objects")
+    restore_bucket(garage)
     query = "SELECT msg FROM message WHERE 'mia' IN (sender, receiver) ORDER BY seq"
     assert [text for (text,) in db.run(query)] == TEXTS
     await check_letters_leave(db, tmp_path, ALL_RECIPIENTS, files=garage.config.files)
@@ -312,6 +359,7 @@ async def test_the_last_release_works_with_newer_tables(
         (V0_5, "features.backup", ["shipping"]),
         (V0_6, "features.backup", ["shipping"]),
         (V0_7, "features.backup", ["shipping"]),
+        (V0_8, "features.backup", ["shipping"]),
     ],
 )
 def test_a_released_backup_is_restored(
