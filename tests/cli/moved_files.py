@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import shutil
 from pathlib import Path
 
@@ -32,6 +33,22 @@ def succeed(run, *arguments):
     result = run(*arguments)
     assert result.code == SUCCESS, result.err
     return "\n".join([result.out, *result.err])
+
+
+def wrap_restic(script):
+    """Return a PATH whose restic first runs a script."""
+    Path("bin").mkdir()
+    Path("bin/restic").write_text(f'#!/bin/sh\n{script}\nexec {RESTIC} "$@"\n')
+    Path("bin/restic").chmod(0o755)
+    return f"{Path('bin').absolute()}:{os.environ['PATH']}"
+
+
+def damage(file):
+    """Return the content that the file had."""
+    content = file.read_bytes()
+    file.chmod(0o600)
+    file.write_bytes(content[::-1])
+    return content
 
 
 @pytest.fixture

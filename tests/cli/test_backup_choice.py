@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 import shutil
 import sqlite3
 import subprocess
@@ -11,10 +12,12 @@ from pathlib import Path
 
 import pytest
 
+from tests.cli.moved_files import damage, wrap_restic
 from tests.cli.runner import NODES
 from tests.support.backups.cheap_keys import create_cheap_repository
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import ERROR, SUCCESS
+from zmqchat.cli.server import backups
 from zmqchat.cli.server.restic.settings import new_recovery_key
 from zmqchat.store.db import backup_trail
 from zmqchat.store.db.transactions import open_database
@@ -76,6 +79,71 @@ def test_an_inconsistent_or_damaged_snapshot_of_0_7_is_skipped(run, first):
     result = run(*EXTRACT, "intact")
     assert first in result.out, result.err
     assert "restic restore failed" in "".join(result.err)
+
+
+def test_an_unreadable_snapshot_needs_an_id_and_stops_no_backup(run, first, monkeypatch):
+    assert run(*ONCE).code == SUCCESS
+    newest = run("daily-backup", "list").out[:8]
+    (file,) = Path("daily/restic/snapshots").glob(f"{newest}*")
+    content = damage(file)
+    skipped = f"restic skipped the snapshot {newest}"
+
+    for options in ((), ("--snapshot", newest)):
+        refused = run(*EXTRACT, "chosen", *options)
+        assert refused.code == ERROR
+        assert skipped in refused.err[0]
+        assert first in refused.err[-1]
+    for command in (("daily-backup", "list"), (*EXTRACT, "chosen", "--snapshot", first)):
+        result = run(*command)
+        assert result.code == SUCCESS
+        assert first in result.out
+        assert skipped in result.err[0]
+
+    monkeypatch.setattr(backups, "is_expired", lambda _: True)
+    for _ in range(3):
+        assert "restic check failed" in "".join(run(*ONCE).err)
+    listed = run("daily-backup", "list").out
+    assert listed.count("not verified") == 2  # last night's was spared
+    assert first in listed
+    assert run(*EXTRACT, "later", "--snapshot", listed[:8]).code == SUCCESS
+
+    file.write_bytes(content)
+    assert run(*EXTRACT, "returned", "--snapshot", newest).code == SUCCESS
+    file.unlink()  # as the manual advises
+    assert run(*ONCE).code == SUCCESS
+
+
+def test_only_unreadable_snapshots_are_not_an_empty_repository(run, first):
+    damage(*Path("daily/restic/snapshots").glob(f"{first}*"))
+    for command in (("daily-backup", "list"), (*EXTRACT, "chosen")):
+        result = run(*command)
+        assert (result.code, result.out) == (ERROR, "")
+        assert "no backup can be read" in result.err[-1]
+
+
+@pytest.mark.usefixtures("first")
+def test_an_outage_does_not_hide_whose_backups_are_off_site(run, monkeypatch, tmp_path):
+    shutil.copytree("daily/restic", disk := tmp_path / "disk")
+    monkeypatch.setenv("ZMQCHAT_OFFSITE_TARGET", str(disk))
+    (file,) = disk.glob("snapshots/*")
+    with monkeypatch.context() as patch:
+        outage = f"echo could not load snapshot {file.name[:8]}: 503 >&2; echo []; exit"
+        script = f'[ "$1 $RESTIC_REPOSITORY" = "snapshots {disk}" ] && {{ {outage}; }}'
+        patch.setenv("PATH", wrap_restic(script))
+        assert run(*ONCE).code == ERROR
+    assert list(disk.glob("snapshots/*")) == [file]
+    damage(file)
+    run(*ONCE)
+    assert len(list(disk.glob("snapshots/*"))) == 2
+
+
+@pytest.mark.usefixtures("first")
+def test_a_snapshot_that_restic_could_not_tag_is_not_called_verified(run, monkeypatch):
+    monkeypatch.setenv("PATH", wrap_restic('[ "$1" = tag ] && rm daily/restic/snapshots/$3*'))
+    os.utime(stamp := Path("daily", backups.LOCAL_STAMP), (0, 0))
+    result = run(*ONCE)
+    assert (result.code, result.out, stamp.stat().st_mtime) == (ERROR, "", 0)
+    assert "restic skipped the snapshot" in result.err[-1]
 
 
 def test_machines_extend_one_trail_at_the_same_time(server):

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import signal
+import subprocess
 from pathlib import Path
 
 import pytest
 
 from tests.cli import moved_files
-from tests.cli.moved_files import ONCE, RESTIC, URL, configure, succeed
+from tests.cli.moved_files import ONCE, RESTIC, URL, configure, damage, succeed, wrap_restic
 from tests.features.email.answers.shop import inbox, open_shop
 from tests.support.backups.files import add_files, read_hashes
 from tests.support.processes import ZMQCHAT, Process, wait_until
@@ -25,14 +27,6 @@ from zmqchat.store.objects import pointers, refill_state
 REFILL = ("daily-backup", "restore-files")
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("run", "offsite")]
 hashes, offsite = moved_files.hashes, moved_files.offsite
-
-
-def wrap_restic(script):
-    """Return a PATH whose restic first runs a script."""
-    Path("bin").mkdir()
-    Path("bin/restic").write_text(f'#!/bin/sh\n{script}\nexec {RESTIC} "$@"\n')
-    Path("bin/restic").chmod(0o755)
-    return f"{Path('bin').absolute()}:{os.environ['PATH']}"
 
 
 def empty(bucket):
@@ -140,6 +134,40 @@ def test_files_are_lost_only_once_every_backup_was_read(run, garage, monkeypatch
     assert not is_unfinished()
     succeed(run, "restore", "meanwhile")
     assert not is_unfinished()
+
+
+def read_offsite(*arguments):
+    command = [RESTIC, "--no-cache", "--repo=disk", "--json", *arguments]
+    variables = {"RESTIC_PASSWORD": os.environ["ZMQCHAT_RECOVERY_KEY"]}
+    return json.loads(
+        subprocess.run(command, env=variables, check=True, capture_output=True).stdout
+    )
+
+
+def find_pack(blob_id):
+    indexes = (read_offsite("cat", "index", one.name) for one in Path("disk/index").iterdir())
+    packs = (pack for index in indexes for pack in index["packs"])
+    name = next(one["id"] for one in packs if any(blob["id"] == blob_id for blob in one["blobs"]))
+    return Path("disk/data", name[:2], name)
+
+
+@pytest.mark.parametrize("part", ["snapshot", "tree"])
+def test_the_files_of_an_unreadable_batch_are_not_lost(run, garage, hashes, part):
+    succeed(run, *ONCE)
+    batch = read_offsite("snapshots", "--tag=zmqchat-objects")[0]
+    file = find_pack(batch["tree"]) if part == "tree" else Path("disk/snapshots", batch["id"])
+    content = damage(file)
+    empty(garage.bucket)
+    result = run(*REFILL)
+    assert f"restic skipped the snapshot {batch['id'][:8]}" in "".join(result.err)
+    assert "lacks 2 of 3 moved files; a backup could not be read" in result.err[-1]
+    assert is_unfinished()
+
+    file.write_bytes(content)
+    succeed(run, *REFILL)
+    assert read_hashes(URL, garage.bucket) == hashes
+    damage(file)
+    assert "2 of 3 added" in run(*ONCE).out
 
 
 @pytest.mark.usefixtures("hashes")

@@ -66,9 +66,10 @@ def daily_backup(file: Path | None, once: bool) -> None:
 def list_snapshots(config: Config, offsite: bool) -> None:
     """List restic's backups, newest first."""
     from zmqchat.cli.daily_snapshots import open_repository
+    from zmqchat.cli.server.restic.choice import describe_snapshots
 
     with open_repository(config, _require_folder(config), offsite=offsite) as repository:
-        click.echo("\n".join(map(str, repository.list_snapshots())) or "there is no backup yet")
+        click.echo("\n".join(describe_snapshots(repository)) or "there is no backup yet")
 
 
 @daily_backup.command("extract")

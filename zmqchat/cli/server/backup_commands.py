@@ -15,7 +15,7 @@ from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.ownership import plan_ownership, require_root_owned
 from zmqchat.cli.server.plan import ServerChange, apply_plan, print_plan
 from zmqchat.cli.server.restic import contents, setup
-from zmqchat.cli.server.restic.choice import choose_snapshot
+from zmqchat.cli.server.restic.choice import choose_snapshot, describe_snapshots, list_candidates
 from zmqchat.cli.server.restic.extraction import extract_snapshot
 from zmqchat.cli.server.restic.recovery import ServerRecovery
 from zmqchat.cli.server.restic.repository import (
@@ -156,7 +156,7 @@ def backup_list(layout: ServerLayout, offsite: bool) -> None:
     """List the backups, newest first."""
     found: list[object] = [] if offsite else [*backups.list_files(layout.backups)]
     if offsite or (layout.backups / LOCAL_FOLDER).exists():
-        found[:0] = _own_repository(layout, offsite=offsite).list_snapshots()
+        found[:0] = describe_snapshots(_own_repository(layout, offsite=offsite))
     click.echo("\n".join(map(str, found)) or "there is no backup yet")
 
 
@@ -225,10 +225,10 @@ def server_recover(
     source = _open_source(layout, address, region)
     with backups.locked(layout.backups), contents.staging_folder(layout.backups) as staging:
         with setup.explaining_access(layout, source.target):
-            snapshots = source.list_snapshots()
-        if only_list:
-            click.echo("\n".join(map(str, snapshots)) or "there is no backup yet")
-            return SUCCESS
+            if only_list:
+                click.echo("\n".join(describe_snapshots(source)) or "there is no backup yet")
+                return SUCCESS
+            snapshots = list_candidates(source, snapshot)
         recovery = ServerRecovery(layout, source, staging, accept)
         is_sound = functools.partial(stage_if_sound, source, staging)
         chosen = choose_snapshot(snapshots, snapshot, is_sound)

@@ -11,11 +11,39 @@ from collections.abc import Callable, Sequence
 
 import click
 
+from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.histories import split_histories
-from zmqchat.cli.server.restic.repository import ResticSnapshot
+from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
 from zmqchat.errors import StartError
 
 _FORKED = "these backups come from different copies of the database, as with a cloned machine"
+_NONE_READABLE = "no backup can be read"
+
+
+def describe_snapshots(repository: ResticRepository) -> list[str]:
+    """Return a line for each readable snapshot, and warn of the others. Raise if none is left."""
+    skipped: list[gaps.SkippedSnapshotError] = []
+    snapshots = repository.list_snapshots(skipped.append)
+    for gap in skipped:
+        gaps.warn(gap)
+    if skipped and not snapshots:
+        raise StartError(_NONE_READABLE)
+    return list(map(str, snapshots))
+
+
+def list_candidates(repository: ResticRepository, wanted: str | None) -> list[ResticSnapshot]:
+    """Return the snapshots to choose from. An unreadable one has no date, and may be the newest."""
+    skipped: list[gaps.SkippedSnapshotError] = []
+    snapshots = repository.list_snapshots(skipped.append)
+    if skipped and not any(_has_id(one, wanted) for one in snapshots):
+        causes = "\n".join(map(str, skipped))
+        if not snapshots:
+            raise StartError(f"{causes}\n{_NONE_READABLE}")
+        advice = f"an unreadable backup may be the {'wanted' if wanted else 'newest'} one"
+        raise _refusal(f"{causes}\n{advice}, so try again", snapshots, joint=", or")
+    for gap in skipped:
+        gaps.warn(gap)
+    return snapshots
 
 
 def choose_snapshot(
@@ -40,9 +68,13 @@ def choose_snapshot(
     return chosen
 
 
+def _has_id(snapshot: ResticSnapshot, wanted: str | None) -> bool:
+    return wanted in (snapshot.id, snapshot.id[:8])
+
+
 def _find_by_id(snapshots: Sequence[ResticSnapshot], wanted: str) -> ResticSnapshot:
     for snapshot in snapshots:
-        if wanted in (snapshot.id, snapshot.id[:8]):
+        if _has_id(snapshot, wanted):
             return snapshot
     raise _refusal("no such backup", snapshots)
 

@@ -11,7 +11,7 @@ import click
 
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.restic import contents
-from zmqchat.cli.server.restic.choice import choose_snapshot
+from zmqchat.cli.server.restic.choice import choose_snapshot, list_candidates
 from zmqchat.cli.server.restic.repository import ResticRepository
 from zmqchat.cli.server.restic.soundness import stage_if_sound
 from zmqchat.errors import StartError
@@ -27,7 +27,7 @@ def extract_snapshot(
         raise StartError(f"{path} already exists; refusing to overwrite it")
     with backups.locked(folder), contents.staging_folder(folder) as staging:
         is_sound = functools.partial(stage_if_sound, repository, staging)
-        chosen = choose_snapshot(repository.list_snapshots(), wanted, is_sound)
+        chosen = choose_snapshot(list_candidates(repository, wanted), wanted, is_sound)
         if not staging.exists():
             repository.download(chosen, staging)
         try:

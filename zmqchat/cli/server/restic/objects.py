@@ -19,6 +19,7 @@ from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.bucket_check import require_complete
+from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.repository import ResticRepository
 from zmqchat.config import Config
 from zmqchat.store.objects import sealing
@@ -43,7 +44,8 @@ class ObjectTransfer:
         self._bucket = require_bucket(config)
 
     def fill_repository(self, offsite: ResticRepository) -> None:
-        self._moved.compare(OFFSITE, offsite.list_objects())
+        # The objects of an unreadable batch count as missing, and are copied again.
+        self._moved.compare(OFFSITE, offsite.list_objects(gaps.warn))
         if count := self._moved.count_missing(OFFSITE):
             click.echo(f"copying {format_count(count, 'moved file')} to {offsite}")
         for files in _split(self._moved.list_missing(OFFSITE)):

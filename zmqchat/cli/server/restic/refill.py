@@ -23,7 +23,7 @@ from zmqchat.cli.progress import Progress
 from zmqchat.cli.server import backups, refill_lock
 from zmqchat.cli.server.bucket_check import require_complete
 from zmqchat.cli.server.programs import ProgramError
-from zmqchat.cli.server.restic import contents
+from zmqchat.cli.server.restic import contents, gaps
 from zmqchat.cli.server.restic.objects import BATCH_BYTES, OFFSITE, is_intact, print_result
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
 from zmqchat.config import Config
@@ -68,18 +68,17 @@ def restore_files(
                 click.echo(f"restoring {format_count(count, 'moved file')} from the backups")
                 click.echo("answers wait for their files, so a restore can be confirmed meanwhile")
                 offsite = offsite.with_cache(staging / "cache") if offsite else None
-                databases = _list_databases([offsite, local], folder)
                 with Progress() as progress:
-                    _Refill(bucket, moved, staging, progress).run(offsite, databases)
+                    _Refill(bucket, moved, staging, progress).run(offsite, local, folder)
         require_complete(moved, bucket.address, "they cannot be read from the backups either")
         print_result(moved, bucket.address, count)
 
 
 def _list_databases(
-    repositories: Sequence[ResticRepository | None], folder: Path
+    repositories: Sequence[ResticRepository | None], folder: Path, on_gap: gaps.GapHandler
 ) -> Iterator[_FetchDatabase]:
     for repository in filter(None, repositories):
-        for snapshot in repository.list_snapshots():
+        for snapshot in repository.list_snapshots(on_gap):
             yield functools.partial(_download_database, repository, snapshot)
     for file in backups.list_files(folder):
         yield functools.partial(lambda path, _: path, file)
@@ -107,11 +106,14 @@ class _Refill:
         self._has_unread_backup = False
         self._large_uploads = threading.Semaphore(LARGE_UPLOADS_AT_ONCE)
 
-    def run(self, offsite: ResticRepository | None, databases: Iterator[_FetchDatabase]) -> None:
+    def run(
+        self, offsite: ResticRepository | None, local: ResticRepository | None, folder: Path
+    ) -> None:
         """Return only if whatever is still missing is known to be in no backup."""
         address = self._bucket.address
+        databases = _list_databases([offsite, local], folder, self._warn)
         if offsite:
-            self._moved.compare(OFFSITE, self._measure(offsite.list_objects()))
+            self._moved.compare(OFFSITE, self._measure(offsite.list_objects(self._warn)))
             # Files that have moved since the last backup are the newest, and are in its database.
             missing = self._moved.list_missing(address)
             if any(self._moved.find_batch(OFFSITE, file) is None for file in missing):
@@ -128,18 +130,20 @@ class _Refill:
             yield name, size, batch
 
     def _restore_batches(self, offsite: ResticRepository) -> None:
-        snapshots = offsite.list_batches()
+        snapshots = offsite.list_batches(self._warn)
         for group in self._group_batches():
             with self._scratch() as folder:
                 download = functools.partial(self._download_batch, offsite, folder)
-                downloads = dict(run_parallel(download, (snapshots[batch] for batch in group)))
+                readable = (snapshots[batch] for batch in group if batch in snapshots)
+                downloads = dict(run_parallel(download, readable))
                 self._upload_all(
                     (file, folder / batch / file.pointer.name)
                     for batch, files in group.items()
                     for file in files
                 )
             if not all(downloads.values()):
-                offsite.list_batches()  # if the target is down, stop instead of trying every batch
+                # If the target is down, stop instead of trying every batch.
+                offsite.list_batches(self._warn)
 
     def _group_batches(self) -> Iterator[dict[str, list[MovedFile]]]:
         """Yield the batches to fetch at once. They need no more room than one large batch."""

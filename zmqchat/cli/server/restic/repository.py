@@ -23,7 +23,7 @@ from zmqchat import backoff
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.server.layout import BackupLayout
 from zmqchat.cli.server.programs import ProgramError
-from zmqchat.cli.server.restic import network
+from zmqchat.cli.server.restic import gaps, network
 from zmqchat.cli.server.restic.contents import BACKUP_FILE, CONFIG_FOLDER
 from zmqchat.cli.server.restic.pieces import join_file
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
@@ -134,6 +134,9 @@ class ResticRepository:
 
     With ``is_unattended``, restic may retry an unreachable target for as long as it wants.
     ``uses_shell`` adds the shell's network settings, for a server that has lost its own.
+
+    A listing calls ``on_gap`` for each snapshot that it cannot read, and returns the rest. By
+    default, it raises instead.
     """
 
     def __init__(
@@ -173,11 +176,14 @@ class ResticRepository:
             ResticRepository(self._layout, self.key, BackupTarget(str(draft))).create()
             draft.rename(folder)
 
-    def list_snapshots(self) -> list[ResticSnapshot]:
+    def list_snapshots(self, on_gap: gaps.GapHandler = gaps.refuse) -> list[ResticSnapshot]:
         """Return the snapshots, newest first. Those dated in the future come last."""
-        output = self._run("snapshots", "--no-lock", "--json", f"--tag={_TAG}")
-        found = msgspec.json.decode(output, type=list[ResticSnapshot] | None) or []
+        found = self._list_tagged(_TAG, on_gap)
         return sorted(found, key=lambda one: (not one.is_in_future, one.time), reverse=True)
+
+    def _list_tagged(self, tag: str, on_gap: gaps.GapHandler) -> list[ResticSnapshot]:
+        output = self._run("snapshots", "--no-lock", "--json", f"--tag={tag}", on_gap=on_gap)
+        return msgspec.json.decode(output, type=list[ResticSnapshot] | None) or []
 
     def store(
         self, folder: Path, tags: Sequence[str] = (), *, dry_run: bool = False
@@ -192,19 +198,20 @@ class ResticRepository:
         tags = f"--tag={_OBJECTS_TAG},{_BATCH_TAG}{batch.name}"
         self._run("backup", "--force", tags, batch.name, cwd=batch.parent)
 
-    def list_objects(self) -> Iterator[tuple[str, int, str]]:
+    def list_objects(self, on_gap: gaps.GapHandler = gaps.refuse) -> Iterator[tuple[str, int, str]]:
         """Yield each object's name, size and batch. There may be millions."""
         with tempfile.TemporaryFile("w+", errors="replace", dir=self._layout.backups) as lines:
-            self._run("find", "--long", "--no-lock", f"--tag={_OBJECTS_TAG}", "*", stdout=lines)
+            options = ("--long", "--no-lock", f"--tag={_OBJECTS_TAG}")
+            self._run("find", *options, "*", stdout=lines, on_gap=on_gap)
+            lines.seek(0)
+            gaps.report_gaps(str(self), lines, on_gap)
             lines.seek(0)
             for match in filter(None, map(_OBJECT_LINE.match, lines)):
                 yield match["name"], int(match["size"]), match["batch"]
 
-    def list_batches(self) -> dict[str, str]:
+    def list_batches(self, on_gap: gaps.GapHandler = gaps.refuse) -> dict[str, str]:
         """Return the id of each batch's snapshot."""
-        output = self._run("snapshots", "--no-lock", "--json", f"--tag={_OBJECTS_TAG}")
-        found = msgspec.json.decode(output, type=list[ResticSnapshot] | None) or []
-        return {snapshot.batch: snapshot.id for snapshot in found}
+        return {one.batch: one.id for one in self._list_tagged(_OBJECTS_TAG, on_gap)}
 
     def download_objects(self, snapshot_id: str, parent: Path) -> None:
         """Write a batch's folder. To find it by its tag, restic would read every snapshot."""
@@ -229,7 +236,8 @@ class ResticRepository:
         if any(snapshot.time.weekday() == 0 for snapshot in expired):
             options.append("--max-unused=0")
         command = ["forget", "--prune", *(one.id for one in expired)] if expired else ["prune"]
-        self._run(*command, *options)
+        # Another machine may just have deleted one. Any that remains expires again the next night.
+        self._run(*command, *options, on_gap=gaps.warn)
 
     def download(self, snapshot: ResticSnapshot, folder: Path) -> None:
         self._restore(snapshot, folder)
@@ -242,9 +250,16 @@ class ResticRepository:
         folder.mkdir(mode=0o700)
         self._run("restore", "--no-lock", snapshot.id, f"--target={folder}", *options)
 
-    def _run(self, *arguments: str, cwd: Path | None = None, stdout: IO[str] | None = None) -> str:
+    def _run(
+        self,
+        *arguments: str,
+        cwd: Path | None = None,
+        stdout: IO[str] | None = None,
+        on_gap: gaps.GapHandler = gaps.refuse,
+    ) -> str:
         result = self._execute_when_unlocked(arguments, cwd, stdout)
         if not result.returncode:
+            gaps.report_gaps(str(self), result.stderr.splitlines(), on_gap)
             return result.stdout
         if "wrong password" in result.stderr:
             raise WrongRecoveryKeyError(f"the recovery key does not open the backups in {self}")

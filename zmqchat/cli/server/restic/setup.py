@@ -13,6 +13,7 @@ from zmqchat.cli.server.backup_unit import allow_folder
 from zmqchat.cli.server.layout import BackupLayout, ServerLayout, read_file
 from zmqchat.cli.server.plan import ServerChange
 from zmqchat.cli.server.programs import ProgramError, plan_packages, run
+from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.contents import set_aside
 from zmqchat.cli.server.restic.repository import (
     FOLDER_ADVICE,
@@ -78,7 +79,7 @@ def use_key(layout: ServerLayout, key: str) -> None:
         set_aside(settings_path(layout))
     if (layout.backups / LOCAL_FOLDER).exists():
         try:
-            ResticRepository(layout, key).list_snapshots()
+            ResticRepository(layout, key).list_snapshots(gaps.warn)
         except StartError:
             set_aside(layout.backups / LOCAL_FOLDER)
             (layout.backups / backups.LOCAL_STAMP).unlink(missing_ok=True)
@@ -110,7 +111,7 @@ def prepare_target(layout: BackupLayout, key: str, target: BackupTarget) -> None
     repository = ResticRepository(layout, key, target)
     with explaining_access(layout, target):
         try:
-            repository.list_snapshots()
+            repository.list_snapshots(gaps.warn)
         except ProgramError:
             repository.create()  # refuses to replace a repository
 

@@ -10,7 +10,7 @@ import click
 from zmqchat.cli.common import open_database
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_run import FAILURES, BackupRun, VanishedDatabaseError
-from zmqchat.cli.server.restic import contents, pieces, shared_bucket
+from zmqchat.cli.server.restic import contents, gaps, pieces, shared_bucket
 from zmqchat.cli.server.restic.histories import split_histories
 from zmqchat.cli.server.restic.objects import ObjectTransfer
 from zmqchat.cli.server.restic.repository import (
@@ -55,7 +55,7 @@ class SnapshotRun(BackupRun):
         snapshots = None
         with self._step(self._place):
             local.create_local()
-            snapshots = local.list_snapshots()
+            snapshots = local.list_snapshots(gaps.warn)
         if snapshots is not None:
             self._require_same_database(snapshots)
             with self._step(self._place):
@@ -87,7 +87,7 @@ class SnapshotRun(BackupRun):
             return
         with self._step(place):
             self._prepare_offsite(offsite)
-            snapshots = offsite.list_snapshots()
+            snapshots = _list_offsite(offsite)
             self._require_same_database(snapshots)
             with self._step(place):
                 self._prune(offsite, snapshots)
@@ -109,7 +109,10 @@ class SnapshotRun(BackupRun):
             raise VanishedDatabaseError
 
     def _prune(self, repository: ResticRepository, snapshots: list[ResticSnapshot]) -> int:
-        """Return the number of verified snapshots that there were."""
+        """Return the number of verified snapshots that there were.
+
+        An unreadable snapshot only makes this spare older ones, and restic then deletes no data.
+        """
         if len(split_histories(snapshots)) > 1:  # they expire together
             click.echo(f"warning: {repository} {_FORKED}", err=True)
         deletable = backups.without_spared(
@@ -151,9 +154,21 @@ class SnapshotRun(BackupRun):
             click.echo(f"{repository}: {result}; {added}")
 
 
+def _list_offsite(offsite: ResticRepository) -> list[ResticSnapshot]:
+    """Raise if an outage hides whose backups these are: a vanished database must not follow."""
+    skipped: list[gaps.SkippedSnapshotError] = []
+    snapshots = offsite.list_snapshots(skipped.append)
+    is_identified = any(one.database_id for one in snapshots)
+    for gap in skipped:
+        if not (is_identified or gaps.is_damage(gap)):
+            raise gap
+        gaps.warn(gap)
+    return snapshots
+
+
 def _write_previous(repository: ResticRepository, file: Path) -> None:
     """A database server's copy is an update of the last one, so that restic finds equal parts."""
-    if snapshots := repository.list_snapshots():
+    if snapshots := repository.list_snapshots(gaps.warn):
         folder = file.with_name("previous")
         try:
             repository.download(snapshots[0], folder)

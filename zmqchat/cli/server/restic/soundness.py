@@ -10,13 +10,11 @@ from pathlib import Path
 import click
 
 from zmqchat.cli.progress import Progress
+from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.contents import BACKUP_FILE
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
 from zmqchat.errors import StartError, ZmqchatError
 from zmqchat.file_access import describe_os_error
-
-# restic has the same exit status for damaged data and for an outage.
-_DAMAGE_TEXTS = ("ciphertext verification failed", "not found in repository")
 
 
 def stage_if_sound(repository: ResticRepository, staging: Path, snapshot: ResticSnapshot) -> bool:
@@ -40,7 +38,7 @@ def _download(repository: ResticRepository, snapshot: ResticSnapshot, staging: P
     except OSError as error:
         raise StartError(f"cannot write {staging}: {describe_os_error(error)}") from error
     except StartError as error:
-        if not any(text in str(error) for text in _DAMAGE_TEXTS):
+        if not gaps.is_damage(error):
             raise
         return str(error)
     return None
@@ -68,7 +66,7 @@ def _warn_of_missing_files(offsite: ResticRepository, file: Path) -> None:
         try:
             moved.add(read_pointers(file))
             if moved:
-                moved.compare(str(offsite), offsite.list_objects())
+                moved.compare(str(offsite), offsite.list_objects(gaps.warn))
                 require_complete(moved, str(offsite), "the bucket or older backups may have them")
         except ZmqchatError as error:
             click.echo(f"warning: {error}", err=True)
