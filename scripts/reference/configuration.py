@@ -80,6 +80,17 @@ start, and `zmqchat config check` and `zmqchat doctor` list it.
 | `reaction_s: 1:30` | 90, in base 60 | `90` |
 | `colour: #2f6b3a` | no value, and a comment | `"#2f6b3a"` |
 | `name: Shop #1` | `Shop`, and a comment | `"Shop #1"` |
+
+These keys get a warning if they have no effect:
+
+| Key | Needs |
+|---|---|
+| `forwarders` | `mesh.topology: forwarder` |
+| the keys of `join` and of `acme` | `enabled: true` in that section |
+| `files.store_region`, `files.store_internal`, `files.move_after_days` | `files.store` |
+| `outgoing_proxy.send_host_names`, `outgoing_proxy.backups` | `outgoing_proxy.url` |
+| `auth.identity: required` | `auth.mode: accounts` |
+| `auth.require_second_factor`, `auth.passkey_domain` | `auth.mode: accounts` |
 """
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator
 from pathlib import Path
 
 import click
@@ -14,7 +15,7 @@ from zmqchat.cli.counts import format_count
 from zmqchat.cli.diagnosis.checks import find_messenger_errors, require_store_client
 from zmqchat.config.environment import overridden_keys
 from zmqchat.config.printing import as_yaml_with_sources
-from zmqchat.errors import ConfigError
+from zmqchat.errors import ConfigError, StartError
 from zmqchat.i18n.catalogues import find_problems
 
 
@@ -37,6 +38,7 @@ def config_check(file: Path | None, skip_secrets: bool) -> None:
     if not skip_secrets:
         config.check_files(cfg)
         require_store_client(cfg)
+        warnings += _find_missing_driver(cfg)
     if errors := find_messenger_errors(cfg, read_secrets=not skip_secrets):
         raise ConfigError("\n".join(errors))
     # Warnings do not fail the check, since a failure could prevent a service from starting.
@@ -44,6 +46,16 @@ def config_check(file: Path | None, skip_secrets: bool) -> None:
         click.echo(f"warning: {problem}", err=True)
     source = file or find_file() or ("variables" if overridden_keys(os.environ) else "defaults")
     click.echo(f"OK: {source}: {summarize(cfg)}")
+
+
+def _find_missing_driver(cfg: config.Config) -> Iterator[str]:
+    if config.sqlite_path(cfg.database) is None:
+        from zmqchat.store.db.dialects import dialect_from_url
+
+        try:
+            dialect_from_url(cfg.database)  # does not connect
+        except StartError as error:
+            yield f"database: {error}"
 
 
 def summarize(cfg: config.Config) -> str:

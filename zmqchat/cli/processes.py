@@ -150,7 +150,8 @@ def forwarder(
 ) -> None:
     """Run a forwarder until SIGTERM or Ctrl-C.
 
-    A forwarder relays frames between nodes.
+    A forwarder relays frames between nodes. They use it only if their configuration lists it
+    under forwarders, and sets mesh.topology to forwarder.
     """
     warnings: list[str] = []
     if xsub is None and xpub is None:

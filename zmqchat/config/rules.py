@@ -20,6 +20,7 @@ from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
 from zmqchat.config.sections.messengers import MAX_MESSENGERS
 from zmqchat.config.sections.network import Forwarder, Node
 from zmqchat.config.sections.texts import find_text_errors, is_retired
+from zmqchat.config.unused_keys import find_unused_keys
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.mesh_frames import MAX_NODE
 
@@ -39,6 +40,7 @@ def find_warnings(config: Config) -> Iterator[str]:
         if is_retired(text.key):
             yield f"texts[{index}].key: {text.key} is no longer used; see zmqchat/i18n/en.toml"
     yield from find_unsplit_words(config.teams)
+    yield from find_unused_keys(config)
 
 
 def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: bool) -> str:
