@@ -6,13 +6,15 @@ import asyncio
 import contextlib
 import functools
 import json
+import re
+import subprocess
 from http.client import HTTPMessage, HTTPSConnection
 from typing import NamedTuple
 
 import pytest
 
 from tests.support.accounts import PASSWORD
-from tests.support.balancers import BALANCERS, BalancedCluster, require_program
+from tests.support.balancers import BALANCERS, DEPLOY, BalancedCluster, require_program
 from tests.support.browser.staff import Staff
 from tests.support.client import DESK, until
 from tests.support.processes import PATIENCE_S, wait_until
@@ -165,3 +167,13 @@ def test_requests_avoid_a_dead_node(cluster):
     wait_until(lambda: post() == {200}, "the health check", state=post, every_s=0.2)
     cluster.start("n1")
     cluster.await_all_joined()
+
+
+@pytest.mark.parametrize("name", ["Caddyfile", "Caddyfile.compose"])
+def test_caddy_keeps_enough_idle_connections(name, tmp_path):
+    """Before 2.11, any keepalive option discards Caddy's default of 32 per node."""
+    argv = (require_program("caddy"), "adapt", "--adapter", "caddyfile", "--config", DEPLOY / name)
+    env = {"HOME": str(tmp_path), "CHAT_DOMAIN": "chat.example.com"}
+    adapted = subprocess.run(argv, env=env, capture_output=True, text=True, check=True).stdout
+    (count,) = re.findall(r'"max_idle_conns_per_host":(\d+)', adapted)
+    assert int(count) >= 32
