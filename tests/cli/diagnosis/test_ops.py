@@ -88,7 +88,10 @@ def test_status_lists_problems_first(tmp_path: Path, run: Run) -> None:
         assert "n3 is configured differently from the other nodes: limits" in text
         assert "n2 is running a different version from the other nodes: 0.0.1" in text
         assert re.search("^ n4 +SILENT ", answer.out, re.MULTILINE)
-        cluster.send("n4", signal.SIGCONT)
+        drained = run("drain", "n4")
+        assert drained.code == ERROR
+        assert "would then stop as soon as it responds" in drained.err[-1]
+        cluster.kill("n4")
 
 
 async def test_conns_kick_and_drain(tmp_path: Path, run: Run) -> None:

@@ -255,6 +255,11 @@ def drain(cfg: config.Config, node: str) -> int:
     from zmqchat.web.api.ops import DRAIN_PATH
 
     (response,) = query_nodes(cfg, DRAIN_PATH, {}, names=[node])
+    if response.timed_out:
+        raise StartError(
+            f"{node}: {response.problem}; it may have received the request, and would then stop"
+            " as soon as it responds again"
+        )
     if response.problem:
         raise StartError(f"{node}: {response.problem}")
     deadline = time.monotonic() + STOP_TIMEOUT_S
