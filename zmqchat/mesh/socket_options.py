@@ -6,7 +6,9 @@ Reasons for the options:
   queue is full. Each node has only four subscriptions.
 - MAXMSGSIZE: a larger frame closes the connection before it is read.
 - Heartbeats detect a dead peer (a frozen machine, a pulled cable) within 1.5 s; without them it
-  would never be detected.
+  would never be detected. libzmq 4.3.5 aborts the process ("Assertion failed: _input_stopped") if
+  a SUB's queue stays full beyond the heartbeat timeout and is then read, so a reader must not
+  stall for HIGH_WATER_FRAMES: https://github.com/zeromq/libzmq/issues/3937
 - Reconnect intervals differ between sockets, so that not all nodes reconnect to a restarted peer at
   the same time. libzmq adds no jitter when RECONNECT_IVL_MAX is set.
 - HANDSHAKE_IVL is the timeout for a peer that accepts the connection but stays silent; the default
