@@ -44,8 +44,9 @@ class CpuTimes:
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self) -> Generator[None, pytest.TestReport, pytest.TestReport]:
         report = yield
-        if report.when == "teardown":
-            report.cpu_s = max(0, total_cpu_s() - self._start_s)  # an orphan takes its time along
+        # Per phase, since the total drops when a teardown leaves orphans, as a browser's does.
+        start_s, self._start_s = self._start_s, total_cpu_s()
+        report.cpu_s = max(0, self._start_s - start_s)
         return report
 
     def pytest_terminal_summary(
