@@ -7,6 +7,8 @@ import re
 import xml.etree.ElementTree as ET
 from functools import cache
 
+import pytest
+
 from scripts.github_markdown import Document, resolve
 from tests.support.processes import ROOT
 
@@ -36,6 +38,7 @@ def test_links_of_pages():
     assert not broken, "\n".join(broken)
 
 
+@pytest.mark.long
 def test_references_in_source_and_examples():
     files = [file for name in ("zmqchat", "scripts", "docs") for file in (ROOT / name).rglob("*")]
     references = [
@@ -65,6 +68,7 @@ def test_no_page_has_a_mermaid_diagram():
     assert not pages, "draw an SVG file in docs/diagrams"
 
 
+@pytest.mark.long
 def test_diagrams_are_used_and_self_contained():
     used = {target[0] for page in PAGES for to in read(page).links if (target := resolve(page, to))}
     for diagram in (ROOT / "docs/diagrams").iterdir():

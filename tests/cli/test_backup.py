@@ -45,6 +45,7 @@ def chat(tmp_path):
     return db
 
 
+@pytest.mark.long
 @pytest.mark.usefixtures("chat")
 def test_backup_to_stdout(run, monkeypatch):
     piped = subprocess.run([*ZMQCHAT, "backup", "-"], capture_output=True, check=True)

@@ -49,7 +49,6 @@ def children_of(pid: int) -> list[int]:
     return [int(child) for text in read_thread_files(pid, "children") for child in text.split()]
 
 
-@pytest.mark.smoke
 @pytest.mark.cluster
 def test_real_cluster_starts_restarts_and_stops(real_up: Process) -> None:
     os.kill(children_of(real_up.pid)[0], signal.SIGKILL)

@@ -254,6 +254,7 @@ STORIES = {
     "a handover keeps a scheduled answer": [ANSWER, MAIL, SCHEDULE, HAND_OVER_ALL, LATER],
     "a handover reopens nothing": [ANSWER, CLOSE, HAND_OVER_ALL, LATER],
 }
+QUICK_STORY = "only answer withdrawn"
 
 
 def tell(
@@ -275,8 +276,8 @@ def tell(
 
 
 @pytest.mark.parametrize(
-    "story",  # every tenth is in the quick set
-    [pytest.param(s, marks=pytest.mark.long if i % 10 else ()) for i, s in enumerate(STORIES)],
+    "story",
+    [pytest.param(s, marks=() if s == QUICK_STORY else pytest.mark.long) for s in STORIES],
 )
 def test_story(new_sqlite, story):
     tell(new_sqlite(), STORIES[story])

@@ -7,6 +7,8 @@ import re
 from graphlib import TopologicalSorter
 from pathlib import Path
 
+import pytest
+
 from zmqchat.web.assets.bundle import PAGES_DIR
 
 # Each of these folders imports only from those before it. Every page may import from all of them.
@@ -60,6 +62,7 @@ def test_folders_import_only_from_earlier_ones() -> None:
     assert upward == []
 
 
+@pytest.mark.long
 def test_pages_build_on_each_other_as_listed_and_without_a_cycle() -> None:
     used = {(path.parts[0], target.parts[0]) for path, target in references()}
     assert {(page, other) for page, others in BUILDS_ON.items() for other in others} <= used

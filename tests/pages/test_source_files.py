@@ -54,6 +54,7 @@ def test_no_script_interprets_text_as_markup() -> None:
     assert matches(SINKS) == []
 
 
+@pytest.mark.long
 def test_scripts_run_in_old_browsers() -> None:
     """Every page must work on a 2021 iPhone."""
     assert matches(TOO_NEW) == []

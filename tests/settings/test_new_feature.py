@@ -159,6 +159,7 @@ def test_card_in_the_file_and_its_service(tmp_path):
     assert "look outside" in findings
 
 
+@pytest.mark.long
 def test_declarations_load_neither_features_nor_the_web_server():
     code = (
         "import sys; from zmqchat.settings.sections import all_sections, find_declared;"

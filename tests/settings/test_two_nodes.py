@@ -262,6 +262,7 @@ async def test_site_secret_and_identity_policy_apply_on_the_other_node(tmp_path)
         assert (await ask(url, body={"displayName": "Ann"})).code == 401
 
 
+@pytest.mark.long
 async def test_other_node_sends_mail_and_webhooks_as_set(tmp_path, monkeypatch):
     async with receivers(tmp_path, monkeypatch) as outside, two_nodes(tmp_path) as (first, second):
         deny_leases(first, monkeypatch)

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.store.stores import TempDatabase
 from zmqchat.store import models
 from zmqchat.store.db import migrate
@@ -59,6 +61,7 @@ print(*(field.name for field in columns_with_names(new) + free_text_columns(new)
 """
 
 
+@pytest.mark.long
 def test_a_new_module_is_loaded_and_its_unmarked_texts_are_searched(tmp_path: Path) -> None:
     """Otherwise a command that does not import the feature would omit its table from a backup."""
     package = Path(models.__file__).parents[2]

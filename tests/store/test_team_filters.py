@@ -3,6 +3,8 @@
 import datetime
 import zoneinfo
 
+import pytest
+
 from tests.features.search.searching import add_customer, index, index_customers, search_of
 from tests.store.outbound.queued_events import ALL, ANNA, clock, kinds
 from tests.store.stores import draft, opened, store_draft
@@ -42,6 +44,7 @@ async def test_hidden_matches_do_not_count_towards_search_limits(db, monkeypatch
             assert [customer.user for customer in found] == ["id3"]
 
 
+@pytest.mark.long
 async def test_ratings_and_unanswered_waits_are_counted_by_team(db):
     day = datetime.date(1970, 1, 1)
     days = days_between(day, day, zoneinfo.ZoneInfo("UTC"))

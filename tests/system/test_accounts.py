@@ -24,7 +24,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
 
-pytestmark = [pytest.mark.cluster, pytest.mark.smoke]
+pytestmark = pytest.mark.cluster
 
 SIGN_IN_AGAIN = 4500
 ROUNDS = 40

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -70,6 +71,7 @@ def test_other_users_and_closed_sessions_are_unaffected() -> None:
     assert held.users == ["Bob"]
 
 
+@pytest.mark.long
 @given(st.permutations(range(1, 7)), st.data())
 def test_highest_epoch_wins_in_any_order(epochs: list[int], data: st.DataObject) -> None:
     local = data.draw(st.sets(st.sampled_from(epochs)))

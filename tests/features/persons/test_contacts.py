@@ -146,6 +146,7 @@ async def test_search_lists_a_contact_once(db, monkeypatch):
             assert [one.user for one in await shop.store.read(search.find, query)] == [expected]
 
 
+@pytest.mark.long
 async def test_an_interrupted_erasure_finds_the_remaining_threads(db):
     async with customers(db) as shop:
         own = [await shop.sender(channel=box) for box in "ab"] + await shop.threads(2)

@@ -76,6 +76,7 @@ def test_refused_commands(run):
         assert (result.out, error in str(result.err)) == ("", True)
 
 
+@pytest.mark.long
 def test_commands_include_all_threads_of_a_linked_address(run, linked_db):
     async def add_threads():
         async with customers(linked_db) as shop:

@@ -138,6 +138,7 @@ async def test_erased_customer_is_nowhere(db: TempDatabase) -> None:
     assert places(db, "refund") == {"read_log.detail"}
 
 
+@pytest.mark.long
 async def test_erased_team_member_is_nowhere(db: TempDatabase) -> None:
     async with opened(db, receivers=[HOOK]) as store:
         await converse(store)
@@ -193,6 +194,7 @@ async def test_check_finds_copies_in_logs_and_erasure_can_be_repeated(db: TempDa
     assert places(db, CUSTOMER) == set()
 
 
+@pytest.mark.long
 async def test_final_transaction_changes_only_the_newest_rows(
     db: TempDatabase, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -252,6 +254,7 @@ async def test_many_rows_are_changed_in_small_transactions(
 # -- retention ----------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("is_blocked", [False, True])
 async def test_expired_conversation_leaves_only_its_counter(
     db: TempDatabase, is_blocked: bool
@@ -329,6 +332,7 @@ async def test_recent_note_visit_or_password_keeps_the_name(db: TempDatabase) ->
     ]
 
 
+@pytest.mark.long
 async def test_changed_period_applies_at_once(db: TempDatabase) -> None:
     async with opened(db, clock=lambda: OLD_MS) as store:
         await store_draft(store, draft(CUSTOMER, TEXT))

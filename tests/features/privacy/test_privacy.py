@@ -319,6 +319,7 @@ PLANTED = {
 }
 
 
+@pytest.mark.long
 async def test_leftover_row_is_detected_in_every_table(db: TempDatabase) -> None:
     async with opened(db) as store:
         await store_draft(store, draft("u2", "u1"))  # other people's messages belong to them

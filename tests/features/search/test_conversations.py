@@ -1,5 +1,7 @@
 """The query of the desk's list: its matches, limits and read log."""
 
+import pytest
+
 from tests.features.search.searching import add_customer, index_customers
 from tests.support.accounts import error_of
 from tests.web.teams import call, configure, request, start_conversation, two_teams
@@ -60,6 +62,7 @@ async def test_auditors_search_by_post_and_are_logged(tmp_path):
         assert details == ["sale", "hello", "@acme.example refund"]
 
 
+@pytest.mark.long
 async def test_limits_work_at_their_value_and_bad_input_is_named(tmp_path, db, monkeypatch):
     monkeypatch.setattr(scope, "FEW_ROWS", 0)  # so that all conditions are in one statement
     words = " ".join(chr(0x4E00 + n) for n in range(50))

@@ -86,6 +86,7 @@ async def find(here, q, who="root", path=WIDE, **body):
     return [int(match["conversation"][-1]) for match in page["matches"]]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("few_rows", [1, 2000])
 async def test_typed_and_pasted_forms_are_found(tmp_path, db, monkeypatch, few_rows):
     monkeypatch.setattr(scope, "FEW_ROWS", few_rows)  # with 1, every word counts as common

@@ -135,6 +135,7 @@ async def test_a_topic_in_which_an_agent_has_written_stays_open(tmp_path):
         assert await zoe.history() == [("note", "helped")]
 
 
+@pytest.mark.long
 async def test_settings_errors_and_the_rate_limit(tmp_path):
     async with wool_shop(tmp_path) as here:
         zoe = await Visitor.asks(here, QUESTION)

@@ -58,6 +58,7 @@ async def played(db, story):
         yield store, period, dataclasses.replace(period, counting="team")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("story", STORIES)
 async def test_answers(db, story):
     for_programs, for_team = STORIES[story]

@@ -200,6 +200,7 @@ async def test_resumed_wait_counts_once(db: TempDatabase) -> None:
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")] * 2
 
 
+@pytest.mark.long
 async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabase) -> None:
     now, day = 0, datetime.date(1970, 1, 1)
     days = days_between(day, day, zoneinfo.ZoneInfo("UTC"))

@@ -60,7 +60,6 @@ def shift(windows: Windows, staff: Staff) -> Shift:
     return Shift(windows, staff)
 
 
-@pytest.mark.smoke
 def test_desk_asks_to_sign_in_and_stays_signed_in(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
@@ -77,7 +76,6 @@ def test_desk_asks_to_sign_in_and_stays_signed_in(
     wait_for(desk, 1, lambda: shift.asked.proofs("/api/me"))
 
 
-@pytest.mark.smoke
 def test_names_are_shown_and_accounts_are_addressed(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:

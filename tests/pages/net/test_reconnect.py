@@ -36,7 +36,6 @@ PING_INTERVAL_MS = 5000  # of a visible page
 ANSWER_DEADLINE_MS = 5_000
 
 
-@pytest.mark.smoke
 def test_a_lost_acknowledgement_duplicates_no_message(windows: Windows, urls: list[str]) -> None:
     """The message is found in the store or resent, and appears exactly once."""
     sent: list[str] = []

@@ -17,7 +17,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 EXAMPLE = Path(__file__).parents[3] / "docs/example-host.html"
 
 
-@pytest.mark.smoke
 def test_a_visitor_chats_on_a_site(
     windows: Windows, shop: Website, nodes: list[str], agent: Peer
 ) -> None:

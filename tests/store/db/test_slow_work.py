@@ -14,6 +14,7 @@ def connection_of(database):
     return database.connection()
 
 
+@pytest.mark.long
 async def test_a_full_queue_refuses_calls_and_delays_no_other_kind(tmp_path):
     order = []
     numbers = list(range(1, MAX_PENDING_CALLS))

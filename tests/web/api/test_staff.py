@@ -5,6 +5,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, sign_in
 from tests.support.client import DESK
 from tests.web.admin_requests import ACCOUNTS, post
@@ -23,6 +25,7 @@ async def enter(here: World, link: str) -> Person:
     return await sign_in(here.url, person.user, "long enough")
 
 
+@pytest.mark.long
 async def test_account_lifecycle(tmp_path: Path) -> None:
     """Invited, renamed, promoted, given another password, disabled, and re-enabled."""
     async with world(tmp_path) as here:

@@ -72,6 +72,7 @@ async def test_sign_in_and_out(tmp_path: Path) -> None:
         assert {"sign_in", "sign_out"} <= set(await noted(here))
 
 
+@pytest.mark.long
 async def test_failed_sign_ins_are_indistinguishable_and_delayed(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         sign = f"{here.url}/api/sign-in"

@@ -103,6 +103,7 @@ def test_operations_for_sites_are_intended():
     assert {f"{one.method} {one.path}" for one in ROUTES.operations if one.for_sites} == FOR_SITES
 
 
+@pytest.mark.long
 async def test_every_operation_from_a_listed_origin(tmp_path):
     async with with_sites(tmp_path, operators=["127.0.0.1"]) as here:
         guest = await guest_of(here, "shop", SHOP)

@@ -5,6 +5,8 @@ import time
 from typing import get_args
 from urllib.parse import urlencode
 
+import pytest
+
 from tests.support.accounts import ANONYMOUS, Person, ask, bearer, connected, data_of, error_of
 from tests.web.admin_requests import post
 from tests.web.example_requests import sample_path
@@ -37,6 +39,7 @@ def test_operations_for_reports_are_intended():
     }
 
 
+@pytest.mark.long
 async def test_every_operation_and_the_socket(tmp_path):
     async with world(tmp_path, {"limits": GENEROUS}) as here:
         token = await make_token(here)
@@ -124,6 +127,7 @@ def list_queries(operation):
     }
 
 
+@pytest.mark.long
 async def test_no_response_has_a_customers_name_or_text(tmp_path):
     settings = {
         "limits": GENEROUS,

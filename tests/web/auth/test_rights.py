@@ -76,6 +76,7 @@ DECLARED = {
 BODIES = {"postMe": {"password": PASSWORD, "displayName": "x"}}
 
 
+@pytest.mark.long
 async def test_declared_access_is_enforced(tmp_path: Path) -> None:
     async with world(tmp_path, {"limits": GENEROUS}) as here:
         wrong = []
@@ -113,6 +114,7 @@ def test_public_operations_are_intended() -> None:
     }
 
 
+@pytest.mark.long
 async def test_accounts_only_operations_are_absent_in_open_mode(tmp_path: Path) -> None:
     async with one_node(tmp_path, auth=Auth(mode="open")) as node:
         for operation in ROUTES.operations:

@@ -16,6 +16,7 @@ from zmqchat.store.models import UserTable
 from zmqchat.web.limits import failed_sign_ins
 
 
+@pytest.mark.long
 async def test_sign_in_name_is_case_insensitive(tmp_path: Path) -> None:
     """If accounts differ only in case, the exact match wins; they share their limits."""
     async with world(tmp_path) as here:

@@ -71,6 +71,7 @@ def test_an_untrusted_authority_is_rejected(order):
     assert "set tls.ca" in place_order(replace(order, ca_file=None)).error
 
 
+@pytest.mark.long
 async def test_the_child_process_trusts_ssl_cert_file(order, monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", order.ca_file)
     assert "rateLimited" in (await run_order(replace(order, ca_file=None))).error

@@ -31,6 +31,7 @@ def find_operation(method, url):
     return next(one for one in route.operations if one.method == method)
 
 
+@pytest.mark.long
 def test_openapi_document_is_current_and_valid():
     assert openapi.FILE.read_text() == openapi.text(), "run scripts/openapi"
     validate(json.loads(openapi.FILE.read_text()))
@@ -170,6 +171,7 @@ MORE_EXAMPLES = [
 ]
 
 
+@pytest.mark.long
 async def test_responses_have_the_declared_types(tmp_path):
     checked = set()
     async with world(tmp_path) as here:

@@ -66,6 +66,7 @@ def test_revisions_of_a_file_are_not_confused(added):
     assert packed_size(make_original(second, first), first, second) < 5000
 
 
+@pytest.mark.long
 def test_only_one_file_is_decoded_at_a_time():
     files = {str(seed): random.Random(seed).randbytes(400_000) for seed in range(10)}
     original = make_original(*files.values())
@@ -77,6 +78,7 @@ def test_only_one_file_is_decoded_at_a_time():
         tracemalloc.stop()
 
 
+@pytest.mark.long
 def test_random_changes_never_alter_the_original():
     chance = random.Random(2)
 

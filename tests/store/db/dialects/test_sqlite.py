@@ -130,6 +130,7 @@ def test_errors_are_classified(tmp_path: Path) -> None:
     assert dialect.error_kind(UnicodeEncodeError("utf-8", "x", 0, 1, "no")) is ErrorKind.PERMANENT
 
 
+@pytest.mark.long
 def test_pysqlite3_is_not_used(tmp_path: Path) -> None:
     """Peewee prefers it, but its errors have no codes."""
     (tmp_path / "pysqlite3").mkdir()
