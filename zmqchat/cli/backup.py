@@ -21,6 +21,7 @@ from zmqchat.errors import StartError
 from zmqchat.service_account import rights_for
 
 if TYPE_CHECKING:
+    from zmqchat.features.backup.access import CarriedAccess
     from zmqchat.features.backup.inconsistencies import BackupProblem
     from zmqchat.features.backup.manifest import Manifest
 
@@ -205,7 +206,7 @@ def restore_file(
 
     with Progress() as progress:
         desk = config.support.account
-        erasures = restore_backup(
+        erasures, access = restore_backup(
             config.database,
             DATA,
             path,
@@ -217,11 +218,32 @@ def restore_file(
     click.echo(summary)
     if erasures:
         click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
+    _report_access(access)
     click.echo(
         "e-mail, messengers, webhooks and automatic deletion are paused"
         " until you run zmqchat confirm-restore"
     )
     return SUCCESS
+
+
+def _report_access(access: CarriedAccess) -> None:
+    for name in access.disabled:
+        click.echo(f"kept disabled: {name!r}")
+    for description in access.revoked:
+        click.echo(f"kept revoked: {description}")
+    for name in access.spared_admins:
+        _warn(
+            f"{name!r} was disabled after the backup, but stays enabled as its last admin;"
+            " add another admin, then run zmqchat user disable"
+        )
+    if access.doubt:
+        _warn(
+            "could not know which tokens were revoked or accounts disabled after the backup:"
+            f" {access.doubt}; check zmqchat token list --all and zmqchat user list"
+        )
+    click.echo(
+        "old passwords, second factors, roles, secrets and webhooks of the backup work again"
+    )
 
 
 def _require_accepted(path: Path, problems: list[BackupProblem], accept: Collection[str]) -> None:

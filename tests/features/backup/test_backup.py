@@ -41,7 +41,7 @@ async def test_restore_repeats_later_erasures(db: TempDatabase, tmp_path: Path) 
     with open_database(db.url) as transactions:
         for user in ("u1", "u3"):
             privacy.erase(transactions, DATA, user, desk=DESK)
-    assert backup.restore(db.url, DATA, file, desk=DESK) == 1
+    assert backup.restore(db.url, DATA, file, desk=DESK).erasures == 1
     with open_database(db.url) as transactions:
         assert not any(privacy.count_remaining(transactions, "u1").values())
         assert not any(privacy.count_orphans(transactions, DATA).values())

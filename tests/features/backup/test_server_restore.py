@@ -176,7 +176,7 @@ def test_repeat_after_a_kill_at_any_step_ends_like_one_transaction(shop):
             restore(shop.db.url, shop.file)
             break
         states.append(shop.read_state())
-        assert restore(shop.db.url, shop.file) == 1
+        assert restore(shop.db.url, shop.file).erasures == 1
         assert shop.read_restored() == expected, step
     assert shop.read_restored() == expected
     order = [state for state, _ in itertools.groupby(states)]

@@ -5,7 +5,7 @@ each table's row count and checksum. It can therefore be restored to any support
 Data that nodes can rebuild, such as the search index, is not copied to or from a database server.
 
 A restore works on a copy of the backup. The copy is migrated to this version and given a new
-*epoch*, the id that identifies the database. Erasures made since the backup are reapplied; see
+*epoch*, the id that identifies the database. Later erasures and revocations are reapplied; see
 `carryover`. The copy then replaces the database; see `server_restore`. No notifications are sent,
 and nothing is purged, until an admin confirms the restore; see `restore_hold`.
 """
@@ -139,15 +139,15 @@ def restore(
     approve: Callable[[Path], Collection[str]] = lambda _: (),
     report: ProgressCallback = ignore_progress,
     temp_folder: Path | None = None,
-) -> int:
+) -> carryover.CarriedOver:
     """Replace a database with a backup or a plain database file. Blocking.
 
     ``desk`` is the name of the shared account that agents send messages as. ``approve`` verifies
     the working copy, and either raises or returns the kinds of inconsistency to repair. For a
     database server, that copy is made in ``temp_folder``; by default, in ``TMPDIR``.
 
-    Returns the number of reapplied erasures. Raises `StartError` if the database is in use. Apart
-    from migrations, the database is left unchanged until the copy is ready.
+    Raises `StartError` if the database is in use. Apart from migrations, the database is left
+    unchanged until the copy is ready.
     """
     dialect = dialect_from_url(url)
     parent = temp_folder
@@ -159,7 +159,7 @@ def restore(
         parent = (dialect.path.resolve() if is_trusted else dialect.path.absolute()).parent
     try:
         with working_copy(file, parent) as copy, contextlib.ExitStack() as stack:
-            detail = _prepare_copy(copy, approve(copy))
+            manifest, detail = _prepare_copy(copy, approve(copy))
             migrate(dialect, for_restore=True)
             target = stack.enter_context(dialect.exclusive())
             staged = SqliteDialect(str(copy))
@@ -169,7 +169,7 @@ def restore(
                 restore_hold.begin(transactions)
                 refill_state.clear(transactions)  # the backup may have been made during one
                 backup_identity.mark_chosen(transactions)
-                erased = _carry_over(transactions, target, data, desk)
+                carried = _carry_over(transactions, manifest, target, data, desk)
                 claim_queued_answers(transactions)
                 entry = AuditEntry("restore", OPERATOR, detail=detail)
                 audit_log.record(transactions, entry)
@@ -178,23 +178,26 @@ def restore(
         raise StartError(
             f"database {dialect.location}: cannot restore the backup, nothing was changed: {error}"
         ) from error
-    return erased
+    return carried
 
 
-def _prepare_copy(copy: Path, accepted: Collection[str]) -> str:
-    """Turn the working copy into a consistent database; return a text for the audit log."""
+def _prepare_copy(copy: Path, accepted: Collection[str]) -> tuple[Manifest, str]:
+    """Turn the working copy into a consistent database; also return a text for the audit log."""
     with contextlib.closing(connect(copy)) as connection:
-        description = read_manifest(connection).description
+        manifest = read_manifest(connection)
         repair(connection, accepted)
         connection.execute("DROP TABLE IF EXISTS backup")
         connection.commit()
-    return f"{description}; accepted {', '.join(accepted)}" if accepted else description
+    losses = f"; accepted {', '.join(accepted)}" if accepted else ""
+    return manifest, manifest.description + losses
 
 
-def _carry_over(transactions: Transactions, target: Database, data: FeatureData, desk: str) -> int:
+def _carry_over(
+    transactions: Transactions, manifest: Manifest, target: Database, data: FeatureData, desk: str
+) -> carryover.CarriedOver:
     with target.connection_context():
         read = carryover.read_saved if is_half_restored(target) else carryover.read_current
-        return carryover.apply(transactions, functools.partial(read, target), data, desk)
+        return carryover.apply(transactions, manifest, functools.partial(read, target), data, desk)
 
 
 def _replace_database(

@@ -7,12 +7,29 @@ exists only during such a restore, and is in no backup. A later release may have
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from typing import NamedTuple
 
 import msgspec
 import peewee
 
-from zmqchat.features.backup import channels, imports, letters, moved_files, revocations
-from zmqchat.features.backup.table_copy import BATCH_ROWS, Row, read_used_ids, reserve_ids
+from zmqchat.features.backup import (
+    access,
+    channels,
+    history,
+    imports,
+    letters,
+    moved_files,
+    revocations,
+)
+from zmqchat.features.backup.manifest import Manifest
+from zmqchat.features.backup.table_copy import (
+    BATCH_ROWS,
+    Row,
+    RowReader,
+    read_used_ids,
+    reserve_ids,
+)
+from zmqchat.store.accounts import bots
 from zmqchat.store.db import backup_health, health
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -31,6 +48,13 @@ _INSERT = "INSERT INTO restore_carryover VALUES (%s, %s, %s)"
 _SELECT = "SELECT content FROM restore_carryover WHERE kind = %s AND number = %s"
 
 
+class CarriedOver(NamedTuple):
+    """What a restore reports of its carry-over."""
+
+    erasures: int
+    access: access.CarriedAccess
+
+
 def _read_monitored_backups(replaced: Database) -> Iterable[Row]:
     monitored = {service for service, _ in health.read(replaced)}
     return sorted(monitored & {backup_health.LOCAL, backup_health.OFFSITE})
@@ -46,6 +70,13 @@ _READERS: dict[str, Callable[[Database], Iterable[Row]]] = {
     "erased_addresses": imports.read_erased_addresses,
     "ended_drafts": letters.read_ended_drafts,
     "objects": moved_files.read_known_objects,
+    "audit_entries": history.read_entries,
+    "backups": history.read_backups,
+    "disabled": access.read_disabled,
+    "password_versions": access.read_password_versions,
+    "bot_versions": lambda replaced: bots.read_used_versions(replaced).items(),
+    "revoked_mail_links": access.read_revoked_mail_links,
+    "valid_tokens": access.read_valid_tokens,
 }
 
 
@@ -74,9 +105,10 @@ def delete_saved(server: Database) -> None:
 
 
 def apply(
-    transactions: Transactions, read: Callable[[str], Iterable[Row]], data: FeatureData, desk: str
-) -> int:
-    """Change the working copy of a backup; return the number of reapplied erasures."""
+    transactions: Transactions, manifest: Manifest, read: RowReader, data: FeatureData, desk: str
+) -> CarriedOver:
+    """Change the working copy of a backup."""
+    doubt = history.find_doubt(transactions.database, manifest, read)
     _reset_backup_health(transactions, read("monitored_backups"))
     _reserve_used_ids(transactions, dict(read("used_ids")))
     ((erase_key,),) = read("erase_key")
@@ -86,7 +118,8 @@ def apply(
     imports.add_erased_addresses(transactions, read("erased_addresses"))
     letters.end_drafts(transactions, read("ended_drafts"))
     moved_files.add_known_objects(transactions, read("objects"))
-    return erased
+    carried = access.CarriedAccess(doubt) if doubt else access.reapply(transactions, read)
+    return CarriedOver(erased, carried)
 
 
 def _reset_backup_health(transactions: Transactions, monitored: Iterable[Row]) -> None:

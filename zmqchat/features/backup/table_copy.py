@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager
 from typing import Any
 
@@ -19,6 +19,7 @@ BATCH_ROWS = 500
 BATCH_BYTES = 1024 * 1024  # exceeded by at most one row
 
 Row = tuple[Any, ...]
+RowReader = Callable[[str], Iterable[Row]]  # returns one kind of the carry-over
 _Step = Callable[[], AbstractContextManager[object]]
 
 

@@ -7,6 +7,7 @@ account, but never count it as online. Each token is tied to the account's passw
 from __future__ import annotations
 
 import hashlib
+from collections.abc import Mapping
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
@@ -17,6 +18,8 @@ from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AccountRecord
 from zmqchat.store.db.transactions import Transactions
+
+_UNISSUED_PREFIX = "unissued-token "
 
 
 def renew(transactions: Transactions, name: str, display_name: str | None) -> AccountRecord:
@@ -60,6 +63,8 @@ def _get_or_create(
             raise Refused(ErrorCode.NAME_IN_USE, text)
         accounts.check_name_available(database, name)
     account = existing or accounts.get_or_create(transactions, now_ms, name, Role.AGENT, name)
+    if existing is None and (version := _read_unissued_version(database, account)):
+        accounts.change(database, now_ms, name, password_version=version)  # see `skip_versions`
     display_name = display_name or account.display_name
     return accounts.change(
         database, now_ms, name, display_name=display_name, away_at=now_ms, is_bot=True
@@ -68,8 +73,7 @@ def _get_or_create(
 
 def has_unscoped_token(database: Database, bot: AccountRecord) -> bool:
     """That token is not stored: each password version has one, unless it is marked as unissued."""
-    unissued_version = int(key_values.get(database, _unissued_key(bot)) or 0)
-    return not bot.disabled and bot.password_version != unissued_version
+    return not bot.disabled and bot.password_version != _read_unissued_version(database, bot)
 
 
 def handles_cases(database: Database, bot: AccountRecord) -> bool:
@@ -102,8 +106,29 @@ def revoke_unscoped_token(database: Database, now_ms: int, bot: AccountRecord) -
     key_values.put(database, _unissued_key(bot), str(version))
 
 
+def read_used_versions(database: Database) -> dict[str, int]:
+    """Return the highest password version of every bot, under a key that is not its name."""
+    unissued = key_values.with_prefix(database, _UNISSUED_PREFIX)
+    return {key: int(version) for key, version in unissued.items()} | _read_versions(database)
+
+
+def skip_versions(database: Database, used: Mapping[str, int]) -> None:
+    """Keep a new bot from reviving the tokens of a namesake that a restore has removed."""
+    for key in used.keys() - _read_versions(database).keys():
+        key_values.put(database, key, str(used[key] + 1))
+
+
+def _read_versions(database: Database) -> dict[str, int]:
+    staff = accounts.list_agents(database, disabled=True)
+    return {_unissued_key(bot): bot.password_version for bot in staff if bot.role is Role.BOT}
+
+
+def _read_unissued_version(database: Database, bot: AccountRecord) -> int:
+    return int(key_values.get(database, _unissued_key(bot)) or 0)
+
+
 def _unissued_key(bot: AccountRecord) -> str:
-    return "unissued-token " + hashlib.sha256(bot.name.encode()).hexdigest()[:32]
+    return _UNISSUED_PREFIX + hashlib.sha256(bot.name.encode()).hexdigest()[:32]
 
 
 def revoke(transactions: Transactions, name: str) -> AccountRecord:

@@ -28,7 +28,13 @@ def revoke(database: Database, mailbox_id: str) -> None:
 
 
 def list_mailbox_ids(database: Database) -> list[str]:
-    return [key.removeprefix(_PREFIX) for key in key_values.with_prefix(database, _PREFIX)]
+    return list(read_hashes(database))
+
+
+def read_hashes(database: Database) -> dict[str, str]:
+    """Map each mailbox's id to the hash of its token."""
+    stored = key_values.with_prefix(database, _PREFIX)
+    return {key.removeprefix(_PREFIX): hashed for key, hashed in stored.items()}
 
 
 def is_valid(database: Database, mailbox_id: str, token: str) -> bool:
