@@ -39,7 +39,7 @@ def test_forwarder_reports_port_in_use(forwarder: Process, tmp_path: Path, from_
     port, other = forwarder.expect(READY).groups()
     addresses = {"xsub": f"tcp://127.0.0.1:{port}", "xpub": f"tcp://127.0.0.1:{other}"}
     file = {"forwarders": [{"name": "f1", **addresses}], "nodes": [{"name": "n1", "http": "a:1"}]}
-    (tmp_path / "nodes.yaml").write_text(yaml.safe_dump(file))
+    (tmp_path / "nodes.yaml").write_text(yaml.safe_dump(file | {"mesh": {"topology": "forwarder"}}))
     flags = [] if from_file else ["--xsub", addresses["xsub"], "--xpub", addresses["xpub"]]
     with Process(tmp_path / "log", (*ZMQCHAT, "forwarder", *flags), cwd=tmp_path) as second:
         assert second.wait() == ERROR
