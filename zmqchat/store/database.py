@@ -99,6 +99,7 @@ class Store:
         self._now_sql = dialect.statements.now_sql if clock is None else None
         self.outdated = asyncio.Event()  # set once the database has another epoch; see `follow`
         self._dialect = dialect
+        self._file_watch = dialect.watch_files()
         self._threads = DatabaseThreadPool(dialect)
         self._database = self._threads.database
         self.link = self._threads.link
@@ -130,6 +131,7 @@ class Store:
             max_jobs=max_queued_jobs,
             max_bytes=max_queued_bytes,
         )
+        self._writer.file_watch = self._file_watch
         self.counts = self._writer.counts
         self._erased_names = names
         self.transactions = Transactions(
@@ -166,6 +168,8 @@ class Store:
         for close in self._on_close:
             close()
         await asyncio.to_thread(self._write_connections.close)
+        if self._file_watch is not None:
+            await asyncio.to_thread(self._file_watch.close)
 
     def on_close(self, close: Callable[[], None]) -> None:
         """Have ``close`` called once no read or write is running."""
@@ -321,8 +325,14 @@ class Store:
         """Return a person's text as it may be stored or sent on; `append` does this by itself."""
         return self.transactions.mask(text)
 
+    def check_files(self) -> str:
+        """Return the problem if SQLite's files were replaced, moved or deleted; see `FileWatch`."""
+        return "" if self._file_watch is None else self._file_watch.check()
+
     async def problems(self) -> dict[str, str | None]:
         """Run the database health checks, and map each to its error, or to None if it passed."""
+        if replaced := self.check_files():
+            return {"database": replaced}
         try:
             state = await self.read(migrate.schema_state)
         except StoreUnavailable as error:

@@ -8,6 +8,8 @@ a user who is limited to one session. Database errors are handled according to t
 - duplicate key, because another process has just stored the row: the retry finds that row;
 - permanent (any other error): the batch is bisected until the failing write is isolated, and only
   that write is refused.
+
+Once SQLite's files were replaced, all writes are refused as busy, so that clients keep them.
 """
 
 from __future__ import annotations
@@ -29,6 +31,7 @@ from zmqchat.store.cases.closing import ThanksFinder
 from zmqchat.store.db import following
 from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
+from zmqchat.store.db.dialects.sqlite_watch import FileWatch
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.ids import MessageIds
 from zmqchat.store.db.queue import Job, JobQueue, MessageJob, ReadMarkJob
@@ -96,6 +99,7 @@ class Writer:
         self.ids: MessageIds | None = None
         self.database = connections.database
         self.follower: following.DatabaseFollower | None = None
+        self.file_watch: FileWatch | None = None
         self._connections = connections
         self._dialect = dialect
         self._loop = loop
@@ -221,6 +225,8 @@ class Writer:
                 with self._connections.borrow():
                     results = self._attempt(jobs, is_retry=is_retry)
             except Exception as error:
+                if self.file_watch is not None and self.file_watch.check():
+                    return _error_results(jobs, ErrorCode.BUSY, "the database is unavailable")
                 kind = self._dialect.error_kind(error)
                 failures[kind] += 1
                 if (

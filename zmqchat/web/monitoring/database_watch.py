@@ -1,7 +1,8 @@
 """Moves the clients of a node that is *cut off*: it cannot reach the database, but a peer can.
 
 Each node reports its link in its heartbeats. If no peer has one, moving would not help, so the
-clients stay and are only notified.
+clients stay and are only notified. The same holds if the SQLite files, which all nodes share, were
+replaced.
 """
 
 from __future__ import annotations
@@ -79,6 +80,14 @@ class DatabaseWatch:
                 is_needed=lambda: store.is_server,
             )
         )
+        self.tasks.append(
+            PeriodicTask(
+                "check the database files",
+                self._check_files,
+                lambda: CHECK_S,
+                is_needed=lambda: not store.is_server,
+            )
+        )
 
     @property
     def _silent_s(self) -> float:
@@ -87,6 +96,9 @@ class DatabaseWatch:
     @property
     def _is_outage(self) -> bool:
         return self._silent_s > WORKING_FOR_S or time.monotonic() < self._link.failed_at + QUIET_S
+
+    async def _check_files(self) -> None:
+        self._sockets.report_storage(is_available=not self._store.check_files())
 
     async def _probe(self) -> None:
         if self._silent_s > PROBE_AFTER_S or self._link.failed_at > self._link.responded_at:

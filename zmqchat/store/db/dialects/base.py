@@ -7,7 +7,7 @@ import enum
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
-from typing import Any, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 import msgspec
 import peewee
@@ -19,6 +19,9 @@ from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.protocol.ngrams import Gram
 from zmqchat.store.db.records import Login
 from zmqchat.store.db.rows import FileRow, MessageRow, make_case
+
+if TYPE_CHECKING:
+    from zmqchat.store.db.dialects.sqlite_watch import FileWatch
 
 Cursor = Any  # a DB-API cursor
 Database = Any  # a peewee.Database, which is only partly typed
@@ -351,6 +354,9 @@ class Dialect(Protocol):
         a large table, as long as the server still responds on other connections. Set
         ``for_writing`` to use transactions; they wait briefly for the write lock.
         """
+
+    def watch_files(self) -> FileWatch | None:
+        """Start watching the files, for all later `database` objects. A server has none."""
 
     def prepare(self) -> None:
         """Create or check the database.

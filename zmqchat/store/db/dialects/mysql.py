@@ -148,6 +148,9 @@ class MysqlDialect:
             **_connection_options(self._url),
         )
 
+    def watch_files(self) -> None:
+        """Do nothing: the server has the files."""
+
     def prepare(self) -> None:
         with self._with_connection() as database:
             query = "SELECT VERSION(), @@max_allowed_packet"

@@ -39,6 +39,7 @@ from zmqchat.store.db.dialects.base import (
 from zmqchat.store.db.dialects.mounts import network_file_system, read_mounts
 from zmqchat.store.db.dialects.sqlite_rights import connect, connection_class
 from zmqchat.store.db.dialects.sqlite_sql import SqliteSearch, SqliteStatements
+from zmqchat.store.db.dialects.sqlite_watch import FileWatch, find_watch
 
 LOCK_POLL_INTERVAL_S = 0.0002  # interval between attempts to take the write lock
 LOCAL_WAIT_S = 0.02  # after this time, a writer polls even if its own process has the lock
@@ -87,7 +88,27 @@ peewee.sqlite3 = sqlite3  # type: ignore[attr-defined]
 _transaction_ends = weakref.WeakValueDictionary[str, threading.Event]()
 
 
-class FairDatabase(peewee.SqliteDatabase):
+class WatchedDatabase(peewee.SqliteDatabase):
+    """A database that opens no connection once its ``watch`` finds other files at its path."""
+
+    def __init__(self, path: str, *, watch: FileWatch | None = None, **options: Any) -> None:
+        super().__init__(path, factory=connection_class(Path(path)), **options)
+        self._watch = watch
+
+    def _verify_files(self) -> None:
+        if self._watch is not None:
+            self._watch.verify()
+
+    def _connect(self) -> Any:
+        self._verify_files()
+        return super()._connect()  # type: ignore[misc]
+
+    def _add_conn_hooks(self, conn: sqlite3.Connection) -> None:
+        self._verify_files()  # they may have changed while connecting; nothing was read yet
+        super()._add_conn_hooks(conn)  # type: ignore[misc]
+
+
+class FairDatabase(WatchedDatabase):
     """A database whose transactions take the write lock up front, and wait for it fairly.
 
     SQLite's busy handler is used only while connecting, when another process may be recovering the
@@ -95,13 +116,12 @@ class FairDatabase(peewee.SqliteDatabase):
     """
 
     def __init__(self, path: str, *, no_timeout: bool = False, **options: Any) -> None:
-        factory = connection_class(Path(path))
-        super().__init__(path, timeout=READ_TIMEOUT_S, factory=factory, **options)
+        super().__init__(path, timeout=READ_TIMEOUT_S, **options)
         self._no_timeout = no_timeout
         self._thread = threading.local()
 
     def _add_conn_hooks(self, conn: sqlite3.Connection) -> None:
-        super()._add_conn_hooks(conn)  # type: ignore[misc]
+        super()._add_conn_hooks(conn)
         if not self._no_timeout:
             conn.execute("PRAGMA busy_timeout = 0")
 
@@ -110,6 +130,8 @@ class FairDatabase(peewee.SqliteDatabase):
         started_at = time.monotonic()
         deadline = started_at + LOCK_TIMEOUT_S
         while True:
+            if self._watch is not None and self._watch.problem:
+                raise peewee.OperationalError(self._watch.problem)
             try:
                 super().begin("IMMEDIATE")
             except peewee.OperationalError as error:
@@ -136,8 +158,10 @@ class FairDatabase(peewee.SqliteDatabase):
             end.set()
 
     def commit(self) -> None:
+        """Commit; raise OperationalError if a restart would not find the commit."""
         super().commit()
         self._wake_waiters()
+        self._verify_files()
 
     def rollback(self) -> None:
         """Roll back, unless SQLite has already done so, for example because the disk is full."""
@@ -159,6 +183,7 @@ class SqliteDialect:
         self.statements: Statements = SqliteStatements()
         self.search: SearchStatements = SqliteSearch()
         self.errors: tuple[type[Exception], ...] = (sqlite3.Error,)
+        self._watch = find_watch(self.path)  # a node also opens its database for single jobs
 
     def exists(self) -> bool:
         try:
@@ -172,13 +197,15 @@ class SqliteDialect:
     def database(self, *, for_writing: bool, no_timeout: bool = False) -> Database:
         # Connections move between threads, but only one uses a connection at a time.
         options: dict[str, Any] = {"pragmas": _PRAGMAS, "check_same_thread": False}
-        options["cached_statements"] = CACHED_STATEMENTS
+        options |= {"cached_statements": CACHED_STATEMENTS, "watch": self._watch}
         if for_writing:
             return FairDatabase(str(self.path), no_timeout=no_timeout, **options)
-        return self._plain_database(timeout=READ_TIMEOUT_S, **options)
+        return WatchedDatabase(str(self.path), timeout=READ_TIMEOUT_S, **options)
 
-    def _plain_database(self, **options: Any) -> Database:
-        return peewee.SqliteDatabase(str(self.path), factory=connection_class(self.path), **options)
+    def watch_files(self) -> FileWatch:
+        with as_start_error(self):
+            self._watch = FileWatch(self.path)
+        return self._watch
 
     def prepare(self) -> None:
         """Enable write-ahead logging, and check that the file is writable.
@@ -297,7 +324,7 @@ class SqliteDialect:
         # SQLite would make its copy in /tmp, which is often small.
         os.environ.setdefault("SQLITE_TMPDIR", str(self.path.resolve().parent))
         with self.exclusive(), as_start_error(self):
-            database = self._plain_database(timeout=0)
+            database: Database = WatchedDatabase(str(self.path), timeout=0)
             with database.connection_context():
                 needed = 2 * (size - self.unused_bytes(database))
                 free = shutil.disk_usage(self.path.parent).free
