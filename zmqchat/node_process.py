@@ -53,23 +53,31 @@ def run(
     insecure: bool = False,
     wait_for_db: bool = False,
     is_unlisted: bool = False,
+    on_start: Callable[[], None] | None = None,
 ) -> None:
     """Run a node until SIGTERM or SIGINT; raise `ConfigError` or `StartError` if it cannot start.
 
     Print one line when ready. If ``wait_for_db`` is set, wait for the database server, which
     may start later than this process after a power cut. ``is_unlisted`` means that ``node`` was
-    derived from the section ``join``.
+    derived from the section ``join``. ``on_start`` is called once the node has started.
     """
     check_open_mode(config, node, insecure=insecure)
     raise_file_limit()
     gc.set_threshold(*GC_THRESHOLDS)
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
-        runner.run(_run(config, node, wait_for_db=wait_for_db, is_unlisted=is_unlisted))
+        runner.run(
+            _run(config, node, wait_for_db=wait_for_db, is_unlisted=is_unlisted, on_start=on_start)
+        )
 
 
 async def _run(
-    config: Config, node: Node, *, wait_for_db: bool = False, is_unlisted: bool = False
+    config: Config,
+    node: Node,
+    *,
+    wait_for_db: bool = False,
+    is_unlisted: bool = False,
+    on_start: Callable[[], None] | None = None,
 ) -> None:
     stop = asyncio.Event()  # set by a signal, or by `zmqchat drain`
     loop = asyncio.get_running_loop()
@@ -97,7 +105,7 @@ async def _run(
     )
     watchdog_task = asyncio.ensure_future(_feed_watchdog(stop))
     try:
-        if await run_once(wait_for_db=wait_for_db):
+        if await run_once(wait_for_db=wait_for_db, on_start=on_start):
             await _restart(functools.partial(run_once, wait_for_db=True), stop)
     finally:
         watchdog_task.cancel()
@@ -134,11 +142,14 @@ async def _run_incarnation(
     *,
     wait_for_db: bool,
     is_unlisted: bool,
+    on_start: Callable[[], None] | None = None,
 ) -> bool:
     """Run the node until it stops; return True if the reason is a new epoch of the database."""
     async with running(
         config, node, certificate, stop, wait_for_db=wait_for_db, is_unlisted=is_unlisted
     ) as instance:
+        if on_start:
+            on_start()
         is_moved = await _serve(instance, config, node, is_unlisted=is_unlisted)
         if instance.services.store.outdated.is_set() and not stop.is_set():
             log.warning("%s; %s is restarting, its clients reload", following.OUTDATED, node.name)

@@ -248,8 +248,8 @@ def test_bad_password_is_rejected_and_not_echoed(run: Run, set_stdin: Typed) -> 
     set_stdin("s3cret!\n")
     answer = run("user", "add", "Ann", "--password-stdin")
     assert answer.code == ERROR
-    assert "has 7 characters; expected 8 to 1024" in answer.err[0]
-    assert "s3cret!" not in answer.err[0]
+    assert "has 7 characters; expected 8 to 1024" in answer.err[-1]
+    assert "s3cret!" not in "".join(answer.err)
     assert json.loads(run("user", "list", "--json").out) == []
 
 

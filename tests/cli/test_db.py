@@ -31,6 +31,8 @@ def test_db_status_fails_until_migrated(run: Run, tmp_path: Path) -> None:
     migrated = run("db", "migrate")
     assert migrated.code == SUCCESS
     assert migrated.out.startswith(f"{file}: ran 0001_chat, ")
+    source = f"configuration: {tmp_path}/nodes.yaml"
+    assert migrated.err == [f"note: created a new database, {file} ({source})"]
     assert run("db", "migrate") == CommandResult(SUCCESS, f"{file}: schema is current\n", [])
     whole = f"{file}: schema current, 0 nodes, 0 conversations, 0 messages\n"
     status = run("db", "status")

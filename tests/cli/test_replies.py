@@ -20,6 +20,7 @@ def exported(run):
 
 def test_csv_adds_and_updates_all_rows_or_none(run):
     run("init")
+    run("db", "migrate")
     file = (
         "name,language,title,text,section,public,questions\n"
         "back,,Returns,30 days,Orders,WAHR,Swap? | Refund?\n"
@@ -52,6 +53,7 @@ def test_csv_adds_and_updates_all_rows_or_none(run):
 
 def test_settings_include_replies_sections_and_pictures(run):
     run("init")
+    run("db", "migrate")
     key = "4111111111111111" + "a" * 16
     texts = {"no": f"## Kart\n![]({'/api/pictures/' + key})", "en": "note:x #1\n\n  y"}
     reply = {"name": "404", "titles": {}, "texts": texts, "public": True, "slug": "map"}

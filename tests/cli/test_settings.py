@@ -46,6 +46,7 @@ def test_round_trip_is_lossless_and_repeatable(run):
 
 def test_values_in_the_configuration_file_are_skipped(run):
     Path("nodes.yaml").write_text(NODES + "retention: {files_days: 7}")
+    run("db", "migrate")
     result = import_text(run, "retention: {files_days: 30, audit_days: 90}")
     assert result.err == ["skipped retention: files_days: is set in nodes.yaml"]
     assert exported(run) == {"retention": {"audit_days": 90}}
@@ -98,6 +99,7 @@ def test_retention_that_deletes_data_needs_confirmation(run):
 
 def test_import_converts_values_and_warns_of_surprises(run):
     run("init")
+    run("db", "migrate")
     text = """\
 teams: [{id: norge, name: 1814, languages: [no]}]
 support: {hours: {closed: [12-31..01-01]}}
@@ -116,6 +118,7 @@ routing: {reaction_s: 1:30}
 
 def test_import_of_too_many_cards_stores_nothing(run):
     run("init")
+    run("db", "migrate")
     sites = [{"name": f"site{number}"} for number in range(MAX_LIST_CARDS + 1)]
     (error,) = import_text(run, yaml.safe_dump({"auth": {"sites": sites}})).err
     assert error.endswith(f"the limit is {MAX_LIST_CARDS}")

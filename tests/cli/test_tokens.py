@@ -36,7 +36,9 @@ def decode_token(answer: CommandResult, secret: bytes) -> UserToken:
 
 def test_new_bot_token_replaces_previous_one(run: Run) -> None:
     first = run("token", "create", "faq", "--display-name", "Questions")
-    assert first.err == ["This token is shown only once. It gives access to every conversation."]
+    note, warning = first.err
+    assert "created a new database" in note
+    assert warning == "This token is shown only once. It gives access to every conversation."
     with open_database("sqlite:///chat.db") as transactions:
         secret = nodes.cluster_secret(transactions)
     second = run("token", "create", "faq")
@@ -118,6 +120,7 @@ def list_tokens(run: Run):
 
 
 def test_scoped_tokens_are_added_and_name_the_others(run: Run) -> None:
+    run("db", "migrate")
     first = run("token", "create", "shop", "--scope=send", "--scope=erase")
     assert len(first.err) == 1
     assert first.out.strip().encode() not in Path("chat.db").read_bytes()

@@ -12,7 +12,14 @@ from typing import TYPE_CHECKING, BinaryIO
 
 import click
 
-from zmqchat.cli.common import ERROR, SUCCESS, confirm_action, open_database, with_config
+from zmqchat.cli.common import (
+    ERROR,
+    SUCCESS,
+    confirm_action,
+    migrate_database,
+    open_database,
+    with_config,
+)
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.daily_backup import daily_backup
 from zmqchat.cli.progress import Progress
@@ -259,13 +266,11 @@ def _require_accepted(path: Path, problems: list[BackupProblem], accept: Collect
 def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> str:
     """Ask before messages are replaced; return the location of the database."""
     from zmqchat.store.db.dialects import dialect_from_url
-    from zmqchat.store.db.migrate import HalfRestoredError, inspect_database, migrate
-    from zmqchat.web.monitoring.release_check import refuse_old_nodes
+    from zmqchat.store.db.migrate import HalfRestoredError, inspect_database
 
-    refuse_old_nodes(config)
     dialect = dialect_from_url(config.database)
     try:
-        migrate(dialect)
+        migrate_database(config)
     except HalfRestoredError:  # the operator has already given up its messages
         click.echo("note: an earlier restore was interrupted; starting it again", err=True)
         return dialect.location

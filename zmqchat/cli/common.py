@@ -30,6 +30,9 @@ INTERRUPTED = 128 + signal.SIGINT
 
 DEFAULT_FILE = config_file.DEFAULT_FILE
 
+_FILE_KEY = "zmqchat.config_file"  # in the `meta` of the running command
+_FIRST_MIGRATION = "0001_chat"
+
 _Result = TypeVar("_Result")
 
 config_option = click.option(
@@ -62,6 +65,8 @@ def load_config(
         cfg = config.load(path, warnings=warnings, read_keys=read_keys, sources=sources)
         config_file.check_named_paths(path, cfg, os.environ)
     context = click.get_current_context(silent=True)
+    if context is not None:
+        context.meta[_FILE_KEY] = path
     if context is not None and (database := config.sqlite_path(cfg.database)) is not None:
         db_files = [Path(f"{database}{suffix}") for suffix in ("", "-wal", "-shm", ".migrate")]
         match_directory_owner(*db_files)  # root may have copied them there
@@ -80,16 +85,35 @@ def with_config(command: Callable[..., _Result]) -> Callable[..., _Result]:
     return run
 
 
+def migrate_database(cfg: config.Config, *, is_quiet: bool = False) -> list[str]:
+    """Create or migrate the cluster's database, and return the migrations that ran.
+
+    A new database is reported, unless ``is_quiet``: the operator may be in the wrong folder.
+    """
+    from zmqchat.store.db.dialects import dialect_from_url
+    from zmqchat.store.db.migrate import migrate
+    from zmqchat.web.monitoring.release_check import refuse_old_nodes
+
+    refuse_old_nodes(cfg)
+    dialect = dialect_from_url(cfg.database)
+    applied = migrate(dialect)
+    context = click.get_current_context(silent=True)
+    if _FIRST_MIGRATION in applied and context is not None and not is_quiet:
+        source = config_file.describe_source(context.meta.get(_FILE_KEY))
+        click.echo(f"note: created a new database, {dialect.location} ({source})", err=True)
+    return applied
+
+
 @contextlib.contextmanager
-def open_database(cfg: config.Config, *, may_create: bool = False) -> Iterator[Transactions]:
+def open_database(
+    cfg: config.Config, *, may_create: bool = False, is_quiet: bool = False
+) -> Iterator[Transactions]:
     """Open the cluster's database; see `zmqchat.store.db.transactions.open_database`."""
     from zmqchat.store.db import transactions
 
     if may_create:
-        from zmqchat.web.monitoring.release_check import refuse_old_nodes
-
-        refuse_old_nodes(cfg)
-    with transactions.open_database(cfg.database, may_create=may_create) as opened:
+        migrate_database(cfg, is_quiet=is_quiet)
+    with transactions.open_database(cfg.database) as opened:
         yield opened
 
 

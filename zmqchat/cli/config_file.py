@@ -25,7 +25,7 @@ import msgspec
 from zmqchat import config
 from zmqchat.cli.environment_file import parse_variables
 from zmqchat.config import image
-from zmqchat.config.environment import FILE_SUFFIX, NODES_VARIABLE, replaces_file
+from zmqchat.config.environment import FILE_SUFFIX, NODES_VARIABLE, overridden_keys, replaces_file
 from zmqchat.config.secrets import list_secret_files
 from zmqchat.config.text_file import decode, read_limited
 from zmqchat.errors import ConfigError, StartError
@@ -57,6 +57,13 @@ def has_local_file() -> bool:
     if find_controlling_account(DEFAULT_FILE) and SERVICE_FILE.exists():
         return SERVICE_FILE.parent.samefile(".")
     return True
+
+
+def describe_source(file: Path | None) -> str:
+    """Name the configuration that has chosen the database."""
+    source = f"configuration: {file.absolute()}" if file else "no configuration file"
+    variable = overridden_keys(os.environ).get("database")
+    return f"{source}; set by {variable}" if variable else source
 
 
 def is_unconfigured_image() -> bool:

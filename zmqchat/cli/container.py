@@ -36,7 +36,7 @@ def log_first_steps(config: Config) -> None:
     from zmqchat.store.accounts import accounts, first_sign_in
 
     name = config.support.account
-    with open_database(config, may_create=True) as transactions:
+    with open_database(config, may_create=True, is_quiet=True) as transactions:
         account = accounts.ensure_desk_account(transactions, name, name)
         if account.disabled or first_sign_in.has_happened(transactions):
             return

@@ -5,7 +5,14 @@ from __future__ import annotations
 import click
 import msgspec
 
-from zmqchat.cli.common import ERROR, SUCCESS, open_database, with_config, write_json
+from zmqchat.cli.common import (
+    ERROR,
+    SUCCESS,
+    migrate_database,
+    open_database,
+    with_config,
+    write_json,
+)
 from zmqchat.cli.counts import format_count
 from zmqchat.cli.progress import Progress
 from zmqchat.config import Config
@@ -32,14 +39,10 @@ def db_migrate(config: Config) -> None:
     Every node also does this when it starts.
     """
     from zmqchat.store.db.dialects import dialect_from_url
-    from zmqchat.store.db.migrate import migrate
-    from zmqchat.web.monitoring.release_check import refuse_old_nodes
 
-    refuse_old_nodes(config)
-    dialect = dialect_from_url(config.database)
-    applied = migrate(dialect)
+    applied = migrate_database(config)
     result = f"ran {', '.join(applied)}" if applied else "schema is current"
-    click.echo(f"{dialect.location}: {result}")
+    click.echo(f"{dialect_from_url(config.database).location}: {result}")
 
 
 @db_commands.command("compact")

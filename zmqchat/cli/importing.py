@@ -217,14 +217,11 @@ def _parse(request_fields: _Fields, access_fields: _Fields) -> tuple[ImportReque
 def _choose_database(config: Config, *, dry_run: bool) -> Iterator[str]:
     """Yield the database's URL. A dry run uses a temporary file instead of a missing one."""
     path = sqlite_path(config.database)
-    if not path or Path(path).exists():
-        yield config.database
-    elif dry_run:
+    if dry_run and path and not Path(path).exists():
         click.echo(f"note: the import would create the new database {path}", err=True)
         with tempfile.TemporaryDirectory(prefix="zmqchat-") as folder:
             yield f"sqlite:///{folder}/dry-run.db"
     else:
-        click.echo(f"note: creating the new database {path}", err=True)
         yield config.database
 
 
@@ -235,7 +232,8 @@ def _begin(config: Config, request: ImportRequest, access: SourceAccess) -> Impo
     from zmqchat.store.db.transactions import OPERATOR
     from zmqchat.store.settings import setup
 
-    with open_database(config, may_create=True) as transactions:
+    is_temporary = request.dry_run and sqlite_path(config.database) is not None  # if it is new
+    with open_database(config, may_create=True, is_quiet=is_temporary) as transactions:
         if config.auth.mode == "accounts":
             config = merging.read_settings(transactions, config).config
         if not request.dry_run:

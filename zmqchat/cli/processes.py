@@ -7,7 +7,7 @@ import logging
 import os
 import signal
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import click
@@ -99,6 +99,7 @@ def node(
             cfg = config.default_config(f"127.0.0.1:{config_file.DEFAULT_PORT}")
         process = config.find_node(cfg, name)
     _set_up_logging(cfg.log, process.name, warnings)
+    on_start = _watch_creation(cfg, None if standalone_address else file or config_file.find_file())
     container.warn_if_unreachable(process)
     if is_image_node:
         container.log_first_steps(cfg)
@@ -110,7 +111,23 @@ def node(
 
     # `zmqchat up` does not retry a failed start, so its nodes wait for the database instead.
     wait_for_db = parent is not None or is_joining
-    run(cfg, process, insecure=insecure, wait_for_db=wait_for_db, is_unlisted=is_joining)
+    run(
+        cfg,
+        process,
+        insecure=insecure,
+        wait_for_db=wait_for_db,
+        is_unlisted=is_joining,
+        on_start=on_start,
+    )
+
+
+def _watch_creation(cfg: config.Config, file: Path | None) -> Callable[[], None] | None:
+    """If the SQLite file is missing, return a function that logs its creation."""
+    path = config.sqlite_path(cfg.database)
+    if path is None or os.path.exists(path):  # noqa: PTH110 - never raises
+        return None
+    log, source = logging.getLogger("zmqchat.config"), config_file.describe_source(file)
+    return lambda: log.info("created a new database, %s (%s)", path, source)
 
 
 def _add_joining_node(

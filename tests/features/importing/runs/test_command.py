@@ -36,13 +36,14 @@ async def test_import_before_the_first_start(tmp_path):
     write_tutorial(tmp_path / "old.db")
     output = await asyncio.to_thread(run_import, tmp_path, *TUTORIAL, "--dry-run")
     assert "would create the new database" in output
+    assert "created a new database" not in output
     assert {path.name for path in tmp_path.iterdir()} == {"old.db", "import.log"}
     assert "Would import:\n          1 customer\n" in output
     assert "2 messages, from 2019-05-01 to 2019-05-02\n" in output
     assert "between one customer and the team: 1\n" in output
     output = await asyncio.to_thread(run_import, tmp_path, *TUTORIAL, "--json")
     note, _, report = output.partition("\n")
-    assert "creating the new database" in note
+    assert "created a new database" in note
     result = json.loads(report)
     assert (result["state"], result["added"]["messages"]) == ("done", 2)
     assert "Nothing new" in await asyncio.to_thread(run_import, tmp_path, *TUTORIAL)
