@@ -22,7 +22,10 @@ from tests.support.jobs import SENDERS, keep_running
 from tests.support.processes import PATIENCE_S
 from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
 from zmqchat.config import MailboxConfig, Node
+from zmqchat.features.backup import revocations
 from zmqchat.features.email.corrections import merged_senders
+from zmqchat.features.installed import DATA
+from zmqchat.store.db import key_values
 from zmqchat.store.db.transactions import open_database
 
 pytestmark = [pytest.mark.long, pytest.mark.cluster]
@@ -44,10 +47,15 @@ class Market:
     def __init__(self, shop, cluster, sink):
         self.shop, self.cluster, self.sent, self.url = shop, cluster, sink.sent, cluster.urls[0]
 
-    async def upgrade(self):
+    async def upgrade(self, *, runs_job=True):
         await asyncio.to_thread(self.cluster.stop, "n1")
         self.url = self.shop.url
-        await self.shop.node.jobs.run(REPAIR)
+        if runs_job:
+            await self.shop.node.jobs.run(REPAIR)
+
+    async def diagnose(self):
+        findings = check_shared_addresses(self.shop.services.config)
+        return [one.text for one in await asyncio.to_thread(list, findings)]
 
     async def call(self, path, body=None):
         return data_of(await ask(self.url + path, self.shop.person, body))
@@ -72,8 +80,8 @@ class Market:
         rows = await self.call("/api/conversations?list=all")
         return next((row["conversation"] for row in rows if text in str(row["lastMessage"])), None)
 
-    async def answer(self, name):
-        receipt = await self.call("/api/messages", {"receiver": name, "msg": "It has left."})
+    async def answer(self, name, text="It has left."):
+        receipt = await self.call("/api/messages", {"receiver": name, "msg": text})
         await eventually(
             lambda: self.call(f"/api/conversations/{name}/delivery"),
             lambda found: (
@@ -133,7 +141,9 @@ async def test_each_buyer_gets_her_own_threads(tmp_path, db, monkeypatch):
         await market.call(
             f"/api/drafts/{'a' * 32}", {"version": "tab12345.1", "replaces": [], "content": content}
         )
-        before = await market.export(bob)
+        before = (
+            await ask(f"{market.url}/api/customers/{bob}/export", market.shop.person)
+        ).body.decode()
         assert all(one in before for one in ("Mill Road", "Refund", "Ashby"))
 
         await market.upgrade()
@@ -159,25 +169,39 @@ async def test_each_buyer_gets_her_own_threads(tmp_path, db, monkeypatch):
         assert "waterproof" in await market.export(bob)
 
 
-@pytest.mark.parametrize("dmarc", ["pass", "none"])
+@pytest.mark.parametrize(
+    ("dmarc", "second", "answered"),
+    [
+        ("pass", tag("eli"), tag("eli")),
+        ("none", tag("eli"), tag("ann")),  # without a passed check, 0.8 kept the first tag
+        ("pass", "eli@home.example", MARKET),
+    ],
+)
 @ONLY_SQLITE
-async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc):
-    """Without a passed check, 0.8 kept answering the first buyer."""
+async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc, second, answered):
     async with open_market(tmp_path, db) as market:
-        both = await market.write("ann", "Send it to 4 Mill Road.", Message_ID="<first@x>")
-        parent = {"In_Reply_To": "<first@x>", "dmarc": dmarc}
-        assert await market.write("eli", "Can I collect it?", "Re: Tent", **parent) == both
-        eli = await market.write("eli", "Is there a bag?", "Bag")
+        mixed = []
+        for first, text in (("ann", "Send it to 4 Mill Road."), ("gus", "Is it green?")):
+            mixed.append(await market.write(first, text, Message_ID=f"<{first}@x>"))
+            await market.answer(mixed[-1], f"Dear {first}, it has left.")
+            reply = {"In_Reply_To": f"<{first}@x>", "dmarc": dmarc, "Reply_To": second}
+            question = f"Can I collect it from {first}?"
+            assert await market.write("eli", question, "Re: Tent", **reply) == mixed[-1]
+        ann = await market.write("ann", "Is there a bag?", "Bag", dmarc=dmarc, Cc=tag("dan"))
 
-        await market.upgrade()
+        await market.upgrade(runs_job=False)  # an export does not wait for it
 
-        last = "eli" if dmarc == "pass" else "ann"
-        assert (await market.answer(both)).recipients == [tag(last)]
-        export = await market.export(eli)
-        assert ("collect" in export, "Mill Road" in export) == (True, False)
-        await market.erase(eli)
-        assert not await asyncio.to_thread(places, db, "collect it", tag("eli"))
-        assert await asyncio.to_thread(places, db, "Mill Road")
+        export = await market.export(ann)
+        assert [one in export for one in ("bag?", "Mill Road", "collect")] == [True, True, False]
+        assert "green" not in await market.export(mixed[0])
+        assert await market.list_of(tag("ann")) == {ann}
+        assert (await market.answer(mixed[0])).recipients == [answered]
+        (finding,) = await market.diagnose()
+        assert all(name in finding for name in mixed)
+        await market.erase(ann)
+        assert not await asyncio.to_thread(places, db, "Mill Road", "Dear ann", tag("ann"))
+        for text in ("collect it from ann", "Dear gus"):
+            assert await asyncio.to_thread(places, db, text)
 
 
 @ONLY_SQLITE
@@ -198,12 +222,20 @@ async def test_a_person_with_one_tag_keeps_her_note_and_name(tmp_path, db):
 
 
 @ONLY_SQLITE
+async def test_a_restore_repeats_one_buyers_erasure_for_her_alone(tmp_path, db):
+    async with open_market(tmp_path, db) as market:
+        ann = await market.write("ann", "Send it to 4 Mill Road.")
+        await market.write("bob", "Is it waterproof?")
+    with open_database(db.url) as transactions:
+        key = key_values.get(transactions.database, key_values.ERASE_KEY)
+        erasures = [(transactions.erased_names.hash_name(ann), transactions.now_ms())]
+        assert revocations.reapply_erasures(transactions, key, erasures, DATA, "desk") == 1
+    assert [bool(places(db, one)) for one in ("Mill Road", "waterproof")] == [False, True]
+
+
+@ONLY_SQLITE
 async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_path, db):
     async with open_market(tmp_path, db) as market:
-
-        async def diagnose():
-            findings = check_shared_addresses(market.shop.services.config)
-            return [one.text for one in await asyncio.to_thread(list, findings)]
 
         async def act(name, action):
             await market.call(f"/api/conversations/{name}/case", {"act": action})
@@ -213,7 +245,7 @@ async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_p
         await act(names[0], "block")
         await market.upgrade()
 
-        rule, block = await diagnose()
+        rule, block = await market.diagnose()
         assert f"a spam rule for {MARKET}" in rule
         assert f"a block of {MARKET}" in block
         assert all(name in block for name in names)
@@ -222,7 +254,7 @@ async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_p
         for name in names:
             await act(name, "unblock")
         await act(names[0], "block")
-        assert await diagnose() == []
+        assert await market.diagnose() == []
         assert await market.write("bob", "Where is my tent?")
 
 

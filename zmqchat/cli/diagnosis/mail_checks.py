@@ -11,31 +11,44 @@ from zmqchat.cli.diagnosis.checks import Finding, warning_finding
 from zmqchat.errors import ConfigError, StartError
 
 SUBJECT = "e-mail"
-MAX_NAMED = 10  # conversations per address
+MAX_NAMED = 10  # conversations per finding
 
 
 def check_shared_addresses(cfg: config.Config) -> Iterator[Finding]:
-    """Name the blocks and spam rules on an address through which several people write."""
+    """Name what a person must correct after release 0.8 took several people for one."""
     from zmqchat.features.email.corrections import merged_senders
 
     try:
         with open_database(cfg) as transactions:
             rules = list(merged_senders.list_spam_rules(transactions.database))
             blocked = merged_senders.list_blocked(transactions.database)
+            mixed = merged_senders.list_mixed(transactions.database)
     except (ConfigError, StartError):  # reported by `check_database`
         return
     for mailbox, address in rules:
         yield warning_finding(
             SUBJECT,
-            f"mailbox {mailbox}: a spam rule for {address} can set aside all customers who write"
-            " through it with a +tag",
-            "remove the rule in the mailbox's settings, and check the e-mails that were set aside",
+            f"mailbox {mailbox}: a spam rule for {address} may hit the wrong customers, since"
+            " several write through it with a +tag",
+            "remove it in the mailbox's settings, and check the e-mails that were set aside; to"
+            " stop all of this sender's e-mail, add a rule of your own",
         )
     for address, names in blocked.items():
-        listed = ", ".join(names[:MAX_NAMED]) + (", ..." if names[MAX_NAMED:] else "")
         yield warning_finding(
             SUBJECT,
-            f"a block of {address} also hits customers who write through it with a +tag;"
-            f" it covers {format_count(len(names), 'conversation')}: {listed}",
-            "unblock them at the desk, then block again only those that you meant",
+            f"a block of {address} may hit the wrong customers, since several write through it"
+            f" with a +tag; it covers {_list(names)}",
+            "unblock them at the desk, then block again only those that you meant; such a block"
+            " does not stop that customer's new threads",
         )
+    if mixed:
+        yield warning_finding(
+            SUBJECT,
+            f"e-mails of several people were merged in {_list(mixed)}",
+            "answer with Reply on each person's own e-mail, then mark the conversation as done",
+        )
+
+
+def _list(names: list[str]) -> str:
+    listed = ", ".join(names[:MAX_NAMED]) + (", ..." if names[MAX_NAMED:] else "")
+    return f"{format_count(len(names), 'conversation')}: {listed}"

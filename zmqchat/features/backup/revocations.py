@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 
 from zmqchat.features.backup.table_copy import Row, stream_rows
+from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
@@ -41,6 +42,7 @@ def reapply_erasures(
     }
     if not missing:
         return 0
+    merged_senders.repair_all(transactions)  # or one buyer's erasure would cover all
     names = ErasedNames(bytes.fromhex(key))
     to_erase = {name for name in _read_names(database) if names.hash_name(name) in missing}
     for name in sorted(to_erase):

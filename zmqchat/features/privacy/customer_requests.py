@@ -17,6 +17,7 @@ from typing import Any
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused, StartError, StoreUnavailable
+from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -191,6 +192,7 @@ class CustomerRequests:
             with open_database(self._services.config.database) as transactions:
                 transactions.node = self._services.store.transactions.node
                 check_is_customer(transactions.database, name)
+                merged_senders.repair_all(transactions)  # its job may not have run yet
                 yield transactions
         except StartError as error:
             raise StoreUnavailable(str(error)) from error

@@ -3,23 +3,24 @@
 It stored mail from ``orders@market.example`` with ``Reply-To: orders+ann@market.example`` under the
 shared address, and kept the tag only in the reply route. All buyers were thus one contact.
 
-A thread with one tag moves to the tagged address. A thread with several tags is no single person's:
-it stays under the shared address, and each mail in it becomes its writer's, like a reply from a
-person in copy. This is no migration, since such threads also arrive from nodes of 0.8 during an
+A thread with one writer moves to the tagged address. A *mixed* thread, with several, is no single
+person's: it loses its contact, and each mail in it becomes its writer's, like a reply from a person
+in copy. This is no migration, since such threads also arrive from nodes of 0.8 during an
 upgrade, and from its archives.
 """
 
 from __future__ import annotations
 
-import logging
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
-from zmqchat.features.email.answers.own_addresses import list_untagged
+from zmqchat.features.email.answers import sent_mails
+from zmqchat.features.email.answers.own_addresses import can_send_to, list_untagged
 from zmqchat.features.email.intake import queries, traces
+from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.email.reading.mail import MailAddress
 from zmqchat.features.persons.graph import PairState
 from zmqchat.protocol.channels import ReplyRoute
@@ -41,11 +42,10 @@ from zmqchat.store.models.letters import LetterTable
 from zmqchat.store.models.persons import PersonLinkTable
 from zmqchat.store.models.sent_mail import SentMailTable
 
-log = logging.getLogger(__name__)
-
 OVERLAP_MS = 600_000  # recent routes are checked again, since commits can be late
 MAX_THREADS = 20  # per step
 
+_TAG_KEY = '"tagged_to":'  # JSON escapes the quotation marks of a text, so no subject can match
 _PROGRESS = "merged_senders_checked"
 _BLOCKS_UNTIL = "merged_senders_blocked"  # earlier blocks may have been meant for another person
 
@@ -94,8 +94,7 @@ def repair_next(transactions: Transactions, progress: Progress) -> Progress | No
 
 def _list_routes(database: Database, after: Progress) -> list[tuple[Any, ...]]:
     table, at_ms, row_id = ReplyRouteTable, after.at_ms, after.row_id
-    # JSON escapes the quotation marks of a text, so no subject can match.
-    query = table.select(table.at, table.id, table.customer, table.route.contains('"tagged_to":'))
+    query = table.select(table.at, table.id, table.customer, table.route.contains(_TAG_KEY))
     query = query.where(table.at >= at_ms, (table.at > at_ms) | (table.id > row_id))
     return fetch_rows(database, query.order_by(table.at, table.id).limit(SCAN_ROWS))
 
@@ -110,70 +109,82 @@ def _repair(transactions: Transactions, now_ms: int, customer: str) -> None:
     if (shared := next((one.to for one in old if one.tagged_to), None)) is None:
         return  # another node was faster
     thread = {row_id: routes.decode(one) for row_id, one in stored.items()}
-    writers = _find_writers(shared, list(thread.values()))
-    tags = {one.to for one in thread.values() if shared in list_untagged(one.to)}
-    tags.update(writers.values())
+    mails = _read_mails(database, customer, shared)
+    writers = _find_writers(shared, thread.values(), mails)
+    people = {*writers.values(), *(one.to for one in thread.values() if _is_tag(one.to, shared))}
+    is_mixed, owner = len(people) > 1, shared
     known = addresses.find_by_customer(database, customer)
-    owner = shared
-    if known and len(tags) == 1 and _can_move(database, known, shared, *tags):
-        (owner,) = tags
+    if known and people and _can_move(database, known, shared, "" if is_mixed else min(people)):
+        owner = "" if is_mixed else min(people)
         _move(transactions, now_ms, known, owner)
-    elif len(tags) > 1:
-        log.warning("e-mail: conversation %s has mail with several tags of one sender", customer)
-    _assign_mails(database, customer, shared, writers, is_mixed=len(tags) > 1)
+    for seq, address in writers.items():
+        _assign_mail(database, *mails[seq], address, is_mixed=is_mixed)
     for row_id, route in thread.items():
-        new = replace(route, to=owner) if route.to == shared else route
+        new = replace(route, to=owner or shared) if route.to == shared else route
         if (encoded := msgspec.json.encode(new).decode()) != stored[row_id]:
             table.update(route=encoded).where(table.id == row_id).execute(database)
+    _readdress_sent_mails(database, customer, shared, owner)
     if current := routes.find_current(database, customer):
         _readdress_drafts(database, customer, shared, current.route.to)
 
 
-def _find_writers(shared: str, thread: list[ReplyRoute]) -> dict[int, str]:
-    """Return the tagged address of each mail, by its first seq.
+def _is_tag(address: str, shared: str) -> bool:
+    return shared in list_untagged(address) and can_send_to(address)  # an import can hold any text
 
-    A mail that failed the sender check kept the thread's tag, and its own was offered as a copy.
+
+def _read_mails(database: Database, customer: str, shared: str) -> dict[int, tuple[int, Envelope]]:
+    """Return the id and the envelope of each mail from the shared address, by its first seq."""
+    table = IncomingMailTable
+    where = queries.in_conversation(customer) & (table.address == shared)
+    rows = scan(database, (table.seq, table.envelope), where)
+    return {seq: (row_id, queries.decode_envelope(stored)) for row_id, seq, stored in rows}
+
+
+def _find_writers(
+    shared: str, thread: Iterable[ReplyRoute], mails: Mapping[int, tuple[int, Envelope]]
+) -> dict[int, str]:
+    """Return the ``Reply-To`` of each mail that had one, by its first seq.
+
+    If it did not become the thread's tag, as after a failed sender check, it was offered as a copy.
     """
-    writers = {}
-    for route in reversed(thread):  # later routes of the same mail have an agent's changes
-        if route.question_seqs:
-            named = (*route.offered_copies, route.to)
-            tagged = (one for one in named if shared in list_untagged(one))
-            writers[route.question_seqs[0]] = next(tagged, "")
+    writers: dict[int, str] = {}
+    for route in thread:  # later routes of the same mail have an agent's changes
+        if (seq := min(route.question_seqs, default=0)) in mails and seq not in writers:
+            _, envelope = mails[seq]
+            named = [one for one in route.offered_copies if one not in (*envelope.to, *envelope.cc)]
+            tag = route.to if _is_tag(route.to, shared) else ""
+            writers[seq] = next(filter(can_send_to, named), tag)
     return {seq: address for seq, address in writers.items() if address}
 
 
-def _can_move(database: Database, known: ChannelAddress, shared: str, tagged: str) -> bool:
+def _can_move(database: Database, known: ChannelAddress, shared: str, owner: str) -> bool:
     """A conversation for all threads of a sender stays that sender's."""
-    is_free = addresses.find(database, known.channel, tagged, known.thread) is None
+    is_free = addresses.find(database, known.channel, owner, known.thread) is None
     return known.address == shared and bool(known.thread) and is_free
 
 
-def _move(transactions: Transactions, now_ms: int, known: ChannelAddress, tagged: str) -> None:
-    """Give a thread to its writer, as if this release had received it."""
+def _move(transactions: Transactions, now_ms: int, known: ChannelAddress, owner: str) -> None:
+    """Give a thread to its writer, as if this release had received it, or with "" to no contact."""
     database, customer, shared = transactions.database, known.customer, known.address
-    has_other_writers = _has_other_writers(database, shared, tagged)
+    has_other_writers = not owner or _has_other_writers(database, shared, owner)
     table = ChannelAddressTable
-    moved = table.update(address=tagged, via=shared, is_verified=False)
+    moved = table.update(address=owner, via=shared, is_verified=False)
     moved.where(table.customer == customer).execute(database)
-    own = ConversationTable.select(ConversationTable.id).where(
-        ConversationTable.customer == customer
-    )
-    is_sent = SentMailTable.conversation.in_(own) & (SentMailTable.recipient == shared)
-    SentMailTable.update(recipient=tagged).where(is_sent).execute(database)
     if has_other_writers:
         _doubt_links(database, customer)
-    else:
-        _move_record(database, shared, tagged)
+    elif not contacts.select_customers(shared).exists(database):
+        _move_record(database, shared, owner)
     if (account := accounts.find(database, customer)) is None:  # it has expired
         return
     details, edits = customer_profile.lock(transactions, now_ms, customer)
     if has_other_writers:  # an agent's name for one of them was copied to all
         edits = replace(edits, name="", replaced_name="")
         first = queries.list_page(database, customer, before=2)
-        name = first[0].sender.name if first and first[0].sender else ""
-        accounts.change(database, now_ms, customer, display_name=clean_name(name) or tagged)
-    email = tagged if details.email == shared else details.email
+        name = clean_name(first[0].sender.name) if owner and first and first[0].sender else ""
+        accounts.change(
+            database, now_ms, customer, display_name=name or clean_name(owner or shared)
+        )
+    email = owner if details.email == shared else details.email
     customer_profile.save(database, customer, replace(details, email=email), edits)
     if account.disabled:
         key_values.put(database, _BLOCKS_UNTIL, str(now_ms))
@@ -182,11 +193,15 @@ def _move(transactions: Transactions, now_ms: int, known: ChannelAddress, tagged
 def _has_other_writers(database: Database, shared: str, tagged: str) -> bool:
     """Whether a shared address has more than this one tag, in repaired threads or in others."""
     table, route = ChannelAddressTable, ReplyRouteTable
-    if _select_tagged(shared).where(table.address != tagged).exists(database):
-        return True
+    is_mixed = (table.address == "") & (table.via == shared)
+    repaired = (
+        _select_tagged(shared).where(table.address != tagged),
+        table.select().where(is_mixed),
+    )
     others = route.select(route.id).join(table, on=table.customer == route.customer)
-    has_tag = route.route.contains(msgspec.json.encode(tagged).decode())
-    return bool(others.where(table.address == shared, ~has_tag).exists(database))
+    has_same_tag = route.route.contains(f"{_TAG_KEY}{msgspec.json.encode(tagged).decode()}")
+    others = others.where(table.address == shared, route.route.contains(_TAG_KEY), ~has_same_tag)
+    return any(query.exists(database) for query in (*repaired, others))
 
 
 def _select_tagged(shared: str) -> Any:
@@ -211,23 +226,23 @@ def _move_record(database: Database, shared: str, tagged: str) -> None:
         moved.execute(database)
 
 
-def _assign_mails(
-    database: Database, customer: str, shared: str, writers: Mapping[int, str], *, is_mixed: bool
+def _assign_mail(
+    database: Database, row_id: int, old: Envelope, address: str, *, is_mixed: bool
 ) -> None:
-    table = IncomingMailTable
-    where = queries.in_conversation(customer) & (table.address == shared)
-    for row_id, seq, stored in scan(database, (table.seq, table.envelope), where):
-        envelope = queries.decode_envelope(stored)
-        if seq in writers and envelope.sender:
-            envelope = replace(
-                envelope,
-                sender=MailAddress(writers[seq], envelope.sender.name),
-                via=envelope.sender,
-                verified=False,
-                from_customer=not is_mixed,
-            )
-            values = {"address": writers[seq], "envelope": msgspec.json.encode(envelope).decode()}
-            table.update(values).where(table.id == row_id).execute(database)
+    sender = MailAddress(address, old.sender.name if old.sender else "")
+    new = replace(old, sender=sender, via=old.sender, verified=False, from_customer=not is_mixed)
+    table, envelope = IncomingMailTable, msgspec.json.encode(new).decode()
+    table.update(address=address, envelope=envelope).where(table.id == row_id).execute(database)
+
+
+def _readdress_sent_mails(database: Database, customer: str, shared: str, owner: str) -> None:
+    """Replies, bounces and erasures find an e-mail by its recipient."""
+    table = SentMailTable
+    for sent in sent_mails.list_for(database, customer):
+        if sent.to == shared:
+            used = routes.find_for_answers(database, customer, list(sent.attempts)).values()
+            to = next((route.to for route in used if can_send_to(route.to)), owner or shared)
+            table.update(recipient=to).where(table.reply_key == sent.key).execute(database)
 
 
 def _readdress_drafts(database: Database, customer: str, shared: str, to: str) -> None:
@@ -264,8 +279,19 @@ def list_blocked(database: Database) -> dict[str, list[str]]:
     query = query.join(UserTable, on=UserTable.name == table.customer)
     query = query.where(UserTable.disabled_at.is_null(False), contacts.IS_EMAIL)
     for customer, address, via, blocked_ms in fetch_rows(database, query.order_by(table.id)):
-        if via in list_untagged(address) and blocked_ms <= until_ms:
+        if via and (not address or via in list_untagged(address)) and blocked_ms <= until_ms:
             found.setdefault(via, []).append(customer)
         elif address and not via and _select_tagged(address).exists(database):
             found.setdefault(address, []).append(customer)
     return found
+
+
+def list_mixed(database: Database) -> list[str]:
+    """List the mixed threads that are not done. An answer goes to the writer of the last mail."""
+    table, case, mail = ChannelAddressTable, ConversationTable, IncomingMailTable
+    query = table.select(table.customer, table.via, mail.address)
+    query = query.join(case, on=case.customer == table.customer)
+    query = query.join(mail, on=mail.customer == table.customer)
+    query = query.where(table.address == "", ~case.is_done, mail.seq.is_null(False))
+    rows = fetch_rows(database, query.order_by(table.id))
+    return list(dict.fromkeys(name for name, via, writer in rows if via in list_untagged(writer)))

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any
 
 import msgspec
 
+from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import list_deletions
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
@@ -86,8 +87,7 @@ def _erase_address(transactions: Transactions, address: str, person: Person) -> 
     database = transactions.database
     row_count = 0
     for row_id, customer, first, last in list_mails(database, address):
-        changes = _remove_recipient(database, customer, address)
-        row_count += sum(change.apply_gradually(transactions) for change in changes)
+        row_count += _erase_answers(transactions, customer, address)
         row_count += erase_mail(transactions, row_id, customer, range(first, last + 1))
     changes = _remove_address(database, address, person)
     return row_count + sum(change.apply_gradually(transactions) for change in changes)
@@ -96,15 +96,7 @@ def _erase_address(transactions: Transactions, address: str, person: Person) -> 
 def erase_mail(transactions: Transactions, row_id: int, customer: str, seqs: range) -> int:
     """Withdraw its messages, since seqs have no gaps. Its row goes last, so a retry finds it."""
     database, mail, known = transactions.database, IncomingMailTable, ChannelAddressTable
-    messages = MessageTable.select(MessageTable.id).join(ConversationTable)
-    for seq in seqs:
-        own = messages.where(ConversationTable.customer == customer, MessageTable.seq == seq)
-        with paced(), transactions.write() as now_ms:
-            for (message,) in fetch_rows(database, own):
-                withdrawal = edits.ImportedEdit(seq, None, None, 0, now_ms)
-                edits.change_imported(database, customer, withdrawal)
-                earlier = MessageEditTable.update(msg="", file_name=None)
-                earlier.where(MessageEditTable.message == message).execute(database)
+    _withdraw(transactions, customer, seqs)
 
     def without_subject(route: dict[str, Any]) -> None:
         if route.get("first_seq") in seqs:  # the mail began its thread
@@ -118,20 +110,34 @@ def erase_mail(transactions: Transactions, row_id: int, customer: str, seqs: ran
     return sum(change.apply_gradually(transactions) for change in changes)
 
 
-def _remove_recipient(database: Database, customer: str, address: str) -> Iterator[RowChange]:
+def _withdraw(transactions: Transactions, customer: str, seqs: Iterable[int]) -> None:
+    database = transactions.database
+    messages = MessageTable.select(MessageTable.id).join(ConversationTable)
+    for seq in seqs:
+        own = messages.where(ConversationTable.customer == customer, MessageTable.seq == seq)
+        with paced(), transactions.write() as now_ms:
+            for (message,) in fetch_rows(database, own):
+                withdrawal = edits.ImportedEdit(seq, None, None, 0, now_ms)
+                edits.change_imported(database, customer, withdrawal)
+                earlier = MessageEditTable.update(msg="", file_name=None)
+                earlier.where(MessageEditTable.message == message).execute(database)
+
+
+def _erase_answers(transactions: Transactions, customer: str, address: str) -> int:
     """A thread in which release 0.8 merged several people has answers to each of them."""
 
     def without_recipient(route: dict[str, Any]) -> None:
         if route.get("to") == address:
             del route["to"]
 
+    database = transactions.database
     is_own = ReplyRouteTable.customer == customer
-    yield from rewrite(database, ReplyRouteTable.route, is_own, without_recipient)
-    own = ConversationTable.select(ConversationTable.id).where(
-        ConversationTable.customer == customer
-    )
-    sent = SentMailTable
-    yield RowChange(sent, sent.conversation.in_(own) & (sent.recipient == address))
+    changes = list(rewrite(database, ReplyRouteTable.route, is_own, without_recipient))
+    for sent in sent_mails.list_for(database, customer):
+        if sent.to == address:
+            _withdraw(transactions, customer, sent.attempts)
+            changes.append(RowChange(SentMailTable, SentMailTable.reply_key == sent.key))
+    return sum(change.apply_gradually(transactions) for change in changes)
 
 
 def _remove_address(database: Database, address: str, person: Person) -> Iterator[RowChange]:
