@@ -108,6 +108,7 @@ ENGINES = {
     "zmqchat.store.cases.wait_rules",
     "zmqchat.config.targets",
     "zmqchat.store.queue.order",
+    "zmqchat.cluster.admission",
     "zmqchat.cluster.deadlines",
     "zmqchat.cluster.engine",
     "zmqchat.cluster.heartbeats",

@@ -22,7 +22,7 @@ from zmqchat.errors import CloseCode
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Send
 from zmqchat.protocol.mesh_codec import Codec
-from zmqchat.protocol.mesh_frames import Audience, DatabaseChanged
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, DatabaseChanged, Header, ProbeAck
 from zmqchat.settings.encryption import SecretCipher
 from zmqchat.settings.live import RELOAD_JOB, LiveSettings
 from zmqchat.settings.merging import SettingsSources, read_file_secrets
@@ -130,6 +130,14 @@ class Node:
         self._loops.spawn(jobs.repeat(lambda: [part]))
         self._loops.spawn(part.run())
 
+    @property
+    def header(self) -> Header:
+        return Header(self._record.number, self._record.incarnation, 0)
+
+    def forge(self, frame: ChatFrame) -> bytes:
+        """Encode a frame with this node's origin, which it has not published."""
+        return Codec("test", self._record.number, self._record.incarnation).encode_chat(frame)
+
     def take_beat(self, other: Node) -> None:
         """Learn from the other's beat how many chat frames it has published."""
         record = other._record
@@ -188,6 +196,9 @@ async def two_nodes(
     for node in both:
         node.bus.start(node)
         await node.cluster.peers.refresh()
+    for node, other in (both, both[::-1]):  # as if each had answered the other's probe
+        proof = ProbeAck(node._record.incarnation)
+        assert node.cluster.admits(other.header, proof)
     try:
         yield both[0], both[1], network
     finally:

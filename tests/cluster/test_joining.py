@@ -72,13 +72,19 @@ def test_join_times_out_and_reports_missing_nodes() -> None:
     assert one.missing() == [7]
 
 
+def test_the_chat_probe_is_repeated_until_a_heartbeat_has_counted() -> None:
+    one = joining(7)
+    receive(one, 7, CONTROL_ACK, CHAT_ACK)
+    assert one.due_probes(0.0) == [(Probe(INCARNATION, via_chat_link=True), 7)]
+
+
 def test_unanswered_probes_are_retried_with_backoff() -> None:
     one = joining(7, 8)
     control, chat = Probe(INCARNATION), Probe(INCARNATION, via_chat_link=True)
     assert one.due_probes(0.0) == [(control, 7), (chat, 7), (control, 8), (chat, 8)]
     assert one.due_probes(0.01) == []
     receive(one, 7, CONTROL_ACK)
-    receive(one, 8, CONTROL_ACK, CHAT_ACK)
+    receive(one, 8, CONTROL_ACK, CHAT_ACK, Heartbeat(500, 1, 0, 0, NodeState.UP, 0))
     rounds = []
     while not one.is_done(one.next_due):
         now = one.next_due

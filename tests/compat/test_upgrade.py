@@ -91,6 +91,10 @@ async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path)
             assert names[1] <= names[0]  # the metrics that dashboards use
             await asyncio.gather(talk("talker1", new, old), talk("talker2", old, new))
             await restart(crowd, "n1")  # its clients move to the old node
+            await asyncio.to_thread(cluster.await_all_joined)
+            await talk("talker3", new, old)
+            for word in ("is down", "ignoring frames"):
+                assert word not in cluster.log("n1") + cluster.log("n2")
             await restart(crowd, "n2")
             over.set()
             written = {user: await task for user, task in writing.items()}

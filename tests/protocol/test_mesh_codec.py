@@ -177,7 +177,13 @@ def test_no_node_topic_is_prefix_of_another(one: int, other: int) -> None:
 @given(frames)
 def test_own_frames_are_ignored(sent: Sent) -> None:
     """A forwarder echoes frames to their origin."""
-    assert Codec("c", 7, 999).decode(sent.frame) is None
+    assert Codec("c", 7, 3).decode(sent.frame) is None
+
+
+@given(frames)
+def test_frames_of_another_incarnation_with_the_own_number_are_decoded(sent: Sent) -> None:
+    """They come from a copy of this node, which must be reported."""
+    assert Codec("c", 7, 999).decode(sent.frame) is not None
 
 
 @pytest.mark.parametrize("size", [0, 1, COMPRESS_OVER_BYTES, COMPRESS_OVER_BYTES + 1])

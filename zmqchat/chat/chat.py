@@ -92,6 +92,7 @@ class Chat:
         config = settings.file_config
         self._settings = settings
         self.cluster = cluster
+        self._accepted_peers = cluster.peers.admission.accepted
         self._bus = bus
         self._now = asyncio.get_running_loop().time
 
@@ -354,6 +355,9 @@ class Chat:
     # From the bus.
 
     def on_chat(self, header: Header, frame: ChatFrame) -> None:
+        if self._accepted_peers.get(header.node) != header.incarnation:
+            self.cluster.on_dropped(header)
+            return
         if frame.kind is _TYPING:  # typing frames are never recovered
             self.typing.on_chat(header, frame)
             return
@@ -372,6 +376,8 @@ class Chat:
         self.delivery.on_chat_frame(frame)
 
     def on_control(self, header: Header, control: Control) -> None:
+        if not self.cluster.admits(header, control):
+            return
         if isinstance(control, Takeover):
             self.single_session.on_takeover(header, control)
             return
@@ -388,7 +394,8 @@ class Chat:
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
         self.cluster.on_link(node, up=up, refused=refused)
-        self._recheck_database()
+        if node in self._accepted_peers:
+            self._recheck_database()
 
     def on_connected(self) -> None:
         self.cluster.peers.refresh_task.run_soon()

@@ -1,7 +1,7 @@
 """This node's view of the cluster: which nodes are alive, and which users are online.
 
-`engine`, `joining` and `peers` implement the rules; `Cluster` connects them to a clock, the bus and
-the ``node`` table.
+`admission`, `engine`, `joining` and `peers` implement the rules; `Cluster` connects them to a
+clock, the bus and the ``node`` table.
 """
 
 from __future__ import annotations
@@ -10,19 +10,40 @@ import asyncio
 import logging
 import random
 from collections.abc import Callable, Collection, Sequence
-from functools import partial
 
+from zmqchat.cluster.admission import Reaction, Stranger
 from zmqchat.cluster.engine import AgentsChange, Effect, Engine, Publish
 from zmqchat.cluster.joining import JoinHandshake
 from zmqchat.cluster.members import MemberEvent, Transition
 from zmqchat.cluster.online import OnlineChange, OnlineUsers
 from zmqchat.cluster.peers import Peers
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.mesh_frames import Audience, Control, Header, NodeState, Probe, SessionEntry
+from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.mesh_codec import STRANGER
+from zmqchat.protocol.mesh_frames import (
+    Audience,
+    Control,
+    Header,
+    NodeState,
+    Probe,
+    ProbeAck,
+    SessionEntry,
+)
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import NodeRecord
 
 log = logging.getLogger(__name__)
+
+MAX_NAMED_STRANGERS = 5
+_MAX_TIME_MS = 2**42  # a stranger's incarnation can be any number
+_OTHER_DATABASE = (
+    "an installation with another database, such as a staging copy, probably uses the same"
+    " forwarder or mesh addresses"
+)
+_COPIED_ROW = (
+    "no reply proves that it has this database; either this database is a copy of a running"
+    " cluster's, or that node cannot reach the database or receive this node's frames"
+)
 
 _LOG_LINES: dict[Transition, tuple[int, str]] = {
     Transition.APPEARED: (logging.INFO, "%s joined the cluster"),
@@ -184,11 +205,49 @@ class Cluster:
 
     # Bus callbacks.
 
-    def on_control(self, header: Header, control: Control) -> None:
-        if isinstance(control, Probe) and not self.peers.is_registered(header):
-            # The sender retries, and gets a reply once this node has read its database row.
-            self.peers.refresh_task.run_soon()
+    def admits(self, header: Header, control: Control) -> bool:
+        """Whether a control frame comes from a node of this database; see `admission`."""
+        if self.peers.admission.admits(header, control):
+            return True
+        self.on_dropped(header, control)
+        return False
+
+    def on_dropped(self, header: Header, control: Control | None = None) -> None:
+        """Handle a frame whose origin is not accepted. Once it is, the frame counts as lost."""
+        if self._is_stopped:
             return
+        reaction = self.peers.admission.on_dropped(header, control, self._loop.time())
+        if Reaction.READ_TABLE in reaction:
+            self.peers.refresh_task.run_soon()
+        if Reaction.ANSWER in reaction and isinstance(control, Probe):
+            self._bus.publish_control(ProbeAck(control.number, control.via_chat_link), header.node)
+        if Reaction.PROBE in reaction:
+            self._bus.publish_control(Probe(self.peers.own.incarnation), header.node)
+        if Reaction.COUNT in reaction:
+            self._bus.counts.dropped[STRANGER] += 1
+        if Reaction.WARN in reaction:
+            log.warning("mesh: ignoring frames from %s", self.describe_strangers())
+
+    def describe_strangers(self) -> str:
+        """Name the origins that are not accepted, with the likely cause; "" if there are none."""
+        strangers = self.peers.admission.list_strangers(self._loop.time())
+        if not strangers:
+            return ""
+        names = [self._describe_stranger(one) for one in strangers[:MAX_NAMED_STRANGERS]]
+        if more := len(strangers) - len(names):
+            names.append(f"{more} more")
+        cause = _COPIED_ROW if all(one.is_registered for one in strangers) else _OTHER_DATABASE
+        return f"{', '.join(names)}: {cause}"
+
+    def _describe_stranger(self, stranger: Stranger) -> str:
+        name = self.peers.node_name(stranger.node)
+        if not stranger.is_registered:
+            name = f"an unregistered node with the number {stranger.node}"
+        started = iso_time(min(stranger.incarnation, _MAX_TIME_MS))
+        return f"{name} (started {started})"
+
+    def on_control(self, header: Header, control: Control) -> None:
+        """Handle a frame that `admits` has let pass."""
         self._handshake.on_control(header, control)
         self._apply(self._engine.on_frame(header, control, self._loop.time()))
 
@@ -213,7 +272,7 @@ class Cluster:
                     self._bus.publish_control(control, to_node)
                 case MemberEvent(transition, node):
                     level, template = _LOG_LINES[transition]
-                    self.peers.resolve_name(node, partial(log.log, level, template))
+                    log.log(level, template, self.peers.node_name(node))
                     if transition in (Transition.APPEARED, Transition.LEFT):
                         self.peers.refresh_task.run_soon()
                     self._on_member_event(transition, node)

@@ -99,8 +99,13 @@ class JoinState:
             (probe, node)
             for node in self.missing()
             for reply, probe in self._probes.items()
-            if reply not in self._received.get(node, ())
+            if not self._has_answered(node, reply)
         ]
+
+    def _has_answered(self, node: int, reply: JoinReply) -> bool:
+        """The chat probe also asks for a heartbeat, which is dropped if it overtakes the acks."""
+        needed = {reply, JoinReply.HEARTBEAT} if reply is JoinReply.CHAT_ACK else {reply}
+        return needed <= self._received.get(node, set())
 
     def _replies_from(self, header: Header) -> set[JoinReply]:
         """Return the replies received from a node's newest incarnation; older ones do not count."""

@@ -21,10 +21,11 @@ import random
 import socket
 from collections.abc import Callable, Collection
 
+from zmqchat.cluster.admission import Admission
 from zmqchat.cluster.members import FORGET_AFTER_S, Health, Members
 from zmqchat.errors import StoreUnavailable
 from zmqchat.mesh.bus import Bus, Peer
-from zmqchat.protocol.mesh_frames import Header, NodeState
+from zmqchat.protocol.mesh_frames import NodeState
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
 from zmqchat.store.db.records import NodeRecord
@@ -65,8 +66,8 @@ class Peers:
         self._state = state
         self._now = now
         self._records: dict[int, NodeRecord] = {}
+        self.admission = Admission(own.number, own.incarnation)
         self._url_counts: collections.Counter[str] = collections.Counter()
-        self._name_callbacks: list[tuple[int, Callable[[str], None]]] = []  # see `resolve_name`
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
         # (node number, incarnation) -> when to unregister the unresponsive node, and its record
@@ -78,9 +79,11 @@ class Peers:
 
     async def refresh(self) -> None:
         """Read the table, and connect to the nodes in it."""
+        read_at = self._now()
         records = {
             record.number: record for record in await self._store.read(nodes.list_registered)
         }
+        self.admission.on_table({one.number: one.incarnation for one in records.values()}, read_at)
         own = records.pop(self.own.number, None)
         self._records = records
         for record in records.values():
@@ -100,9 +103,6 @@ class Peers:
         is_running = self._state() in (NodeState.JOINING, NodeState.UP)
         if is_running and own is not None:
             await self._check_own_record(own)
-        callbacks, self._name_callbacks = self._name_callbacks, []
-        for number, callback in callbacks:
-            callback(self.node_name(number))
         await self._unregister_unresponsive(self._now())
         if is_running and self._now() >= self._renew_at:
             await self._renew()
@@ -170,19 +170,6 @@ class Peers:
                 timeout_s = unlisted.forget_after_s if unlisted else FORGET_AFTER_S
                 deadlines[instance] = now + timeout_s, unlisted
         self._forget_at = deadlines
-
-    def is_registered(self, header: Header) -> bool:
-        record = self._records.get(header.node)
-        return record is not None and record.incarnation >= header.incarnation
-
-    def resolve_name(self, number: int, callback: Callable[[str], None]) -> None:
-        """Call ``callback`` with a node's name as soon as its row has been read."""
-        record, member = self._records.get(number), self._members.get(number)
-        if record and (member is None or member.incarnation <= record.incarnation):
-            callback(self.node_name(number))
-        else:
-            self._name_callbacks.append((number, callback))
-            self.refresh_task.run_soon()
 
     def node_name(self, number: int) -> str:
         if number == self.own.number:

@@ -12,7 +12,7 @@ Guarantees, which the contract tests check for every implementation:
   reaches its high-water mark. Partial frames are never delivered.
 - **Duplicates** are not removed. Every frame is idempotent: it carries a sequence number or a
   version by which the receiver recognizes a repeat.
-- **A node's own frames** never reach its sink.
+- **A node's own frames** never reach its sink. Those of another incarnation with its number do.
 - **Classes.** Control and chat have separate queues: a burst of chat neither drops nor
   delays a heartbeat.
 - **Invalid frames** are dropped and counted by reason; they never reach the sink.

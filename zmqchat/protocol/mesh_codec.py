@@ -57,7 +57,8 @@ TOPIC_PRESENCE = b"p/"
 TOPIC_TAKEOVER = b"k/"  # logins, and notices of changes in the database
 TOPIC_NODE: Final = b"n/"
 
-DROP_REASONS = ("truncated", "version", "cluster", "type", "malformed", "too_large")
+STRANGER = "stranger"  # a valid frame from a node with another database; see `cluster.admission`
+DROP_REASONS = ("truncated", "version", "cluster", "type", "malformed", "too_large", STRANGER)
 
 
 def node_topic(node: int, *, via_chat_link: bool = False) -> bytes:
@@ -196,7 +197,7 @@ class Codec:
             raise BadFrame("version")
         if tag != self._tag:
             raise BadFrame("cluster")
-        if node == self.node:
+        if node == self.node and incarnation == self.incarnation:
             return None
         if node > MAX_NODE:
             raise BadFrame("malformed")

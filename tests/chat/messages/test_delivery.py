@@ -15,7 +15,6 @@ from tests.support.memory_bus import first
 from zmqchat.config import Config, SessionRules
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import MarkRead, Send
-from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Header
 
 
@@ -99,7 +98,7 @@ async def test_unknown_seq_costs_one_read_and_blocks_nothing(tmp_path: Path) -> 
         await here.say(customer, "one")
         await desk.shows(["one"])
         forged = ChatFrame(ChatKind.MESSAGE, Audience.ALL, "u1", 2**62, b"{}")
-        network.inject(Codec("test", 9, 1).encode_chat(forged), 2)
+        network.inject(here.forge(forged), 2)
         reads = there.feeds
         await until("the hole was read", lambda: reads.gap_reads == 1, lambda: reads.gap_reads)
         for text in ("two", "three"):
@@ -128,7 +127,7 @@ async def test_lagging_replica_loses_no_messages(
 
         monkeypatch.setattr(there.store, "read", late)
         heard = ChatFrame(ChatKind.MESSAGE, Audience.ALL, "u1", 3, b"{}")
-        network.inject(Codec("test", 9, 1).encode_chat(heard), 2)
+        network.inject(here.forge(heard), 2)
         reads = there.feeds
         await until("the gap was read", lambda: reads.gap_reads == 1, lambda: reads.gap_reads)
         await customer.shows(["one", "two", "three"])

@@ -220,7 +220,7 @@ async def test_duplicate_and_late_frames_are_dropped(tmp_path: Path) -> None:
         def come(life: int, number: int) -> None:
             body = b'{"key":7,"data":{"number":%d}}' % number
             frame = ChatFrame(ChatKind.TYPING, Audience.DESK, "u1", number, body)
-            there.on_chat(Header(1, life, 0), frame)
+            there.typing.on_chat(Header(1, life, 0), frame)
 
         for life, number in ((5, 1), (5, 1), (5, 3), (5, 2), (5, 3), (4, 9), (6, 1), (5, 4)):
             come(life, number)

@@ -204,6 +204,8 @@ _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "forwarder": "check those nodes' mesh keys, their entry for {}, and the firewall",
     "unheard": "check the mesh keys, and check that the node can reach the mesh endpoints",
     "twice": "give every node a unique name: zmqchat node --name; only one machine may run {}",
+    "stranger": "give the copy its own forwarder, cluster name and mesh key; if there is no copy,"
+    " check that the named node reaches the database and the mesh",
     "restore": "confirm the restore, unless this is a test or a copy of a running cluster",
     "other_secret": "give all nodes the same value, then restart the one that was wrong",  # nosec B105
     "secret": "restore the earlier value, or give it as ZMQCHAT_PREVIOUS_SECRET, and restart all"  # nosec B105

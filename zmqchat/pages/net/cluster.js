@@ -26,7 +26,7 @@
  *
  * @typedef {"database" | "silent" | "refused" | "forwarder" | "unheard" | "twice" | "certificate" | "clock" | "receiver"
  *   | "busy" | "commits" | "deliveries" | "version" | "config"
- *   | "restore" | "other_secret" | "secret" | "setting"} ProblemKind
+ *   | "restore" | "other_secret" | "secret" | "setting" | "stranger"} ProblemKind
  *   The server defines these values. The kind "silent" means that a node does not
  *   respond, "unheard" that a node receives no heartbeats from a peer, and "twice" that two
  *   instances ran under the same node name.

@@ -38,6 +38,7 @@ const PROBLEM_KEYS = Object.freeze({
   forwarder: "ops.forwarder",
   unheard: "ops.unheard", // heartbeats from a peer are missing
   twice: "ops.twice", // two instances ran under one node name
+  stranger: "ops.stranger", // frames arrive from a node with another database
   certificate: "ops.certificate",
   clock: "ops.clock",
   receiver: "ops.service",

@@ -43,6 +43,7 @@ class ProblemKind(enum.StrEnum):
     FORWARDER = "forwarder"
     MISSING_HEARTBEATS = "unheard"
     DUPLICATE_NODE = "twice"  # two instances ran under one name
+    STRANGER = "stranger"  # frames arrive from a node with another database
     RESTORE = "restore"
     OTHER_SECRET = "other_secret"  # nosec B105 # noqa: S105 - nodes have different secrets
     SECRET = "secret"  # nosec B105 # noqa: S105 - the cluster secret has changed
@@ -66,6 +67,7 @@ MESSAGES = {
     ProblemKind.MISSING_HEARTBEATS: "{subject} is not receiving heartbeats from {detail}",
     ProblemKind.DUPLICATE_NODE: "{subject} was started twice: another instance was running"
     " at {detail}",
+    ProblemKind.STRANGER: "{subject} is ignoring frames from {detail}",
     ProblemKind.RESTORE: "a backup was restored: e-mail, messengers, webhooks and automatic"
     " deletion are paused until an admin confirms it, at the desk or with zmqchat confirm-restore",
     ProblemKind.OTHER_SECRET: "{subject} has another ZMQCHAT_SECRET than {detail}, and refuses"
@@ -211,6 +213,8 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
             yield ClusterProblem.create(ProblemKind.DATABASE, name, status.database)
         if status.duplicate_instance:
             yield ClusterProblem.create(ProblemKind.DUPLICATE_NODE, name, status.duplicate_instance)
+        if status.strangers:
+            yield ClusterProblem.create(ProblemKind.STRANGER, name, status.strangers)
         if unreachable := [
             other
             for other, health in status.peer_health.items()

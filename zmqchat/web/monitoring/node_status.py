@@ -87,6 +87,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     secret_fingerprints: list[str] = []  # of its cluster secret, and of a previous one
     secret_changed_at: int | None = None  # when the cluster secret was replaced without a rotation
     node_urls: dict[str, str] = {}  # the known nodes, for commands while the database is down
+    strangers: str = ""  # the nodes whose frames it ignores, with the likely cause
 
 
 class _Sample(NamedTuple):
@@ -233,6 +234,7 @@ class NodeMonitor:
             secret_fingerprints=self._settings.sources.cipher.fingerprints,
             secret_changed_at=report.secret_changed_at,
             node_urls={r.name: r.internal_url or r.url for r in cluster.peers.live_records()},
+            strangers=cluster.describe_strangers(),
         )
 
     async def _find_duplicate_instance(self) -> str:
