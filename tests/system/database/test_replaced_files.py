@@ -14,6 +14,7 @@ from tests.support.client import DESK
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
 from tests.support.processes import PATIENCE_S, wait_until
+from tests.support.template_database import copy_template
 from zmqchat.client import Client, Name
 from zmqchat.store.db.dialects.sqlite_rescue import REPLACED
 
@@ -72,11 +73,13 @@ async def test_manual_recovers_every_acknowledged_message(tmp_path, change):
             assert [message.msg for message in history] == ["acknowledged", "refused at first"]
 
 
-@pytest.mark.parametrize("change", ["replace all", "delete all"])
+@pytest.mark.parametrize("change", ["replace all", "delete all", "another database"])
 def test_commands_name_the_cause(tmp_path, change):
     with ClusterProcesses(tmp_path, nodes=1, keep_ports=True) as cluster:
-        change_files(cluster, change)
+        change_files(cluster, change if change in CHANGES else "delete all")
         copy = await_copy(cluster, "n1")
+        if change == "another database":  # which does not list the node
+            copy_template(cluster.database)
         for command in ("status", "doctor"):
             assert re.search(f"{REPLACED}.*{copy.name}", run_command(cluster, command, check=False))
 

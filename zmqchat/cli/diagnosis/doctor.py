@@ -111,6 +111,7 @@ def _check_nodes(
 
     Problems that are already among ``findings`` or ``services`` are omitted.
     """
+    from zmqchat.store.db.dialects.sqlite_rescue import ADVICE, REPLACED
     from zmqchat.web.monitoring.cluster_status import ProblemKind
     from zmqchat.web.monitoring.health_report import DISK_NAME
     from zmqchat.web.monitoring.node_client import RequestFailure
@@ -126,6 +127,9 @@ def _check_nodes(
         if any(one.verdict is Verdict.ERROR for one in forwarders):
             advice_by_kind = _ADVICE | _BROKEN_FORWARDER_ADVICE
     for problem in cluster.problems:
+        if problem.kind is ProblemKind.DATABASE and REPLACED in problem.detail:
+            yield error_finding("database", problem.text, ADVICE)
+            continue
         if problem.kind is ProblemKind.DATABASE and problem.subject not in names:
             continue  # already covered by the local database check
         if problem.subject == DISK_NAME:

@@ -5,14 +5,17 @@ A node's *incarnation* is its start time.
 
 from __future__ import annotations
 
+import asyncio
 import collections
 import enum
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 
 import msgspec
 
-from zmqchat.config import Config
+from zmqchat.config import Config, sqlite_path
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.db.dialects.sqlite_rescue import describe_rescue_copies
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
@@ -161,6 +164,9 @@ async def collect_status(
     problems += map(_machine_problem, machines - missing - {report.name for report in reports})
     if restore_hold or any(status.restore_hold for status in statuses.values()):
         problems.append(ClusterProblem.create(ProblemKind.RESTORE, config.cluster, ""))
+    if path := sqlite_path(config.database):  # the new file may not list the node that saved one
+        copies = await asyncio.to_thread(describe_rescue_copies, Path(path))
+        problems += [ClusterProblem(ProblemKind.DATABASE, "status", text, text) for text in copies]
     order = list(ProblemKind)
     problems.sort(key=lambda problem: (order.index(problem.kind), problem.subject))
     return ClusterStatus(config.cluster, config.database, problems, reports)
