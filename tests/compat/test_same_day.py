@@ -34,6 +34,13 @@ async def use_scoped_tokens(day):
     await day.answer("crm", "shop:42", "It is packed.", interim=True, startDone=True)
 
 
+async def hand_over(day):
+    """Anna must have only one case: several are handed over in the order of their random names."""
+    await day.write("ned", "Is it repaired?")
+    await day.act("root", "ned", "give", to="anna")
+    await day.post("root", "/api/workload/share-out", assignee="anna", scope="open", to=["root"])
+
+
 async def answer_questions(day):
     await day.write("ada", "Do you have the blue lamp?", clientId="a")
     await day.write("ada", "Do you have the blue lamp?", clientId="a")
@@ -100,8 +107,6 @@ async def handle_mail(day):
     await day.receive_mail("lou", html, "Content-Type: text/html", "Message-ID: <lou@x>")
     headers = ("In-Reply-To: <lou@x>", "Cc: lou@home.example")
     await day.receive_mail("max", "And in blue?", *headers, subject="Re: Hi")
-    await day.act("root", "max", "give", to="anna")
-    await day.post("root", "/api/workload/share-out", assignee="anna", scope="open", to=["root"])
 
     await day.receive_mail("jon", "We have moved.")  # the last text to be indexed
     await day.act("anna", "jon", "done", noAnswerNeeded=True)
@@ -120,6 +125,7 @@ async def compare(release, folder, play):
 
 async def test_every_change_and_read_gives_the_same_values(tmp_path):
     async def play(day):
+        await hand_over(day)
         for part in (use_scoped_tokens, answer_questions, organise_work, use_bot, handle_mail):
             await part(day)
         day.wait(60)
