@@ -95,6 +95,15 @@ def file_shop(run, tmp_path):
     return Shop(db, run, tmp_path)
 
 
+def test_an_account_whose_first_password_came_later_has_none_again(file_shop):
+    file_shop.call(accounts.add_user, "ann", role=Role.ADMIN, password=None)
+    file_shop.run("backup saved")
+    file_shop.call(accounts.set_password, "ann", PASSWORD)
+
+    assert file_shop.restore() == (set(), "")
+    assert file_shop.read(accounts.get, "ann").password_version == 0
+
+
 def test_tokens_of_programs_stay_revoked_and_the_others_valid(shop):
     shop.add("ann")
     for name in ("faq", "replaced", "both", "untouched"):

@@ -156,8 +156,9 @@ class _AccessChanges:
             if account is None or account.password_version >= version:
                 continue
             if account.role is not Role.BOT:
-                accounts.change(database, now_ms, name, password_version=version + 1)
-                self.result.revoked.append(f"the sign-ins of {name!r}")
+                if account.password_version:  # 0 means "has no password yet", which is true again
+                    accounts.change(database, now_ms, name, password_version=version + 1)
+                    self.result.revoked.append(f"the sign-ins of {name!r}")
                 continue
             if bots.has_unscoped_token(database, account):
                 self._audit("token_revoked", name)
