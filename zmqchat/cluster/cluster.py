@@ -241,8 +241,10 @@ class Cluster:
 
     def _describe_stranger(self, stranger: Stranger) -> str:
         name = self.peers.node_name(stranger.node)
-        if not stranger.is_registered:
-            name = f"an unregistered node with the number {stranger.node}"
+        if name == f"node {stranger.node}":  # the table has no such number
+            name = f"an unregistered {name}"
+        elif not stranger.is_registered:
+            name = f"an unregistered node with the same number as {name}"
         started = iso_time(min(stranger.incarnation, _MAX_TIME_MS))
         return f"{name} (started {started})"
 

@@ -115,7 +115,7 @@ async def test_nothing_crosses_between_a_cluster_and_its_copy(tmp_path, topology
                     one["subject"]: one["text"] for one in problems if one["kind"] == "stranger"
                 }
                 assert named.keys() == {"n1", "n2"}
-                assert all(one in named["n1"] for one in ("number 1", "number 2", "staging copy"))
+                assert all(one in named["n1"] for one in ("as n1", "as n2", "staging copy"))
                 assert "its own forwarder" in str(await run_json("doctor", live.config_file))
             for client in (desk, ann, test_desk, tester):
                 await client.close()
