@@ -109,8 +109,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         linked, or have the address without proof.
 
         The address's scheduled e-mails, drafts and set-aside mail are erased even if it has no
-        conversation. `userProblem` is null, or says why `user` cannot be a customer's name. If it
-        is missing, a node of 0.7 has responded, which skips an address without a conversation.
+        conversation. `userProblem` is null, or says why `user` cannot be a customer's name.
 
         If `done` is false, the erasure continues in the background. Repeat the request within an
         hour, until it is true; that also restarts an erasure that was interrupted.
