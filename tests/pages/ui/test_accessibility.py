@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import FilePayload, expect
 
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.pages import Windows
+from tests.support.browser.pages import ADDRESSES, Windows
 from tests.support.browser.phones import PHONE
 from tests.support.browser.search import SearchBox
 from tests.support.browser.staff import Staff
@@ -157,7 +157,11 @@ def test_connection_toasts_appear_once_and_expire(windows: Windows, urls: list[s
     watch_toasts(customer.page)
     customer.enter("Rita")
     expect(customer.status).to_have_text("Connected")
+    windows.expect_outage()
+    customer.page.route(ADDRESSES, lambda route: route.abort())  # a short gap is not announced
     traffic.wires[0].close()
+    expect(customer.status).not_to_have_text("Connected")
+    customer.page.unroute(ADDRESSES)
     wait_for(customer, 2, traffic.wires)
     expect(customer.status).to_have_text("Connected")
     hold_timers(customer.page, TOAST_MS)

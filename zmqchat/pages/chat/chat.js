@@ -55,6 +55,7 @@ export class Chat {
   replyBar = new ReplyBar(this);
   #conversationOptions;
   #onError;
+  #onWritten;
   /** @type {ReadReporter} */
   #readReporter;
   #getExtraRows;
@@ -81,6 +82,7 @@ export class Chat {
    * @param {DisplayNames} options.names
    * @param {Api} options.api
    * @param {(event: object) => boolean} options.send
+   * @param {() => void} [options.onWritten] called when the user has sent a message
    * @param {(error: Refused, conversation: string) => void} options.onRefused called if a node
    *   rejects a history request
    * @param {(text: string) => void} options.onError
@@ -115,6 +117,7 @@ export class Chat {
       },
     };
     this.#onError = onError;
+    this.#onWritten = options.onWritten;
     this.#getExtraRows = options.extraRows ?? (() => []);
     this.#addReceipts = options.addReceipts ?? addReceipts;
     this.#outgoing = new Outgoing({
@@ -371,6 +374,7 @@ export class Chat {
     const envelope = { conversation: this.name, sender: side, receiver, replyTo, formatted };
     const generated = this.composer.origin?.generated;
     this.#outgoing.send({ ...envelope, generated, replyRoute: this.hooks?.getReplyRoute() }, text, files);
+    this.#onWritten?.();
     this.replyBar.show(undefined);
     this.#renderNow();
     this.#attachments.clear();

@@ -21,9 +21,9 @@
  *   | {name: "closed", cause: string, text: string}} State
  */
 
-import { Refused, Unreachable, isAccepting } from "./rest.js";
+import { RateLimited, Refused, TimedOut, Unreachable, isAccepting } from "./rest.js";
 import { Polling } from "./polling.js";
-import { retryDelayMs } from "./backoff.js";
+import { ReconnectDelays } from "./reconnect-delays.js";
 import { isTabVisible } from "./wake.js";
 import {
   SIGN_IN_AGAIN,
@@ -38,6 +38,7 @@ const MAX_TIMEOUT_MS = 20_000;
 const STABLE_MS = 5000; // a connection that lasts this long resets the backoff
 const MAX_TICKET_RETRIES = 2; // consecutive retries after a rejected ticket
 const NO_CLOSE_FRAME = 1006;
+const SLOW_DOWN = 4005;
 const BLOCKED_AFTER = 3; // failed upgrades
 const BLOCKED_RETRY_MS = 60_000; // between sockets while polling
 
@@ -57,7 +58,9 @@ export class Connection {
   /** @type {number | undefined} */
   #timer;
   #attempt = 0; // the current attempt; responses to older attempts are ignored
-  #failureCount = 0;
+  #delays = new ReconnectDelays();
+  #isWatched;
+  #hasConversation = true;
   #rejectedTicketCount = 0;
   #failedUpgradeCount = 0; // consecutive ones that no outage or limit explains
   #onlineSince = 0;
@@ -77,8 +80,11 @@ export class Connection {
    * @param {NodeList} options.nodes
    * @param {(event: any) => void} options.onEvent
    * @param {(state: State) => void} options.onState
+   * @param {() => boolean} [options.isWatched] whether a person has the chat or the desk open;
+   *   without it, the connection only backs off
    */
-  constructor({ user, api, pollingApi, nodes, onEvent, onState }) {
+  constructor({ user, api, pollingApi, nodes, onEvent, onState, isWatched }) {
+    this.#isWatched = isWatched;
     this.#user = user;
     this.#api = api;
     this.#pollingApi = pollingApi;
@@ -91,7 +97,7 @@ export class Connection {
    * Connect, and stay connected until `stop` is called or the node closes the connection for good.
    */
   start() {
-    this.#failureCount = 0;
+    this.#delays.reset();
     this.#rejectedTicketCount = 0;
     this.#unblock();
     this.#connect();
@@ -116,11 +122,17 @@ export class Connection {
     else if (this.#state.name === "online" && !this.#isAwaitingPong) this.#ping();
   }
 
+  /** Skip the wait for the next attempt, unless the node is overloaded. Call when the user has written. */
+  hurry() {
+    if (this.#state.name === "waiting" && !this.#delays.isBackingOff) this.#connect();
+  }
+
   /**
-   * @param {object} event
+   * @param {{key?: number, data?: object}} event
    * @returns {boolean} false if disconnected
    */
   send(event) {
+    this.#hasConversation ||= event.key === KEY.MESSAGE;
     if (this.#state.name !== "online") return false;
     if (this.#polling) return this.#polling.send(event);
     if (this.#socket?.readyState !== WebSocket.OPEN) return false;
@@ -149,7 +161,7 @@ export class Connection {
       if (attempt !== this.#attempt) return;
       this.#failedUpgradeCount = 0;
       if (error instanceof Refused) this.stop(error.code, error.message);
-      else if (error instanceof Unreachable) this.#retry();
+      else if (error instanceof Unreachable) this.#retry(meansOverload(error));
       else throw error;
     }
   }
@@ -166,7 +178,7 @@ export class Connection {
     };
     this.#socket = socket;
     this.#adaptTimeout();
-    this.#schedule(() => this.#onUpgradeFailed(address), this.#timeoutMs);
+    this.#schedule(() => this.#onUpgradeFailed(address, true), this.#timeoutMs);
   }
 
   /** Allow for the duration of the last step, or a slow network could never connect. */
@@ -178,7 +190,7 @@ export class Connection {
   }
 
   /** @param {string} address */
-  async #onUpgradeFailed(address) {
+  async #onUpgradeFailed(address, hasTimedOut = false) {
     if (this.#polling) return this.#retry();
     this.#disconnect();
     const attempt = this.#attempt;
@@ -195,7 +207,7 @@ export class Connection {
         onFailed: (error) => this.#onPollingFailed(error),
       });
     }
-    this.#retry();
+    this.#retry(hasTimedOut || !isUnexplained || this.#isBlocked);
   }
 
   /** @param {any} event */
@@ -209,7 +221,7 @@ export class Connection {
     if (error instanceof Refused) return this.stop(error.code, error.message);
     this.#unblock();
     this.#failedUpgradeCount = BLOCKED_AFTER - 1; // after one lost request, one socket is enough
-    this.#retry();
+    this.#retry(meansOverload(error));
   }
 
   #unblock() {
@@ -222,6 +234,7 @@ export class Connection {
   #onMessage(event) {
     if (event.key === KEY.DRAIN) return this.#onDrain(event.data);
     if (event.key === KEY.WELCOME) this.#onWelcome(event.data);
+    this.#hasConversation ||= event.key === KEY.MESSAGE;
     if (this.#isAwaitingPong) this.#schedulePing(); // any event counts as a heartbeat
     if (event.key !== KEY.PING) this.#onEvent(event);
   }
@@ -232,6 +245,7 @@ export class Connection {
     this.#unblock();
     this.#rejectedTicketCount = 0;
     this.#continueToken = welcome.continue;
+    this.#hasConversation = welcome.lastSeq !== 0;
     this.#pingIntervalMs = welcome.pingIntervalMs;
     this.#schedulePing();
     this.#goOnline(welcome);
@@ -271,7 +285,7 @@ export class Connection {
 
   #onPingTimeout() {
     if (this.#socket) this.#nodes.markFailed(httpOrigin(this.#socket.url));
-    this.#retry();
+    this.#retry(true);
   }
 
   /**
@@ -281,7 +295,7 @@ export class Connection {
   #onClose(code, reason) {
     const mayRetry = mayReconnect(code) || this.#mayTryNewTicket(code);
     this.#unblock(); // the upgrade has worked
-    if (mayRetry) this.#retry();
+    if (mayRetry) this.#retry(code === SLOW_DOWN);
     else this.stop(String(code), reason);
   }
 
@@ -296,13 +310,19 @@ export class Connection {
     return this.#rejectedTicketCount <= MAX_TICKET_RETRIES;
   }
 
-  #retry() {
+  /** @returns {import("./reconnect-delays.js").Urgency} */
+  get #urgency() {
+    if (!this.#isWatched) return "unwatched";
+    if (this.#isWatched()) return "watched";
+    return this.#hasConversation ? "unwatched" : "idle";
+  }
+
+  #retry(isOverloaded = false) {
     const wasStable = this.#state.name === "online" && Date.now() - this.#onlineSince >= STABLE_MS;
-    if (wasStable) this.#failureCount = 0;
+    if (wasStable) this.#delays.reset();
     this.#disconnect();
     if (this.#polling) return this.#schedule(() => this.#connect(), BLOCKED_RETRY_MS);
-    const delayMs = retryDelayMs(this.#failureCount);
-    this.#failureCount += 1;
+    const delayMs = this.#delays.next(this.#urgency, isOverloaded);
     this.#setState({ name: "waiting", delayMs, isBlocked: this.#isBlocked });
     this.#schedule(() => this.#connect(), delayMs);
   }
@@ -334,6 +354,11 @@ export class Connection {
     this.#state = state;
     this.#onState(state);
   }
+}
+
+/** @param {Unreachable} error */
+function meansOverload(error) {
+  return error instanceof TimedOut || error instanceof RateLimited;
 }
 
 /** @param {string} address ws:// or wss:// */

@@ -126,8 +126,9 @@ const handlers = {
 
 export function handleServerEvents() {
   observers.push({ onEvent: (/** @type {any} */ { data }) => renderPace.countEvent(data?.conversation === chat.name) });
-  observers.push({ onEvent: (event) => handlers[event.key]?.(event), onState }, person);
+  observers.push({ onEvent: (event) => handlers[event.key]?.(event), onState, showState }, person);
   onState({ name: "connecting" });
+  showState({ name: "connecting" });
   onConnectedChange(render);
   setInterval(() => reportErrors(resync.run()), RETENTION_RELOAD_MS);
 }
@@ -137,6 +138,10 @@ function onState(state) {
   resync.onState(state);
   connectionStatus.isOnline = state.name === "online";
   render();
+}
+
+/** @param {import("../client/connection.js").State} state */
+function showState(state) {
   byId("no-websocket", HTMLElement).hidden = !("isBlocked" in state && state.isBlocked);
   // Without a connection, the agent is not available to customers.
   if (away) byId("away", HTMLElement).hidden = state.name !== "online";

@@ -12,6 +12,7 @@ import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
 import { Connection } from "../client/connection.js";
 import { checkOnWake } from "../client/wake.js";
+import { hideShortGaps } from "../net/quiet-gaps.js";
 import { NodeList } from "../client/nodes.js";
 import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
@@ -37,7 +38,12 @@ export class Standby {
   #account;
   #agent;
   #isLost = false;
+  #isShownLost = false;
   #needsSignIn = false;
+  #showState = hideShortGaps(({ name }) => {
+    this.#isShownLost = name !== "online";
+    this.#render();
+  });
 
   /** @param {Account} account */
   constructor(account) {
@@ -86,7 +92,7 @@ export class Standby {
     if (state.name === "connecting") return;
     if (this.#isLost && state.name === "online") refreshAll();
     this.#isLost = state.name !== "online";
-    this.#render();
+    this.#showState(state);
     if (this.#isLost) this.#agent?.away.disconnected();
     if (state.name !== "closed" || state.cause === "signed_out") return;
     const kind = CLOSE_KINDS[state.cause];
@@ -112,8 +118,8 @@ export class Standby {
 
   #render() {
     if (this.#agent === null) return;
-    byId("away", HTMLElement).hidden = this.#isLost;
-    setText(byId("disconnected", HTMLElement), this.#isLost ? t("header.disconnected") : "");
+    byId("away", HTMLElement).hidden = this.#isShownLost;
+    setText(byId("disconnected", HTMLElement), this.#isShownLost ? t("header.disconnected") : "");
   }
 }
 

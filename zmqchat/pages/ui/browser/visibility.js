@@ -14,6 +14,11 @@ export function isPageVisible() {
   return isFrameVisible && document.visibilityState === "visible";
 }
 
+/** False only in a widget that is closed. */
+export function isFrameShown() {
+  return isFrameVisible;
+}
+
 /**
  * Record that the host page showed or hid this frame.
  * @param {boolean} isVisible

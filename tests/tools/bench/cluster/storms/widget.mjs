@@ -157,6 +157,7 @@ export class Widget {
       api: this.#api,
       pollingApi: this.#api,
       nodes,
+      isWatched: () => this.isOpen,
       onEvent: (event) => this.#onEvent(event),
       onState: (state) => this.#onState(state),
     });
