@@ -7,10 +7,11 @@ import contextlib
 import logging
 import socket
 from collections.abc import AsyncIterator
+from pathlib import Path
 
 from tornado.netutil import bind_sockets
 
-from zmqchat.config import Config, Node, read_cluster_secret
+from zmqchat.config import Config, Node, read_cluster_secret, sqlite_path
 from zmqchat.config.environment import NODE_VARIABLE, PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
 from zmqchat.config.formats import Address
 from zmqchat.config.secrets import read_previous_secret
@@ -33,6 +34,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
+from zmqchat.store.db.dialects.sqlite_rescue import refuse_new_database, warn_of_rescue_copies
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.objects.bucket import open_bucket
 from zmqchat.store.objects.pointers import admit_node
@@ -227,6 +229,9 @@ async def _open_store(config: Config, stopping: asyncio.Event | None) -> Store:
 
     If the server is down, retry until the ``stopping`` event is set; without an event, fail.
     """
+    if path := sqlite_path(config.database):
+        await asyncio.to_thread(refuse_new_database, Path(path))
+        await asyncio.to_thread(warn_of_rescue_copies, Path(path))
     bucket = await asyncio.to_thread(open_bucket, config)
     is_waiting = False
     while True:

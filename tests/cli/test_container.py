@@ -24,7 +24,7 @@ from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.diagnosis.image_checks import check_image_defaults
 from zmqchat.client import Client, Visitor
 from zmqchat.config import image
-from zmqchat.errors import ConfigError
+from zmqchat.errors import ConfigError, StartError
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
@@ -124,6 +124,14 @@ def test_a_used_link_is_the_last_even_without_its_audit_entry(caplog):
     caplog.clear()
     container.log_first_steps(config)
     assert "#link=" not in caplog.text
+
+
+@pytest.mark.usefixtures("in_image")
+def test_first_steps_create_no_database_beside_a_rescue_copy(tmp_path):
+    (tmp_path / "rescued-zmqchat.db-1.db").touch()
+    with pytest.raises(StartError, match="has a rescue copy"):
+        container.log_first_steps(load_config(None))
+    assert not (tmp_path / "zmqchat.db").exists()
 
 
 def test_held_back_stop_signal_ends_the_command():

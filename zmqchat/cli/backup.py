@@ -137,8 +137,9 @@ def _count_moved_files(path: Path) -> int:
 
 def _warn_without_wal(path: Path, manifest: Manifest) -> None:
     from zmqchat.features.backup.source_file import find_journal
+    from zmqchat.store.db.dialects.sqlite_rescue import is_rescue_copy
 
-    if manifest.is_plain and find_journal(path) is None:
+    if manifest.is_plain and not is_rescue_copy(path) and find_journal(path) is None:
         _warn(
             f"{path}-wal is missing or empty; if the original had one, it has the newest messages"
         )

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import logging
+from pathlib import Path
 
 from zmqchat.cli.common import open_database
 from zmqchat.cli.user import GUESSED_URL_NOTE, LINK_PATH
-from zmqchat.config import Config, Node, image
+from zmqchat.config import Config, Node, image, sqlite_path
 
 log = logging.getLogger(__name__)
 
@@ -34,7 +35,10 @@ def log_first_steps(config: Config) -> None:
         return
 
     from zmqchat.store.accounts import accounts, first_sign_in
+    from zmqchat.store.db.dialects.sqlite_rescue import refuse_new_database
 
+    if path := sqlite_path(config.database):
+        refuse_new_database(Path(path))
     name = config.support.account
     with open_database(config, may_create=True, is_quiet=True) as transactions:
         account = accounts.ensure_desk_account(transactions, name, name)

@@ -65,7 +65,7 @@ async def test_manual_recovers_every_acknowledged_message(tmp_path, change):
 
             for file in files:
                 file.unlink()
-            run_command(cluster, "restore", str(copies[0]), "--yes")
+            assert "-wal" not in run_command(cluster, "restore", str(copies[0]), "--yes")
             cluster.start(*cluster.nodes)
             assert (await question).seq == 2
         async with Client.connect(cluster.urls[1], Name("ann"), timeout=PATIENCE_S) as ann:
@@ -82,6 +82,22 @@ def test_commands_name_the_cause(tmp_path, change):
             copy_template(cluster.database)
         for command in ("status", "doctor"):
             assert re.search(f"{REPLACED}.*{copy.name}", run_command(cluster, command, check=False))
+
+
+def test_node_creates_no_database_beside_a_copy(tmp_path):
+    with ClusterProcesses(tmp_path, nodes=1, keep_ports=True) as cluster:
+        change_files(cluster, "delete all")
+        copy = await_copy(cluster, "n1")
+        cluster.stop("n1")
+        refusal = run_command(cluster, "node", "--name", "n1", check=False)
+        assert re.search(f"{copy.name}.*zmqchat restore.*move the copies", refusal)
+        assert not cluster.database.exists()
+
+        run_command(cluster, "restore", str(copy), "--yes")
+        cluster.start("n1")
+        reminder = f"{copy.name}.*delete the copies"
+        assert re.search(f"WARNING.*{reminder}", cluster.log("n1"))
+        assert re.search(reminder, run_command(cluster, "status", check=False))
 
 
 async def test_ordinary_work_raises_no_alarm(tmp_path):

@@ -9,7 +9,9 @@ a user who is limited to one session. Database errors are handled according to t
 - permanent (any other error): the batch is bisected until the failing write is isolated, and only
   that write is refused.
 
-Once SQLite's files were replaced, all writes are refused as busy, so that clients keep them.
+Once SQLite's files were replaced, all writes are refused as busy, so that clients keep them. Only
+messages that may be in the rescue copy get no result until the node stops, as in any other outage:
+clients take an error to mean that nothing was stored. Later writes wait behind them.
 """
 
 from __future__ import annotations
@@ -118,6 +120,8 @@ class Writer:
         self._deferral_timer: asyncio.TimerHandle | None = None
         self.counts = StoreCounts(self._queue)
         self._deadline: float | None = None  # a time.monotonic() timestamp, set by `close`
+        self._closing = threading.Event()
+        self._has_tried_commit = False  # for the current batch
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
         self._thread.start()
 
@@ -165,6 +169,7 @@ class Writer:
         Don't call this in the event loop's thread, which must receive the results.
         """
         self._deadline = time.monotonic() + deadline_s
+        self._closing.set()
         self._queue.close()
         self._thread.join(deadline_s + MAX_BACKOFF_S + 2)
         if self._thread.is_alive():
@@ -220,12 +225,15 @@ class Writer:
         """Commit these jobs together, with retries; raise permanent errors."""
         delays, started = retry_delays_s(), time.monotonic()
         failures: collections.Counter[ErrorKind] = collections.Counter()
+        self._has_tried_commit = False
         while not self._is_past_deadline():
             try:
                 with self._connections.borrow():
                     results = self._attempt(jobs, is_retry=is_retry)
             except Exception as error:
                 if self.file_watch is not None and self.file_watch.check():
+                    if self._has_tried_commit and any(isinstance(job, MessageJob) for job in jobs):
+                        self._closing.wait()
                     return _error_results(jobs, ErrorCode.BUSY, "the database is unavailable")
                 kind = self._dialect.error_kind(error)
                 failures[kind] += 1
@@ -281,6 +289,7 @@ class Writer:
                 cursor = database.cursor()
                 self._now_ms = max(self._now_ms, clock(cursor))
                 batch.write(cursor, self._dialect.statements, self._now_ms, is_retry=is_retry)
+                self._has_tried_commit = True
                 database.commit()
         except BaseException as error:
             self._roll_back(error, in_transaction=in_transaction)

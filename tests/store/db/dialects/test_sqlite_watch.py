@@ -29,6 +29,15 @@ path = sys.argv[1]
 os.replace(shutil.copy(path, path + ".new"), path)
 sqlite3.connect(path).execute("PRAGMA wal_checkpoint")
 """
+WRITING_COMMAND = """
+import os, sqlite3, sys
+path, older, statement = sys.argv[1:]
+connection = sqlite3.connect(path)
+connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
+connection.close()
+os.replace(older, path)
+sqlite3.connect(path, isolation_level=None).execute(statement)
+"""
 
 
 @pytest.fixture
@@ -101,9 +110,12 @@ async def test_commit_is_checked_before_its_acknowledgement(db):
     async with opened(db) as store:
         await store_draft(store, draft("ann", "acknowledged"))
         store._writer._clock = lambda _: db.path.unlink() or 1  # inside the transaction
-        outcome = await send(store, draft("ann", "refused", client_id="a"))
-        assert (outcome.code, outcome.client_id) == (ErrorCode.BUSY, "a")
+        outcomes = []
+        store.append(draft("ann", "in doubt", client_id="a"), outcomes.append)
+        assert read_texts(await find_copy(store)) == ["acknowledged", "in doubt"]
+        assert not outcomes  # neither acknowledged nor refused
         assert store.counts.stored == 1
+    assert [(one.code, one.client_id) for one in outcomes] == [(ErrorCode.BUSY, "a")]
 
 
 async def test_other_writes_are_checked_too(db):
@@ -136,6 +148,41 @@ async def test_rescue_after_a_command_has_opened_the_new_file(db, is_checkpointe
                 db.run("PRAGMA wal_checkpoint")
         await asyncio.to_thread(subprocess.check_call, [sys.executable, "-c", COMMAND, db.path])
     assert read_texts(await find_copy(store)) == sent
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "INSERT INTO setting (key, value) VALUES ('k', hex(randomblob(4000)))",
+        "PRAGMA user_version = 1",
+    ],
+    ids=["row", "header"],
+)
+async def test_raw_files_are_saved_after_a_write_to_the_new_file(db, tmp_path, statement):
+    older = shutil.copy(db.path, tmp_path / "older")
+    sent = [str(number) * 2000 for number in range(30)]
+    async with opened(db) as store:
+        for text in sent:
+            await store_draft(store, draft("ann", text))
+        command = [sys.executable, "-c", WRITING_COMMAND, db.path, older, statement]
+        await asyncio.to_thread(subprocess.check_call, command)
+        copy = await find_copy(store)
+        assert "an incomplete copy was saved" in store.check_files()
+    files = sorted(db.path.parent.glob("rescued-*"))
+    assert files == [copy, copy.with_suffix(".wal")]
+    assert all(file.stat().st_size and file.stat().st_mode & 0o777 == 0o600 for file in files)
+    assert read_texts(copy) == sent
+
+
+async def test_copy_is_checked_before_it_counts_as_saved(db):
+    async with opened(db) as store:
+        await store_draft(store, draft("ann", "acknowledged"))
+        with contextlib.closing(sqlite3.connect(db.path, isolation_level=None)) as connection:
+            connection.execute("CREATE TABLE damaged (number CHECK (number > 0))")
+            connection.execute("PRAGMA ignore_check_constraints = ON")
+            connection.execute("INSERT INTO damaged VALUES (0)")
+        db.path.unlink()
+        assert (await find_copy(store)).name.endswith(".incomplete.db")
 
 
 async def test_no_connection_is_opened(db):

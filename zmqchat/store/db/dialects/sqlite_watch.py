@@ -20,7 +20,13 @@ import peewee
 
 from zmqchat.errors import StartError
 from zmqchat.service_account import rights_for
-from zmqchat.store.db.dialects.sqlite_rescue import ADVICE, REPLACED, save_rescue_copy
+from zmqchat.store.db.dialects.sqlite_rescue import (
+    ADVICE,
+    REPLACED,
+    OpenFiles,
+    describe_saved,
+    save_rescue_copy,
+)
 from zmqchat.store.db.dialects.sqlite_rights import connection_class
 
 log = logging.getLogger(__name__)
@@ -54,6 +60,7 @@ class FileWatch:
         self._rescuer: threading.Thread | None = None
         self._files = _identify(str(self.path))
         self._connection = self._connect("ro")
+        self._status = self._real_path.stat()
         wal = Path(f"{self._real_path}-wal")
         self._files += _identify(str(wal))
         self._index = _identify(f"{self._real_path}-shm")
@@ -112,15 +119,16 @@ class FileWatch:
         return self.problem
 
     def _rescue(self, cause: str) -> None:
+        source = OpenFiles(self._connection, self._status, self._wal)
         while True:
             is_last_attempt = self._closing.is_set()
             try:
-                copy = save_rescue_copy(self._connection, self._wal, self.path)
+                copy = save_rescue_copy(source, self.path)
             except StartError as error:
                 advice = "" if is_last_attempt else "; will retry, do not stop the node yet"
                 self._report(f"{cause}; {error}{advice}")
             else:
-                self._report(f"{cause}; the data was saved in {copy}; {ADVICE}")
+                self._report(f"{cause}; {describe_saved(copy)}; {ADVICE}")
                 return
             if is_last_attempt:
                 return
