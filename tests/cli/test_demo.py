@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import shlex
 import signal
 import subprocess
@@ -24,8 +25,12 @@ def test_the_link_signs_in_repeatedly_and_real_data_is_ignored(tmp_path):
     database = tmp_path / "real.db"
     env = {"ZMQCHAT_DATABASE": f"sqlite:///{database}", "PATH": str(tmp_path)}
     with demo_process(tmp_path, *PROGRAM, **env) as demo:
-        link = demo.expect(LINK)[1] + "/desk"
-        assert demo.output.endswith(f"{link}\n")
+        website = demo.expect(LINK)[1]
+        link = f"{website}/desk"
+        assert re.findall(r"http://\S+", demo.output) == [
+            f"{website}/{path}" for path in ("shop", "desk", "failover")
+        ]
+        assert demo.output.endswith("/failover\n")
         assert "Enter" not in demo.output
         for _ in range(2):
             with requests.Session() as browser:

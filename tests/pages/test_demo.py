@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 
 import pytest
@@ -13,6 +14,7 @@ from tests.support.browser.sites import Widget
 from tests.support.demo import LINK, demo_process
 from tests.support.wheels import install_release
 from zmqchat.demo.customers import SCRIPTS
+from zmqchat.demo.failover.control import CUSTOMER
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
@@ -33,20 +35,21 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
     windows.context = {"locale": "en-GB"}  # new contexts: reused ones expect no node on localhost
     with demo_process(tmp_path, *in_terminal, program, PYTHONPATH="") as demo:
         website = demo.expect(LINK)[1]
-        desk = DeskPage(windows.page(f"{website}/desk"))
-        expect(desk.selected).to_have_text(f"{SCRIPTS[0].name} (scripted)")
-        widget = Widget(windows.page(f"{website}/shop"))
-        widget.launcher.click()
+        page = windows.page(f"{website}/failover")
+        desk = DeskPage(page.frame_locator("#desk"))
+        widget = Widget(page.frame_locator("#shop"))
+        expect(desk.selected).to_have_text(CUSTOMER)
         widget.say("Is anybody there?")
-        desk.page.get_by_text("Is anybody there?").first.click()
         desk.sees("Is anybody there?")
         node = desk.status.get_attribute("data-node")
+        other = {"n1": "n2", "n2": "n1"}[node]
+        expect(page.locator(f"#{node}")).to_contain_text("Anna's desk")
 
         windows.expect_outage()
         texts = []
         for number in range(6):
             if number == 1:
-                os.write(keyboard, b"\n")
+                page.get_by_role("button", name=f"Kill {node}").click()
             elif number == 4:
                 demo.expect(f"{node} was killed by SIGKILL.*")
                 demo.expect("Press Enter to restart .*")
@@ -58,9 +61,17 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
             desk.sees(text)
             widget.sees(text)
 
-        desk.page.reload()
+        expect(page.locator("#headline")).to_have_text(f"{node} was killed, and {other} took over.")
+        expect(page.locator("#takeover")).to_have_text(re.compile(r"\d+\.\d\d s"))
+        expect(page.locator("#arrived")).to_have_text("10 of 10")
+        expect(page.locator(f"#{other}")).to_contain_text("Anna's desk")
+        expect(page.get_by_role("button", name=f"Kill {other}")).to_be_disabled()
+        desk.sees("Test message 4 of 10")
+        widget.sees("Test message 4 of 10")
+
+        page.reload()
         desk.sees(texts[-1])
-        other = {"n1": "n2", "n2": "n1"}[node]
+        widget.sees(texts[-1])
         expect(desk.status).to_have_attribute("data-node", other)
         desk = DeskPage(windows.page(f"{website}/desk"))
         expect(desk.selected).to_have_text(f"{SCRIPTS[0].name} (scripted)")
@@ -68,10 +79,16 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
         desk.sees(SCRIPTS[0].lines[1])
         assert "restarting" not in demo.output.lower()
 
-        os.write(keyboard, b"\n")
+        page.get_by_role("button", name=f"Restart {node}").click()
         demo.expect(f"{node} is back.\nPress Enter to kill .*")
+        expect(page.locator("#headline")).to_contain_text(f"{node} restarted in")
         os.write(keyboard, b"\n")
         demo.expect(f"{other} was killed by SIGKILL.*")
         expect(desk.status).to_have_attribute("data-node", node)
+        demo.expect(
+            f"{node} took over .* 10 of 10 test messages arrived.\nPress Enter to restart .*"
+        )
+        os.write(keyboard, b"\n")
+        demo.expect(f"{other} is back.")
         demo.send(signal.SIGINT)
         assert demo.wait() == 0

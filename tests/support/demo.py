@@ -10,7 +10,7 @@ from pathlib import Path
 from tests.support.linux import require_linux
 from tests.support.processes import Process, wait_until
 
-LINK = r"Open the desk: +(http://localhost:\d+)/desk"
+LINK = r"Open the demo: +(http://localhost:\d+)/failover"
 
 
 @contextlib.contextmanager

@@ -16,8 +16,10 @@ from pathlib import Path
 
 import click
 
-from zmqchat.cli.demo_cluster import Demo, DemoCluster, running_demo
+from zmqchat.cli.demo_cluster import Demo, running_demo
 from zmqchat.demo import customers
+from zmqchat.demo.failover.control import ActionRefusedError, Failover
+from zmqchat.demo.failover.routes import PATH
 from zmqchat.errors import ZmqchatError
 
 _STDIN = 0
@@ -74,11 +76,12 @@ def _isolate_environment(folder: str) -> None:
 
 async def _run_demo(folder: Path) -> None:
     async with running_demo(folder, _print) as demo, asyncio.TaskGroup() as tasks:
+        await demo.failover.start_conversation()
         has_written = asyncio.Event()
         for script in customers.SCRIPTS:
             tasks.create_task(_play(script, demo, has_written))
         await has_written.wait()  # the desk opens on the first customer's chat
-        await _run_terminal(demo.cluster, demo.website)
+        await _run_terminal(demo.failover, demo.website)
         await asyncio.Future()  # until cancelled
 
 
@@ -92,31 +95,48 @@ async def _play(script: customers.Script, demo: Demo, has_written: asyncio.Event
         _print(f"The scripted customer {script.name} has left: {error}")
 
 
-async def _run_terminal(cluster: DemoCluster, website: str) -> None:
+async def _run_terminal(failover: Failover, website: str) -> None:
     """Print the links, and kill or restart a node at each Enter. Return without a terminal."""
     _print("Ready. No e-mail leaves this machine. Ctrl-C stops the demo and deletes its data.")
-    links = f"\nThe shop and its chat: {website}/shop\nOpen the desk:         {website}/desk"
+    links = (
+        f"\nThe shop and its chat: {website}/shop"
+        f"\nThe desk:              {website}/desk"
+        f"\nOpen the demo:         {website}{PATH}"
+    )
     if not os.isatty(_STDIN):
         _print(links)
         return
     signal.signal(signal.SIGTTIN, signal.SIG_IGN)  # reading must not suspend a background job
-    while await _prompt(f"{_OFFER}\n{links}"):
-        async with cluster.outage():
-            await _prompt("Press Enter to restart the killed node.")
+    while True:
+        await failover.idle.wait()
+        killed = failover.killed_node
+        prompt = "Press Enter to restart the killed node." if killed else f"{_OFFER}\n{links}"
+        await _prompt(prompt, failover)
+        if not failover.idle.is_set():
+            continue
+        if not _read_line():
+            return  # the end of the input
+        try:
+            if killed:
+                failover.restart(killed)
+            else:
+                failover.kill(failover.desk_node)
+        except ActionRefusedError as error:
+            _print(str(error))
 
 
-async def _prompt(text: str) -> bool:
-    """Print ``text`` and wait for Enter. Return False at the end of the input."""
+async def _prompt(text: str, failover: Failover) -> None:
+    """Print ``text``, and wait for input, or for a button of the page."""
     while _read_line():
         pass  # typed before the prompt
     _print(text)
-    loop, readable = asyncio.get_running_loop(), asyncio.Event()
-    loop.add_reader(_STDIN, readable.set)
+    loop, answered = asyncio.get_running_loop(), asyncio.Event()
+    failover.on_action = answered.set
+    loop.add_reader(_STDIN, answered.set)
     try:
-        await readable.wait()
+        await answered.wait()
     finally:
         loop.remove_reader(_STDIN)
-    return bool(_read_line())
 
 
 def _read_line() -> bytes:

@@ -10,13 +10,11 @@ import aiohttp
 from aiohttp import web
 from aiohttp.typedefs import Handler
 
-from zmqchat.demo.customers import SCRIPTS
 from zmqchat.demo.shop.content import SITE, user_id_of
 
 # Cookies are shared by all ports of a host. `zmqchat up` prints links to 127.0.0.1, so under this
 # name the demo does not replace the sign-in of a real installation.
 HOST = "localhost"
-_FIRST_VIEW = f"/desk/c/{SITE}:{user_id_of(SCRIPTS[0].name)}"
 
 
 @contextlib.asynccontextmanager
@@ -41,11 +39,12 @@ async def serving(listener: socket.socket, routes: Sequence[web.RouteDef]) -> As
         await runner.cleanup()
 
 
-def desk_route(chat: str, name: str, password: str) -> web.RouteDef:
-    """Return the route that signs in, and redirects to the desk at ``chat``.
+def desk_route(path: str, customer: str, chat: str, name: str, password: str) -> web.RouteDef:
+    """Return the route that signs in, and redirects to a customer in the desk at ``chat``.
 
     If the password was changed, the desk asks for the new one.
     """
+    location = f"{chat}/desk/c/{SITE}:{user_id_of(customer)}"
 
     async def open_desk(request: web.Request) -> web.Response:
         body = {"name": name, "password": password}
@@ -53,10 +52,10 @@ def desk_route(chat: str, name: str, password: str) -> web.RouteDef:
         with contextlib.suppress(aiohttp.ClientError):
             sign_in = aiohttp.request("POST", f"{chat}/api/sign-in", json=body, headers=headers)
             async with sign_in as answer:
-                redirect = web.Response(status=303, headers={"Location": chat + _FIRST_VIEW})
+                redirect = web.Response(status=303, headers={"Location": location})
                 for cookie in answer.headers.getall("Set-Cookie", ()):
                     redirect.headers.add("Set-Cookie", cookie)
                 return redirect
         raise web.HTTPServiceUnavailable(text="No node is running. Try again in a few seconds.")
 
-    return web.get("/desk", open_desk)
+    return web.get(path, open_desk)
