@@ -94,7 +94,7 @@ def reapply(transactions: Transactions, read: RowReader) -> CarriedAccess:
             owner = f" of {token.user!r}" if token.user else " for reports"
             changes.result.revoked.append(f"the token {token.name!r}{owner}")
     with transactions.write():
-        changes.raise_versions(versions)
+        changes.raise_versions(versions, disabled)
         changes.disable(disabled)
     return changes.result
 
@@ -145,7 +145,7 @@ class _AccessChanges:
                 customer_profile.save(self._database, name, details, edits)
                 self.result.revoked.append(f"the e-mailed links of {name!r}")
 
-    def raise_versions(self, versions: Mapping[str, int]) -> None:
+    def raise_versions(self, versions: Mapping[str, int], disabled: Collection[str]) -> None:
         """Go beyond the replaced version, so that no sign-in or token from after the backup works.
 
         The remaining tokens with scopes were still valid, and stay so.
@@ -156,7 +156,8 @@ class _AccessChanges:
             if account is None or account.password_version >= version:
                 continue
             if account.role is not Role.BOT:
-                if account.password_version:  # 0 means "has no password yet", which is true again
+                # 0 means "has no password yet", which is true again.
+                if account.password_version or name in disabled:
                     accounts.change(database, now_ms, name, password_version=version + 1)
                     self.result.revoked.append(f"the sign-ins of {name!r}")
                 continue
