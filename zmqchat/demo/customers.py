@@ -27,7 +27,7 @@ SCRIPTS = (
         0,
         (
             "Hello! Answer me, and I will reply. Is the tent on this page in stock? {shop}",
-            "Thanks. Now kill a node on the demo's first page, and write to me again.",
+            "Thanks. Write to me again after you have killed a node, with the demo's buttons.",
             "Your message has arrived. How long does delivery take?",
             "Can I return the tent if it is too small?",
         ),
