@@ -28,7 +28,7 @@ class ChatKind(enum.IntEnum):
     READ = 2
     TYPING = 3  # never recovered, so these frames get no `Header.oseq`
     CASE = 4
-    DRAFTS = 5
+    HINT = 5
 
 
 class Audience(enum.IntEnum):

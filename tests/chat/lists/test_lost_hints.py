@@ -32,7 +32,7 @@ async def test_lost_hints_are_reported_once(tmp_path):
 
         network.drop(2, 1, lambda _frame: True)
         for conversation in ("u1", "u2"):
-            there.drafts.publish_reply(conversation)
+            there.hints.publish_reply(conversation)
             await compare_frames(here, there)
         assert await count_reports(here, desk) == 1
         assert await count_reports(here, desk) == 1

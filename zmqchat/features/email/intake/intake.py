@@ -268,7 +268,7 @@ class Intake:
         chat.delivery_reporter.publish(committed.customer, committed.recorded)
         chat.cases.publish_all(list(committed.updates))
         if committed.replied_to not in ("", committed.customer):
-            chat.drafts.publish_reply(committed.replied_to)
+            chat.hints.publish_reply(committed.replied_to)
         if committed.result is IntakeResult.SET_ASIDE:
             self._services.component(SetAsideCounter).announce()
         return committed

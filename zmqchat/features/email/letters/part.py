@@ -15,7 +15,7 @@ AUTHOR_CHECK_INTERVAL_S = 10.0
 def _register(services: Services) -> list[object]:
     chat = services.chat
     letters = Letters(
-        services.store, chat.delivery, chat.cases, chat.drafts, services.settings.teams
+        services.store, chat.delivery, chat.cases, chat.hints, services.settings.teams
     )
     chat.scheduled.set_letter_sender(letters)
     return [letters]

@@ -8,7 +8,7 @@ import functools
 
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.messages.delivery import Delivery
-from zmqchat.chat.presence.draft_status import DraftRelay
+from zmqchat.chat.presence.hints import HintRelay
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.features.email.letters import holding, releasing, rows
 from zmqchat.features.email.letters.records import HeldLetter
@@ -28,14 +28,14 @@ class Letters:
         store: Store,
         delivery: Delivery,
         cases: Cases,
-        drafts: DraftRelay,
+        hints: HintRelay,
         teams: TeamDirectory,
     ) -> None:
         self.to_note: LetterNoter = functools.partial(releasing.to_note, store=store)
         self._store = store
         self._delivery = delivery
         self._cases = cases
-        self._drafts = drafts
+        self._hints = hints
         self._teams = teams
         self._stranded: set[rows.ColleagueDraft] = set()
         self._announcing = asyncio.Lock()  # an older list must not follow a newer one
@@ -73,7 +73,7 @@ class Letters:
         with contextlib.suppress(StoreUnavailable):
             async with self._announcing:
                 authors = await self._store.read(rows.list_authors, self._teams, conversation)
-                self._drafts.publish(conversation, authors)
+                self._hints.publish_drafts(conversation, authors)
 
     async def check_authors(self) -> None:
         """Announce the drafts whose authors have lost or regained access, whatever the cause."""

@@ -14,21 +14,21 @@ from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.protocol.server_events import DraftAuthor
 
 
-class DraftRelay:
+class HintRelay:
     """Reports who has a draft, and replies that arrive outside their conversation."""
 
     def __init__(self, hub: Hub, bus: Bus) -> None:
         self._hub = hub
         self._bus = bus
 
-    def publish(self, conversation: str, drafts: list[DraftAuthor]) -> None:
+    def publish_drafts(self, conversation: str, drafts: list[DraftAuthor]) -> None:
         self._publish(conversation, encode_drafts(conversation, drafts))
 
     def publish_reply(self, conversation: str) -> None:
         self._publish(conversation, encode_lists(replied=conversation))
 
     def _publish(self, conversation: str, body: bytes) -> None:
-        frame = ChatFrame(ChatKind.DRAFTS, Audience.DESK, conversation, 0, body)
+        frame = ChatFrame(ChatKind.HINT, Audience.DESK, conversation, 0, body)
         self._bus.publish_chat(frame)
         self.on_chat(frame)
 
