@@ -12,20 +12,32 @@ import { World } from "./client/world.mjs";
 const STEP_MS = 50;
 
 /** A connection that has been online for a while. Chance always gives the longest delay. */
-async function connect({ isWatched, lastSeq = 0 }) {
+async function connect({
+  isWatched,
+  lastSeq = 0,
+  pingIntervalMs = 1e9,
+  handshakeMs = 0,
+  tab = "visible",
+}) {
   const world = new World();
   Math.random = () => 0.999;
   const page = { attempts: [], states: [], shown: [], failure: null };
+  Object.assign(page, { events: [], pingCount: 0, pongMs: 0 });
+  globalThis.document = { visibilityState: tab };
   globalThis.WebSocket = class {
     static OPEN = 1;
     readyState = 1;
     url = "ws://n1/socket";
     constructor() {
       page.socket = this;
-      const data = { node: "n1", nodes: [], continue: null, pingIntervalMs: 1e9, lastSeq };
-      setTimeout(() => page.receive(KEY.WELCOME, data), 0);
+      const data = { node: "n1", nodes: [], continue: null, pingIntervalMs, lastSeq };
+      setTimeout(() => page.receive(KEY.WELCOME, data), handshakeMs);
     }
-    send() {}
+    send(text) {
+      if (JSON.parse(text).key !== KEY.PING) return;
+      page.pingCount += 1;
+      setTimeout(() => page.receive(KEY.PING, {}), page.pongMs);
+    }
     close() {}
   };
   const getSocketAddress = async () => {
@@ -39,7 +51,8 @@ async function connect({ isWatched, lastSeq = 0 }) {
     show(state);
   };
   const options = { user: "ann", api: { getSocketAddress }, nodes: new NodeList([]) };
-  page.connection = new Connection({ ...options, onEvent() {}, onState, isWatched });
+  const onEvent = (event) => page.events.push(event);
+  page.connection = new Connection({ ...options, onEvent, onState, isWatched });
   page.receive = (key, data) => page.socket.onmessage({ data: JSON.stringify({ key, data }) });
   page.run = async (durationMs) => {
     for (let passed = 0; passed < durationMs; passed += STEP_MS) {
@@ -151,4 +164,54 @@ test("a longer gap is shown after two seconds, and a final end at once", async (
   assert.deepEqual(page.shown, ["waiting", "connecting", "online"]);
   page.lose(null, 4503);
   assert.deepEqual(page.shown, ["closed"]);
+});
+
+const PINGING = { ...OPEN, pingIntervalMs: 10_000 };
+
+test("only a pong with a time is passed on", async () => {
+  const page = await connect(PINGING);
+  page.receive(KEY.PING, { time: 7 });
+  assert.equal(page.pingCount, 1);
+  assert.deepEqual(page.events.slice(1), [{ key: KEY.PING, data: { time: 7 } }]);
+});
+
+for (const [name, options, expected] of [
+  ["an open chat", {}, [30, 12]],
+  ["a chat with a longer interval", { pingIntervalMs: 60_000 }, [5, 2]],
+  ["a chat on a slow network", { handshakeMs: 3000 }, [12, 12]],
+  ["a closed widget", CLOSED, [12, 12]],
+  ["a hidden tab", { tab: "hidden" }, [6, 6]],
+]) {
+  test(`${name} pings ${expected.join(" and ")} times in the minutes after a message`, async () => {
+    const page = await connect({ ...PINGING, ...options });
+    page.receive(KEY.MESSAGE, {});
+    for (const count of expected) {
+      page.pingCount = 0;
+      await page.run(60_000);
+      assert.equal(page.pingCount, count);
+    }
+  });
+}
+
+test("a writer leaves a frozen node within 8 s, and stays on a busy one", async () => {
+  for (const [pongMs, seconds, state] of [
+    [1e9, 8, "waiting"],
+    [5900, 30, undefined],
+  ]) {
+    const page = await connect(PINGING);
+    Object.assign(page, { pongMs, states: [] });
+    for (let second = 0; second < seconds; second += 1) {
+      page.connection.send({ key: KEY.MESSAGE });
+      await page.run(1000);
+    }
+    assert.equal(page.states[0], state);
+  }
+});
+
+test("a message does not cancel the move from a draining node", async () => {
+  const page = await connect(PINGING);
+  page.receive(KEY.DRAIN, { url: "http://n2", afterMs: 500 });
+  page.receive(KEY.MESSAGE, {});
+  await page.run(600);
+  assert.equal(page.attempts.length, 2);
 });
