@@ -110,6 +110,33 @@ def test_page_leaves_a_silent_node(windows: Windows, urls: list[str]) -> None:
     assert len(connections) == 2
 
 
+def test_the_queue_position_outlasts_a_short_gap(windows: Windows, urls: list[str]) -> None:
+    connections: list[WebSocketRoute] = []
+
+    def connect(page: WebSocketRoute) -> None:
+        if not connections:  # later ones get no WELCOME
+            page.connect_to_server()
+        connections.append(page)
+
+    def prepare(page: Page) -> None:
+        now = time.time()
+        page.clock.install(time=now - PATIENCE_S)
+        page.clock.pause_at(now)
+        page.route_web_socket(SOCKETS, connect)
+
+    customer = windows.named_customer(urls[0], "Quinn", node=urls[0], prepare=prepare)
+    customer.is_connected("n1")
+    clock, position = customer.page.clock, customer.page.locator("#queue")
+    connections[0].send(json.dumps({"key": Key.DESK, "data": {"here": True}}))
+    connections[0].send(json.dumps({"key": Key.QUEUE, "data": {"ahead": 1}}))
+    expect(position).to_have_text("1 person is ahead of you")
+    connections[0].close(code=4001, reason="cut by the test")
+    clock.run_for(1900)
+    expect(position).to_have_text("1 person is ahead of you")
+    clock.run_for(200)
+    expect(position).to_be_empty()
+
+
 def test_page_says_while_its_node_cannot_store(windows: Windows, urls: list[str]) -> None:
     connections: list[WebSocketRoute] = []
 

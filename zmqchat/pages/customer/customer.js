@@ -213,6 +213,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.WELCOME]: ({ data }) => {
         typingReporter.connected();
         rating.connected();
+        queue.connected();
         routing.connected(data);
         alerts.connected(data.time);
         availability.connected();
@@ -268,7 +269,7 @@ function startChat({ user, displayName }, chosenName = "") {
     },
     onRead: (_conversation, seq) => markRead(seq),
     beforeSend: (event) => routing.addRoute(event),
-    onDisconnected: () => queue.show(null),
+    onGapShown: () => queue.show(null),
     onEnded: (kind, cause) => {
       // A user with a site account regains the conversation once the site identifies them again.
       const isExpired = kind === "unknown" && cause !== "erased" && user.includes(SITE_SEPARATOR);
