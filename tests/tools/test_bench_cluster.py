@@ -13,7 +13,7 @@ from tests.tools.bench.builds import Build
 from tests.tools.bench.cluster import comparison, simulated_desks
 from tests.tools.bench.cluster.page_views import find_chromium
 from tests.tools.bench.cluster.scenarios import Plan
-from tests.tools.bench.cluster.storms.figures import summarize
+from tests.tools.bench.cluster.storms.figures import subtract_calm, summarize
 from tests.tools.bench.cluster.turns import net_costs
 
 
@@ -63,6 +63,13 @@ def test_the_calm_after_a_storm_does_not_improve_its_figures():
     assert summarize(records, start=0, window_s=20, end=60)["delivery_p95_s"] == 8
 
 
+def test_a_storm_costs_what_exceeds_an_equally_long_calm():
+    calm = {"seconds": 10, "desk_requests": 5, "statements": 100}
+    calm |= {"node_cpu_s": 4, "database_cpu_s": 1}
+    net = subtract_calm({name: 5 * value for name, value in calm.items()} | {"seconds": 30}, calm)
+    assert (net["net_desk_requests"], net["net_statements"], net["net_cpu_s"]) == (10, 200, 10)
+
+
 def test_a_storm_has_a_ratio_unless_the_other_build_has_zero():
     zeros = dict.fromkeys(comparison.STORM_TITLES, 0)
     run = {"old_kill": zeros | {"held": 8}, "kill": zeros | {"held": 2}}
@@ -107,7 +114,9 @@ def test_a_scenario_prints_its_row(only, row, tmp_path):
 
 
 @pytest.mark.large
-@pytest.mark.parametrize("storms", [("kill", "restart", "reload"), ("surge",)], ids="-".join)
+@pytest.mark.parametrize(
+    "storms", [("kill", "restart", "reload"), ("fallback", "freeze"), ("surge",)], ids="-".join
+)
 def test_storms_heal_and_print_their_tables(storms, tmp_path):
     require_program("caddy")
     for needed in (databases, simulated_desks):

@@ -23,9 +23,11 @@ class Build(NamedTuple):
 
     @classmethod
     def prepare(cls, text: str, folder: Path) -> Build:
-        """Find a virtual environment, or unpack a release into ``folder``; raise `ValueError`."""
+        """Find a virtual environment or a source folder, or unpack a commit; raise `ValueError`."""
         if (python := Path(text).absolute() / "bin" / "python").exists():
             return cls(Path(text).resolve().name, str(python))
+        if ((source := Path(text).resolve()) / "zmqchat").is_dir():
+            return cls(source.name, source=str(source))
         command = ("git", "archive", "--format=zip", text, "zmqchat")
         archive = subprocess.run(command, cwd=ROOT, capture_output=True)
         if archive.returncode:

@@ -40,7 +40,17 @@ _SIZES = ("one_node", "teams_small", "teams_large")
 _DATABASES = ("sqlite", "mariadb")
 _MOVED = ("backups_few_moved", "backups_many_moved")
 _MESHES = ("direct", "forwarder")
-_FAILOVER_FIGURES = ("delivery_p95_s", "held", "new_chats_percent", "reassigned", "caught_up_s")
+_FAILOVER_FIGURES = (
+    "delivery_p95_s",
+    "held",
+    "new_chats_percent",
+    "reassigned",
+    "caught_up_s",
+    "failed_checks",
+    "net_desk_requests",
+    "net_statements",
+    "net_cpu_s",
+)
 _SURGE_FIGURES = ("new_chats_percent", "awaited_answer_s", "widgets_online_percent")
 
 TABLES: dict[str, Rows] = {
@@ -88,7 +98,14 @@ TABLES: dict[str, Rows] = {
         ),
     ),
     "failovers": (
-        ("Failover", "Killed node", "Planned restart", "Proxy's reload"),
+        (
+            "Failover",
+            "Killed node",
+            "The same, desks reload",
+            "Frozen node",
+            "Planned restart",
+            "Proxy's reload",
+        ),
         *(_row(STORM_TITLES[name], FAILOVERS, name) for name in _FAILOVER_FIGURES),
     ),
     "surge": (

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import sys
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +25,7 @@ _QUICK = _QUICK._replace(conversations=4, sqlite_agents=2, mails=2)
 _QUICK_STORMS = StormPlan(desks=4, widgets=8, storm_teams=2, storm_chats=2)
 _QUICK = _QUICK._replace(storms=_QUICK_STORMS._replace(storm_seconds=4, surge_seconds=4))
 _FOLDER = click.Path(path_type=Path, file_okay=False)
+_FILE = click.Path(path_type=Path, dir_okay=False)
 
 
 def _chosen(_context: click.Context, _option: click.Parameter, value: str | None) -> list[str]:
@@ -42,7 +45,11 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
     help=f"Any of {', '.join(NAMES)}; everyday is the first {len(EVERYDAY)}.",
 )
 @click.option(
-    "--build", default=RELEASES[-1], help="A commit or virtual environment. [the last release]"
+    "--build",
+    "builds",
+    default=RELEASES[-1:],
+    multiple=True,
+    help="A commit, source folder or virtual environment; repeatable. [the last release]",
 )
 @click.option("--alone", is_flag=True, help="Measure no other build.")
 @click.option("--all-large", is_flag=True, help="Give the other build the 500 desks too.")
@@ -58,18 +65,26 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
 @click.option("--untouched", type=click.IntRange(1), help="Desks in the shared queue. [40]")
 @click.option("--waiting", type=click.IntRange(0), help="Backlog in each queue. [0]")
 @click.option("--warm-up", type=click.IntRange(0), help="Messages before steady and burst. [20000]")
-@click.option("--desks", type=click.IntRange(1), help="In kill, restart and reload. [100]")
+@click.option("--desks", type=click.IntRange(1), help="In the failovers. [100]")
 @click.option("--widgets", type=click.IntRange(1), help="In these, at least one per desk. [400]")
 @click.option("--storm-teams", type=click.IntRange(1), help="In these; 1 is one queue. [4]")
 @click.option("--storm-chats", type=click.IntRange(1), help="Chats with timed messages. [8]")
 @click.option("--storm-seconds", type=click.FloatRange(2), help="Timed part of a failover. [20]")
 @click.option("--surge-seconds", type=click.FloatRange(2), help="Length of the surge. [45]")
 @click.option("--surge-factor", type=click.FloatRange(0.1), help="Times the capacity. [3]")
-@click.option("--heal-seconds", type=click.FloatRange(0), help="Time limit after either. [60]")
+@click.option("--heal-seconds", type=click.FloatRange(0), help="Time limit after either. [120]")
 @click.option("--profile", type=_FOLDER, help="Record a node's stacks there, with py-spy.")
 @click.option("--quick", is_flag=True, help="One tiny run, as a smoke test.")
 @click.option("--folder", type=_FOLDER, help="Database folder.")
-def main(build: str, alone: bool, quick: bool, folder: Path | None, **options: Any) -> None:
+@click.option("--json", "file", type=_FILE, help="Add each run's figures to this file.")
+def main(
+    builds: Sequence[str],
+    alone: bool,
+    quick: bool,
+    folder: Path | None,
+    file: Path | None,
+    **options: Any,
+) -> None:
     """Measure what working agents and their customers cost a cluster on this machine."""
     given = {name: value for name, value in options.items() if value is not None}
     sizes = {name: given.pop(name) for name in StormPlan._fields if name in given}
@@ -77,21 +92,30 @@ def main(build: str, alone: bool, quick: bool, folder: Path | None, **options: A
     plan = plan._replace(storms=plan.storms._replace(**sizes), **given)
     if plan.profile and not shutil.which("py-spy"):
         raise click.BadParameter("py-spy is not on the PATH", param_hint="--profile")
+    saved = json.loads(file.read_text()) if file and file.exists() else [{}] * plan.runs
+    if len(saved) != plan.runs:
+        raise click.BadParameter(f"has {len(saved)} runs, not {plan.runs}", param_hint="--json")
     with workspace(folder) as own:
         machine = report.machine(own)
         try:
-            other = Build(build) if alone else Build.prepare(build, own)
+            others = [Build(one) if alone else Build.prepare(one, own) for one in builds]
         except ValueError as error:
             raise click.BadParameter(str(error), param_hint="--build") from None
-        bench = ClusterBench(plan, [CHECKOUT] if alone else [other, CHECKOUT], own)
+        bench = ClusterBench(plan, [CHECKOUT] if alone else [*others, CHECKOUT], own)
         failures = _run_all(bench, plan)
     result = report.summary(bench.runs)
     print(", ".join(f"{key} {value}" for key, value in machine.items()), end="\n\n")
     print(*report.table(result), sep="\n")
-    print(*comparison.table(bench.runs, plan, other), "", sep="\n")
+    for other in others:
+        print(*comparison.table(bench.runs, plan, other), "", sep="\n")
     print(*comparison.conditions(result, plan), "", sep="\n")
-    print(*comparison.storm_tables(bench.runs, other), sep="\n")
+    for other in others:
+        print(*comparison.storm_tables(bench.runs, other), sep="\n")
     print(*comparison.sizing(result, plan), sep="\n")
+    if file:
+        runs = [old | new for old, new in zip(saved, bench.runs, strict=True)]
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(json.dumps(runs, indent=2))
     if wrong := failures + report.faults(result):
         sys.exit("\n".join(wrong))
 

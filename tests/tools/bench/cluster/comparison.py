@@ -17,17 +17,29 @@ from tests.tools.bench.report import Run, Summary
 Formula = Callable[[Run, Build], float]  # raises `KeyError` if a scenario has not run
 
 PACES = (6, 12, 30)  # conversations per agent and hour
+_RECONNECT_TITLES = {
+    "disconnected_desks": "desks that lost their connection",
+    "replayed_desks": "desks whose gap was replayed",
+    "desk_requests": "desks' requests",
+    "net_desk_requests": "desks' requests, less the calm load",
+    "net_statements": "statements, less the calm load",
+    "net_cpu_s": "CPU seconds of nodes and database, less the calm load",
+    "caught_up_s": "seconds until all desks have caught up",
+}
 STORM_TITLES = {
+    **_RECONNECT_TITLES,
     "held": f"messages between connected people that arrive over {HELD_S} s after their ACK",
     "delivery_p95_s": "seconds from *Send* to the other screen, p95, the reconnect included",
     "failed_checks": "failed readiness checks of the remaining nodes",
     "reassigned": "reassignments",
     "nobody_here": "customers who are told that nobody is here",
-    "caught_up_s": "seconds until all desks have their open chat, queue, counts, role and bell",
     "new_chats_percent": f"new chats within {NEW_CHAT_S} s, %",
     "awaited_answer_s": "seconds until an awaited answer reaches a closed widget, at most",
     "widgets_online_percent": "closed widgets that got online, %",
     "unfinished": "messages, connections and desks that still wait at the time limit",
+    "node_cores": "cores used by the nodes",
+    "generator_cores": "cores used by the simulation",
+    "generator_lag_s": "seconds that the simulation fell behind, at most",
 }
 
 
@@ -140,7 +152,7 @@ def storm_tables(runs: Sequence[Run], other: Build) -> Iterator[str]:
         yield f"| {storm} | {other.name} | This checkout | Ratio |"
         yield "|---|---|---|---|"
         for name, title in STORM_TITLES.items():
-            if name == ("caught_up_s" if storm == "surge" else "awaited_answer_s"):
+            if name in (_RECONNECT_TITLES if storm == "surge" else ["awaited_answer_s"]):
                 continue
             value = _figure(storm, name)
             theirs, ours = (_evaluate(value, runs, build) for build in (other, CHECKOUT))

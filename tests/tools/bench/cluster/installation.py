@@ -164,7 +164,7 @@ class Installation:
         return {
             "seconds": time.monotonic(),
             "cpu_ms": sum(map(_cpu_ms_with_children, nodes)),
-            "generator_cpu_ms": sum(_cpu_ms(one.pid) for one in self._generators),
+            "generator_cpu_ms": sum(read_cpu_ms(one.pid) for one in self._generators),
             **self._read_database_counters(),
             "untouched_requests": sum(one["requests"] for one in desks[self.shape.agents :]),
             **{f"desk_{name}": sum(one[name] for one in desks) for name in desks[0]},
@@ -182,7 +182,7 @@ class Installation:
             return {"database_cpu_ms": 0, "statements": self._server.count_statements()}
         assert self._server.process is not None
         return {
-            "database_cpu_ms": _cpu_ms(self._server.process.pid),
+            "database_cpu_ms": read_cpu_ms(self._server.process.pid),
             "statements": self._read_status("Questions"),
         }
 
@@ -248,7 +248,7 @@ async def map_numbers(
     return await asyncio.gather(*map(run, range(count)))
 
 
-def _cpu_ms(pid: int) -> float:
+def read_cpu_ms(pid: int) -> float:
     """Unlike `Process.cpu_s`, this includes the threads that have ended."""
     clock = ~pid << 3 | 2  # the result of clock_getcpuclockid(3) on Linux
     return 1000 * time.clock_gettime(clock)
@@ -259,4 +259,4 @@ def _cpu_ms_with_children(pid: int) -> float:
     children = " ".join(read_thread_files(pid, "children")).split()
     fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
     ended_ms = 1000 * (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
-    return _cpu_ms(pid) + sum(_cpu_ms(int(child)) for child in children) + ended_ms
+    return read_cpu_ms(pid) + sum(read_cpu_ms(int(child)) for child in children) + ended_ms

@@ -15,6 +15,19 @@ HELD_S = 3
 NEW_CHAT_S = 10
 
 
+def subtract_calm(storm: Figures, calm: Figures) -> Figures:
+    """Return what a storm costs beyond an equally long time of the ordinary load."""
+    names = ("desk_requests", "statements", "node_cpu_s", "database_cpu_s")
+    factor = storm["seconds"] / calm["seconds"]
+    net = {f"net_{name}": storm[name] - factor * calm[name] for name in names}
+    return net | {"net_cpu_s": net["net_node_cpu_s"] + net["net_database_cpu_s"]}
+
+
+def count_cores(used: Figures) -> Figures:
+    names = ("node", "database", "proxy", "generator")
+    return {f"{name}_cores": used[f"{name}_cpu_s"] / used["seconds"] for name in names}
+
+
 def summarize(records: Sequence[Record], start: float, window_s: float, end: float) -> Figures:
     """Whatever is unfinished at ``end`` counts with its time so far.
 
@@ -45,6 +58,7 @@ def summarize(records: Sequence[Record], start: float, window_s: float, end: flo
         "nobody_here": len({one["user"] for one in by_kind["nobody_here"]}),
         "longest_offline_s": duration(by_kind["offline"]),
         "disconnected_desks": len({one["user"] for one in by_kind["catch_up"]}),
+        "replayed_desks": len({one["user"] for one in by_kind["replay"]}),
         "caught_up_s": caught_up_at - start,
         "desk_requests": len(by_kind["desk_request"]),
         "failed_desk_requests": sum(one["failed"] for one in by_kind["desk_request"]),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import signal
 import time
 from collections import Counter
 from collections.abc import AsyncIterator, Callable, Sequence
@@ -12,15 +13,17 @@ from typing import NamedTuple
 
 from tests.tools.bench.builds import Build
 from tests.tools.bench.cluster.installation import Shape
-from tests.tools.bench.cluster.storms.figures import Record, summarize
+from tests.tools.bench.cluster.storms.figures import Record, count_cores, subtract_calm, summarize
 from tests.tools.bench.cluster.storms.servers import HEALTH_INTERVAL_S, StormNodes
 from tests.tools.bench.cluster.storms.stage import StormStage
 from tests.tools.bench.load import Figures
 
-# They share a stage, in this order: only a reload spreads the clients over both nodes.
-FAILOVERS = ("kill", "restart", "reload")
+# They share a stage, in this order: only the last two can spread the clients over both nodes.
+FAILOVERS = ("kill", "fallback", "freeze", "restart", "reload")
 _MESSAGES_PER_CHAT_S = 0.5
 _LEAD_S = 3  # of ordinary load, in which the proxy also finds a restarted node
+_MIN_UPTIME_S = 12  # a node replays no gap that may have begun before its own start
+_NOTICE_S = 11  # until every page has had a ping fail
 _POLL_S = 0.5
 
 
@@ -34,7 +37,7 @@ class StormPlan(NamedTuple):
     storm_seconds: float = 20
     surge_seconds: float = 45
     surge_factor: float = 3
-    heal_seconds: float = 60
+    heal_seconds: float = 120
 
 
 class Storms(contextlib.AsyncExitStack):
@@ -73,17 +76,23 @@ class Storms(contextlib.AsyncExitStack):
         stage = self._stages[build]
         if self._is_surge:
             await self._measure_capacity(stage)
-        await stage.nodes.start_missing()
+        else:
+            ready_at = stage.nodes.last_start_at + _MIN_UPTIME_S
+            await asyncio.sleep(max(0, ready_at - _LEAD_S - time.monotonic()))
         await stage.set_rates(**self._calm)
         await asyncio.sleep(_LEAD_S)
         self._log(f"measuring {build.label(name)}")
         figures = await self._observe(name, stage)
+        if not self._is_surge:
+            figures |= subtract_calm(figures, await self._observe_calm(stage))
         await stage.set_rates()
         if stage.proxy and (errors := stage.proxy.take_errors()):
             self._log(f"Caddy's errors: {dict(errors)}")
         is_damaged = figures["unfinished"] or figures["reassigned"]
         if is_damaged or await self._await_finished(stage, time.monotonic()):
             await self._stages.pop(build).aclose()  # it would distort the following turns
+        else:
+            await stage.nodes.start_missing()
         return figures
 
     async def _start(self, build: Build) -> None:
@@ -104,27 +113,46 @@ class Storms(contextlib.AsyncExitStack):
 
     async def _observe(self, name: str, stage: StormStage) -> Figures:
         window_s = self._plan.surge_seconds if self._is_surge else self._plan.storm_seconds
-        victim = await stage.nodes.find_busiest() if name in ("kill", "restart") else ""
+        victim = "" if name in ("reload", "surge") else await stage.nodes.find_busiest()
         survivors = [node for node in stage.nodes.nodes if node != victim]
-        processes = [stage.nodes.processes[node] for node in survivors]
-        reassigned, cpu_s = stage.count_reassigned(), sum(one.cpu_s() for one in processes)
+        if name == "fallback":
+            await stage.change_settings(survivors[0])
+        reassigned = stage.count_reassigned()
         await stage.call_all("reset")
+        before = stage.read_counters()
         async with _check_readiness(stage.nodes, survivors) as checks:
             start = time.monotonic()
             await asyncio.gather(self._cause(name, stage, victim), asyncio.sleep(window_s))
             unfinished = await self._await_finished(stage, start + window_s)
             records, end = await stage.call_all("listRecords"), time.monotonic()
+            used = _read_used(stage, before)
+        if name == "freeze":
+            stage.nodes.kill(victim)
         return summarize(records, start, window_s, end) | {
             "failed_checks": sum(not check.result() for check in checks),
             "reassigned": stage.count_reassigned() - reassigned,
             "unfinished": len(unfinished),
-            "seconds": end - start,
-            "survivor_cpu_s": sum(one.cpu_s() for one in processes) - cpu_s,
+            **used,
+            **count_cores(used),
         }
 
+    async def _observe_calm(self, stage: StormStage) -> Figures:
+        """This follows the storm, so that the same nodes run and have the same clients."""
+        running = [name for name, one in stage.nodes.processes.items() if one.returncode is None]
+        async with _check_readiness(stage.nodes, running):
+            before = stage.read_counters()
+            await asyncio.sleep(self._plan.storm_seconds / 2)
+            used = _read_used(stage, before)
+            records = await stage.call_all("listRecords")
+        kinds = Counter(one["kind"] for one in records if one["at"] >= before["seconds"])
+        return used | {"desk_requests": kinds["desk_request"]}
+
     async def _cause(self, name: str, stage: StormStage, victim: str) -> None:
-        if name == "kill":
+        if name in ("kill", "fallback"):
             stage.nodes.kill(victim)
+        elif name == "freeze":
+            stage.nodes.send(victim, signal.SIGSTOP)
+            await asyncio.sleep(_NOTICE_S)
         elif name == "restart":
             await asyncio.to_thread(stage.nodes.stop, victim)
             await stage.nodes.start_missing()
@@ -147,6 +175,10 @@ class Storms(contextlib.AsyncExitStack):
                 break
             await asyncio.sleep(_POLL_S)
         return unfinished
+
+
+def _read_used(stage: StormStage, before: Figures) -> Figures:
+    return {name: value - before[name] for name, value in stage.read_counters().items()}
 
 
 @contextlib.asynccontextmanager

@@ -8,6 +8,7 @@ import os
 import re
 import subprocess
 import tempfile
+import time
 from collections import Counter
 from collections.abc import Iterator
 
@@ -21,6 +22,7 @@ from tests.support.databases import die_with_parent_prefix
 from tests.support.ports import free_ports
 from tests.support.processes import Process
 from tests.support.resource import Resource
+from tests.tools.bench.cluster.installation import read_cpu_ms
 from tests.tools.bench.servers import BenchError
 
 HEALTH_INTERVAL_S, HEALTH_TIMEOUT_S = 1, 5  # as in the Caddyfile
@@ -30,6 +32,9 @@ class StormNodes(ClusterProcesses):
     """Only the first node starts at once, so that all clients connect to it."""
 
     def held(self) -> Iterator[None]:
+        self.last_start_at = 0.0
+        self._startup_ms: dict[Process, float] = {}
+        self._used_ms: dict[Process, float] = {}
         try:
             self._write_config()
             self.start("n1")
@@ -45,6 +50,13 @@ class StormNodes(ClusterProcesses):
         self.launch(*set(self.nodes) - running)
         await asyncio.to_thread(self.await_ready, *self.nodes)
         await asyncio.to_thread(self.await_all_joined)
+
+    def read_cpu_s(self) -> float:
+        """The CPU time of all nodes, less their startup. One that ended counts as last read."""
+        for process, startup_ms in self._startup_ms.items():
+            if process.returncode is None:
+                self._used_ms[process] = read_cpu_ms(process.pid) - startup_ms
+        return sum(self._used_ms.values()) / 1000
 
     async def find_busiest(self) -> str:
         return max([(await self._count_desks(name), name) for name in self.nodes])[1]
@@ -65,6 +77,9 @@ class StormNodes(ClusterProcesses):
     def _await_ready(self, name: str) -> None:
         super()._await_ready(name)
         self.url_of[name] = f"http://{self.address(name)}"
+        if (process := self.processes[name]) not in self._startup_ms:
+            self._startup_ms[process] = read_cpu_ms(process.pid)
+            self.last_start_at = time.monotonic()
 
 
 class CaddyProxy(Resource):
@@ -97,6 +112,10 @@ class CaddyProxy(Resource):
                 yield
             finally:
                 self._process.kill()
+
+    @property
+    def pid(self) -> int:
+        return self._process.pid
 
     async def reload(self) -> None:
         command, env = (*self._command("reload"), "--force"), os.environ | self._env

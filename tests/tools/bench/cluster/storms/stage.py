@@ -5,13 +5,15 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import itertools
 import math
 import sqlite3
 import tempfile
+import time
 from pathlib import Path
 from typing import Any
 
-from tests.support.accounts import sign_in
+from tests.support.accounts import ask, data_of, sign_in
 from tests.support.browser.sites import SECRET
 from tests.support.database_clusters import HOST
 from tests.tools.bench.builds import Build
@@ -22,9 +24,11 @@ from tests.tools.bench.cluster.installation import (
     Shape,
     create_staff,
     map_numbers,
+    read_cpu_ms,
 )
 from tests.tools.bench.cluster.simulated_desks import Desk, run_desks
 from tests.tools.bench.cluster.storms.servers import CaddyProxy, StormNodes
+from tests.tools.bench.load import Figures
 
 _PROGRAM = Path(__file__).parent / "crowd.mjs"
 _AT_ONCE = 6  # the setup must not be a storm itself
@@ -43,8 +47,11 @@ class StormStage(contextlib.AsyncExitStack):
         self.build = build
         self.shape = shape
         self.proxy: CaddyProxy | None = None
+        self._admin = f"agent{shape.desks}"  # has no desk
         self._widgets = max(widgets, shape.desks)
         self._crowds: list[Desk] = []
+        self._pids: dict[str, list[int]] = {"database": [], "proxy": [], "generator": []}
+        self._setting_values = itertools.count(10)
 
     async def start(self, parent: Path) -> None:
         self._start_servers(Path(self.enter_context(tempfile.TemporaryDirectory(dir=parent))))
@@ -69,6 +76,23 @@ class StormStage(contextlib.AsyncExitStack):
             self.visitors("setRates", {"views": views}), self.timed("setRates", timed)
         )
 
+    async def change_settings(self, node: str) -> None:
+        """Change a limit that no chat meets. No node replays a gap with such a change."""
+        url = self.nodes.url_of[node]
+        admin = await sign_in(url, self._admin)
+        body = {"changes": {"max_others": next(self._setting_values)}}
+        headers = {"X-XSRF-Token": admin.xsrf}
+        data_of(await ask(f"{url}/api/settings/routing/-", admin, body, **headers))
+
+    def read_counters(self) -> Figures:
+        """Everything that has been used since the start."""
+        counters = {"seconds": time.monotonic(), "node_cpu_s": self.nodes.read_cpu_s()}
+        for name, pids in self._pids.items():
+            counters[f"{name}_cpu_s"] = sum(map(read_cpu_ms, pids)) / 1000
+        if self.shape.nodes > 1:
+            counters["statements"] = int(self._execute("SHOW GLOBAL STATUS LIKE 'Questions'")[1])
+        return counters
+
     def count_reassigned(self) -> int:
         return int(self._execute(_REASSIGNED)[0])
 
@@ -92,12 +116,16 @@ class StormStage(contextlib.AsyncExitStack):
         self._url = keys.get("url", self.nodes.url_of["n1"])
         if self.shape.nodes > 1:
             self.proxy = self.enter_context(CaddyProxy(self._url, self.nodes))
+            self._pids["proxy"].append(self.proxy.pid)
 
     def _create_database(self, folder: Path) -> str:
         if self.shape.nodes > 1:
             server = self.enter_context(CopiedServer(folder / "database"))
-            create_staff(self.build, self.shape, url := server.fresh())
+            create_staff(self.build, self.shape._replace(absent=1), url := server.fresh())
             self._link: Any = self.enter_context(server.connection(url.rpartition("/")[2]))
+            self._execute(f"UPDATE user SET role = 'admin' WHERE name = '{self._admin}'")
+            assert server.process is not None
+            self._pids["database"].append(server.process.pid)
         else:
             file = folder / "zmqchat.db"
             create_staff(self.build, self.shape, url := f"sqlite:///{file}")
@@ -118,6 +146,7 @@ class StormStage(contextlib.AsyncExitStack):
 
     async def _add_crowd(self) -> None:
         process = await self.enter_async_context(run_desks(_PROGRAM))
+        self._pids["generator"].append(process.pid)
         self._crowds.append(crowd := functools.partial(process.call, "a crowd"))
         pages = [self.shape.route(team)["page"] for team in range(self.shape.teams)]
         site = {"origin": self._url, "shop": SHOP, "secret": SECRET, "pages": pages}

@@ -32,6 +32,11 @@ class CatchUp {
     this.#finishWhenQuiet();
   }
 
+  /** Loads from before a refused replay do not stand for those of the reload. */
+  expectReload() {
+    this.#loaded.clear();
+  }
+
   /** Return a function to call with the outcome. */
   onLoad(name) {
     if (this.record.end || this.#loaded.has(name)) return;
@@ -134,10 +139,17 @@ export class WatchedDesk {
       finish(this.#offline);
       this.#catchUp?.reset(true);
     }
-    if (key === KEY.RESUME) this.#resumes.get(`RESUME ${data.conversation ?? ""}`)?.(true);
+    if (key === KEY.RESUME) this.#onResumed(data);
     if (key === KEY.MESSAGE) this.#onMessage(data);
     const own = (key === KEY.MESSAGE || key === KEY.ACK) && this.#outgoing.get(data.clientId);
     if (own) own.acked ??= now();
+  }
+
+  #onResumed({ conversation, complete }) {
+    this.#resumes.get(`RESUME ${conversation ?? ""}`)?.(true);
+    if (conversation) return;
+    if (complete) count("replay", { user: this.#user });
+    else this.#catchUp?.expectReload();
   }
 
   #onMessage({ msg }) {

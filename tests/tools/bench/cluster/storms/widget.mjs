@@ -78,6 +78,7 @@ export class Widget {
     const send = () => this.#connection.send({ key: KEY.MESSAGE, data });
     const timer = setInterval(send, REPEAT_MS);
     send();
+    this.#connection.hurry?.(); // older builds lack it
     await new Promise((onAck) => this.#unsent.set(clientId, { send, onAck, timer }));
     clearInterval(timer);
     this.#unsent.delete(clientId);
