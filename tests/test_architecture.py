@@ -82,6 +82,7 @@ ORDERS = {
         "connected",
         "messages",
         "revocation",
+        "replay",
         "chat",
     ),
     "web": (
@@ -98,6 +99,7 @@ ENGINES = {
     "zmqchat.chat.sessions.hub",
     "zmqchat.chat.sessions.permissions",
     "zmqchat.chat.messages.reorder",
+    "zmqchat.chat.presence.hint_log",
     "zmqchat.chat.messages.trace",
     "zmqchat.store.cases.action_rules",
     "zmqchat.store.cases.case_rules",

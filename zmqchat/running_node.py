@@ -80,8 +80,8 @@ class RunningNode:
         self._sockets = OpenSockets()
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
         self._database_watch = DatabaseWatch(store, cluster, self._sockets, self._rng)
-        chat = Chat(settings, store, bus, cluster, secret, self._rng)
         clock, tasks = StoreClock(store), Tasks()
+        chat = Chat(settings, store, bus, cluster, secret, self._rng, now_ms=clock.now_ms)
         proxies = Proxies(config.trusted_proxies, record.url)
         max_connections = max(1, file_limit() - RESERVED_FILES)
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, max_connections)
@@ -134,6 +134,7 @@ class RunningNode:
         """Connect to the peers and start serving read-only requests."""
         services = self.services
         await services.clock.measure()
+        services.chat.hints.on_loss()  # only now is the start known by the database's clock
         for feature in FEATURES:
             if feature.start:
                 await feature.start(services)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import itertools
 import logging
 import math
@@ -204,6 +205,7 @@ class PeriodicTask:
         self._is_waiting = False
         self._timer: asyncio.TimerHandle | None = None
         self.is_failing = False  # whether the database was unavailable during the last run
+        self.last_success_began = -math.inf  # by `time.monotonic`
         self.outage_log = OutageLog()
 
     def run_soon(self) -> None:
@@ -219,7 +221,13 @@ class PeriodicTask:
     async def run_once(self) -> None:
         async with self._one_run:
             if self.is_needed():
+                began = time.monotonic()
                 await self._work()
+                self.last_success_began = began
+
+    def paused(self) -> contextlib.AbstractAsyncContextManager[None]:
+        """Wait for the current run, and start no other one until the block ends."""
+        return self._one_run
 
     async def supervise(self, report: Callable[[str, Exception | None], None]) -> None:
         """Like `run`, but survive unexpected errors, and report the outcome of each run."""

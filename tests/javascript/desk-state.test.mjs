@@ -20,19 +20,15 @@ function skipDelays(context) {
 test("presence applies changes in version order", async (context) => {
   skipDelays(context);
   const lists = [
-    { names: ["ann", "bob"], unknown: ["ann"], listVersion: 7, sources: ["n1"] },
-    { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20, sources: ["n1"] },
+    { names: ["ann", "bob"], unknown: ["ann"], listVersion: 7 },
+    { names: ["dan", "fay"], unknown: ["fay"], listVersion: 20 },
   ];
   let reads = 0;
   const names = { update: () => {} };
-  const presence = new Presence(
-    async () => lists[reads++],
-    names,
-    () => {},
-  );
+  const presence = new Presence({ socket: async () => lists[reads++] }, names, () => {});
   const change = (listVersion, opened, closed = [], unknown = []) =>
     presence.onChange({ listVersion, opened, closed, unknown });
-  const following = presence.follow("http://n1", "n1");
+  const following = presence.follow();
   change(7, ["eve"]);
   change(8, ["cid"], ["ann"]);
   await following;
@@ -57,14 +53,16 @@ test("presence applies changes in version order", async (context) => {
   ]);
 });
 
-// That node's first list lacks Bob, who came online just before the page connected.
-test("presence ignores the list version of another node", async (context) => {
-  skipDelays(context);
-  const lists = [["ann"], ["ann", "bob"]];
-  const rest = { unknown: [], listVersion: 90, sources: ["n2"] };
-  const read = async () => ({ names: lists.shift(), ...rest });
-  const presence = new Presence(read, { update: () => {} }, () => {});
-  const following = presence.follow("http://balancer", "n1");
+// Bob came online just before the page connected, and the other node learns of it a moment later.
+test("presence waits before it takes the list of another node", async (context) => {
+  const names = ["ann"];
+  context.mock.method(globalThis, "setTimeout", (callback) => {
+    names.push("bob");
+    setImmediate(callback);
+  });
+  const sources = { socket: async () => null, rest: async () => ({ names, unknown: [] }) };
+  const presence = new Presence(sources, { update: () => {} }, () => {});
+  const following = presence.follow();
   presence.onChange({ listVersion: 7, opened: [], closed: ["ann"], unknown: [] });
   await following;
   await presence.onChange({ listVersion: 8, opened: ["cid"], closed: [], unknown: [] });

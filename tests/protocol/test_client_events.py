@@ -101,7 +101,7 @@ def test_resume_by_seq_or_by_time() -> None:
         (
             '{"key":99}',
             ErrorCode.UNKNOWN_KEY,
-            "unknown key: 99; expected 3, 7, 8, 9, 13, 17, 22 or 29",
+            "unknown key: 99; expected 3, 7, 8, 9, 13, 17, 22, 29 or 30",
         ),
         ('{"key":7}', ErrorCode.BAD_EVENT, "missing required field `data`"),
         ('{"key":7,"data":{"viewing":true}}', ErrorCode.BAD_EVENT, "required field `typing`"),

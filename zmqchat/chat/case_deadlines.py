@@ -35,6 +35,9 @@ class CaseDeadlines:
         self._send = send
         self._pending: dict[str, list[tuple[Any, Case]]] = {}
 
+    def is_waiting(self) -> bool:
+        return bool(self._pending)
+
     def add(self, conversation: str, body: bytes) -> None:
         try:
             event = msgspec.json.decode(body)  # untyped, to keep the fields of a newer release

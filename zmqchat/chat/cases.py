@@ -98,7 +98,7 @@ class Cases:
         self._on_entry = on_entry
         self._on_sent = on_sent
         self._tasks = Tasks()
-        self._deadlines = CaseDeadlines(store, self._tasks, self._push_to_agents)
+        self.deadlines = CaseDeadlines(store, self._tasks, self._push_to_agents)
         # The customers whose ratings are being stored, each with the next rating to store, if any.
         self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
         self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
@@ -210,7 +210,7 @@ class Cases:
         if len(self._sent_versions) >= MAX_SENT_VERSIONS:
             self._sent_versions.clear()
         self._sent_versions[conversation] = version
-        self._deadlines.add(conversation, body)
+        self.deadlines.add(conversation, body)
 
     def _push_to_agents(self, conversation: str, body: bytes) -> None:
         event = text_frame(body)

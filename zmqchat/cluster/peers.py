@@ -171,6 +171,11 @@ class Peers:
                 deadlines[instance] = now + timeout_s, unlisted
         self._forget_at = deadlines
 
+    @property
+    def running(self) -> list[int]:
+        """The numbers of the peers that have not recorded their stop."""
+        return [record.number for record in self._records.values() if record.http]
+
     def node_name(self, number: int) -> str:
         if number == self.own.number:
             return self.own.name

@@ -34,6 +34,34 @@ class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
     case: Case
 
 
+class Checkpoint(msgspec.Struct, frozen=True):
+    """How far a node has given a desk everything. The desk resumes from it, on any node."""
+
+    time: int  # by the database's clock
+    settings: str  # a hash of the settings, the staff and the agent's access
+    missed: bool  # whether a hint may have been lost since the desk connected
+
+
+class Replayed(msgspec.Struct, frozen=True, rename="camel"):
+    """The response to `ResumeDesk`. Its lists name only rows that the desk now holds."""
+
+    complete: bool  # otherwise the desk must reload
+    missed: bool = False  # whether hints may be missing
+    display_names: dict[str, str] = {}  # only if ``missed``
+    here: list[str] = []  # the customers who are in the chat, or have only just left
+    scheduled: list[str] = []  # the conversations with a scheduled answer
+    has_own_scheduled: bool = False
+
+
+class OnlineSnapshot(msgspec.Struct, frozen=True, rename="camel"):
+    """The customers who are not offline. `PresenceChange` continues it."""
+
+    names: list[str]
+    unknown: list[str]
+    display_names: dict[str, str]
+    list_version: int
+
+
 class Welcome(msgspec.Struct, rename="camel"):
     """The WELCOME payload: this node, the failover nodes and the user."""
 
@@ -58,6 +86,7 @@ class Welcome(msgspec.Struct, rename="camel"):
     last_seq: int | None = None
     customer_read_seq: int | None = None
     accepts_lists: bool | msgspec.UnsetType = msgspec.UNSET  # only with ``batch=1``
+    checkpoint: Checkpoint | msgspec.UnsetType = msgspec.UNSET  # likewise
 
 
 class Receipt(msgspec.Struct, frozen=True, rename="camel"):

@@ -57,6 +57,10 @@ class LiveSettings:
         return self.merged.config
 
     @property
+    def stored_cards(self) -> dict[CardId, stored_settings.CardRow]:
+        return self._stored.cards
+
+    @property
     def site_secrets(self) -> dict[str, bytes]:
         """Site secrets, keyed by site name."""
         return self.merged.site_secrets

@@ -238,6 +238,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             welcome.last_seq, welcome.customer_read_seq = feeds.take_opening_seqs(session)
         if session.batcher is not None:
             welcome.accepts_lists = True
+            welcome.checkpoint = self._services.chat.checkpoints.get(session)
         return welcome_frame(welcome)
 
     # Receiving.

@@ -109,7 +109,7 @@ async def settle(here, desks):
 
     def is_idle():
         chat.filter.release()
-        return not (any(part.is_busy for part in parts) or chat.cases._deadlines._pending)
+        return not (any(part.is_busy for part in parts) or chat.cases.deadlines.is_waiting())
 
     for _ in range(2):
         for desk in desks:

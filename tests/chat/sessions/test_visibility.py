@@ -53,6 +53,7 @@ def test_every_event_is_classified():
     tested_separately |= {Key.SET_ASIDE}  # in tests/features/email/intake/test_set_aside.py
     tested_separately |= {Key.DRAFTS}  # in tests/features/email/letters/test_record.py
     tested_separately |= {Key.LISTS}  # in tests/chat/lists/
+    tested_separately |= {Key.ONLINE}  # in tests/chat/replay/
     general = {Key.WELCOME, Key.RE_OPEN, Key.DRAIN, Key.PING, Key.TEAM, Key.ANNOUNCEMENT}
     for_customers = {Key.DESK, Key.RATE, Key.QUEUE}
     sent_by_nodes = set(Key) - {Key.LOOKING}
@@ -82,7 +83,7 @@ async def test_events_reach_only_agents_who_may_see_them(tmp_path, team, assigne
         node.on_event(admin.session, MarkRead("zoe", 2))
         node.on_event(admin.session, Typing(True, True, "zoe"))
         node.on_event(zoe.session, Typing(True))
-        node.typing.notify_customer_changed("zoe", "Zoé")
+        node.hints.publish_customer("zoe", "Zoé")
         await node.edits.change(zoe.session.identity, "zoe", 2, "edited")
         for each in shop.nodes:
             each.repeat(each.edits.recheck)

@@ -73,6 +73,10 @@ class Feeds:
         """Whether this node has no open sessions."""
         return not len(self._hub)
 
+    def is_waiting(self) -> bool:
+        """Whether a known message cannot be delivered yet."""
+        return bool(self._start_tasks) or self._buffers.has_gaps()
+
     def delivery_start_ms(self, now_ms: int) -> int:
         """Return the time from which to deliver messages if a conversation has no feed yet.
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import dataclasses
 import math
+from collections.abc import Callable
 
 # Frames may be overtaken by heartbeats, or by other frames when there are two forwarders. A frame
 # counts as missed only if it does not arrive within this time.
@@ -30,6 +31,7 @@ class FrameTracker:
 
     def __init__(self) -> None:
         self.next_due = math.inf  # when to call `check_for_missed` again
+        self.on_lost: Callable[[], None] = lambda: None  # called only if a frame is really lost
         self._new_node_recheck_at = math.inf
         self._origins: dict[int, _Origin] = {}
 
@@ -37,6 +39,8 @@ class FrameTracker:
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
             self._add_origin(node, incarnation, origin_seq, now)
+            if origin_seq > 1:
+                self.on_lost()
         elif origin_seq == origin.expected:
             origin.expected += 1
             if origin.deadline != math.inf:
@@ -50,11 +54,15 @@ class FrameTracker:
         origin = self._origins.get(node)
         if origin is None or origin.incarnation != incarnation:
             self._add_origin(node, incarnation, origin_seq, now)
+            if origin_seq > 0:
+                self.on_lost()
         elif origin_seq >= origin.expected and origin_seq > origin.highest:
             self._open_gap(origin, origin_seq, now)
 
     def forget(self, node: int) -> None:
-        self._origins.pop(node, None)
+        origin = self._origins.pop(node, None)
+        if origin is not None and origin.deadline != math.inf:
+            self.on_lost()
 
     def check_for_missed(self, now: float) -> bool:
         """Return whether any frames may have been missed. Each gap is reported once."""
@@ -67,6 +75,7 @@ class FrameTracker:
         for origin in self._origins.values():
             if origin.deadline <= now:
                 any_missed = True
+                self.on_lost()
                 origin.expected = origin.highest + 1
                 origin.out_of_order.clear()
                 origin.deadline = math.inf

@@ -113,6 +113,9 @@ class ReorderBuffers(Generic[T]):
         if buffer.next_seq and buffer.highest >= buffer.next_seq:
             self._read_due_at.setdefault(conversation, now + self._window_s)
 
+    def has_gaps(self) -> bool:
+        return bool(self._read_due_at)
+
     def next_due(self) -> float | None:
         """When to call `gaps`; None if nothing is missing."""
         return min(

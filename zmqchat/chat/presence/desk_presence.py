@@ -7,14 +7,14 @@ import logging
 from collections.abc import Mapping, Sequence
 
 from zmqchat.chat.presence.restricted_presence import OnlineList, RestrictedPresence
-from zmqchat.chat.sessions.hub import Hub, Session
-from zmqchat.chat.sessions.permissions import Identity
+from zmqchat.chat.sessions.hub import MAX_OUTBOX_BYTES, Hub, Session
+from zmqchat.chat.sessions.permissions import Identity, check_is_agent
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.cluster.online import OnlineChange, OnlineStatus, OnlineUsers
 from zmqchat.errors import StoreUnavailable
-from zmqchat.protocol.client_events import Key
-from zmqchat.protocol.client_frames import presence_change_frame, presence_lists_frame
-from zmqchat.protocol.server_events import PresenceChange
+from zmqchat.protocol.client_events import Key, ListOnline
+from zmqchat.protocol.client_frames import online_frame, presence_change_frame, presence_lists_frame
+from zmqchat.protocol.server_events import OnlineSnapshot, PresenceChange
 from zmqchat.store.accounts import accounts
 from zmqchat.store.database import Store
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
@@ -25,6 +25,7 @@ from zmqchat.timeouts import scaled
 log = logging.getLogger(__name__)
 
 LIST_LIMIT = 1000  # maximum number of names per list for clients without zmqchat.v1
+MAX_SNAPSHOT_NAMES = 5000  # a longer list is loaded over REST, in pages
 NAMES_TIMEOUT_S = scaled(0.5)  # on timeout, changes are sent without display names
 
 
@@ -41,6 +42,8 @@ class DeskPresence:
         self._cluster = cluster
         self._send_lock = asyncio.Lock()  # changes are numbered, and sent in that order
         self._tasks = Tasks()
+        self._requesters: set[Session] = set()
+        self._snapshot_lock = asyncio.Lock()  # those who ask meanwhile share the next read
         self.restricted = RestrictedPresence(store, hub, cluster, self._send_restricted)
 
     async def online_for(self, agent: Identity) -> tuple[Mapping[str, OnlineStatus], int]:
@@ -51,6 +54,42 @@ class DeskPresence:
         viewer = self._hub.get_viewer(agent)
         online = await self.restricted.read(viewer) if viewer.restricted else self._cluster.online
         return online.users, online.version
+
+    def request_snapshot(self, session: Session, _request: ListOnline) -> None:
+        """Send the list over the socket: behind a load balancer, REST may reach another node."""
+        check_is_agent(session.identity)
+        if not self._requesters:
+            self._tasks.spawn(self._send_snapshots())
+        self._requesters.add(session)
+
+    async def _send_snapshots(self) -> None:
+        async with self._snapshot_lock:
+            viewers = {session: session.viewer for session in self._requesters}
+            self._requesters = set()
+            try:
+                snapshots = await self._read_snapshots(list(viewers))
+            except StoreUnavailable:
+                snapshots = {}
+        for session, viewer in viewers.items():
+            frame = online_frame(snapshots.get(session))
+            is_usable = session.viewer == viewer and len(frame) * 2 <= MAX_OUTBOX_BYTES
+            session.push(frame if is_usable else online_frame(None))
+
+    async def _read_snapshots(self, sessions: list[Session]) -> dict[Session, OnlineSnapshot]:
+        snapshots = {}
+
+        async def read(session: Session) -> None:
+            users, version = await self.online_for(session.identity)
+            if len(users) <= MAX_SNAPSHOT_NAMES:
+                unknown = [name for name in users if users[name] is OnlineStatus.UNKNOWN]
+                snapshots[session] = OnlineSnapshot(sorted(users), unknown, {}, version)
+
+        await asyncio.gather(*map(read, sessions))
+        everybody = {name for one in snapshots.values() for name in one.names}
+        names = await self._store.read(accounts.display_names, everybody)
+        for one in snapshots.values():
+            one.display_names.update((name, names[name]) for name in one.names if name in names)
+        return snapshots
 
     def version_for(self, agent: Identity) -> int:
         return self._list_for(self._hub.get_viewer(agent)).version
@@ -97,7 +136,7 @@ class DeskPresence:
     async def send_current(self, session: Session) -> None:
         """Send the online list to a new session.
 
-        ``zmqchat.v1`` clients get only the list's version number, and fetch the list over REST.
+        ``zmqchat.v1`` clients get only the list's version number, and then request the list.
         """
         online = self._list_for(session.viewer)
         if session.v1:

@@ -1,25 +1,52 @@
-"""Sends the desks on all nodes hints about e-mail.
+"""Sends agents on all nodes *hints*: events that cannot be found by time in the database.
 
-A lost frame is not repeated. Desks then find a reply through `DeskLists.on_frames_lost`.
+They report a changed customer, who has a draft, and a reply that arrived outside its conversation.
+A lost frame is not repeated. Desks then find a reply through `DeskLists.on_frames_lost`, and the
+rest when they open the conversation or reconnect.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
+import msgspec
+
+from zmqchat.chat.presence.hint_log import Hint, HintLog
+from zmqchat.chat.presence.typing_status import TypingRelay
 from zmqchat.chat.sessions.hub import Hub, Session
+from zmqchat.cluster.members import Transition
 from zmqchat.mesh.bus import Bus
-from zmqchat.protocol.client_frames import encode_drafts, encode_lists, text_frame
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
+from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.client_frames import encode_customer, encode_drafts, encode_lists, text_frame
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Header, Heartbeat
 from zmqchat.protocol.server_events import DraftAuthor
 
 
-class HintRelay:
-    """Reports who has a draft, and replies that arrive outside their conversation."""
+class _Event(msgspec.Struct):
+    """Only the key of an event."""
 
-    def __init__(self, hub: Hub, bus: Bus) -> None:
+    key: int
+
+
+class HintRelay:
+    """Publishes, delivers and logs hints."""
+
+    def __init__(self, hub: Hub, bus: Bus, typing: TypingRelay, now_ms: Callable[[], int]) -> None:
+        self.log = HintLog(now_ms())
         self._hub = hub
         self._bus = bus
+        self._now_ms = now_ms
+        # Upgrade from 0.8: these peers send and expect CUSTOMER in typing frames.
+        self._old_peers: set[int] = set()
+        self._typing = typing
+
+    def publish_customer(self, customer: str, display_name: str) -> None:
+        """Notify agents that the name or details of a customer have changed."""
+        body = encode_customer(customer, display_name)
+        if self._old_peers:
+            self._typing.send(None, customer, Audience.DESK, body)
+        else:
+            self._publish(customer, body, self._hub.batcher.max_delay_s())
 
     def publish_drafts(self, conversation: str, drafts: list[DraftAuthor]) -> None:
         self._publish(conversation, encode_drafts(conversation, drafts))
@@ -27,17 +54,53 @@ class HintRelay:
     def publish_reply(self, conversation: str) -> None:
         self._publish(conversation, encode_lists(replied=conversation))
 
-    def _publish(self, conversation: str, body: bytes) -> None:
+    def _publish(self, conversation: str, body: bytes, max_delay_s: float = 0.0) -> None:
         frame = ChatFrame(ChatKind.HINT, Audience.DESK, conversation, 0, body)
-        self._bus.publish_chat(frame)
+        self._bus.publish_chat(frame, max_delay_s)
         self.on_chat(frame)
 
     def on_chat(self, frame: ChatFrame) -> None:
-        event = text_frame(frame.body)
+        try:
+            key = msgspec.json.decode(frame.body, type=_Event).key
+        except (ValueError, RecursionError, msgspec.DecodeError):
+            return
+        conversation, event = frame.conversation, text_frame(frame.body)
+        self.log.add(Hint(conversation, key, event, self._now_ms()))
 
         def push(agents: Sequence[Session]) -> None:
             for agent in agents:
-                if agent.v1 and agent.batcher is not None:  # desks ask for batches
-                    agent.push_about(frame.conversation, event)
+                is_desk = agent.batcher is not None  # desks ask for batches
+                if agent.v1 and (is_desk or (key == Key.CUSTOMER and agent.outbox.has_room())):
+                    agent.push_about(conversation, event)
 
-        self._hub.send(frame.conversation, Audience.DESK, push)
+        self._hub.send(conversation, Audience.DESK, push)
+
+    # Whether the log is complete.
+
+    def on_loss(self) -> None:
+        self.log.on_loss(self._now_ms())
+
+    def on_heartbeat(self, header: Header, heartbeat: Heartbeat) -> None:
+        self.log.on_heartbeat(header.node, header.incarnation, self._now_ms())
+        if self._old_peers:
+            self.on_loss()
+        if heartbeat.numbers_hints:
+            self._old_peers.discard(header.node)
+        else:
+            self._old_peers.add(header.node)
+
+    def on_ended(self, node: int) -> None:
+        self.log.on_ended(node, self._now_ms())
+        self._forget_release(node)
+
+    def on_member_event(self, transition: Transition, node: int) -> None:
+        if transition is Transition.LEFT:
+            self.on_ended(node)
+        elif transition is Transition.FORGOTTEN:
+            self.log.forget(node, self._now_ms())
+            self._forget_release(node)
+
+    def _forget_release(self, node: int) -> None:
+        if node in self._old_peers:
+            self._old_peers.remove(node)
+            self.on_loss()

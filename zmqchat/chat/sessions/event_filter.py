@@ -93,6 +93,9 @@ class EventFilter:
         self._awaits_tick = False
         self._has_ticked = False  # the queued events have waited once, and must not wait again
         self._repeat_timer: asyncio.TimerHandle | None = None
+        self._taken_count = 0  # of batches
+        self._running_batch = 0  # its number, or 0
+        self._has_progressed = asyncio.Event()
         self._tasks = Tasks()
         self.is_busy = False
         hub.push_filtered = self._filter_outgoing
@@ -138,6 +141,13 @@ class EventFilter:
         if self._queue:
             self._start_worker()
 
+    async def wait_for_queued(self) -> None:
+        """Wait until the events queued so far are pushed, or dropped with their sessions."""
+        last = self._taken_count + (1 if self._queue else 0)
+        while self._taken_count < last or 0 < self._running_batch <= last:
+            self._has_progressed.clear()
+            await self._has_progressed.wait()
+
     async def stop(self) -> None:
         self._take_queue()  # so that a later tick starts nothing
         await self._tasks.cancel()
@@ -176,6 +186,8 @@ class EventFilter:
             self._repeat_timer = None
         batch, self._queue = self._queue, []
         self._is_due = self._has_ticked = False
+        self._taken_count += 1
+        self._has_progressed.set()
         return batch
 
     def _on_tick(self) -> None:
@@ -213,6 +225,7 @@ class EventFilter:
     async def _process_batch(self) -> None:
         has_ticked = self._has_ticked
         batch = self._take_queue()
+        self._running_batch = self._taken_count
         names = {conversation for conversation, _ in batch}
         current_owners = await read_with_retry(lambda: self._store.read(owners.read, names))
         for conversation, owner in current_owners.items():
@@ -224,6 +237,8 @@ class EventFilter:
         is_covered = not has_newer_events and all(name in names for name, _ in self._queue)
         if is_covered and any(isinstance(entry, _IncomingEvent) for _, entry in batch):
             self._dispatch(self._take_queue(), current_owners)
+        self._running_batch = 0
+        self._has_progressed.set()
         if has_ticked:
             for session in self._hub.restricted:
                 if session.is_held:

@@ -62,4 +62,4 @@ async def _notify_desks(services: Services, customer: str) -> None:
     showing = await services.store.read(overview.list_showing, customer)
     names = await services.store.read(accounts.display_names, showing)
     for name in showing:
-        services.chat.typing.notify_customer_changed(name, names.get(name, name))
+        services.chat.hints.publish_customer(name, names.get(name, name))

@@ -87,7 +87,7 @@ class PersonHandler(ApiHandler):
     async def _notify(self, customers: Collection[str]) -> None:
         names = await self.services.store.read(accounts.display_names, customers)
         for name in customers:
-            self.services.chat.typing.notify_customer_changed(name, names.get(name, name))
+            self.services.chat.hints.publish_customer(name, names.get(name, name))
 
 
 class LinkCandidatesQuery(msgspec.Struct):

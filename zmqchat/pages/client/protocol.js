@@ -55,6 +55,7 @@
  * @property {boolean} deskHere whether an agent is available
  * @property {number | null} [lastSeq] for customers: the newest message; later ones arrive as events
  * @property {number | null} [customerReadSeq] for customers: their read mark
+ * @property {Checkpoint} [checkpoint] for desks, if the node can replay events
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
  * @property {number} time database time, in milliseconds since 1970
@@ -274,7 +275,11 @@
  * @property {string[]} unknown the subset whose node may be down
  * @property {Names} displayNames
  * @property {number} listVersion
- * @property {string[]} sources the names of the nodes that responded
+ *
+ * @typedef {object} Checkpoint How far a node has given a desk everything.
+ * @property {number} time
+ * @property {string} settings
+ * @property {boolean} missed
  */
 
 export const SUBPROTOCOL = "zmqchat.v1";
@@ -313,6 +318,7 @@ export const KEY = Object.freeze({
   STORAGE: 27,
   DRAFTS: 28,
   LISTS: 29,
+  ONLINE: 30,
 });
 
 /** A TYPING event is repeated while the activity lasts, and expires otherwise. */

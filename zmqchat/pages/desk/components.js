@@ -40,6 +40,7 @@ import { Search } from "./search/search.js";
 import { SearchRequests } from "./state/search-requests.js";
 import { searchFrom } from "./state/query.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
+import { SocketRequest } from "./state/socket-request.js";
 import { SetupStatus } from "../shell/setup-status.js";
 import { isUserActive, recordActivity } from "../ui/browser/visibility.js";
 import { NoteForm } from "./writing/note-form.js";
@@ -66,7 +67,9 @@ byId("desk", HTMLElement).classList.toggle("read-only", isReadOnly);
 
 const log = byId("log", HTMLElement);
 export const roster = new Roster();
-export const presence = new Presence((node) => api.listOnline(node), names, render);
+/** @type {SocketRequest<import("../client/protocol.js").OnlineList>} */
+export const onlineRequest = new SocketRequest(KEY.ONLINE, (event) => connection.send(event));
+export const presence = new Presence({ socket: () => onlineRequest.ask({}), rest: () => api.listOnline() }, names, render);
 export const queueDetails = new QueueDetails(api, roster, presence, render);
 /** @type {Inbox} */
 export const inbox = new Inbox(api, roster, names, render, {

@@ -28,7 +28,7 @@ import { Preloads } from "./preloads.js";
 import { refreshAll } from "./resource.js";
 import { fillRoute } from "./routes.js";
 import { ChatApi } from "../client/chat-api.js";
-import { Unreachable, sendRequest } from "../client/rest.js";
+import { sendRequest } from "../client/rest.js";
 
 export const EXCERPT_CHARS = 200; // of a message in a list, whose rows show one line
 
@@ -84,29 +84,21 @@ export class Api extends ChatApi {
   }
 
   /**
-   * List all online users from one URL, since list versions are specific to a node.
-   * @param {string} node
-   * @returns {Promise<import("../client/protocol.js").OnlineList>} the combined list, with the lowest
-   *   version among its pages
+   * List all online users. Versions are specific to a node, and any node may respond.
+   * @returns {Promise<Omit<import("../client/protocol.js").OnlineList, "listVersion">>}
    */
-  async listOnline(node) {
+  async listOnline() {
     const names = [];
     const unknown = [];
     /** @type {Names} */
     const displayNames = {};
-    const sources = [];
-    let listVersion = Infinity;
     for (let after = ""; ; after = names[names.length - 1]) {
       const query = { after: after || undefined, limit: LIST_PAGE_SIZE };
-      const auth = this.credentials.authFor(new URL(node).origin);
-      if (auth === null) throw new Unreachable(`${node}: no credentials for this node`);
-      const result = await sendRequest(node, { path: "/api/online", query }, auth);
+      const result = await this.request({ path: "/api/online", query });
       names.push(...result.data);
       unknown.push(...result.unknown);
       Object.assign(displayNames, result.displayNames);
-      listVersion = Math.min(listVersion, result.listVersion);
-      sources.push(result.node);
-      if (!result.hasMore) return { names, unknown, displayNames, listVersion, sources };
+      if (!result.hasMore) return { names, unknown, displayNames };
     }
   }
 

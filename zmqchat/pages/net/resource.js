@@ -52,6 +52,11 @@ async function refreshInTurn(resources) {
   }
 }
 
+/** After a reconnect that has missed no event. */
+export function refreshFailed() {
+  for (const resource of openResources) if (resource.error) resource.refresh();
+}
+
 /** After the first connection, reload what has failed or may have missed an event. */
 export function refreshMissed() {
   for (const resource of openResources) {

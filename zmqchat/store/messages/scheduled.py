@@ -185,6 +185,13 @@ def read_timetable(database: Database) -> set[tuple[str, str, int, bool]]:
     return set(database.execute(query.where(table.agent.is_null(False))).fetchall())
 
 
+def read_authors(database: Database) -> set[tuple[str, str]]:
+    """Return the receiver and the author of each answer."""
+    table = ScheduledMessageTable
+    query = table.select(table.receiver, table.author).where(table.agent.is_null(False))
+    return set(database.execute(query).fetchall())
+
+
 def find_receiver(database: Database, author: str, client_id: str) -> str | None:
     query = ScheduledMessageTable.select(ScheduledMessageTable.receiver)
     receiver: str | None = query.where(_by_client_id(author, client_id)).scalar(database)

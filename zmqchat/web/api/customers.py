@@ -398,7 +398,7 @@ class CustomerHandler(ApiHandler):
             changed += await store.write(contacts.share_name, name)
         names = await store.read(accounts.display_names, changed) if changed else {}
         for one in changed:
-            self.services.chat.typing.notify_customer_changed(one, names.get(one, one))
+            self.services.chat.hints.publish_customer(one, names.get(one, one))
         return details, edits
 
     async def _make_proof(

@@ -145,9 +145,7 @@ class ConversationChannelHandler(ApiHandler):
             name, self.viewer, active=body.active, copies=body.copies, reply_route=body.reply_route
         )
         account = await services.store.read(accounts.find, name)
-        services.chat.typing.notify_customer_changed(
-            name, account.display_name if account else name
-        )
+        services.chat.hints.publish_customer(name, account.display_name if account else name)
         self.respond(await _read_overview(services, name))
 
 

@@ -109,6 +109,6 @@ class UpdateCommitter:
         for name, recorded in committed.deliveries:
             chat.delivery_reporter.publish(name, recorded)
         for name, customer in committed.customers.changed.items():
-            chat.typing.notify_customer_changed(name, customer.display_name or name)
+            chat.hints.publish_customer(name, customer.display_name or name)
         if committed.has_new_backlog:
             self._on_backlog()

@@ -49,8 +49,10 @@ export class AbsenceNotes {
 
   /** @param {{key: number, data?: any}} event */
   onEvent({ key, data }) {
-    const mayRemove = key === KEY.SET_ASIDE || key === KEY.ERASED;
-    const mayAdd = key === KEY.LISTS && (data.missed || data.replied === this.#conversation);
+    const isReplay = key === KEY.RESUME && "missed" in data;
+    const mayRemove = isReplay || key === KEY.SET_ASIDE || key === KEY.ERASED;
+    const mayAdd =
+      (isReplay || key === KEY.LISTS) && (data.missed || data.replied === this.#conversation);
     if (mayAdd || (mayRemove && this.#notes.data?.length !== 0)) this.#notes.refresh();
   }
 

@@ -26,7 +26,7 @@ import { KEY } from "../../client/protocol.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { Resource } from "../../net/resource.js";
 import { getCustomerChannel } from "../conversation/channels.js";
-import { conversationClosed, conversationOpened, listsResynced } from "../state/signals.js";
+import { conversationClosed, conversationOpened, gapReplayed, listsResynced } from "../state/signals.js";
 
 const RELOAD_DELAY_MS = 1000; // a burst of mail causes one request per second
 const PAGE_SIZE = 50;
@@ -68,6 +68,7 @@ export class Person {
     this.#sources = sources;
     conversationOpened.subscribe((name) => this.open(name));
     conversationClosed.subscribe(() => this.open(null));
+    gapReplayed.subscribe((gap) => this.#onReplayed(gap));
     listsResynced.subscribe(() => {
       if (this.#paged.heads.length === 0) return;
       this.#paged = { heads: [], hasMore: true };
@@ -152,6 +153,14 @@ export class Person {
     else if (key === KEY.MESSAGE && this.#mayChangeLinks(name, data.seq)) this.#reloadSoon();
     else if (key === KEY.CASE && data.entry?.kind === "give" && this.#mayBeRevealed(name)) this.#reloadSoon();
     else if (key === KEY.LISTS && (data.missed || this.#addsConversation(data))) this.#reloadSoon();
+  }
+
+  /** @param {import("../state/replay.js").Gap} gap */
+  #onReplayed({ missed, withMessages, withEntries, added }) {
+    if (this.name === null) return;
+    const hasMail = withMessages.some((name) => this.#mayChangeLinks(name, 0));
+    const hasHandover = withEntries.some((name) => this.#lists(name) || added.includes(name));
+    if (missed || hasMail || hasHandover) this.#reloadSoon();
   }
 
   /** @param {string} name a conversation that was handed over */

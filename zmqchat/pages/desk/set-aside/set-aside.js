@@ -10,6 +10,7 @@ import { Resource } from "../../net/resource.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { closeConversation, lists, panes, render, renderers, search } from "../components.js";
+import { gapReplayed } from "../state/signals.js";
 import { fetchEntries } from "./entries.js";
 import { EntryList } from "./entry-list.js";
 import { EntryView } from "./entry-view.js";
@@ -38,6 +39,8 @@ export class SetAside {
     this.#watchControls();
     renderers.push(() => this.#renderCounts());
     observers.push({ onEvent: (event) => this.#onEvent(event) });
+    // A new connection is told the count only if it is not zero.
+    gapReplayed.subscribe(() => (this.#counts.data ? this.#counts.refresh() : undefined));
     watchLanguage(() => {
       this.#list.render();
       this.#view.show(panes.setAside ?? 0);

@@ -116,6 +116,11 @@ export class Inbox {
     return this.finishedLoads > 0;
   }
 
+  /** Whether the last full load has finished. */
+  get isCurrent() {
+    return this.isLoaded && this.#ranges === this.#newestRanges;
+  }
+
   /** @returns {import("../../net/load-state.js").LoadState} */
   get loadState() {
     return this.#loader.getState(this.isLoaded);

@@ -108,6 +108,6 @@ export class ListFeed {
     this.#requested = state;
     this.#includedOnline = null;
     const online = showsOnline || inbox.hasMore(QUEUE);
-    this.#send({ key: KEY.LISTS, data: { rows: true, online, counts } });
+    this.#send({ key: KEY.LISTS, data: { rows: true, online, counts, checkpoints: true } });
   }
 }

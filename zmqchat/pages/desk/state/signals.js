@@ -42,8 +42,14 @@ export const conversationErased = new Signal();
 /** @type {Signal<import("../../client/protocol.js").Message>} A message was edited or withdrawn. */
 export const messageEdited = new Signal();
 
-/** @type {Signal<void>} The lists have reloaded after a gap, in which any event may have been missed. */
+/** @type {Signal<void>} The lists are current again after a gap, in which any event may have been missed. */
 export const listsResynced = new Signal();
+
+/**
+ * @type {Signal<import("./replay.js").Gap>} A node has replayed a gap, so no `Resource` reloads by
+ *   itself. Listeners load what the replay does not cover.
+ */
+export const gapReplayed = new Signal();
 
 /** @type {Signal<void>} The text or the files in the message field have changed. */
 export const answerChanged = new Signal();

@@ -11,6 +11,7 @@ import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, delivery, renderers, reportErrors } from "../components.js";
 import { connectionStatus } from "../status/connection.js";
+import { gapReplayed } from "../state/signals.js";
 import { colleagueAnswers } from "./colleague-answers.js";
 import { dueText } from "./scheduled-list.js";
 import { plainText } from "../../chat/formatting/parse.js";
@@ -37,6 +38,9 @@ export class ColleagueScheduleList {
         const hasChanged = key === KEY.LISTS && data.scheduled === chat.name;
         if (hasChanged || mayBeHeld || (isAnswer && this.#answers.length > 0)) colleagueAnswers.refresh();
       },
+    });
+    gapReplayed.subscribe(({ scheduled }) => {
+      if (scheduled.includes(chat.name ?? "") || this.#answers.length > 0) colleagueAnswers.refresh();
     });
     setInterval(() => {
       // The node misses an answer that was scheduled and cancelled between two of its checks.

@@ -25,6 +25,7 @@ import { joinParts } from "../conversation/channels.js";
 import { describeScheduledRoute } from "../mail/threads.js";
 import { describeCountdown, describeLetter, describeUndo, isUndoing, listHeldLetters, listUnconfirmedLetters, makeHeldRow, offerUndo, scheduled, undoLetter } from "../letters/held.js";
 import { letterStore } from "../letters/state/desk-store.js";
+import { gapReplayed } from "../state/signals.js";
 import { ownAnswerWatchers } from "./colleague-answers.js";
 import { activatePendingList, restoreIfFree } from "./pending-list.js";
 import { fetchScheduled } from "./schedule-requests.js";
@@ -99,6 +100,9 @@ class ScheduledList {
         else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.#reloadSoon();
         else if (key === KEY.MESSAGE) this.#onMessage(data);
       },
+    });
+    gapReplayed.subscribe(({ hasOwnScheduled }) => {
+      if (hasOwnScheduled || this.#messages.data?.length !== 0) this.reload();
     });
     // No event reports messages that were scheduled on another device.
     document.addEventListener("visibilitychange", () => document.hidden || this.reload());

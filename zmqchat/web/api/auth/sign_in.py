@@ -285,14 +285,12 @@ class IdentitiesHandler(AuthHandler):
                 origin.check_identity(link.identity)
             grant, owner = self.sign_ins.open_mail_link(link, self.request), link.identity
             if await self.sign_ins.verify_address(link, body.address_proof):
-                self.services.chat.typing.notify_customer_changed(owner.user, owner.display_name)
+                self.services.chat.hints.publish_customer(owner.user, owner.display_name)
         elif self.identity is not None:
             grant = await self.sign_ins.renew_visitor(self.identity, body.display_name)
             if body.display_name is not None:
                 renamed = grant.identity
-                self.services.chat.typing.notify_customer_changed(
-                    renamed.user, renamed.display_name
-                )
+                self.services.chat.hints.publish_customer(renamed.user, renamed.display_name)
         elif body.display_name is not None:
             if origin is not None:
                 origin.check_site(body.site)

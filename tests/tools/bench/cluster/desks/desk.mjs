@@ -46,6 +46,7 @@ async function until(condition) {
 
 export class Desk {
   network;
+  use; // imports a module of the page
   #document;
   #components;
   #names;
@@ -78,6 +79,7 @@ export class Desk {
   }
 
   async #attach(use) {
+    this.use = use;
     const { names } = await use("chat/session.js");
     this.#names = names;
     this.#components = await use("desk/components.js");
@@ -124,12 +126,13 @@ export class Desk {
     this.#components.navigation.choose(conversation, true);
   }
 
+  getText(id) {
+    return this.#document.getElementById(id).textContent;
+  }
+
   /** Wait until an element has one of the texts, and return that. */
   async see(id, ...texts) {
-    const find = () => {
-      const { textContent } = this.#document.getElementById(id);
-      return texts.find((text) => textContent.includes(text));
-    };
+    const find = () => texts.find((text) => this.getText(id).includes(text));
     await until(find);
     return find();
   }

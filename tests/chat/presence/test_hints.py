@@ -1,0 +1,62 @@
+"""A node knows whether it has all hints since a time."""
+
+import pytest
+
+from tests.chat.two_nodes import two_nodes
+from tests.support.client import until
+from zmqchat.chat.presence import hint_log
+from zmqchat.chat.presence.hint_log import KEPT_MS, Hint, HintLog
+from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.mesh_frames import Heartbeat, NodeState
+
+PEER = 2
+
+
+@pytest.mark.parametrize(
+    ("calls", "is_complete"),
+    [
+        pytest.param([], False, id="silent"),
+        pytest.param([("on_heartbeat", PEER, 1, 29_000)], True, id="heard again"),
+        pytest.param([("on_ended", PEER, 21_000)], True, id="killed"),
+        pytest.param([("on_ended", PEER, 21_000), ("forget", PEER, 29_000)], True, id="forgotten"),
+        pytest.param([("on_ended", PEER, 25_000)], False, id="silent, then killed"),
+        pytest.param([("on_heartbeat", PEER, 2, 29_000)], False, id="silent, then restarted"),
+        pytest.param([("on_ended", PEER, 21_000), ("on_loss", 22_000)], False, id="lost frame"),
+    ],
+)
+def test_what_a_peer_leaves_in_doubt(calls, is_complete):
+    log = HintLog(0)
+    log.on_heartbeat(PEER, 1, 20_000)
+    for method, *arguments in calls:
+        getattr(log, method)(*arguments)
+    assert log.holds_all(20_000, 30_000, [PEER]) == is_complete
+
+
+def test_a_node_vouches_neither_for_the_time_before_its_start_nor_for_an_unheard_peer():
+    log = HintLog(10_000)
+    assert log.holds_all(20_000, 30_000, [])
+    assert not log.holds_all(9000, 30_000, [])
+    assert not log.holds_all(20_000, 30_000, [PEER])
+
+
+def test_the_log_is_bounded(monkeypatch):
+    monkeypatch.setattr(hint_log, "MAX_HINTS", 2)
+    log = HintLog(0)
+    for number, name in enumerate("abac", 1):
+        log.add(Hint(name, Key.DRAFTS, b"%d" % number, number * 10_000))
+    assert [hint.event for hint in log.list_since(0)] == [b"3", b"4"]
+    assert [log.holds_all(since, 50_000, []) for since in (20_000, 30_000)] == [False, True]
+    log.expire(50_000 + KEPT_MS)
+    assert log.list_since(0) == []
+
+
+# Upgrade from 0.8: it would give a numbered CUSTOMER event only to desks.
+@pytest.mark.parametrize("is_new", [True, False])
+async def test_a_changed_customer_is_numbered_unless_a_peer_is_old(tmp_path, is_new):
+    async with two_nodes(tmp_path) as (here, there, _):
+        program = await there.enter("bot", agent=True)
+        heartbeat = Heartbeat(500, 1, 0, 0, NodeState.UP, 0, numbers_hints=is_new)
+        here.hints.on_heartbeat(there.header, heartbeat)
+        here.hints.publish_customer("ann", "Ann")
+        await until("CUSTOMER", lambda: Key.CUSTOMER in (e["key"] for e in program.events), str)
+        assert here.bus.chat_oseq == int(is_new)

@@ -1,0 +1,1 @@
+"""Sends a desk that has reconnected the events that it missed, so that it need not reload."""

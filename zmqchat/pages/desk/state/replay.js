@@ -1,0 +1,103 @@
+/**
+ * Asks a node for the events that the desk missed while it was disconnected. They arrive as
+ * ordinary events, before the response.
+ *
+ * @typedef {import("../../client/protocol.js").Checkpoint} Checkpoint
+ *
+ * @typedef {object} Replayed the response; see `Replayed` in protocol/server_events.py
+ * @property {boolean} complete
+ * @property {boolean} missed
+ * @property {import("../../client/protocol.js").Names} displayNames
+ * @property {string[]} here
+ * @property {string[]} scheduled
+ * @property {boolean} hasOwnScheduled
+ *
+ * @typedef {object} ChangedRows a replay has the newest state of a row, but not the steps to it
+ * @property {string[]} withMessages
+ * @property {string[]} withEntries
+ * @property {string[]} added
+ *
+ * @typedef {Replayed & ChangedRows} Gap
+ */
+
+import { KEY } from "../../client/protocol.js";
+import { SocketRequest } from "./socket-request.js";
+
+export const MAX_HELD_ROWS = 2000;
+const UNKNOWN = -1;
+
+export class Replay {
+  #roster;
+  /** @type {SocketRequest<Replayed>} */
+  #request;
+  /** @type {Checkpoint | null} */
+  #checkpoint = null;
+  #isRunning = false;
+
+  /**
+   * @param {import("./roster.js").Roster} roster
+   * @param {(event: object) => boolean} send
+   */
+  constructor(roster, send) {
+    this.#roster = roster;
+    this.#request = new SocketRequest(KEY.RESUME, send);
+  }
+
+  /** @param {Checkpoint} checkpoint */
+  onPong(checkpoint) {
+    this.#checkpoint = checkpoint;
+  }
+
+  /** @param {Replayed} response */
+  onResponse(response) {
+    this.#request.onResponse(response);
+  }
+
+  disconnected() {
+    // A connection's checkpoints assume that the desk has caught up.
+    if (this.#isRunning) this.#checkpoint = null;
+    this.#request.close();
+  }
+
+  /**
+   * @param {Checkpoint | undefined} first that of the WELCOME, if the node can replay
+   * @param {boolean} hasLists whether the last full load has finished
+   * @returns {Promise<Gap | null> | null} null if the desk must reload
+   */
+  connected(first, hasLists) {
+    const last = this.#checkpoint;
+    this.#checkpoint = first ?? null;
+    const canReplay = first && last && hasLists && this.#roster.names.length <= MAX_HELD_ROWS;
+    return canReplay ? this.#run(last) : null;
+  }
+
+  /** @param {Checkpoint} checkpoint */
+  async #run({ time, settings, missed }) {
+    const roster = this.#roster;
+    const before = new Map(roster.names.map((name) => [name, roster.summary(name)]));
+    const holds = Object.fromEntries(roster.names.map((name) => [name, this.#getVersions(name)]));
+    this.#isRunning = true;
+    this.#request.open();
+    const response = await this.#request.ask({ since: time, settings, missed, holds });
+    this.#isRunning = false;
+    if (!response?.complete) return null;
+    /** @param {(row?: import("./roster.js").Summary) => number} count */
+    const listGrown = (count) =>
+      roster.names.filter((name) => count(roster.summary(name)) > count(before.get(name)));
+    return {
+      ...response,
+      withMessages: listGrown((row) => row?.lastSeq ?? 0),
+      withEntries: listGrown((row) => row?.case?.entries ?? 0),
+      added: roster.names.filter((name) => !before.has(name)),
+    };
+  }
+
+  /** @param {string} name */
+  #getVersions(name) {
+    const roster = this.#roster;
+    const { lastSeq, case: state, deskReadSeq } = roster.summary(name);
+    // The customer's read mark ends a failure, and is not among the versions.
+    const needsRow = roster.hasGap(name) || roster.getFailure(name) !== null;
+    return [needsRow ? UNKNOWN : lastSeq, state?.version ?? UNKNOWN, deskReadSeq ?? UNKNOWN];
+  }
+}
