@@ -134,7 +134,7 @@ class RunningNode:
         """Connect to the peers and start serving read-only requests."""
         services = self.services
         await services.clock.measure()
-        services.chat.hints.on_loss()  # only now is the start known by the database's clock
+        services.chat.hints.on_loss()  # of all before this start, now timed by the database
         for feature in FEATURES:
             if feature.start:
                 await feature.start(services)

@@ -47,7 +47,7 @@ class Replayed(msgspec.Struct, frozen=True, rename="camel"):
 
     complete: bool  # otherwise the desk must reload
     missed: bool = False  # whether hints may be missing
-    display_names: dict[str, str] = {}  # only if ``missed``
+    display_names: dict[str, str] = {}  # a killed node may not have published its last rename
     here: list[str] = []  # the customers who are in the chat, or have only just left
     scheduled: list[str] = []  # the conversations with a scheduled answer
     has_own_scheduled: bool = False

@@ -55,7 +55,7 @@ def test_the_log_is_bounded(monkeypatch):
 async def test_a_changed_customer_is_numbered_unless_a_peer_is_old(tmp_path, is_new):
     async with two_nodes(tmp_path) as (here, there, _):
         program = await there.enter("bot", agent=True)
-        heartbeat = Heartbeat(500, 1, 0, 0, NodeState.UP, 0, numbers_hints=is_new)
+        heartbeat = Heartbeat(500, 1, 0, 0, NodeState.UP, 0, has_customer_hints=is_new)
         here.hints.on_heartbeat(there.header, heartbeat)
         here.hints.publish_customer("ann", "Ann")
         await until("CUSTOMER", lambda: Key.CUSTOMER in (e["key"] for e in program.events), str)

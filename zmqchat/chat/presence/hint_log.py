@@ -24,6 +24,10 @@ class Hint(NamedTuple):
     event: bytes
     time_ms: int
 
+    def may_be_missed(self, since_ms: int) -> bool:
+        """Also true for an earlier one, whose loss the desk's node could not yet have noticed."""
+        return self.time_ms >= since_ms - MAX_SILENCE_MS
+
 
 class HintLog:
     """Holds the newest hint per conversation and event key."""
@@ -49,8 +53,7 @@ class HintLog:
             self._hints.popitem(last=False)
 
     def list_since(self, since_ms: int) -> list[Hint]:
-        """Also list the earlier hints whose loss another node could not yet have noticed."""
-        return [one for one in self._hints.values() if one.time_ms >= since_ms - MAX_SILENCE_MS]
+        return [one for one in self._hints.values() if one.may_be_missed(since_ms)]
 
     def has_received_all(self, since_ms: int, now_ms: int, running: Iterable[int]) -> bool:
         """``running`` are the peers that the database lists as running."""

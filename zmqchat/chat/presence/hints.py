@@ -46,7 +46,7 @@ class HintRelay:
         if self._old_peers:
             self._typing.send(None, customer, Audience.DESK, body)
         else:
-            self._publish(customer, body, self._hub.batcher.max_delay_s())
+            self._publish(customer, body)
 
     def publish_drafts(self, conversation: str, drafts: list[DraftAuthor]) -> None:
         self._publish(conversation, encode_drafts(conversation, drafts))
@@ -54,9 +54,9 @@ class HintRelay:
     def publish_reply(self, conversation: str) -> None:
         self._publish(conversation, encode_lists(replied=conversation))
 
-    def _publish(self, conversation: str, body: bytes, max_delay_s: float = 0.0) -> None:
+    def _publish(self, conversation: str, body: bytes) -> None:
         frame = ChatFrame(ChatKind.HINT, Audience.DESK, conversation, 0, body)
-        self._bus.publish_chat(frame, max_delay_s)
+        self._bus.publish_chat(frame)
         self.on_chat(frame)
 
     def on_chat(self, frame: ChatFrame) -> None:
@@ -84,7 +84,7 @@ class HintRelay:
         self.log.on_heartbeat(header.node, header.incarnation, self._now_ms())
         if self._old_peers:
             self.on_loss()
-        if heartbeat.numbers_hints:
+        if heartbeat.has_customer_hints:
             self._old_peers.discard(header.node)
         else:
             self._old_peers.add(header.node)

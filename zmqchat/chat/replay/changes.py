@@ -31,16 +31,14 @@ class Amendment(NamedTuple):
 class Changes(NamedTuple):
     """Not yet filtered by access."""
 
-    rows: dict[str, RowVersion]  # those that changed, and those that the desks hold
+    rows: dict[str, RowVersion]  # those that changed, and those that were named
     amendments: list[Amendment]
     scheduled: set[tuple[str, str]]  # the conversation and author of each scheduled answer
     display_names: dict[str, str]
     reload_ms: int  # of the last erasure or import; neither says which rows it changed
 
 
-def read_changes(
-    database: Database, since_ms: int, held: Collection[str], *, with_names: bool
-) -> Changes | None:
+def read_changes(database: Database, since_ms: int, named: Collection[str]) -> Changes | None:
     """Return None if there are too many."""
     changed = versions.changed_since(database, since_ms, MAX_CHANGED + 1)
     edits = earlier_texts.edited_since(database, since_ms, MAX_EDITS + 1)
@@ -56,10 +54,10 @@ def read_changes(
         Amendment(report.conversation, delivery_frame(report), report.time)
         for report in delivery_states.changed_since(database, since_ms)
     ]
-    names = {*held, *(one.conversation for one in changed), *(one[0] for one in amendments)}
-    display_names = accounts.display_names(database, names) if with_names else {}
+    names = {*named, *(one.conversation for one in changed), *(one[0] for one in amendments)}
+    display_names = accounts.display_names(database, names)
     answers = scheduled.read_authors(database)
-    rows = versions.read_rows(database, names)  # last, since its owners decide who gets the rest
+    rows = versions.read_listed(database, names)  # last, since its owners decide who gets the rest
     erased_ms = [one.erased_at_ms for one in erased_names.erased_since(database, since_ms)]
     reload_ms = max([imported.last_import_ms(database), *erased_ms])
     return Changes(rows, amendments, answers, display_names, reload_ms)

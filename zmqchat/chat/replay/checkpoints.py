@@ -19,6 +19,7 @@ from zmqchat.chat.presence.hint_log import HintLog
 from zmqchat.chat.sessions.event_filter import EventFilter
 from zmqchat.chat.sessions.hub import Session
 from zmqchat.cluster.cluster import Cluster
+from zmqchat.config.printing import shared_hashes
 from zmqchat.protocol.server_events import Checkpoint
 from zmqchat.settings.live import LiveSettings
 from zmqchat.tasks import PeriodicTask
@@ -50,6 +51,7 @@ class Checkpoints:
         )
         self.now_ms = now_ms
         self._settings = settings
+        self._file_hashes = shared_hashes(settings.file_config)
         self._peers = cluster.peers
         self._hints = hints
         self._filter = event_filter
@@ -77,7 +79,7 @@ class Checkpoints:
             self._hashed = (settings.merged, staff)
             members = {name: one._replace(changed_at_ms=0) for name, one in staff.items()}
             stored = sorted((str(card), row.value) for card, row in settings.stored_cards.items())
-            shared = (stored, settings.config.teams, settings.merged.connected, members)
+            shared = (stored, self._file_hashes, settings.merged.connected, members)
             self._settings_hash = self._hash(shared)
         return self._hash((self._settings_hash, session.viewer)).hex()
 

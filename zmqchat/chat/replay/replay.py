@@ -17,7 +17,7 @@ import collections
 import dataclasses
 import functools
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from zmqchat.chat.lists.rows import RowSender
 from zmqchat.chat.presence.hint_log import KEPT_MS, Hint, HintLog
@@ -41,6 +41,7 @@ log = logging.getLogger(__name__)
 
 GATHER_S = 0.1
 MAX_GAP_MS = KEPT_MS
+LONG_GAP_MS = 60_000  # such desks have their own batches, which may exceed the limits of a read
 # Per desk. The other half of its outbox is for live events.
 MAX_CONVERSATIONS = MAX_OUTBOX_EVENTS // 2
 MAX_BYTES = MAX_OUTBOX_BYTES // 2
@@ -108,7 +109,8 @@ class Replay:
         self._delivery_poll = delivery_poll
         self._response_counts = response_counts
         self._waiting: set[Session] = set()
-        self._batcher = Batcher(self._replay, lambda: GATHER_S)
+        self._short_gaps = Batcher(self._replay, lambda: GATHER_S)
+        self._long_gaps = Batcher(self._replay, lambda: GATHER_S)
         self._tasks = Tasks()
 
     def request(self, session: Session, request: ResumeDesk) -> None:
@@ -118,20 +120,22 @@ class Replay:
         is_recent = -LOOK_BACK_MS < gap_ms < MAX_GAP_MS
         if is_recent and session not in self._waiting and self._has_settings(desk):
             self._waiting.add(session)
-            self._tasks.spawn(self._answer(desk))
+            batcher = self._long_gaps if gap_ms > LONG_GAP_MS else self._short_gaps
+            self._tasks.spawn(self._answer(desk, batcher))
         else:
             self._respond(desk)
 
     async def stop(self) -> None:
         await self._tasks.cancel()
-        await self._batcher.stop()
+        await self._short_gaps.stop()
+        await self._long_gaps.stop()
 
     def _has_settings(self, desk: _Desk) -> bool:
         return desk.request.settings == self._checkpoints.hash_settings(desk.session)
 
-    async def _answer(self, desk: _Desk) -> None:
+    async def _answer(self, desk: _Desk, batcher: Batcher[_Desk, None]) -> None:
         try:
-            await self._batcher.submit(desk)
+            await batcher.submit(desk)
         except (StoreUnavailable, NodeStopping) as error:
             log.warning("cannot replay events for %s, will reload: %s", desk.session.user, error)
         finally:
@@ -164,6 +168,9 @@ class Replay:
             if is_valid() and self._has_settings(desk):
                 desk.response = _build_response(desk, changes, here)
 
+    def _list_hints(self, desks: Collection[_Desk]) -> list[Hint]:
+        return self._hints.list_since(min((desk.request.since for desk in desks), default=0))
+
     def _list_renames(self) -> list[Hint]:
         return [hint for hint in self._hints.list_since(0) if hint.key == Key.CUSTOMER]
 
@@ -171,11 +178,11 @@ class Replay:
         for desk in desks:
             request = desk.request
             desk.lacks_hints = request.missed or not self._checkpoints.holds_hints(request.since)
+        hints = self._list_hints(desks)
         return await self._store.read(
             read_changes,
             min(desk.since_ms for desk in desks),
-            {name for desk in desks for name in desk.request.holds},
-            with_names=any(desk.lacks_hints for desk in desks),
+            {hint.conversation for hint in hints}.union(*(desk.request.holds for desk in desks)),
         )
 
     async def _encode_rows(self, names: set[str]) -> dict[str, bytes]:
@@ -193,15 +200,16 @@ class Replay:
     ) -> list[_Desk]:
         """Queue the events; return the desks for which they were not too many."""
         by_conversation = collections.defaultdict[str, dict[_Desk, bytes]](dict)
-        served = []
+        served, hints = [], self._list_hints(desks)
         for desk in desks:
-            events = _collect(desk, changes, rows, self._hints.list_since(desk.request.since))
+            events = _collect(desk, changes, rows, hints)
             if len(events) <= MAX_CONVERSATIONS and sum(map(len, events.values())) <= MAX_BYTES:
                 served.append(desk)
                 for name, event in events.items():
                     by_conversation[name][desk] = event
 
-        def push(name: str, is_filtered: bool, allowed: Sequence[Session]) -> None:
+        def push(name: str, is_filtered: bool, sessions: Sequence[Session]) -> None:
+            allowed = set(sessions)
             for desk, event in by_conversation[name].items() if is_valid() else ():
                 session = desk.session
                 if session.viewer.restricted != is_filtered:
@@ -211,9 +219,9 @@ class Replay:
                 elif name in desk.request.holds:
                     session.push(frames.hidden_frame(name))
 
-        for name in by_conversation:
+        for name, receivers in by_conversation.items():
             push(name, False, self._hub.unrestricted)
-            if self._hub.restricted:
+            if any(desk.session.viewer.restricted for desk in receivers):
                 self._hub.push_filtered(name, functools.partial(push, name, True))
         return served
 
@@ -221,7 +229,7 @@ class Replay:
 def _collect(
     desk: _Desk, changes: Changes, rows: dict[str, bytes], hints: list[Hint]
 ) -> dict[str, bytes]:
-    """Return the events of each conversation; none if it no longer exists."""
+    """Return the events of each conversation. A held row without any gets HIDDEN."""
     events, since = collections.defaultdict[str, bytes](bytes), iso_time(desk.since_ms)
     for one in changes.amendments:
         if one.time >= since and one.conversation in desk.outdated:
@@ -229,7 +237,9 @@ def _collect(
     for name in desk.outdated:
         events[name] += rows.get(name, b"")
     for hint in hints:
-        events[hint.conversation] += hint.event
+        is_visible = hint.conversation in desk.visible or not desk.session.viewer.restricted
+        if is_visible and hint.may_be_missed(desk.request.since):
+            events[hint.conversation] += hint.event
     return events
 
 
@@ -245,7 +255,7 @@ def _encode_row(row: ConversationHead, display_names: dict[str, str]) -> bytes:
 
 def _build_response(desk: _Desk, changes: Changes, here: frozenset[str]) -> Replayed:
     listed = desk.visible & (desk.outdated | desk.request.holds.keys())
-    names = changes.display_names if desk.lacks_hints else {}
+    names = changes.display_names
     return Replayed(
         complete=True,
         missed=desk.lacks_hints,

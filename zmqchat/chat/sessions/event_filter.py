@@ -215,6 +215,11 @@ class EventFilter:
                     return
         finally:
             self.is_busy = False
+            self._end_batch()
+
+    def _end_batch(self) -> None:
+        self._running_batch = 0
+        self._has_progressed.set()
 
     async def _load_recent(self) -> None:
         """Load the owners of recent conversations, so that owner changes can be detected."""
@@ -237,8 +242,7 @@ class EventFilter:
         is_covered = not has_newer_events and all(name in names for name, _ in self._queue)
         if is_covered and any(isinstance(entry, _IncomingEvent) for _, entry in batch):
             self._dispatch(self._take_queue(), current_owners)
-        self._running_batch = 0
-        self._has_progressed.set()
+        self._end_batch()
         if has_ticked:
             for session in self._hub.restricted:
                 if session.is_held:

@@ -52,7 +52,7 @@ def read(database: Database, conversations: Collection[str]) -> list[Conversatio
     ]
 
 
-def read_rows(database: Database, conversations: Collection[str]) -> dict[str, RowVersion]:
+def read_listed(database: Database, conversations: Collection[str]) -> dict[str, RowVersion]:
     """Leave out the conversations that no list shows."""
     return {
         name: RowVersion(*row)

@@ -67,6 +67,8 @@ export class References {
 
   /** @param {{key: number, data?: any}} event */
   onEvent({ key, data }) {
+    // A replay hides only the rows of the roster.
+    if (key === KEY.RESUME && "missed" in data && this.all.length > 0) this.#resource.refresh();
     if (key !== KEY.HIDDEN && key !== KEY.ERASED) return;
     const name = data.conversation;
     const isUnrelated = name && this.#resource.data?.every((one) => one.conversation !== name);

@@ -160,7 +160,10 @@ export class Person {
     if (this.name === null) return;
     const hasMail = withMessages.some((name) => this.#mayChangeLinks(name, 0));
     const hasHandover = withEntries.some((name) => this.#lists(name) || added.includes(name));
-    if (missed || hasMail || hasHandover) this.#reloadSoon();
+    // Only rows of the roster get HIDDEN.
+    const listed = [...this.linked, ...this.offers, ...this.threads];
+    const mayBeHidden = listed.some(({ conversation }) => !this.#sources.roster.has(conversation));
+    if (missed || hasMail || hasHandover || mayBeHidden) this.#reloadSoon();
   }
 
   /** @param {string} name a conversation that was handed over */
