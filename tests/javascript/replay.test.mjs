@@ -5,7 +5,7 @@ import { MAX_HELD_ROWS, Replay } from "../../zmqchat/pages/desk/state/replay.js"
 import { Roster } from "../../zmqchat/pages/desk/state/roster.js";
 import { RESPONSE_TIMEOUT_MS } from "../../zmqchat/pages/desk/state/socket-request.js";
 
-const at = (time) => ({ time, settings: "s", missed: false });
+const at = (time) => ({ time, settings: "s", hintTime: time + 1 });
 const write = (roster, conversation, seq) =>
   roster.onMessage({ conversation, seq, createTime: "", receiver: "desk" });
 
@@ -24,7 +24,7 @@ test("a desk resumes from its last pong, and learns which rows changed", async (
   replay.disconnected();
   const replayed = replay.connected(at(9), true);
   const holds = { ann: [1, -1, 0], partial: [-1, -1, -1] };
-  assert.deepEqual(sent, [{ since: 5, settings: "s", missed: false, holds }]);
+  assert.deepEqual(sent, [{ since: 5, settings: "s", hintTime: 6, holds }]);
   write(roster, "bob", 1);
   roster.onCaseChange({ conversation: "ann", case: { version: 1, entries: 1 } });
   replay.onResponse({ complete: true });

@@ -34,12 +34,12 @@ class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
     case: Case
 
 
-class Checkpoint(msgspec.Struct, frozen=True):
+class Checkpoint(msgspec.Struct, frozen=True, rename="camel"):
     """How far a node has given a desk everything. The desk resumes from it, on any node."""
 
     time: int  # by the database's clock
     settings: str  # a hash of the settings, the staff and the agent's access
-    missed: bool  # whether a hint may have been lost since the desk connected
+    hint_time: int  # likewise for hints; 0 if one may have been lost since the desk connected
 
 
 class Replayed(msgspec.Struct, frozen=True, rename="camel"):

@@ -19,7 +19,7 @@ from __future__ import annotations
 import asyncio
 import math
 import random
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.messages.feeds import Feeds
@@ -49,7 +49,6 @@ class Recovery:
     ) -> None:
         self.tracker = FrameTracker()
         self.recheck_count = 0
-        self.on_loss: Callable[[], None] = lambda: None
         self.recheck = PeriodicTask("check for missed messages", self._recheck, self._interval_s)
         self._store = store
         self._feeds = feeds
@@ -74,11 +73,6 @@ class Recovery:
     def forget(self, node: int) -> None:
         self.tracker.forget(node)
 
-    def suspect_loss(self) -> None:
-        """Call this when frames may have been lost, or were never published."""
-        self.recheck.run_soon()
-        self.on_loss()
-
     def _arm_timer(self) -> None:
         if self._timer is None and self.tracker.next_due != math.inf:
             self._timer = asyncio.get_running_loop().call_at(self.tracker.next_due, self._on_timer)
@@ -86,7 +80,7 @@ class Recovery:
     def _on_timer(self) -> None:
         self._timer = None
         if self.tracker.check_for_missed(self._now()):
-            self.suspect_loss()
+            self.recheck.run_soon()
         self._arm_timer()
 
     # Rechecks.

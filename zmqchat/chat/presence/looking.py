@@ -10,6 +10,7 @@ from zmqchat.store.notifications import looking
 from zmqchat.tasks import PeriodicTask
 
 RENEW_INTERVAL_S = looking.TTL_MS / 1000 / 3
+MIN_INTERVAL_S = 0.5  # each run rewrites all rows of this node
 
 
 class LookingAgents:
@@ -17,7 +18,10 @@ class LookingAgents:
 
     def __init__(self, store: Store, node: int) -> None:
         self.recheck = PeriodicTask(
-            "store which agents are viewing the desk", self._save, lambda: RENEW_INTERVAL_S
+            "store which agents are viewing the desk",
+            self._save,
+            lambda: RENEW_INTERVAL_S,
+            min_s=MIN_INTERVAL_S,
         )
         self._store = store
         self._node = node

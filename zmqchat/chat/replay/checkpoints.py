@@ -60,6 +60,7 @@ class Checkpoints:
         self._secret = secret
         self._time_ms = 0
         self._polled_at = -math.inf  # the same moment by `time.monotonic`
+        self._hint_ms = 0  # later, since hints wait for no poll
         self._hashed: tuple[object, ...] = ()
         self._settings_hash = b""
 
@@ -67,7 +68,8 @@ class Checkpoints:
         # A desk loads or replays everything from before its session.
         start_ms = session.since_ms
         has_hints = self._hints.has_received_all(start_ms, self.now_ms(), self._peers.running)
-        return Checkpoint(max(self._time_ms, start_ms), self.hash_settings(session), not has_hints)
+        hint_ms = max(self._hint_ms, start_ms) if has_hints else 0
+        return Checkpoint(max(self._time_ms, start_ms), self.hash_settings(session), hint_ms)
 
     def holds_hints(self, since_ms: int) -> bool:
         return self._hints.holds_all(since_ms, self.now_ms(), self._peers.running)
@@ -92,11 +94,11 @@ class Checkpoints:
         now_ms = self.now_ms()
         self._hints.expire(now_ms)
         polled_at = min(poll.last_success_began for poll in self._polls)
-        if polled_at == self._polled_at:
-            return
-        time_ms = now_ms - math.ceil((time.monotonic() - polled_at) * 1000)
+        time_ms = self._time_ms
+        if polled_at > self._polled_at:
+            time_ms = now_ms - math.ceil((time.monotonic() - polled_at) * 1000)
         for is_waiting in self._stages:
             while is_waiting():  # noqa: ASYNC110 - an event would cost time for every message
                 await asyncio.sleep(STAGE_POLL_S)
         await self._filter.wait_for_queued()
-        self._time_ms, self._polled_at = time_ms, polled_at
+        self._time_ms, self._polled_at, self._hint_ms = time_ms, polled_at, now_ms

@@ -39,7 +39,7 @@ from zmqchat.tasks import Batcher, PeriodicTask, Tasks
 
 log = logging.getLogger(__name__)
 
-GATHER_S = 0.1
+GATHER_S = 0.2
 MAX_GAP_MS = KEPT_MS
 LONG_GAP_MS = 60_000  # such desks have their own batches, which may exceed the limits of a read
 # Per desk. The other half of its outbox is for live events.
@@ -61,6 +61,10 @@ class _Desk:
     @property
     def since_ms(self) -> int:
         return self.request.since - LOOK_BACK_MS
+
+    @property
+    def hints_since_ms(self) -> int:
+        return max(self.request.hint_time, self.request.since)
 
     def compare(self, changes: Changes) -> bool:
         """Find the rows to send or hide; return False if the desk must reload."""
@@ -169,15 +173,14 @@ class Replay:
                 desk.response = _build_response(desk, changes, here)
 
     def _list_hints(self, desks: Collection[_Desk]) -> list[Hint]:
-        return self._hints.list_since(min((desk.request.since for desk in desks), default=0))
+        return self._hints.list_since(min((desk.hints_since_ms for desk in desks), default=0))
 
     def _list_renames(self) -> list[Hint]:
         return [hint for hint in self._hints.list_since(0) if hint.key == Key.CUSTOMER]
 
     async def _read(self, desks: set[_Desk]) -> Changes | None:
         for desk in desks:
-            request = desk.request
-            desk.lacks_hints = request.missed or not self._checkpoints.holds_hints(request.since)
+            desk.lacks_hints = not self._checkpoints.holds_hints(desk.request.hint_time)
         hints = self._list_hints(desks)
         return await self._store.read(
             read_changes,
@@ -238,7 +241,7 @@ def _collect(
         events[name] += rows.get(name, b"")
     for hint in hints:
         is_visible = hint.conversation in desk.visible or not desk.session.viewer.restricted
-        if is_visible and hint.may_be_missed(desk.request.since):
+        if is_visible and hint.may_be_missed(desk.hints_since_ms):
             events[hint.conversation] += hint.event
     return events
 

@@ -216,7 +216,7 @@ export class Chat {
     if (isOther) this.close();
     else this.#closeThread();
     this.#thread.setBusy(true);
-    this.#current = new OpenConversation(name, this.#conversationOptions, startSeq);
+    this.#current = new OpenConversation(name, { ...this.#conversationOptions, readMarks: this.#readMarks }, startSeq);
     if (startSeq) this.#thread.seek(startSeq);
     if (isOther) {
       this.#attachments.open(name);
@@ -285,7 +285,6 @@ export class Chat {
   /** Send queued messages and request missed ones. */
   connected() {
     this.#readReporter.reset(); // the last read mark may have been lost
-    if (this.name !== null) this.#readMarks.refresh();
     this.#outgoing.connected();
     // The outbox has adopted other tabs' messages, which this tab may have received already.
     for (const message of this.messages) this.#markStoredIfOwn(message);

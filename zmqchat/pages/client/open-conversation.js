@@ -19,6 +19,7 @@ export class OpenConversation {
   #conversation;
   #history;
   #pendingResume;
+  #readMarks;
   #onChanged;
   #onRefused;
   #onUnreachable;
@@ -35,9 +36,11 @@ export class OpenConversation {
    * @param {(refused: Refused, conversation: string) => void} options.onRefused called if a node
    *   rejects a history request
    * @param {() => void} options.onUnreachable called if a load fails because no node responds
+   * @param {import("./read-marks.js").ReadMarks} [options.readMarks] to update after a reconnect
    * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
-  constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable }, startSeq = 0) {
+  constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable, readMarks }, startSeq = 0) {
+    this.#readMarks = readMarks;
     this.#conversation = new Conversation(name);
     this.#history = new History(api, this.#conversation, onPage, startSeq, onChanged);
     this.#pendingResume = new PendingResume(send, () => this.#reload());
@@ -68,7 +71,8 @@ export class OpenConversation {
 
   connected() {
     const { name, isLoaded, contiguousSeq } = this.#conversation;
-    const resume = { key: KEY.RESUME, data: { conversation: name, after: contiguousSeq } };
+    const marks = this.#readMarks && { marks: true };
+    const resume = { key: KEY.RESUME, data: { conversation: name, after: contiguousSeq, ...marks } };
     if (!isLoaded || !this.#pendingResume.send(resume)) this.#reload();
   }
 
@@ -82,9 +86,11 @@ export class OpenConversation {
   }
 
   /** @param {ResumeResult} result its `upTo` field is the seq at which the replay ended */
-  onResumed({ conversation, upTo, complete }) {
+  onResumed(result) {
+    const { conversation, upTo, complete } = result;
     if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();
+    this.#readMarks?.onResumed(result);
     this.#requestedQuotes.clear(); // retry quotes that failed to load while offline
     if (complete) this.#conversation.markResumed(upTo);
     else this.#conversation.invalidate();
@@ -132,6 +138,7 @@ export class OpenConversation {
 
   /** Fetch old and new messages. Without RESUME, this is the only way to get missed edits. */
   #reload() {
+    this.#readMarks?.refresh();
     this.#reportErrors(this.#history.reload());
   }
 

@@ -83,6 +83,8 @@
  * @property {string} conversation
  * @property {number} upTo the seq up to which all messages have been sent
  * @property {boolean} complete false if the conversation must be reloaded
+ * @property {number} [customerRead] if the request asked for the read marks
+ * @property {number} [deskRead]
  *
  * @typedef {object} Case A conversation's handling state; the higher version wins.
  * @property {"open" | "done"} status
@@ -279,7 +281,7 @@
  * @typedef {object} Checkpoint How far a node has given a desk everything.
  * @property {number} time
  * @property {string} settings
- * @property {boolean} missed
+ * @property {number} hintTime
  */
 
 export const SUBPROTOCOL = "zmqchat.v1";

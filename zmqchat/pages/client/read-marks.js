@@ -75,6 +75,12 @@ export class ReadMarks {
     else this.#advance(seq, 0);
   }
 
+  /** @param {import("./protocol.js").ResumeResult} result */
+  onResumed({ customerRead, deskRead }) {
+    if (customerRead === undefined || deskRead === undefined) this.refresh();
+    else this.#advance(customerRead, deskRead);
+  }
+
   async #load() {
     const conversation = this.#conversation;
     const readState = await this.#fetchReadState(conversation);

@@ -28,6 +28,7 @@ const PAUSE_MS = 3600_000;
 const IDLE_MS = 10 * 60_000;
 const MANUAL_MS = 3 * 60_000; // how long a manual status outlasts the last open page
 const SHARE_INPUT_MS = 30_000;
+const CONFIRM_MS = 3000; // for the team event after a reconnect
 const INPUT_EVENTS = Object.freeze(["keydown", "pointerdown", "wheel"]);
 
 export class AwayStatus {
@@ -38,6 +39,8 @@ export class AwayStatus {
   #isManual = false;
   #wasAvailable = false; // according to the last team event
   #idleTimer = 0;
+  #confirmTimer = 0;
+  #hasBeenAvailable = false; // on any connection of this page
   #isKnown; // false until the page has set or learned the status
   #pause;
   #manualKey;
@@ -78,7 +81,13 @@ export class AwayStatus {
     if (!this.#isAway) this.#restartIdleTimer();
     if (!this.#isKnown) return;
     if (this.#isAway && !this.#isManual) this.#reportIdle();
-    else this.#setStatus(this.#isAway, this.#isManual);
+    else if (this.#isAway || !this.#hasBeenAvailable) this.#setStatus(this.#isAway, this.#isManual);
+    else this.#confirmTimer = setTimeout(() => this.#repeatIfUnconfirmed(), CONFIRM_MS);
+  }
+
+  /** The stored status is nearly always still right, and hundreds of desks may reconnect at once. */
+  #repeatIfUnconfirmed() {
+    if (!this.#isAway && !this.#wasAvailable) this.#setStatus(false, false);
   }
 
   /** @param {boolean} isAway the status that the agent had before opening this page */
@@ -88,7 +97,9 @@ export class AwayStatus {
 
   /** Stop the idle timer: the agent may be working on another page. */
   disconnected() {
+    this.#hasBeenAvailable ||= this.#wasAvailable;
     this.#wasAvailable = false;
+    clearTimeout(this.#confirmTimer);
     clearTimeout(this.#idleTimer);
     this.#idleTimer = 0;
   }

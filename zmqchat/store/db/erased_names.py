@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import hmac
 import secrets
+from collections.abc import Iterable
 from typing import Any
 
 from zmqchat.store.db import key_values
@@ -47,6 +48,12 @@ class ErasedNames:
 
     def is_erased(self, database: Database, name: str) -> bool:
         return bool(_select_erasure(database, self.hash_name(name)))
+
+    def drop_erased(self, database: Database, names: Iterable[str]) -> list[str]:
+        """Return the other names, with one query."""
+        by_hash, column = {self.hash_name(name): name for name in names}, ErasureTable.name_hash
+        erased = fetch_rows(database, ErasureTable.select(column).where(column.in_(list(by_hash))))
+        return [name for name_hash, name in by_hash.items() if (name_hash,) not in erased]
 
 
 @PreparedQuery

@@ -36,9 +36,10 @@ def replace(transactions: Transactions, node: int, agents: Collection[str]) -> N
                 table.delete().where(table.id == row_id).execute(database)
         for ids in batched(kept_ids):
             _renew(database, list(ids), expires_at)
-        for agent in sorted(missing):
-            if not transactions.erased_names.is_erased(database, agent):
-                table.insert(node=node, agent=agent, expires_at=expires_at).execute(database)
+        for names in batched(sorted(missing)):
+            if kept := transactions.erased_names.drop_erased(database, names):
+                rows = [{"node": node, "agent": one, "expires_at": expires_at} for one in kept]
+                table.insert_many(rows).execute(database)
 
 
 @PreparedQuery

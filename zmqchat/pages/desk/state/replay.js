@@ -72,13 +72,13 @@ export class Replay {
   }
 
   /** @param {Checkpoint} checkpoint */
-  async #run({ time, settings, missed }) {
+  async #run({ time, settings, hintTime }) {
     const roster = this.#roster;
     const before = new Map(roster.names.map((name) => [name, roster.summary(name)]));
     const holds = Object.fromEntries(roster.names.map((name) => [name, this.#getVersions(name)]));
     this.#isRunning = true;
     this.#request.open();
-    const response = await this.#request.ask({ since: time, settings, missed, holds });
+    const response = await this.#request.ask({ since: time, settings, hintTime, holds });
     this.#isRunning = false;
     if (!response?.complete) return null;
     /** @param {(row?: import("./roster.js").Summary) => number} count */

@@ -197,13 +197,14 @@ export class Widget {
     }
     if (key === KEY.RESUME) {
       clearTimeout(this.#resumeTimer);
+      if (!("deskRead" in data)) this.#api.getReadState(this.identity.user).catch(ignore);
       if (!data.complete) this.#loadHistory();
     }
     if (key === KEY.MESSAGE || key === KEY.ACK) this.#unsent.get(data.clientId)?.onAck();
   }
 
   #onWelcome(welcome) {
-    if (this.isOpen) this.#api.getReadState(this.identity.user).catch(ignore);
+    if (this.isOpen && !this.#welcome) this.#api.getReadState(this.identity.user).catch(ignore);
     if (this.isOpen && this.#welcome) this.#resume();
     if (!this.isOpen && this.incoming.size > 0) this.#loadHistory(); // for the unread messages
     this.#welcome = welcome;
@@ -212,7 +213,7 @@ export class Widget {
   }
 
   #resume() {
-    const data = { conversation: this.identity.user, after: this.#seq };
+    const data = { conversation: this.identity.user, after: this.#seq, marks: true };
     this.#connection.send({ key: KEY.RESUME, data });
     clearTimeout(this.#resumeTimer);
     this.#resumeTimer = setTimeout(() => this.#loadHistory(), REPEAT_MS);
