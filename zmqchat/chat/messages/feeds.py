@@ -26,6 +26,7 @@ from zmqchat.chat.sessions.heads import RETRY_READ_S, HeadReader, read_with_retr
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.errors import StoreUnavailable
+from zmqchat.protocol.cases import Status
 from zmqchat.protocol.mesh_frames import ChatFrame
 from zmqchat.protocol.names import name_problem
 from zmqchat.store.database import Store
@@ -119,6 +120,7 @@ class Feeds:
         check_access(session, access)
         if state is not None:
             self._opening_seqs[session] = state.last_seq, state.customer_read_seq
+            session.was_done = state.case.status is Status.DONE
         if start_task is not None:
             await asyncio.shield(start_task)
 

@@ -6,7 +6,12 @@ import asyncio
 import logging
 from collections.abc import Mapping, Sequence
 
-from zmqchat.chat.presence.restricted_presence import OnlineList, RestrictedPresence
+from zmqchat.chat.presence.restricted_presence import (
+    LARGE_READ,
+    PAUSE_S,
+    OnlineList,
+    RestrictedPresence,
+)
 from zmqchat.chat.sessions.hub import MAX_OUTBOX_BYTES, Hub, Session
 from zmqchat.chat.sessions.permissions import Identity, check_is_agent
 from zmqchat.cluster.cluster import Cluster
@@ -70,10 +75,12 @@ class DeskPresence:
                 snapshots = await self._read_snapshots(list(viewers))
             except StoreUnavailable:
                 snapshots = {}
-        for session, viewer in viewers.items():
-            frame = online_frame(snapshots.get(session))
-            is_usable = session.viewer == viewer and len(frame) * 2 <= MAX_OUTBOX_BYTES
-            session.push(frame if is_usable else online_frame(None))
+            for session, viewer in viewers.items():
+                frame = online_frame(snapshots.get(session))
+                is_usable = session.viewer == viewer and len(frame) * 2 <= MAX_OUTBOX_BYTES
+                session.push(frame if is_usable else online_frame(None))
+            if len(self._cluster.online.users) >= LARGE_READ:
+                await asyncio.sleep(PAUSE_S)
 
     async def _read_snapshots(self, sessions: list[Session]) -> dict[Session, OnlineSnapshot]:
         snapshots = {}

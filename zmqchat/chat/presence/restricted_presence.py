@@ -29,6 +29,10 @@ from zmqchat.store.messages import owners
 from zmqchat.store.messages.owners import Owner, is_visible
 from zmqchat.tasks import Batcher, Tasks
 
+# Each agent who connects needs a read of all online customers. After one, more can share the next.
+LARGE_READ = 16
+PAUSE_S = 0.2
+
 _Customers = tuple[dict[str, Owner], dict[str, str]]  # their owners and display names
 
 
@@ -159,6 +163,8 @@ class RestrictedPresence:
             while self._pending:
                 names, self._pending = self._pending, {}
                 await read_with_retry(update)
+                if len(names) >= LARGE_READ:
+                    await asyncio.sleep(PAUSE_S)
         finally:
             self.is_busy = False
 

@@ -15,7 +15,9 @@ ROWS_PER_STATEMENT = 400
 LATE_REQUEST_MS = 24 * 3600 * 1000  # how long the id of a request is remembered
 
 
-def consume(database: Database, now_ms: int, expiries_ms: Mapping[str, int]) -> set[str]:
+def consume(
+    database: Database, now_ms: int, expiries_ms: Mapping[str, int], *, purge: bool = True
+) -> set[str]:
     """Mark nonces as used, and return those that were unused. Needs a serialized transaction."""
     table = SsoNonceTable
     unused = {_hash(nonce): nonce for nonce in expiries_ms}
@@ -23,16 +25,19 @@ def consume(database: Database, now_ms: int, expiries_ms: Mapping[str, int]) -> 
         for (key,) in fetch_rows(database, table.select(table.key).where(table.key.in_(keys))):
             del unused[key]
         if rows := [(key, expiries_ms[unused[key]]) for key in keys if key in unused]:
-            table.delete().where(table.expires_at < now_ms).execute(database)
+            if purge:
+                table.delete().where(table.expires_at < now_ms).execute(database)
             table.insert_many(rows, [table.key, table.expires_at]).execute(database)
     return set(unused.values())
 
 
-def consume_tickets(transactions: Transactions, expiries_ms: Mapping[str, int]) -> set[str]:
+def consume_tickets(
+    transactions: Transactions, expiries_ms: Mapping[str, int], *, purge: bool = True
+) -> set[str]:
     """Like `consume`, but reject tickets that have just expired: their rows may be deleted."""
     with transactions.serialized() as now_ms:
         valid = {nonce: at_ms for nonce, at_ms in expiries_ms.items() if at_ms > now_ms}
-        return consume(transactions.database, now_ms, valid)
+        return consume(transactions.database, now_ms, valid, purge=purge)
 
 
 def remember_request(transactions: Transactions, nonce: str) -> None:

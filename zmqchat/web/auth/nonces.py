@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import collections
+import itertools
 
 from zmqchat.store.accounts import nonces
 from zmqchat.store.database import Store
 from zmqchat.tasks import Batcher
+
+COMMITS_PER_PURGE = 32  # of the expired rows
 
 
 class Nonces:
@@ -39,9 +42,13 @@ class SharedNonces:
     """
 
     def __init__(self, store: Store) -> None:
-        self._batcher = Batcher[tuple[str, int], set[str]](
-            lambda batch: store.write(nonces.consume_tickets, dict(batch))
-        )
+        self._store = store
+        self._batcher = Batcher(self._consume)
+        self._commit_numbers = itertools.count()
+
+    async def _consume(self, batch: set[tuple[str, int]]) -> set[str]:
+        purge = next(self._commit_numbers) % COMMITS_PER_PURGE == 0
+        return await self._store.write(nonces.consume_tickets, dict(batch), purge=purge)
 
     async def use(self, nonce: str, expires_at_ms: int) -> bool:
         """Mark a nonce as used. Return False if it was already used, or has expired."""
