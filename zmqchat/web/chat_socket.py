@@ -296,6 +296,10 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
     def supports_v1(self) -> bool:
         return self._session is not None and self._session.v1
 
+    @property
+    def is_agent(self) -> bool:
+        return self._session is not None and self._session.is_agent
+
     def push(self, event: bytes) -> None:
         if self._session is not None:
             self._session.push(event)
