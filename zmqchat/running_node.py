@@ -175,6 +175,7 @@ class RunningNode:
     async def join(self) -> None:
         """Join the cluster. The node is ready when this returns."""
         await self.services.cluster.join()
+        self.services.cluster.flush_online()  # the first customer must find the peers' agents
 
     async def _drain(self) -> None:
         """Move the clients to other nodes, and stop listening.

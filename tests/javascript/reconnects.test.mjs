@@ -215,3 +215,12 @@ test("a message does not cancel the move from a draining node", async () => {
   await page.run(600);
   assert.equal(page.attempts.length, 2);
 });
+
+test("an idle widget leaves a draining node last, unless it is opened", async () => {
+  const page = await connect(CLOSED);
+  page.receive(KEY.DRAIN, { url: "http://n2", afterMs: 500 });
+  await page.run(4000);
+  assert.equal(page.attempts.length, 1);
+  page.connection.checkNow();
+  assert.equal(page.attempts.length, 2);
+});

@@ -79,6 +79,13 @@ async def test_only_an_agent_who_may_see_the_conversation_is_here(tmp_path):
         assert await shop.reports(yan) == [False]
 
 
+async def test_the_first_customer_of_a_new_node_finds_its_peers_agents(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        shop.node.availability.set_connected_agents(["anna"])
+        zoe = await shop.node.enter("shop:zoe")
+        assert shop.node.desk_status.is_here(zoe.session)
+
+
 async def test_team_is_predicted_from_the_page_until_the_first_message(tmp_path):
     async with open_shop(tmp_path) as shop:
         node = shop.node

@@ -83,6 +83,11 @@ class AgentAvailability:
         if self._status_loaded != self._connected:
             self.recheck.run_soon()
 
+    async def load_first_agents(self) -> None:
+        """Wait for the status of agents who have just connected, if no other one is present."""
+        if not self.present_agents and self._status_loaded != self._connected:
+            await self._away_reads.submit(None)
+
     async def set_away(self, user: str, *, away: bool) -> None:
         """Every desk that connects repeats its status, which costs only a shared read."""
         await self._away_reads.submit(None)

@@ -62,6 +62,7 @@ class DeskStatus:
     async def open(self, session: Session) -> None:
         """Decide the status for a session's WELCOME."""
         if session.v1 and not session.is_agent:
+            await self._availability.load_first_agents()
             coverage = self._get_coverage()
             self._reported[session] = session.user in await self._select(coverage, [session.user])
             if coverage != self._reported_for:
