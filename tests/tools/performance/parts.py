@@ -18,7 +18,6 @@ from tests.support.wheels import install_release
 from tests.tools.bench.alternation import alternate
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster.scenarios import PEERS, ClusterBench, Plan
-from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.load import Figures
 from tests.tools.bench.report import Run
 from tests.tools.bench.servers import BenchError
@@ -28,6 +27,7 @@ from tests.tools.faults.databases import SqliteFile
 from tests.tools.faults.site import Site
 from tests.tools.growth import desk, queries
 from tests.tools.growth.stores import history_file, history_server
+from tests.tools.performance.tables import FAILOVERS
 from tests.tools.restarts import scenario
 
 RUNS = 3

@@ -9,7 +9,6 @@ from collections.abc import Mapping, Sequence
 from tests.support.processes import ROOT
 from tests.tools.bench.cluster.comparison import STORM_TITLES, sizing_table
 from tests.tools.bench.cluster.scenarios import SPARSE_PER_S, Plan
-from tests.tools.bench.cluster.storms.run import FAILOVERS
 from tests.tools.bench.report import Summary
 from tests.tools.faults.promises import PROMISES
 
@@ -40,6 +39,7 @@ _SIZES = ("one_node", "teams_small", "teams_large")
 _DATABASES = ("sqlite", "mariadb")
 _MOVED = ("backups_few_moved", "backups_many_moved")
 _MESHES = ("direct", "forwarder")
+FAILOVERS = ("kill", "fallback", "freeze", "restart")
 _FAILOVER_FIGURES = (
     "delivery_p95_s",
     "held",
@@ -47,8 +47,6 @@ _FAILOVER_FIGURES = (
     "reassigned",
     "caught_up_s",
     "failed_checks",
-    "net_desk_requests",
-    "net_statements",
     "net_cpu_s",
 )
 _SURGE_FIGURES = ("new_chats_percent", "awaited_answer_s", "widgets_online_percent")
@@ -104,7 +102,6 @@ TABLES: dict[str, Rows] = {
             "The same, desks reload",
             "Frozen node",
             "Planned restart",
-            "Proxy's reload",
         ),
         *(_row(STORM_TITLES[name], FAILOVERS, name) for name in _FAILOVER_FIGURES),
     ),
