@@ -1,3 +1,3 @@
-/** Whether the desk is connected. While it is not, the header says so and presence is outdated. */
+/** Whether the desk is shown as connected. Otherwise the header says so and presence is outdated. */
 
 export const connectionStatus = { isOnline: false };
