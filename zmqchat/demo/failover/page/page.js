@@ -81,12 +81,18 @@ function showFigures({ peers, moved, takeover_s: takeover, messages }) {
   showFigure("slowest", arrived ? seconds(slowest) : "–", arrived);
 }
 
-function describeHeadline({ killed, survivor, moved, restart_s: restart }, nodes) {
+function describeHeadline(
+  { killed, survivor, moved, messages, problem, restart_s: restart },
+  nodes,
+) {
   if (moved && restart !== null)
     return `${survivor} took over. ${killed} restarted in ${seconds(restart)}.`;
   if (moved) return `${killed} was killed, and ${survivor} took over.`;
   const isDead = nodes.some(({ state }) => state !== "running");
-  return isDead ? `${killed} was killed.` : "Both nodes are running.";
+  if (isDead) return `${killed} was killed.`;
+  return messages || problem || restart !== null
+    ? "Both nodes are running."
+    : `Killing ${killed} …`;
 }
 
 function describeMessages({ problem, messages, survivor, restart_s: restart }) {
