@@ -59,3 +59,30 @@ test("a search passes over closed rows and stops at its end", () => {
   assert.equal(queue.nextWaiting("ann"), "cat");
   assert.equal(queue.nextWaiting("cat"), null);
 });
+
+for (const query of [
+  { tab: "mine", filter: {} },
+  { tab: "online", filter: { team: "bills" } },
+  { tab: "all", filter: { team: "bills" } },
+  { tab: "all", filter: { status: "open" } },
+  { tab: "all", filter: {}, text: "tent" },
+]) {
+  test(`a live chat comes first in ${JSON.stringify(query)}`, () => {
+    const desk = makeDesk({ ann: { team: "bills" }, bob: { team: "bills" }, cat: {} }, query);
+    desk.shown = ["ann", "bob"];
+    desk.here.add("cat");
+    assert.equal(desk.queue.nextWaiting("ann"), "cat");
+    assert.equal(desk.queue.nextWaiting("ann", true), "cat");
+  });
+}
+
+test("a search continues after a live chat, and ends with a skipped one", () => {
+  const desk = makeDesk({ ann: {}, bob: {}, cat: {} }, { tab: "all", filter: {}, text: "tent" });
+  desk.shown = ["ann", "bob"];
+  desk.here.add("cat");
+  desk.queue.skip("ann");
+  assert.equal(desk.queue.nextWaiting("cat"), "bob");
+  desk.queue.skip("cat");
+  assert.equal(desk.queue.nextWaiting("ann"), "bob");
+  assert.equal(desk.queue.nextWaiting("bob"), "cat");
+});

@@ -92,6 +92,12 @@ class Peers:
         peer.say(*texts)
         return peer
 
+    def absent_customer(self, url: str, name: str, text: str) -> None:
+        """Write over REST, as a customer who is not in the chat."""
+        thread = self._start()
+        person = thread.wait(visitor(url, name))
+        data_of(thread.wait(ask(f"{url}/api/messages", person, {"msg": text})))
+
     def agent(self, url: str, link: str | None = None) -> Peer:
         """Connect the desk in open mode, or an agent with the token of a sign-in link."""
         if link is None:

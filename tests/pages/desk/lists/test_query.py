@@ -80,13 +80,13 @@ def test_done_stays_in_the_list_and_stops_at_its_end(windows, staff, kind):
     colleague = staff.peer(windows, staff.hire("Greta"))
     label = colleague.request("/api/labels", {"name": kind})
     for name in ("Eva", "Finn"):
-        windows.peers.customer(staff.urls[0], "Other", "hello")
+        windows.peers.absent_customer(staff.urls[0], "Other", "hello")  # a live one would be next
         customer = windows.peers.customer(staff.urls[0], name, f"a return by {kind}")
         colleague.request(f"/api/conversations/{customer.user}/labels", {"add": [label["id"]]})
     desk = staff.desk(windows, staff.hire("Anna"))
     search = SearchBox(desk.page)
     if kind == "label":
-        desk.open_tab("All")  # in Waiting, the other live chats would come next
+        desk.open_tab("All")
         desk.filter_by("Label", kind)
     else:
         search.list_all(f"return {kind}")

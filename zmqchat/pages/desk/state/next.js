@@ -56,7 +56,7 @@ export class AgentQueue {
   }
 
   /**
-   * Choose the next conversation within the current list.
+   * Choose the next conversation within the current list, or a live chat outside it.
    * @param {string | null} current the open conversation
    * @param {boolean} [fromTop] start at the top of the list instead of after `current`, but put
    *   skipped customers last
@@ -74,9 +74,7 @@ export class AgentQueue {
     const waiting = this.waiting.filter((name) => this.#belongs(name));
     const start = fromTop ? 0 : waiting.indexOf(current ?? "") + 1;
     const rotated = [...waiting.slice(start), ...waiting.slice(0, start)];
-    const { roster, directory } = this.#sources;
-    const isForMyTeam = (/** @type {string} */ name) =>
-      this.isMine(name) || !directory?.isOtherTeam(roster.summary(name).case?.team);
+    const isForMyTeam = (/** @type {string} */ name) => this.#isForMyTeam(name);
     const free = rotated.filter((name) => name !== current && this.#isFree(name));
     const fresh = free.filter((name) => !(fromTop && this.isSkipped(name)));
     const candidates = fresh.length > 0 ? fresh : free;
@@ -91,14 +89,28 @@ export class AgentQueue {
   }
 
   /**
-   * A list that is no part of the queue is worked off from top to bottom.
+   * A list that is no part of the queue is worked off from top to bottom. Live chats interrupt it.
    * @param {string | null} current it may have left the list
    */
   #nextRow(current) {
     const index = this.#list.shown.indexOf(current ?? "");
-    return (
-      this.#list.shown.slice(index + 1).find((name) => this.isNextRow(name, index < 0)) ?? null
+    const row = this.#list.shown.slice(index + 1).find((name) => this.isNextRow(name, index < 0));
+    if (row !== undefined && this.#isLive(row)) return row;
+    const live = this.waiting.filter(
+      (name) => name !== current && this.#isLive(name) && this.#isFree(name),
     );
+    const fresh = live.filter((name) => !this.isSkipped(name));
+    return fresh.find((name) => this.#isForMyTeam(name)) ?? row ?? fresh[0] ?? live[0] ?? null;
+  }
+
+  /** @param {string} name whether the customer waits in the chat */
+  #isLive(name) {
+    return this.waits.get(name)?.here ?? false;
+  }
+
+  /** @param {string} name */
+  #isForMyTeam(name) {
+    return this.isMine(name) || !this.#sources.directory?.isOtherTeam(this.#getCase(name)?.team);
   }
 
   /** Whether the next conversation is chosen by `#nextRow`, instead of from the queue. */
@@ -121,10 +133,9 @@ export class AgentQueue {
 
   /** @param {string} name whether the current tab and filter admit a waiting or notified conversation */
   #belongs(name) {
+    if (this.#isLive(name)) return true; // no list may leave a live chat unanswered
     if (this.#list.query.tab === "mine" && !this.isMine(name)) return false;
     if (this.#list.query.tab === "online" && !this.#sources.presence.isHere(name)) return false;
-    // The filter of "Waiting" lasts for days, and must not leave a live chat unanswered.
-    if (this.#list.query.tab === "waiting" && this.waits.get(name)?.here) return true;
     return matchesFilter(this.#list.query.filter, name, this.#getCase(name));
   }
 
