@@ -64,7 +64,7 @@ def test_opening_hours_breaks_and_days_off_are_saved(windows, start):
     assert 10_000 < sum(sizes) <= MAX_PAGE_BYTES
 
 
-def test_yearly_days_off_are_listed_and_can_be_removed(windows, start):
+def test_yearly_days_off_are_listed_removed_and_added(windows, start):
     staff, day = start(), f"{NEXT_YEAR}-07-01"
     greta = staff.hire("Greta", role=Role.ADMIN)
     changes = {"hours.closed": ["12-24..12-26", day]}
@@ -77,3 +77,13 @@ def test_yearly_days_off_are_listed_and_can_be_removed(windows, start):
         yearly.get_by_role("button").click()
 
     assert saved.value.json()["data"]["values"]["hours.closed"] == [day]
+
+    enter(page, "First day", f"{NEXT_YEAR}-12-31")
+    enter(page, "Last day (optional)", f"{NEXT_YEAR + 1}-01-01")
+    page.get_by_label("Repeat every year").check()
+    with page.expect_response("**/api/settings/support/-") as saved:
+        click(page, "Add days off")
+
+    assert saved.value.json()["data"]["values"]["hours.closed"] == ["01-01", "12-31", day]
+    expect(yearly).to_contain_text("December 31 – January 1, every year")
+    expect(page.get_by_label("Repeat every year")).not_to_be_checked()

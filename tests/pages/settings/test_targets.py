@@ -20,14 +20,20 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 
-def test_targets_appear_with_a_second_channel_and_one_limit_can_be_split(windows, start):
+def test_targets_name_only_the_channels_in_use_and_one_limit_can_be_split(windows, start):
     with MockBridge() as bridge:
         staff = start(messenger_urls={"api": bridge.url})
         admin = staff.peer(windows, staff.hire("Root", role=Role.ADMIN))
         admin.request("/api/settings/routing/-", {"changes": {"auto_assign": True, "max_open": 3}})
         page = open_as(windows, staff, "Greta", "/settings/rules")
+        expect(page.locator("#targets label")).to_have_text(["Chat", "Chat after hours"])
+        expect(page.locator("#targets")).not_to_contain_text("mail")
+        for label, choice in (("Chat", "5 minutes"), ("Chat after hours", "2 hours")):
+            field(page, label).locator("select").select_option(label=choice)
+            is_saved(page, label)
+        desk = stored(page, "desk")
+        assert (desk["targets.chat_s"], desk["targets.email_s"]) == (300, 7200)
         unfold(page, "Live chats per agent")
-        expect(page.locator("#targets")).to_have_count(0)
         expect(box(page, "Maximum open conversations per agent")).to_have_value("3")
         box(page, "Maximum open conversations per agent").fill("5")
         page.keyboard.press("Enter")

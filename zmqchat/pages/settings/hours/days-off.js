@@ -1,6 +1,6 @@
 /**
- * A control for days off. The value is a list of ISO dates; yearly ones, which come from a file,
- * have no year. Runs of days are shown as ranges.
+ * A control for days off. The value is a list of ISO dates; yearly ones have no year.
+ * Runs of days are shown as ranges.
  */
 
 import { input, notifyChange } from "../../shell/forms/controls.js";
@@ -8,10 +8,7 @@ import { Field } from "../../shell/forms/field.js";
 import { iconButton, row } from "../../shell/forms/parts.js";
 import { make } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
-
-const DAY_MS = 86_400_000;
-const MAX_DAYS = 366;
-const LEAP_YEAR = 2000; // used to compute with yearly dates
+import { formatRange, isYearly, listDays, toRanges } from "./day-ranges.js";
 
 /** @returns {import("../../shell/forms/controls.js").Control} */
 export function daysOffControl() {
@@ -24,7 +21,7 @@ export function daysOffControl() {
     element,
     set,
     get: () => dates,
-    describe: (value) => toRanges([...value].sort()).map(formatRange).join("\n"),
+    describe: (value) => toRanges(value).map(describeRange).join("\n"),
   };
 
   /** @param {string[]} value */
@@ -42,7 +39,7 @@ export function daysOffControl() {
 
   /** @param {string[]} range */
   function makeEntry(range) {
-    const days = formatRange(range);
+    const days = describeRange(range);
     const remove = () => applyChange(dates.filter((date) => !range.includes(date)));
     return make("li", "", days, iconButton("remove", t("days_off.remove", { days }), remove));
   }
@@ -54,50 +51,26 @@ function makeRangeForm(onAdd) {
   const last = input({ type: "date", max: first.max });
   const lastField = new Field(t("days_off.last"), last);
   const fields = row(new Field(t("days_off.first"), first).element, lastField.element);
-  const form = make("form", "form-stack", fields, row(make("button", "light", t("days_off.add"))));
+  const repeats = input({ type: "checkbox" });
+  const choice = make("label", "choice", repeats, make("span", "", t("days_off.repeat")));
+  const add = make("button", "light", t("days_off.add"));
+  const form = make("form", "form-stack", fields, row(choice), row(add));
   form.addEventListener("input", (event) => {
     event.stopPropagation(); // the list has not changed yet
     lastField.clear();
   });
   form.addEventListener("submit", (event) => {
     event.preventDefault();
-    const start = Date.parse(first.value);
-    const length = (Date.parse(last.value || first.value) - start) / DAY_MS + 1;
-    if (length < 1 || length > MAX_DAYS) return lastField.showError(t("days_off.bad_range"));
-    const days = Array.from({ length }, (_, index) => new Date(start + index * DAY_MS));
-    onAdd(days.map((day) => day.toISOString().split("T")[0]));
+    const days = listDays(first.value, last.value || first.value, repeats.checked);
+    if (days.length === 0) return lastField.showError(t("days_off.bad_range"));
+    onAdd(days);
     form.reset();
   });
   return form;
 }
 
-/** @param {string[]} dates sorted */
-function toRanges(dates) {
-  /** @type {string[][]} */
-  const ranges = [];
-  dates.forEach((date, index) => {
-    if (index === 0 || toTime(date) - toTime(dates[index - 1]) !== DAY_MS) ranges.push([]);
-    ranges[ranges.length - 1].push(date);
-  });
-  return ranges;
-}
-
 /** @param {string[]} range */
-function formatRange(range) {
-  const yearly = isYearly(range[0]);
-  /** @type {Intl.DateTimeFormatOptions} */
-  const fields = yearly ? { day: "numeric", month: "long" } : { dateStyle: "long" };
-  const format = new Intl.DateTimeFormat(currentLocale(), { ...fields, timeZone: "UTC" });
-  const days = format.formatRange(toTime(range[0]), toTime(range[range.length - 1]));
-  return yearly ? t("days_off.yearly", { days }) : days;
-}
-
-/** @param {string} date */
-function isYearly(date) {
-  return date[2] === "-";
-}
-
-/** @param {string} date */
-function toTime(date) {
-  return Date.parse(isYearly(date) ? `${LEAP_YEAR}-${date}` : date);
+function describeRange(range) {
+  const days = formatRange(range, currentLocale());
+  return isYearly(range[0]) ? t("days_off.yearly", { days }) : days;
 }

@@ -1,6 +1,5 @@
 /** The "Inbox rules" page: who gets a conversation, when it closes, and labels. */
 
-import { listUsedKinds } from "../../shell/channel-kinds.js";
 import { menuControl, switchControl } from "../../shell/forms/controls.js";
 import { formCard, hint, link, row } from "../../shell/forms/parts.js";
 import { make } from "../../ui/dom.js";
@@ -16,8 +15,7 @@ import { makeTargetsCard } from "./targets.js";
 
 export function makeRulesPage() {
   const routing = getCards("team").length > 0 ? [makeRoutingCard()] : [];
-  const targets = listUsedKinds().length > 0 ? [makeTargetsCard()] : [];
-  return { cards: [...targets, ...routing, makeAssignmentCard(), makeClosingCard()], aside: makeLabelsCard() };
+  return { cards: [makeTargetsCard(), ...routing, makeAssignmentCard(), makeClosingCard()], aside: makeLabelsCard() };
 }
 
 function makeRoutingCard() {

@@ -25,7 +25,9 @@ export function makeTargetsCard() {
     messenger
       ? makeField("messenger", messenger, t("targets.messengers"), t("targets.messenger_hint"))
       : "",
-    makeField("email", "email", t("route.email"), t("targets.email_hint")),
+    listUsedKinds().includes("email")
+      ? makeField("email", "email", t("route.email"), t("targets.email_hint"))
+      : makeField("email", "", t("targets.after_hours"), t("targets.after_hours_hint")),
   );
   return Object.assign(formCard(t("targets.title"), hint(t("targets.hint")), fields), {
     id: "targets",
