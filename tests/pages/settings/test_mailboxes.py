@@ -101,7 +101,9 @@ def test_a_mailbox_is_turned_on_only_after_its_test_has_passed(windows, mail_ser
     expect(page.get_by_role("link", name="Set-aside e-mails: 1")).to_be_visible()
     fits_a_phone(page)
 
-    confirm(page, "Pause")
+    click(page, "Pause")
+    expect(page.get_by_role("dialog")).to_contain_text("alerts and password links will stop too")
+    click(page.get_by_role("dialog"), "Pause")
     expect(page.get_by_role("button", name="Test and turn on")).to_be_visible()
     page.goto(f"{staff.urls[0]}/settings/mailbox")  # the link "Set up e-mail"
     click(page, "Test and turn on")
@@ -201,6 +203,9 @@ def test_a_mail_service_beside_a_mailbox_from_the_file(windows, mail_servers, st
 def test_threads_aliases_and_sender_rules(windows, start):
     staff = start(mailboxes=[{"id": one, "address": f"{one}@shop.example"} for one in ("a", "b")])
     page = open_as(windows, staff, "Greta", "/settings/mailbox?id=a")
+    click(page, "Pause")
+    expect(page.get_by_role("dialog")).not_to_contain_text("password links")  # it sends none
+    click(page.get_by_role("dialog"), "Cancel")
     page.get_by_role("switch", name="for each matter").check()
     page.get_by_label("Signature").fill("{agent}, Wool & Yarn\n4 Mill Lane")
     expect(page.get_by_text("{agent} becomes the name")).to_be_visible()

@@ -17,6 +17,7 @@ import { colourControl } from "../website/colour.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
 import { makeHealthLine, reloadHealth } from "../health.js";
 import { findProvider, OTHER, providerControl, PROVIDERS, securityControl } from "./mail-providers.js";
+import { hasSender, isServerComplete } from "./mail-senders.js";
 import { NEW_MAILBOX_PATH } from "../mailboxes/links.js";
 import { makePasswordField } from "../password-field.js";
 import { describeProblem, explainMailStatus, makeDeliveryResult } from "../problems.js";
@@ -68,13 +69,7 @@ export function makeMailPage() {
 /** @param {Card} [without] a mailbox that does not count */
 export function canSendMail(without) {
   const mailboxes = getCards("mailbox").filter((card) => card !== without);
-  return hasMailServer() || mailboxes.some(({ values }) => values["enabled"] && values["smtp_server"]);
-}
-
-function hasMailServer() {
-  const { values, secret } = getCard("mail");
-  const lacksPassword = values["user"] && !["stored", "file"].includes(secret);
-  return Boolean(values["server"] && values["sender"] && !lacksPassword);
+  return hasSender(getCard("mail"), mailboxes);
 }
 
 /** @param {Card} card */
@@ -173,7 +168,7 @@ function makeTestCard(card, securityField) {
   recipient.addEventListener("keydown", ({ key }) => key === "Enter" && sendButton.click());
   card.watch(() => {
     const { server, sender, url } = card.values;
-    const state = hasMailServer() ? "email.set_up" : "email.no_password";
+    const state = isServerComplete(card) ? "email.set_up" : "email.no_password";
     const fallback = canSendMail() ? "email.through_mailbox" : "email.off";
     setText(statusLine, t(server && sender ? state : fallback));
     recipient.defaultValue = sender ?? "";
