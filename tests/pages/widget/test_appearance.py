@@ -40,7 +40,7 @@ def test_language_precedence_is_tag_then_page_then_browser(windows: Windows, sho
         widget.launcher.click()
 
 
-def test_site_styles_do_not_affect_the_launcher(windows: Windows, shop: Website) -> None:
+def test_only_css_variables_affect_the_launcher(windows: Windows, shop: Website) -> None:
     widget = open_page(windows, shop.origin + shop.page())
     expect(widget.launcher).to_be_visible()
     before = widget.launcher.bounding_box()
@@ -54,6 +54,23 @@ def test_site_styles_do_not_affect_the_launcher(windows: Windows, shop: Website)
     )
     expect(widget.launcher).to_be_visible()
     assert widget.launcher.bounding_box() == before
+
+    widget.page.evaluate(
+        """() => document.adoptedStyleSheets[0].replaceSync(
+            ":root { --zmqchat-offset-x: 30px; --zmqchat-offset-y: 200px }")"""
+    )
+    moved = {**before, "x": before["x"] - 30, "y": before["y"] - 200}
+    assert widget.launcher.bounding_box() == moved
+    widget.page.emulate_media(reduced_motion="reduce")
+    widget.launcher.click()
+    widget.is_new()
+    panel = widget.iframe.bounding_box()
+    assert 0 < panel["y"] < moved["y"] - panel["height"]
+    assert panel["x"] + panel["width"] == moved["x"] + moved["width"]
+    phone = {"width": 360, "height": 640}
+    widget.page.set_viewport_size(phone)
+    expect(widget.iframe).to_have_css("height", "640px")
+    assert widget.iframe.bounding_box() == {"x": 0, "y": 0, **phone}
 
 
 LOOK = 'data-colour="#ffd400" data-name="Alpine Shop" data-greeting="Hi there!" data-theme="dark"'
@@ -118,6 +135,7 @@ def test_look_page_previews_the_chat_and_builds_the_tag(windows: Windows, urls: 
     expect(page.get_by_label("Corner")).to_be_focused()
     tag = page.locator("#tag")
     expect(tag).to_contain_text('data-position="left"')
+    expect(tag).to_contain_text('data-title="on"')
     for part in ('data-site="shop"', 'data-name="Alpine Shop"', 'data-colour="#0b6e4f"'):
         expect(tag).to_contain_text(part)
     passes_axe(page)
@@ -149,11 +167,12 @@ def test_settings_are_parsed_leniently(context: BrowserContext, shop: Website) -
     assert colour('data-color="Green"') == "#008000"
     assert warnings == []
     own = colour("")
-    assert colour('data-colour="greenish" data-position="middle"') == own
+    assert colour('data-colour="greenish" data-position="middle" data-title="Online"') == own
     expect(root).to_have_attribute("position", "right")
     assert [warning.split(" is")[0] for warning in warnings] == [
         'zmqchat: data-colour="greenish"',
         'zmqchat: data-position="middle"',
+        'zmqchat: data-title="Online"',
     ]
 
 

@@ -25,9 +25,18 @@ CALL_AND_NAVIGATE = """async (call) => {
 
 def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
     calls = f"""zmqchat("no-such-call"); zmqchat("update", {{ fields: {{ big: 1n }} }});
-        zmqchat("identify", {who("kim", "Kim")}); zmqchat("open");"""
+        zmqchat("identify", {who("kim", "Kim")}); zmqchat("open", {{ text: "Tent?" }});"""
     widget = open_page(windows, shop.origin + shop.page(calls))
+    expect(widget.box).to_have_value("Tent?")
+    widget.call("open", {"text": "Jacket?"})
+    for ignored in ("Boots?", None, {"text": 1}):
+        widget.call("open", ignored)
+    widget.page.evaluate('zmqchat("open", new Option("an element with a text"))')
+    widget.close()
+    widget.launcher.click()
+    expect(widget.box).to_have_value("Jacket?")
     widget.say("from Kim")
+    expect(widget.bubble("Jacket?")).to_have_count(0)
     assert [error["code"] for error in widget.said("error")] == ["unknown_call", "bad_argument"]
     widget.box.fill("a draft")
     with widget.page.expect_response(lambda one: "kim@" in (one.request.post_data or "")):
@@ -47,6 +56,10 @@ def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
     expect(widget.card).to_be_visible()
     widget.launcher.click()
     expect(widget.box).to_have_value("a draft")
+    widget.page.reload()
+    widget.sees("for Kim")
+    expect(widget.box).to_have_value("a draft")
+    assert widget.wait_for("availability")[-1] == {"available": True}
 
     windows.expected_error = re.compile("not_booted")
     widget.call("shutdown")

@@ -77,7 +77,8 @@ def test_the_script_tag_starts_one_chat(windows: Windows, shop: Website) -> None
     expect(widget.launcher).to_have_attribute("aria-expanded", "false")
     widget.wait_for("close")
     told = [name for name, _ in widget.page.evaluate("said")]
-    assert [name for name in told if name != "status"] == ["ready", "open", "close"]
+    from_node = ("status", "availability")
+    assert [name for name in told if name not in from_node] == ["ready", "open", "close"]
     widget.page.evaluate("zmqchat('on', 'open', window.listener = () => { window.heard = true; })")
     widget.page.evaluate("zmqchat('off', 'open', listener)")
     widget.call("open")

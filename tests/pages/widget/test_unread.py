@@ -12,11 +12,17 @@ from tests.support.browser.traffic import Traffic, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+SET_HIDDEN = """(value) => {
+    Object.defineProperty(document, "hidden", { value, configurable: true });
+    document.dispatchEvent(new Event("visibilitychange"));
+}"""
+RECORD_SOUND = "OscillatorNode.prototype.stop = () => (document.body.dataset.sounded = '')"
+
 
 def test_unread_messages_are_counted_until_the_chat_opens(
     windows: Windows, shop: Website, agent: Peer
 ) -> None:
-    """The count survives a reload."""
+    """On the next page, the count continues, an answer sounds, and the title can show the count."""
     widget = open_page(windows, shop.origin + shop.page())
     widget.launcher.click()
     widget.say("call me back")
@@ -38,12 +44,30 @@ def test_unread_messages_are_counted_until_the_chat_opens(
         *(("desk", text) for text in ("we look", "one", "two")),
     ]
 
-    widget.page.reload()
+    page = widget.page
+    page.evaluate(SET_HIDDEN, True)
+    assert page.title() == "The shop"
+
+    page.add_init_script(RECORD_SOUND)
+    page.goto(shop.origin + shop.page(data='data-site="shop" data-title="on"'))
     widget.is_labelled("Open chat, 2 unread")
+    assert page.title() == "The shop"
+    page.locator("#own").click()
+    page.evaluate(SET_HIDDEN, True)
     expect(widget.status).to_have_text("Connected")  # the count may come from the history
+    # The previous page's sound may still hold the lock that silences a burst.
+    widget.frame.locator("html").evaluate("() => delete Navigator.prototype.locks")
     agent.say("three", to=user)
     widget.is_labelled("Open chat, 3 unread")
     assert [one["text"] for one in widget.wait_for("message")] == ["three"]  # the others are old
+    expect(widget.frame.locator("body")).to_have_attribute("data-sounded", "")
+    assert page.title() == "(3) The shop"
+    with page.expect_request(lambda one: "Basket" in (one.post_data or "")) as report:
+        page.evaluate("document.title = 'Basket'")
+    assert report.value.post_data_json["visit"]["title"] == "Basket"
+    expect(page).to_have_title("(3) Basket")
+    page.evaluate(SET_HIDDEN, False)
+    assert page.title() == "Basket"
 
     widget.launcher.click()
     widget.is_labelled("Close chat")
@@ -52,6 +76,7 @@ def test_unread_messages_are_counted_until_the_chat_opens(
     wait_for(widget.page, 1, lambda: [one for one in widget.said("unread") if one["count"] == 0])
     widget.page.reload()
     widget.sees("three")
+    assert widget.said("open") == [{}]
     widget.launcher.click()
     widget.is_labelled("Open chat")
 

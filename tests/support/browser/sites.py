@@ -25,7 +25,7 @@ from zmqchat.store.db.transactions import open_database
 
 SECRET = "s" * 32
 AGENT = "anna"
-EVENTS = ("ready", "open", "close", "message", "unread", "status", "error")
+EVENTS = ("ready", "open", "close", "message", "unread", "status", "availability", "error")
 
 # Only what the documentation requires, so that the tests prove it is sufficient.
 POLICY = "default-src 'none'; script-src 'nonce-n' {chat}; frame-src {nodes}; img-src data:"

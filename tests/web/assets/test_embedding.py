@@ -62,7 +62,7 @@ def test_every_call_and_event_is_documented() -> None:
     assert sorted(re.findall(r'^\| `zmqchat\("(\w+)"', TEXT, re.MULTILINE)) == sorted(calls)
     events = sorted(set(re.findall(r'emit\("(\w+)"', WIDGET)))
     assert sorted(re.findall(r"^\| `(\w+)` \| `\{", TEXT, re.MULTILINE)) == events
-    assert sorted(re.findall(r'zmqchat\("on", "(\w+)"', TEXT)) == events
+    assert sorted(set(re.findall(r'zmqchat\("on", "(\w+)"', TEXT))) == events
     listed = re.search(r"for \(const event of \[(.*?)\]\)", EXAMPLE)
     assert listed is not None
     assert sorted(re.findall(r'"(\w+)"', listed[1])) == events

@@ -82,6 +82,7 @@ async def test_a_waiting_store_defers_views_without_new_connections(
             released.set()
         assert script.startswith("document.currentScript.waitMs=30000;")
         assert "currentScript.looks=" in script
+        assert "currentScript.available=false;" in script  # without waiting for the store
         deferred = {"result": "deferred"}
         assert services.registry.get_sample_value("zmqchat_widget_views_total", deferred) == 1
         assert "page views: node is overloaded" in caplog.text

@@ -19,7 +19,7 @@ import { ContactForm, GENERATED_NAME, resetContactForm } from "./contact-form.js
 import { FollowUp, resetFollowUp } from "./follow-up.js";
 import { nameMailSenders } from "../chat/formatting/mail-senders.js";
 import { OpenModeSignIn } from "./open-mode.js";
-import { MessageAlerts } from "../chat/notices.js";
+import { MessageAlerts, predatesConnection } from "../chat/notices.js";
 import { KEY } from "../client/protocol.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { Refused } from "../client/rest.js";
@@ -36,10 +36,12 @@ import {
 } from "../chat/session.js";
 import { activatePreferencesMenu, closePreferencesMenu } from "../ui/preferences-menu.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
-import { whenFrameVisible } from "../ui/browser/visibility.js";
+import { startAudio } from "../ui/browser/chime.js";
+import { isPageVisible, whenFrameVisible } from "../ui/browser/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { saveOwnEmail } from "./own-email.js";
 import { LAST_MESSAGE_KEY } from "./ownership.js";
+import { prefill } from "./prefill.js";
 import { untilAnswered, whileStarting } from "./starting.js";
 import { downloadTranscript } from "./transcript.js";
 import { RatingForm, resetRating } from "./rating.js";
@@ -230,7 +232,8 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.MESSAGE]: ({ data }) => {
         if (!data.interim) routing.finish();
         typingLine.onMessage(data);
-        alerts.onMessage(data);
+        if (needsAudio(data)) startAudio().then(() => alerts.onMessage(data));
+        else alerts.onMessage(data);
         unread.add(data);
         showTitle();
         if (data.sender === desk) dialog.element.close(); // it would hide an answer that counts as read
@@ -355,10 +358,23 @@ function startChat({ user, displayName }, chosenName = "") {
     connection.stop("left");
     resetAndReload(user, false);
   });
-  whenFrameVisible(() => chat.open(user)); // most page views never open the widget
+  whenFrameVisible(() => {
+    chat.open(user); // most page views never open the widget
+    prefill.attach(chat.composer);
+  });
   articles.load();
   articles.takeAskedText();
   chat.composer.focus();
+}
+
+/**
+ * Whether a message should sound in the widget. Each page of a site has a new frame, in which the
+ * customer may never click. Audio starts only for such a message, since it costs power even if idle.
+ * @param {import("../client/protocol.js").Message} message
+ */
+function needsAudio({ sender, createTime }) {
+  if (parent === window || sender !== desk || predatesConnection(Date.parse(createTime))) return false;
+  return byId("sound", HTMLInputElement).checked && !(isPageVisible() && document.hasFocus());
 }
 
 /** @param {boolean} hasUnsent */

@@ -10,6 +10,7 @@
 import { hostPage } from "../customer/visit.js";
 import { byId, make } from "../ui/dom.js";
 import { Host, isInWidget } from "../customer/host.js";
+import { prefill } from "../customer/prefill.js";
 import { watchComposition } from "../ui/ime.js";
 import { languageSettings } from "../ui/language-choice.js";
 import { setFrameVisible } from "../ui/browser/visibility.js";
@@ -61,6 +62,7 @@ async function runHosted(host) {
     signIn?.retry();
     hostPage.onChanged();
   });
+  host.on("prefill", ({ text }) => prefill.offer(text));
   host.on("restore", () => setFrameVisible(true));
   host.on("close", () => setFrameVisible(false));
   (await import("../customer/appearance.js")).applySiteSettings(appearance ?? {});

@@ -65,7 +65,7 @@ function buildScriptTag({ site, ...appearance }) {
   const custom = Object.entries(appearance).filter(
     ([name, value]) => value !== Reflect.get(defaults, name),
   );
-  const entries = [["site", site || "shop"], ...custom];
+  const entries = [["site", site || "shop"], ["title", "on"], ...custom];
   const attributes = [["src", `${location.origin}/widget.js`]].concat(
     entries.map(([name, value]) => [`data-${name}`, value]),
   );

@@ -8,6 +8,7 @@
 const CHOICES = {
   position: ["left", "right", "auto"],
   theme: ["light", "dark", "system"],
+  title: ["on", "off"],
 };
 
 /**
@@ -23,6 +24,8 @@ function parseSettings(raw) {
     const [choices, lower] = [CHOICES[key], `${text}`.toLowerCase()];
     settings[key] = text;
     if (choices) settings[key] = choices.find((choice) => lower.startsWith(choice)) || "";
+    // Older tags may have an unused title, such as "Online help".
+    if (key === "title" && settings[key] !== lower) settings[key] = "";
     if (key === "colour") settings[key] = toHex(lower);
     if (text && !settings[key]) {
       const expected = choices ? choices.join(" or ") : "a CSS colour";

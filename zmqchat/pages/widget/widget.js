@@ -17,6 +17,7 @@ import {
   SIGNED_IN_PREFIX,
   UserStorage,
 } from "../customer/ownership.js";
+import { createPageTitle } from "./page-title.js";
 import { PageUser } from "./page-user.js";
 
 (() => {
@@ -62,6 +63,9 @@ import { PageUser } from "./page-user.js";
   let isDeferred = false; // whether the frame is waiting for that
   let waits = 0; // responses with `waitMs`
   let admissionTimer = 0;
+  /** @type {{available: boolean | null} | null} */
+  let availability = null; // the detail of the last such event since `boot`
+  let prefill = ""; // the text of an `open` call, until the frame has it
   let unread = 0;
   let attempts = 0;
   let nodeIndex = 0; // selects the frame's origin from ORIGINS
@@ -77,6 +81,9 @@ import { PageUser } from "./page-user.js";
   // Whether Back or Forward has shown this page without asking the site's server.
   let isReplayed = visit && visit.type === "back_forward" && !visit.transferSize;
 
+  const pageTitle = createPageTitle(document);
+  // The timer keeps the page responsive if a script of the site also enforces its title.
+  const titleObserver = new MutationObserver(() => setTimeout(renderTitle));
   const backButton = new BackButton(() => methods.close());
   const view = createView({
     toggle: () => (isOpen ? closeByVisitor() : methods.open()),
@@ -106,12 +113,21 @@ import { PageUser } from "./page-user.js";
 
   function render() {
     view.update(getAppearance(), phrases, { isOpen, isLoaded: isReady && !isBlank, unread, error });
+    renderTitle();
     loadAppearance();
   }
 
+  function renderTitle() {
+    const count = settings.title === "on" && document.hidden ? unread : 0;
+    titleObserver.disconnect();
+    pageTitle.show(count);
+    if (count) titleObserver.observe(document, { childList: true, characterData: true, subtree: true });
+  }
+
   /**
-   * Load the appearance and texts, unless the site and languages are unchanged. A busy node adds
-   * `waitMs`. Without a response, the frame loads anyway, since it can fail over to other nodes.
+   * Load the appearance, texts and availability, unless the site and languages are unchanged. A busy
+   * node adds `waitMs`. Without a response, the frame loads anyway, since it can fail over to other
+   * nodes.
    */
   function loadAppearance() {
     const query = `${siteQuery()}&host=${location.origin}&browser=${navigator.languages}`;
@@ -122,12 +138,25 @@ import { PageUser } from "./page-user.js";
       phrases = tag.texts || phrases;
       Object.assign(LOOKS, tag.looks);
       configure({});
+      clearTimeout(admissionTimer);
+      setAvailable(tag.available);
       if (tag.waitMs) wait(tag.waitMs);
       else admit();
       render();
     };
-    scheduleAdmission(TIMEOUT_MS, admit);
-    loadScript(script, `/widget-look.js?${query}`, onLoad, admit);
+    const onError = () => {
+      if (query === lastQuery) setAvailable();
+      admit();
+    };
+    scheduleAdmission(TIMEOUT_MS, onError);
+    loadScript(script, `/widget-look.js?${query}`, onLoad, onError);
+  }
+
+  /** @param {boolean | null} available null if unknown; nodes up to 0.8 do not report it */
+  function setAvailable(available = null) {
+    if (!root.isConnected || (availability && availability.available === available)) return;
+    availability = { available };
+    emit("availability", availability);
   }
 
   /** @param {number} delay @param {() => void} action */
@@ -318,7 +347,7 @@ import { PageUser } from "./page-user.js";
     if (isDeferred) return loadAppearance();
     isAdmitted = true; // retries do not wait
     frame = make("iframe");
-    frame.allow = "fullscreen"; // for videos
+    frame.allow = "fullscreen; autoplay"; // for videos, and for sound without a click in the frame
     const query = siteQuery();
     if (location.origin !== origin()) query.set("host", location.origin);
     frame.src = `${origin()}/chat?${query}#widget`;
@@ -355,6 +384,12 @@ import { PageUser } from "./page-user.js";
     // Report this only now: the site's error handler might otherwise end the other tab's chat.
     if (pageUser.former) emit("error", { code: "unauthenticated", message: "ended elsewhere" });
     pageUser.former = null;
+  }
+
+  function sendPrefill() {
+    if (!isReady || !prefill) return;
+    post("prefill", { text: prefill });
+    prefill = "";
   }
 
   function closeByVisitor() {
@@ -438,6 +473,7 @@ import { PageUser } from "./page-user.js";
       // The protocol dictates the field names below.
       const state = { who: pageUser.toMessage(), isOpen, hasFocus: hasFocus() };
       post("start", { look: getAppearance(), kept: storedValues, ...state });
+      sendPrefill();
     },
     filled() { // the frame has rendered its content
       isBlank = false;
@@ -464,7 +500,7 @@ import { PageUser } from "./page-user.js";
     // The frame asks for this page's title and URL. It needs `search` and `hash` for page rules.
     place: () => {
       const { origin: host, pathname, search, hash } = location;
-      post("place", { title: document.title, address: host + pathname, search, hash });
+      post("place", { title: pageTitle.read(), address: host + pathname, search, hash });
     },
   };
 
@@ -503,9 +539,11 @@ import { PageUser } from "./page-user.js";
     else methods.close();
   });
 
+  document.addEventListener("visibilitychange", renderTitle);
+
   /** Detect client-side navigation, which fires no event. */
   function checkPage() {
-    const current = `${location.href} ${document.title}`;
+    const current = `${location.href} ${pageTitle.read()}`;
     if (!isReady || current === lastLocation) return;
     lastLocation = current;
     post("moved"); // tell the frame that the URL or title has changed
@@ -518,6 +556,7 @@ import { PageUser } from "./page-user.js";
     boot(args) {
       const { site } = settings;
       lastQuery = "";
+      availability = null;
       configure(args);
       if (site !== settings.site) pageUser.leaveSite(site);
       if (!root.hasAttribute("restored")) methods.close(); // a page may boot twice as it loads
@@ -551,12 +590,18 @@ import { PageUser } from "./page-user.js";
       setHidden(false);
     },
 
-    open: () => open(false),
+    open(args) {
+      open(false);
+      // A click handler may pass its link, which also has a `text`.
+      if (isOpen && args && !args.nodeType && typeof args.text === "string") prefill = args.text;
+      sendPrefill();
+    },
 
     close() {
       if (!isOpen) return;
       const hadFocus = hasFocus();
       isOpen = false;
+      prefill = "";
       rememberOpen();
       root.removeAttribute("restored");
       backButton.abandon();
@@ -578,7 +623,11 @@ import { PageUser } from "./page-user.js";
 
     on(event, listener) {
       listeners[event] = (listeners[event] || []).concat(listener);
-      if (event === "ready" && root.isConnected) Promise.resolve({}).then(listener);
+      if (!root.isConnected) return;
+      // These events can precede even the queued calls.
+      if (event === "ready") Promise.resolve({}).then(listener);
+      if (event === "open" && root.hasAttribute("restored")) Promise.resolve({}).then(listener);
+      if (event === "availability" && availability) Promise.resolve(availability).then(listener);
     },
 
     off(event, listener) {

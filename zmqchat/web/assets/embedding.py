@@ -103,6 +103,7 @@ class WidgetCardHandler(_SiteScriptHandler):
 class WidgetLookHandler(_SiteScriptHandler):
     """``/widget-look.js?site=NAME&host=ORIGIN&lang=TAGS``: the current appearance and texts.
 
+    ``available`` says whether a new visitor would find an agent, and needs no database read.
     A busy node adds ``waitMs``: a closed widget then loads no frame, and asks again later.
     """
 
@@ -116,8 +117,12 @@ class WidgetLookHandler(_SiteScriptHandler):
         site_origins: SiteOrigins = self.settings["site_origins"]
         for name in appearances:
             site_origins.record_last_seen(name, self.get_query_argument("host", ""))
-        texts = self._texts(next(iter(appearances), NO_SITE))
-        script = f"document.currentScript.texts={texts};document.currentScript.looks="
+        site = next(iter(appearances), NO_SITE)
+        is_available = self._services.chat.desk_status.is_here_for_site(site)
+        script = (
+            f"document.currentScript.available={json.dumps(is_available)};"
+            f"document.currentScript.texts={self._texts(site)};document.currentScript.looks="
+        )
         admission: WidgetAdmission = self.settings["widget_admission"]
         if not admission.admit():
             script = f"document.currentScript.waitMs={DEFERRED_WAIT_MS};{script}"

@@ -3,6 +3,7 @@
 const NOTES_HZ = [880, 1174.7];
 const NOTE_S = 0.12;
 const VOLUME = 0.12;
+const START_TIMEOUT_MS = 3000; // while audio is blocked, `resume` never settles
 
 /** @type {AudioContext | null} */
 let context = null;
@@ -13,6 +14,17 @@ for (const name of ["pointerdown", "pointerup", "keydown"]) {
 
 export function canChime() {
   return context?.state === "running";
+}
+
+/**
+ * Try to start audio without a gesture in this document. The browser may allow that after one on the
+ * embedding page or on the previous page. Afterwards, `canChime` has the result.
+ */
+export async function startAudio() {
+  if (canChime() || typeof AudioContext === "undefined") return;
+  context ??= new AudioContext();
+  const timeout = new Promise((resolve) => setTimeout(resolve, START_TIMEOUT_MS));
+  await Promise.race([context.resume(), timeout]).catch(() => {}); // there may be no output device
 }
 
 export function chime() {
