@@ -15,7 +15,7 @@ export const IDENTIFY_CALL = `zmqchat("identify", { id: "42", name: "Zoé", toke
  * @param {string} site
  */
 export function buildWidgetTag(origin, site) {
-  return `<script async\n  src="${origin}/widget.js"\n  data-site="${site}"></script>`;
+  return `<script async\n  src="${origin}/widget.js"\n  data-site="${site}"\n  data-title="on"></script>`;
 }
 
 /**
