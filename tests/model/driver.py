@@ -134,7 +134,7 @@ class Driver:
         bus = MemoryNetwork().bus(Codec("test", record.number, record.incarnation))
         config = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
         node = self._node = Node(config, store, bus, record)
-        self._letters = Letters(store, node.delivery, node.cases, node.drafts, node.settings.teams)
+        self._letters = Letters(store, node.delivery, node.cases, node.hints, node.settings.teams)
         node.scheduled.set_letter_sender(self._letters)
         for name in (ADMIN, *agents):
             role = Role.ADMIN if name == ADMIN else Role.AGENT

@@ -111,14 +111,13 @@ def test_names_are_shown_and_accounts_are_addressed(
 def test_customer_who_arrived_while_offline_has_a_display_name(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
-    """The name is loaded with the list."""
+    """The name comes with the replayed row."""
     desk = shift.open()
-    shift.traffic.lets_in = all_except(Key.MESSAGE, Key.CASE)
+    broken = shift.traffic.wires[0]
+    shift.traffic.lets_in = lambda wire, _event: wire is not broken
     windows.peers.customer(staff.urls[1], "Tess", "anybody?").close()
     wait_for(desk, 1, lambda: shift.traffic.received(Key.MESSAGE))
-    before = len(shift.asked.proofs("/api/conversations"))
-    shift.traffic.wires[0].close()
-    wait_for(desk, before + 1, lambda: shift.asked.proofs("/api/conversations"))
+    broken.close()
     desk.open_tab("All")
     expect(desk.person("Tess")).to_be_visible()
 
