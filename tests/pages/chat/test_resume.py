@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, Request, expect
 
 from tests.support.browser.pages import Windows
-from tests.support.browser.traffic import Event, Traffic, Wire, all_except, everything, wait_for
+from tests.support.browser.traffic import Event, Traffic, Wire, everything, wait_for
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -75,15 +75,17 @@ def test_a_customer_resumes_or_else_reloads(windows: Windows, urls: list[str]) -
 
 
 def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[str]) -> None:
-    """Conversations started meanwhile are listed; only the first page of each list is reloaded."""
-    passes = all_except(Key.MESSAGE, Key.CASE)
-    traffic = Traffic(lets_in=lambda wire, event: wire.number > 1 or passes(wire, event))
+    """Conversations started meanwhile are listed, and no list is reloaded."""
+    traffic = Traffic()
     windows.peers.customer(urls[0], "Clarissa", "hello")
     desk = windows.desk(urls[0], prepare=traffic.prepare)
     expect(desk.status).to_contain_text("Connected")
     wait_for(desk, 1, traffic.wires)
     desk.open_tab("All")
-    expect(desk.person("Clarissa")).to_be_visible()  # the list has loaded
+    expect(desk.person("Clarissa")).to_be_visible()
+    # It repeats LISTS once the full load has finished.
+    wait_for(desk, 2, lambda: traffic.sent(Key.LISTS))
+    traffic.lets_in = lambda wire, _event: wire.number > 1
     windows.peers.customer(urls[0], "Clemens", "anybody there?")
     expect(desk.person("Clemens")).to_have_count(0)
     read: list[Request] = []
@@ -93,10 +95,9 @@ def test_desk_catches_up_on_changed_conversations(windows: Windows, urls: list[s
     )
     traffic.wires[0].close()
     expect(desk.person("Clemens")).to_be_visible()
-    assert traffic.sent(Key.RESUME) == []
-    lists = re.findall(r"\?list=(\w+)", " ".join(request.url for request in read))
-    assert set(lists) == {"waiting", "mine", "all"}
-    assert [request.url for request in read if "before=" in request.url] == []
+    wait_for(desk, 1, lambda: traffic.received(Key.RESUME))
+    assert [response["complete"] for response in traffic.received(Key.RESUME)] == [True]
+    assert [request.url for request in read if "?list=" in request.url] == []
 
 
 def test_edits_are_loaded_without_resume(page: Page) -> None:
