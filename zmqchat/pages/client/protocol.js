@@ -327,9 +327,6 @@ export const KEY = Object.freeze({
 export const TYPING_REPEAT_MS = 4000;
 export const TYPING_EXPIRY_MS = 6000;
 
-/** How long an author can edit or withdraw a message. */
-export const EDIT_WINDOW_MS = 900_000;
-
 // After a close code in this range, the page must not reconnect automatically.
 export const FIRST_TERMINAL_CLOSE = 4500;
 export const LAST_TERMINAL_CLOSE = 4999;
