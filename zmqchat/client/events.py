@@ -69,6 +69,7 @@ class Welcome(server_events.Welcome):
     """WELCOME, as plain data: a flag that the node omits is False."""
 
     accepts_lists: bool = False
+    checkpoint: server_events.Checkpoint | None = None  # type: ignore[assignment]
 
 
 class Receipt(server_events.Receipt, frozen=True):

@@ -171,6 +171,7 @@ EVENTS: list[tuple[Key, dict[str, Any], str, str, str]] = [
     (Key.RATE, {"rating": "good"}, "", "", "forbidden"),  # their own closed case
     (Key.LOOKING, {"looking": True}, "forbidden", "forbidden", ""),
     (Key.LISTS, {}, "forbidden", "forbidden", ""),
+    (Key.ONLINE, {}, "forbidden", "forbidden", ""),
     (Key.PING, {}, "", "", ""),
     *((key, {}, "unknown_key", "unknown_key", "unknown_key") for key in Key if key in (0, 1, 2)),
     *((key, {}, "unknown_key", "unknown_key", "unknown_key") for key in Key if key in (4, 5, 6)),
