@@ -30,7 +30,7 @@ from zmqchat.store.messages.owners import Owner, is_visible
 from zmqchat.tasks import Batcher, Tasks
 
 # Each agent who connects needs a read of all online customers. After one, more can share the next.
-LARGE_READ = 16
+LARGE_READ = 16  # customers
 PAUSE_S = 0.2
 
 _Customers = tuple[dict[str, Owner], dict[str, str]]  # their owners and display names

@@ -39,7 +39,7 @@ export class SetAside {
     this.#watchControls();
     renderers.push(() => this.#renderCounts());
     observers.push({ onEvent: (event) => this.#onEvent(event) });
-    // A new connection is told the count only if it is not zero.
+    // A new connection gets SET_ASIDE only if the count is not zero.
     gapReplayed.subscribe(() => (this.#counts.data ? this.#counts.refresh() : undefined));
     watchLanguage(() => {
       this.#list.render();
