@@ -52,15 +52,19 @@ async def create_mail_token(shop: Shop) -> str:
     return str((await shop.call("/api/mailboxes/support/token", {}))["token"])
 
 
-async def receive_mail(shop: Shop, token: str, sender: str) -> str:
-    """Return the conversation of a new sender's question."""
-    head = f"From: {sender}\nTo: support@shop.example\nSubject: Parcel\nContent-Type: text/html"
+async def post_mail(shop: Shop, token: str, source: str) -> None:
     await AsyncHTTPClient().fetch(
         f"{shop.url}/api/mailboxes/support/mail",
         method="POST",
-        body=f"{head}\n\n<p>Where is my parcel?</p>\n",
+        body=source,
         headers={"Authorization": f"Bearer {token}", "Content-Type": "message/rfc822"},
         request_timeout=PATIENCE_S,
     )
+
+
+async def receive_mail(shop: Shop, token: str, sender: str) -> str:
+    """Return the conversation of a new sender's question."""
+    head = f"From: {sender}\nTo: support@shop.example\nSubject: Parcel\nContent-Type: text/html"
+    await post_mail(shop, token, f"{head}\n\n<p>Where is my parcel?</p>\n")
     (found,) = await shop.store.read(addresses.find_all, sender)
     return found.customer

@@ -1,10 +1,8 @@
 """What can happen while a desk is away. Each action names the events that it causes."""
 
-from tornado.httpclient import AsyncHTTPClient
-
 from tests.support.accounts import connected
 from tests.support.client import identity_of
-from tests.support.processes import PATIENCE_S
+from tests.support.team_shop import post_mail
 from zmqchat.protocol.client_events import Key, MarkRead
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.db import key_values
@@ -131,13 +129,7 @@ async def draft(stage):
 @causes(Key.SET_ASIDE)
 async def newsletter(stage):
     head = "From: news@b.example\nTo: support@shop.example\nList-Id: <b.example>\nPrecedence: bulk"
-    await AsyncHTTPClient().fetch(
-        f"{stage.shop.url}/api/mailboxes/support/mail",
-        method="POST",
-        body=f"{head}\nSubject: News\n\n{stage.make_text()}\n",
-        headers={"Authorization": f"Bearer {stage.mail_token}", "Content-Type": "message/rfc822"},
-        request_timeout=PATIENCE_S,
-    )
+    await post_mail(stage.shop, stage.mail_token, f"{head}\nSubject: News\n\n{stage.make_text()}\n")
 
 
 @causes(Key.SET_ASIDE)
