@@ -195,3 +195,16 @@ test("a filtered list advances through rows that share one time", () => {
   ranges.add(filtered, { heads: [{ cursor: "7-800" }], hasMore: true });
   assert.equal(ranges.find(filtered).cursor, "7-800");
 });
+
+test("catching up requests each named row once, even if it is not listed", async () => {
+  const sizes = [];
+  const conversations = async (...args) => {
+    sizes.push(args[4].length);
+    return { heads: [], hasMore: true };
+  };
+  const inbox = new Inbox({ conversations }, {}, { update() {} }, () => {});
+  await inbox.catchUp(Array.from({ length: 60 }, (_, i) => `c${i}`));
+  await inbox.catchUp([]);
+  await inbox.catchUp(["ann", "ann"]);
+  assert.deepEqual(sizes, [50, 10, 1]);
+});

@@ -36,21 +36,3 @@ def test_busy_desk_pauses_except_for_keys_and_the_open_conversation(page):
         return counts;""",
     )
     assert counts == [30, 30, 31, 31, 32, 33]
-
-
-def test_catch_up_requests_each_named_row_once_even_if_it_is_not_listed(page):
-    sizes = run(
-        page,
-        "desk/state/inbox.js",
-        """const sizes = [];
-        const conversations = async (...args) => {
-            sizes.push(args[4].length);
-            return { heads: [], hasMore: true };
-        };
-        const inbox = new m.Inbox({ conversations }, {}, { update() {} }, () => {});
-        await inbox.catchUp(Array.from({ length: 60 }, (_, i) => `c${i}`));
-        await inbox.catchUp([]);
-        await inbox.catchUp(["ann", "ann"]);
-        return sizes;""",
-    )
-    assert sizes == [50, 10, 1]

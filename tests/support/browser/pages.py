@@ -35,8 +35,8 @@ Prepare = Callable[[Page], None]
 PHONE_WIDTH_PX = 390
 # Console errors that the browser itself logs when a node is down or rejects a request.
 OUTAGE = re.compile(r"net::ERR_|WebSocket connection to .* failed|status of [45]")
-# The widget can learn only by trying whether it may sound, and Chromium logs each refusal.
-BLOCKED_SOUND = re.compile(r"AudioContext was not allowed to start.*/page-framed\.js")
+# A page can learn only by trying whether it may sound, and Chromium logs each refusal.
+BLOCKED_SOUND = re.compile(r"AudioContext was not allowed to start")
 # The load event does not wait for modules, which await their translations and the account.
 NOT_STARTED = "html.starting"
 LOADING_LISTS = "#online-total:empty, #all-panel[aria-busy=true]"

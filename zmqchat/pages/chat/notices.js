@@ -8,7 +8,7 @@
  * @typedef {import("../client/protocol.js").Message} Message
  */
 
-import { canChime, chime } from "../ui/browser/chime.js";
+import { canChime, chime, startAudio } from "../ui/browser/chime.js";
 import { markDirection } from "../ui/direction.js";
 import { byId, setText, truncate } from "../ui/dom.js";
 import { notify } from "../ui/browser/notifications.js";
@@ -23,7 +23,7 @@ const LOCK_MS = 10_000; // long enough for every tab to receive and handle a mes
 const BACKGROUND_DELAY_MS = 200; // lets the focused tab take the lock before the others
 const MAX_CHARS = 120;
 
-const sound = new Switch("sound", true);
+export const sound = new Switch("sound", true);
 const notifications = new Switch("notifications", false);
 
 let lastChimeAt = -Infinity;
@@ -85,6 +85,17 @@ export class MessageAlerts {
     this.#alert({ id: `entry-${entry}`, seq: 0, clientId: null, ...parties, ...content });
   }
 
+  /**
+   * Alert the agent to a waiting customer who has not been noticed.
+   * @param {Message | null} message the conversation's newest
+   */
+  async remind(message) {
+    const wantsNotification = notifications.isOn && canNotify() && !document.hasFocus();
+    if (wantsNotification && message && this.#isIncoming(message)) this.#notify(message);
+    if (sound.isOn) await startAudio(); // a page that has just loaded may still be starting it
+    await chimeOnce();
+  }
+
   /** @param {string} conversation */
   #isViewing(conversation) {
     return this.#isOpen(conversation) && isPageVisible() && document.hasFocus();
@@ -125,6 +136,15 @@ export class MessageAlerts {
 /** @param {number} time a message's time; one from before the connection causes no alert */
 export function predatesConnection(time) {
   return time < connectedAt;
+}
+
+/**
+ * Whether a message has only just arrived on this connection, so that `onMessage` handles it.
+ * @param {number} time
+ * @param {number} now
+ */
+export function isNewMessage(time, now) {
+  return !predatesConnection(time) && now - time < LOCK_MS;
 }
 
 /** Play the sound if it is on, unless a tab has just played it. */

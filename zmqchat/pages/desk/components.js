@@ -42,7 +42,7 @@ import { searchFrom } from "./state/query.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
 import { SocketRequest } from "./state/socket-request.js";
 import { SetupStatus } from "../shell/setup-status.js";
-import { isUserActive, recordActivity } from "../ui/browser/visibility.js";
+import { hasRecentInput, isUserActive, recordActivity } from "../ui/browser/visibility.js";
 import { NoteForm } from "./writing/note-form.js";
 import { staffName } from "../shell/staff-name.js";
 import { t } from "../ui/i18n.js";
@@ -196,7 +196,7 @@ export const alerts = new MessageAlerts({
   isIncoming: (message) => message.sender !== desk && !message.interim && !isReadOnly && !roster.isDoneAfter(message),
   // Sound is for a desk that is out of sight: an agent who is working here sees the lists.
   isOpen: (conversation) =>
-    (conversation === chat.name && log.clientHeight > 0) || (lists.isVisible && !lists.isFiltered && isUserActive()),
+    (conversation === chat.name && log.clientHeight > 0 && hasRecentInput()) || (lists.isVisible && !lists.isFiltered && isUserActive()),
   getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
   onOpen: (name) => name && navigation.open(name), // a handover or a failed service has no conversation
   getUrl: deskPath,
@@ -327,7 +327,7 @@ export function listLetterDrafts(conversation) {
 /** @returns {string[]} the conversations that the roster needs, even if no loaded page has them */
 export function listRowsInUse() {
   const withLetters = letterStore.list().map(({ content }) => content.conversation);
-  const used = [chat.name, ...lists.selection.picked.keys(), ...lists.found.inUse, ...(mentions?.conversations ?? []), ...withLetters];
+  const used = [chat.name, ...lists.selection.picked.keys(), ...lists.running.names, ...lists.found.inUse, ...(mentions?.conversations ?? []), ...withLetters];
   return used.flatMap((name) => name || []);
 }
 

@@ -9,9 +9,15 @@ import { getOpenLetter } from "./letters/open-letter.js";
 import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation/conversation-head.js";
 import { activateCustomerPanel, showCustomer } from "./conversation/customer-panel.js";
+import { isNewMessage } from "../chat/notices.js";
+import { serverNow } from "../client/clock.js";
+import { hasRecentInput } from "../ui/browser/visibility.js";
+import { QueueAlerts } from "./state/queue-alerts.js";
+import { isPressing } from "./state/queue-order.js";
 import { QUEUE } from "./state/inbox.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import {
+  alerts,
   buttons,
   chat,
   delivery,
@@ -29,6 +35,12 @@ import {
   reportErrors,
   roster,
 } from "./components.js";
+
+const queueAlerts = new QueueAlerts({
+  hasRecentInput,
+  isNewMessage: (time) => isNewMessage(time, serverNow()),
+  alert: (name) => alerts.remind(roster.summary(name).preview),
+});
 
 export function startRendering() {
   activateCustomerPanel();
@@ -63,7 +75,10 @@ function renderNow() {
   reportErrors(queueDetails.follow([...lists.queue.waits.keys()], inbox, listFeed));
   reportErrors(inbox.include(listRowsInUse()));
   listFeed.follow(people, lists.showsOnline);
-  if (!isReadOnly) closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
+  if (isReadOnly) return;
+  closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
+  const waits = queue.flatMap((name) => lists.queue.waits.get(name) ?? []);
+  queueAlerts.update(waits, (wait) => isPressing(wait, serverNow()), (name) => lists.isSeen(name));
 }
 
 /** @param {string | null} name */

@@ -6,6 +6,7 @@
 
 import { staffName } from "./staff-name.js";
 import { watchSignOut } from "./agent.js";
+import { watchBlockedSound } from "./blocked-sound.js";
 import { Standby } from "./standby.js";
 import { hasLeadAccess } from "../net/account.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
@@ -27,6 +28,7 @@ export function activateAppHeader(account, session) {
   for (const link of document.querySelectorAll(".app-header a")) {
     if (paths.includes(link.getAttribute("href") ?? "/")) link.setAttribute("aria-current", "page");
   }
+  if (!account?.auditor) watchBlockedSound();
   if (account === null) return;
   showForRole(account);
   showAccount(account);

@@ -160,8 +160,7 @@ def test_notification_permission_is_requested_only_on_click(
     expect(desk.page.get_by_text("The browser does not allow")).to_be_visible()
 
 
-def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> None:
-    """After a node restart, resent messages and history are not treated as new."""
+def test_missed_messages_of_a_live_chat_sound_once(windows: Windows, urls: list[str]) -> None:
     traffic = Traffic(lets_in=all_except(Key.MESSAGE))
 
     def both(page: Page) -> None:
@@ -177,7 +176,6 @@ def test_missed_messages_do_not_notify(windows: Windows, urls: list[str]) -> Non
     traffic.lets_in = lambda _wire, _event: True
     traffic.wires[0].close()
     desk.sees("two")
-    customer.say("three")
     hears(desk.page, 1)
     assert noticed(desk.page) == (NOTES, [])
 

@@ -59,7 +59,7 @@ async function selectWholeList() {
 
 function selectLoaded() {
   lists.selection.add(lists.selectable);
-  lists.selection.omitted = lists.shown.filter((name) => lists.queue.waits.get(name)?.here);
+  lists.selection.omitted = lists.shown.filter((name) => lists.isLive(name));
   lists.focus();
   render();
 }

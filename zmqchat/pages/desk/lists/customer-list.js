@@ -2,10 +2,13 @@
 
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { groupRows } from "./list-layout.js";
 import { watchRows } from "./row-gestures.js";
 import { makeRow } from "./rows.js";
 import { VirtualList } from "./virtual-list.js";
 import { StableOrder } from "./stable-order.js";
+
+export const GROUP_TITLES = Object.freeze({ running: "queue.running", here: "queue.here", by_deadline: "queue.by_deadline" });
 
 export class CustomerList {
   #list;
@@ -14,8 +17,8 @@ export class CustomerList {
   #currentNames = new Set();
   /** @type {string[]} */
   #shown = [];
-  /** @type {Set<string>} the rows under the first heading; frozen with the order */
-  #firstGroup = new Set();
+  /** @type {Map<string, import("./list-layout.js").Group>} frozen with the order */
+  #groups = new Map();
   #footer = make("p", "empty");
   #moreButton = make("button", "more");
 
@@ -50,15 +53,15 @@ export class CustomerList {
    * @param {string | null} options.selected
    * @param {string} options.footer text below the rows
    * @param {string} options.moreLabel the label of the button below the rows; "" hides it
-   * @param {string[]} options.firstGroup the first names, if they form a group
+   * @param {(name: string) => import("./list-layout.js").Group} [options.getGroup]
    * @param {boolean} options.isHeld whether to freeze the order
    */
-  show(names, { selected, footer, moreLabel, firstGroup, isHeld }) {
+  show(names, { selected, footer, moreLabel, getGroup = () => "", isHeld }) {
     this.#currentNames = new Set(names);
     const shown = this.#order.arrange(names, isHeld);
-    if (shown === names) this.#firstGroup = new Set(firstGroup.length < names.length ? firstGroup : []);
+    this.#groups = groupRows(shown, getGroup, shown === names ? undefined : this.#groups);
     this.#shown = shown;
-    this.#list.show(shown, selected, Math.max(0, shown.findIndex((name) => !this.#firstGroup.has(name))));
+    this.#list.show(shown, selected, [...this.#groups.values()]);
     const hasFrozenRows = names.length === 0 && shown.length > 0; // frozen rows are still visible
     setText(this.#footer, hasFrozenRows ? "" : footer);
     setText(this.#moreButton, moreLabel);
@@ -72,8 +75,9 @@ export class CustomerList {
    */
   #describeGroup(item, name) {
     const button = /** @type {HTMLElement} */ (item.querySelector("button"));
-    const group = this.#firstGroup.has(name) ? "queue.here" : "queue.by_deadline";
-    button.ariaDescription = this.#firstGroup.size > 0 ? t(group) : null;
+    const group = this.#groups.get(name);
+    item.classList.toggle("running", group === "running");
+    button.ariaDescription = group ? t(GROUP_TITLES[group]) : null;
   }
 
   /** @param {HTMLElement} element */
@@ -93,8 +97,14 @@ export class CustomerList {
     return index < 0 ? Infinity : index;
   }
 
+  /** The group headings, and the index of the row at the top of the screen. */
   get layout() {
-    return this.#list.layout;
+    return { headings: this.#list.layout.headings, topIndex: this.#list.topIndex };
+  }
+
+  /** @param {number} index whether the row at that position is on the screen */
+  showsIndex(index) {
+    return this.isInView(this.#shown[index]);
   }
 
   /** @param {string} name */

@@ -33,9 +33,10 @@ import { MAX_AUTOMATIC_ROWS, QUEUE } from "../state/inbox.js";
 import { getTimeRange, isNarrowed, isSearch, TABS } from "../state/query.js";
 import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
-import { browserStorage } from "../../ui/browser/storage.js";
+import { browserStorage, tabStorage } from "../../ui/browser/storage.js";
 import { LastingFilter } from "../state/lasting-filter.js";
 import { AgentQueue } from "../state/next.js";
+import { RunningChats } from "../state/running-chats.js";
 import { RowRenderer } from "./rows.js";
 import { selectTab } from "./tabs.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
@@ -43,6 +44,7 @@ import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 export class Lists {
   rows;
   queue;
+  running;
   lastingFilter;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   myUnloadedCount = 0; // the same for `myWaiting`
@@ -89,6 +91,7 @@ export class Lists {
     this.#sources = sources;
     this.#onChanged = onChanged;
     this.queue = new AgentQueue(sources, this, { now: serverNow, elapsed: () => performance.now() });
+    this.running = new RunningChats(sources, tabStorage);
     this.lastingFilter = new LastingFilter(browserStorage, sources.team?.user ?? desk);
     this.found = new FoundRows((name) => sources.roster.has(name), onChanged);
     this.rows = new RowRenderer(sources, desk, hasDraft);
@@ -139,9 +142,19 @@ export class Lists {
     this.#onChanged();
   }
 
-  /** The rows for "Select all", which omits customers who are waiting in the chat now. */
+  /** The rows for "Select all", which omits live chats. */
   get selectable() {
-    return this.shown.filter((name) => this.#getCase(name) && !this.queue.waits.get(name)?.here);
+    return this.shown.filter((name) => this.#getCase(name) && !this.isLive(name));
+  }
+
+  /** @param {string} name whether the customer waits in the chat, or is in a running chat with this agent */
+  isLive(name) {
+    return Boolean(this.queue.waits.get(name)?.here) || this.running.names.includes(name);
+  }
+
+  /** @param {string} name whether the conversation is open, or its row is in its place on the screen */
+  isSeen(name) {
+    return !this.#heading.isHeldBack(name) && (name === this.#selected || this.isInView(name));
   }
 
   /** @returns {string[]} the accounts in the current list, in order */
@@ -214,6 +227,7 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.queue.findWaiting();
+    this.running.update();
     this.#followNext(waiting);
     this.unloadedCount = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting) ?? 0;
     if (team) {
@@ -241,8 +255,11 @@ export class Lists {
       const known = unfiltered[list].filter((name) => matchesFilter(filter, name, this.#getCase(name)));
       const sections = this.#split(list, filter, known);
       const isNext = this.queue.goesByRows ? (/** @type {string} */ name) => this.queue.isNextRow(name) : undefined;
-      const { rows: shown, next } =
+      const { rows, next } =
         list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList, isNext);
+      // Only the list of one assignee's customers goes without the running chats.
+      const running = list === "waiting" && filter.assignee === undefined ? this.running.names : [];
+      const shown = [...new Set([...running, ...rows])];
       this.#accountsByList[list] = shown;
       this.#nextQueries[list] = next;
       const isFiltered = (list === "all" ? roster.names : unfiltered[list]).length > 0;
@@ -255,18 +272,21 @@ export class Lists {
       showLoadState(byId(`${list}-panel`, HTMLElement), isFilling ? LOADED : loadState, t(`desk.${list}`));
       const footer = shown.length > 0 || !source.isLoaded || next ? reservedNote : emptyText;
       const moreLabel = next ? t("people.more") : "";
-      const firstGroup = list === "waiting" ? shown.filter((name) => presence.isHere(name)) : [];
-      this.#lists[list].show(shown, { selected, footer, moreLabel, firstGroup, isHeld: this.selection.isActive });
-      setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? this.#formatTotal(list, filter, known) : "");
+      const getGroup = (/** @type {string} */ name) => {
+        if (list !== "waiting") return "";
+        if (running.includes(name)) return "running";
+        return presence.isHere(name) ? "here" : "by_deadline";
+      };
+      this.#lists[list].show(shown, { selected, footer, moreLabel, getGroup, isHeld: this.selection.isActive });
+      setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? this.#formatTotal(list, filter, known, rows.length) : "");
       if (list === "waiting") this.#showHidden(filter, known, unfiltered.waiting);
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";
     this.#moveFocus();
-    const isSeen = (/** @type {string} */ name) => name === selected || this.isInView(name);
     const waits = waiting.flatMap((name) => this.queue.waits.get(name) ?? []);
     this.#heading.selected = selected;
-    this.#heading.show(waits, isSeen, this.#isReadOnly || !inbox.isLoaded);
+    this.#heading.show(waits);
     this.#sources.mentions?.showCount();
   }
 
@@ -288,7 +308,7 @@ export class Lists {
     const olderLabel = page?.next ? t("search.older") : "";
     const moreLabel = hasMore ? t("people.more") : olderLabel;
     this.#lists.all.reset(); // matches keep their order, and a withdrawn one must not linger
-    this.#lists.all.show(shown, { selected, footer, moreLabel, firstGroup: [], isHeld: false });
+    this.#lists.all.show(shown, { selected, footer, moreLabel, isHeld: false });
     showLoadState(byId("all-panel", HTMLElement), LOADED, "");
     setText(byId("all-count", HTMLElement), "");
   }
@@ -329,8 +349,9 @@ export class Lists {
    * @param {ListName} list
    * @param {ListFilter} filter
    * @param {string[]} known its rows in the roster
+   * @param {number} listedCount
    */
-  #formatTotal(list, filter, known) {
+  #formatTotal(list, filter, known, listedCount) {
     let total = this.#nextQueries[list] ? undefined : known.length;
     if (list === "mine") {
       const awake = known.filter((name) => !this.#getCase(name)?.snoozed);
@@ -338,7 +359,7 @@ export class Lists {
     } else if (list === "waiting") {
       total = this.#countWaiting(filter, known) ?? total;
     }
-    return total === undefined ? `${formatCount(this.#accountsByList[list].length)}+` : formatCount(total);
+    return total === undefined ? `${formatCount(listedCount)}+` : formatCount(total);
   }
 
   /**
@@ -516,9 +537,11 @@ export class Lists {
    */
   #updateRow(item, name, list) {
     const match = this.found.byName.get(name);
+    const wait = this.queue.getWait(name);
     this.rows.update(item, name, {
       isSelected: name === this.#selected && !this.selection.isActive,
-      wait: this.queue.getWait(name),
+      wait,
+      turn: list === "waiting" ? this.running.getTurn(name, wait, serverNow()) : undefined,
       canPick: !this.#isReadOnly,
       isPicked: this.selection.isActive ? this.selection.picked.has(name) : undefined,
       answerTime: this.queue.getAnswerTime(name),

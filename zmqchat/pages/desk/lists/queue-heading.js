@@ -1,17 +1,16 @@
 /**
  * The group headings of "Waiting". Live chats and closing reply windows that are out of sight, or
- * held back by a frozen order, sound once and are counted in the sticky heading. While another
+ * held back by a frozen order, are counted in the sticky heading. While another
  * tab is selected, a dot on the tab shows that a live chat is waiting.
  *
  * @typedef {import("../state/queue-order.js").Wait} Wait
  */
 
-import { chimeOnce, predatesConnection } from "../../chat/notices.js";
 import { serverNow } from "../../client/clock.js";
-import { isPageVisible } from "../../ui/browser/visibility.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { isClosing } from "../state/queue-order.js";
+import { isPressing } from "../state/queue-order.js";
+import { GROUP_TITLES } from "./customer-list.js";
 
 export class QueueHeading {
   /** @type {string | null} the open conversation */
@@ -23,8 +22,6 @@ export class QueueHeading {
   #pressing = [];
   /** @type {Set<string>} */
   #heldBack = new Set();
-  /** @type {Set<string>} waiting customers who have been seen or heard as pressing */
-  #noticed = new Set();
   #target = "";
 
   /**
@@ -39,24 +36,16 @@ export class QueueHeading {
     this.#link.addEventListener("click", () => onReveal(this.#target));
   }
 
-  /**
-   * @param {Wait[]} waits in queue order
-   * @param {(name: string) => boolean} isSeen whether the conversation or its row is on the screen
-   * @param {boolean} isSilent
-   */
-  show(waits, isSeen, isSilent) {
+  /** @param {string} name whether a frozen order shows its row too far down */
+  isHeldBack(name) {
+    return this.#heldBack.has(name);
+  }
+
+  /** @param {Wait[]} waits in queue order */
+  show(waits) {
     const now = serverNow();
-    this.#pressing = waits.filter((wait) => wait.here || isClosing(wait, now));
+    this.#pressing = waits.filter((wait) => isPressing(wait, now));
     this.#heldBack = this.#findHeldBack(waits);
-    const isMissed = (/** @type {Wait} */ { conversation, here, since }) => {
-      if (this.#noticed.has(conversation)) return false;
-      // A hidden page already sounds for each message that is written while it is connected.
-      if (!isPageVisible()) return !here || predatesConnection(since);
-      return this.#heldBack.has(conversation) || !isSeen(conversation);
-    };
-    if (!isSilent && this.#pressing.some(isMissed)) chimeOnce();
-    const known = waits.filter(({ conversation }) => this.#noticed.has(conversation));
-    this.#noticed = new Set([...known, ...this.#pressing].map(({ conversation }) => conversation));
     this.#markTab(this.#pressing.filter(({ here }) => here).length);
     this.#render();
   }
@@ -86,14 +75,16 @@ export class QueueHeading {
   }
 
   #render() {
-    const { split, topIndex } = this.#list.layout;
+    const { headings, topIndex } = this.#list.layout;
     const { firstDepartedIndex } = this.#list;
+    const queueStart = headings.find(({ group }) => group !== "running")?.index ?? 0;
+    const isQueueInSight = topIndex >= queueStart || this.#list.showsIndex(queueStart);
     const missed = this.#pressing.filter(({ conversation, here }) => {
       if (this.#heldBack.has(conversation)) return true;
       const index = this.#list.indexOf(conversation) ?? -1;
       if (index < 0 && conversation === this.selected) return false;
       // Live chats that only continue below the screen are in their place.
-      if (here && index > topIndex && index < firstDepartedIndex) return false;
+      if (here && isQueueInSight && index > topIndex && index < firstDepartedIndex) return false;
       return !this.#list.isInView(conversation);
     });
     const live = missed.filter(({ here }) => here).length;
@@ -109,10 +100,20 @@ export class QueueHeading {
     this.#link.hidden = missed.length === 0;
     this.#link.classList.toggle("closing", live === 0);
     this.#link.classList.toggle("below", isBelow);
-    const title = t(topIndex < split ? "queue.here" : "queue.by_deadline");
-    setText(byId("queue-group", HTMLElement), split > 0 ? title : "");
-    this.#panel.classList.toggle("grouped", split > 0);
-    byId("queue-second", HTMLElement).hidden = topIndex >= split; // the sticky heading has its text
-    byId("queue-second", HTMLElement).style.setProperty("--split", String(split));
+    this.#renderTitles();
+  }
+
+  /** The sticky heading names the group at the top of the screen. Later ones stand in the list. */
+  #renderTitles() {
+    const { headings, topIndex } = this.#list.layout;
+    const passed = headings.filter(({ index }) => index <= topIndex).length;
+    this.#panel.classList.toggle("grouped", headings.length > 0);
+    for (const [offset, id] of ["queue-group", "queue-second", "queue-third"].entries()) {
+      const element = byId(id, HTMLElement);
+      const { group, top } = headings[passed - 1 + offset] ?? {};
+      element.hidden = !group;
+      setText(element, group ? t(GROUP_TITLES[group]) : "");
+      if (group && offset > 0) element.style.insetBlockStart = `${top}px`;
+    }
   }
 }

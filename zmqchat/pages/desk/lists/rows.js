@@ -8,6 +8,7 @@
  * @typedef {object} RowState
  * @property {boolean} [isSelected]
  * @property {import("../state/queue-order.js").Wait} [wait]
+ * @property {import("../state/running-chats.js").Turn} [turn] that of a running chat in "Waiting"
  * @property {boolean} [canPick]
  * @property {boolean} [isPicked] undefined unless rows are being picked
  * @property {string} [answerTime] ISO 8601, when this agent's scheduled answer is due
@@ -32,7 +33,7 @@ import { isWoken } from "../state/queue.js";
 import { UNCONFIRMED } from "../state/roster.js";
 import { describeColleagueDrafts } from "./colleague-drafts.js";
 import { describeWait } from "./deadline-text.js";
-import { formatDueTime, formatFullTime, formatWaitTime, showTime } from "../../shell/relative-time.js";
+import { formatDueTime, formatFullTime, formatWaitTime, relativeTime, showTime } from "../../shell/relative-time.js";
 
 /** @type {Readonly<Record<"online" | "unknown" | "offline", import("../../ui/i18n.js").Key>>} */
 const PRESENCE_KEYS = Object.freeze({
@@ -135,7 +136,7 @@ export class RowRenderer {
    * @param {string} name
    * @param {RowState} state
    */
-  #showPreview(find, name, { answerTime, match, words = "" }) {
+  #showPreview(find, name, { answerTime, match, turn, words = "" }) {
     const { roster, typingTracker } = this.#sources;
     const { newest: last, preview, subject, case: caseState } = roster.summary(name);
     const newest = last?.interim ? (preview ?? last) : last;
@@ -145,7 +146,7 @@ export class RowRenderer {
     const hasWritten = since && newest?.sender === name && newest.createTime >= since;
     const reminder = showsSnooze && !hasWritten && caseState?.reminder;
     const emptyText = roster.hasExpired(name) ? t("desk.expired") : "";
-    const text = reminder || subject || (newest ? this.#previewText(newest) : emptyText);
+    const text = reminder || subject || (newest ? this.#previewText(newest, !turn) : emptyText);
     const reason = typing ? null : roster.getFailure(name);
     const isInDoubt = reason === UNCONFIRMED;
     const drafts = typing ? "" : describeColleagueDrafts(name);
@@ -181,15 +182,18 @@ export class RowRenderer {
     updateAvatar(find("avatar"), colleague ? { ...colleague, account: colleague.user } : null);
   }
 
-  /** @param {import("../../client/protocol.js").Message} message */
-  #previewText(message) {
+  /**
+   * @param {import("../../client/protocol.js").Message} message
+   * @param {boolean} namesAgent
+   */
+  #previewText(message, namesAgent) {
     const { sender, agent } = message;
     const msg = displayText(message);
     // Drop the lone surrogate that the cut may leave.
     const start = msg.slice(0, MAX_PREVIEW_CHARS).replace(/[\ud800-\udbff]$/, "");
     const line = getChannelHint(message) ? start.replace("\n\n", " · ") : start; // after a subject
     const text = line.replace(/\s+/g, " ");
-    if (sender !== this.#desk) return text;
+    if (sender !== this.#desk || !namesAgent) return text;
     const isNamed = agent !== null && agent !== this.#desk;
     return t("people.preview", { name: isNamed ? agent : t("people.desk"), text });
   }
@@ -241,11 +245,16 @@ function showKind(element, channel, caseState, { answerTime }) {
  * @param {import("../state/roster.js").Summary} summary
  * @param {RowState} state
  */
-function showRowTime(element, { lastTime, case: caseState }, { wait, isInQueue, match }) {
+function showRowTime(element, { lastTime, case: caseState }, { wait, turn, isInQueue, match }) {
   const { snoozed, snoozedUntil } = caseState ?? {};
   const text = wait && describeWait(wait);
   for (const tone of ["overdue", "ending"]) element.classList.toggle(tone, text?.tone === tone);
-  if (wait && text) {
+  element.classList.toggle("your-turn", Boolean(turn?.isAgents));
+  element.classList.toggle("silent", Boolean(turn?.isSilent));
+  if (turn) {
+    const key = turn.isAgents ? "queue.your_turn" : "queue.answered";
+    showTime(element, new Date(turn.since).toISOString(), (date) => t(key, { time: relativeTime(date) }));
+  } else if (wait && text) {
     const format = wait.here && !isInQueue ? formatWaitTime : () => text.short;
     showTime(element, new Date(wait.since).toISOString(), format);
     const time = formatFullTime(new Date(wait.deadline));

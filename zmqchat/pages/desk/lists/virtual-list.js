@@ -3,10 +3,11 @@
  *
  * Only the active row is in the tab order, and arrow keys move between rows. The active row is
  * always rendered, so that scrolling never loses the focus. Visible rows stay put when rows above
- * are added or removed. A list with two groups leaves room for a heading above each.
+ * are added or removed. A list with groups leaves room for a heading above each.
  */
 
 import { KeyedList } from "../../ui/keyed-list.js";
+import { ListLayout } from "./list-layout.js";
 
 const OVERSCAN_ROWS = 6; // rendered beyond each edge for smooth scrolling
 const CLEARANCE_ROWS = 3; // space below a revealed row, so that toasts do not cover it
@@ -30,7 +31,10 @@ export class VirtualList {
   /** @type {Map<string, number>} */
   #indexes = new Map();
   #activeKey = ""; // key of the row that is in the tab order
-  #split = 0; // the number of rows in the first group; 0 without groups
+  /** @type {import("./list-layout.js").Group[]} */
+  #groups = [];
+  #heights = readHeightsPx();
+  layout = new ListLayout([], this.#heights);
   #range = ""; // the rendered index range
   /** @type {string[]} */
   #renderedKeys = [];
@@ -55,7 +59,7 @@ export class VirtualList {
       },
     });
     panel.addEventListener("scroll", () => this.#onViewChange());
-    new ResizeObserver(() => this.#onViewChange()).observe(panel);
+    new ResizeObserver(() => this.#onResize()).observe(panel);
     list.addEventListener("keydown", (event) => this.#onKey(event));
     list.addEventListener("focusin", ({ target }) => this.#onFocus(target));
   }
@@ -63,17 +67,15 @@ export class VirtualList {
   /**
    * @param {string[]} keys all row keys, in display order
    * @param {string | null} selected the row that gets the focus first
-   * @param {number} [split] the number of rows in the first of two groups
+   * @param {import("./list-layout.js").Group[]} groups one per key
    */
-  show(keys, selected, split = 0) {
+  show(keys, selected, groups) {
     const hadFocus = this.#list.contains(document.activeElement);
-    const shift = this.#computeShift(keys);
     const index = this.#indexes.get(this.#activeKey) ?? 0;
-    const { topIndex } = this.layout;
-    const oldTop = this.#getTop(topIndex);
+    const oldTops = this.#findVisibleTops();
     const { scrollTop } = this.#panel;
     const oldKeys = this.#keys;
-    this.#split = split;
+    this.#groups = groups;
     this.#keys = keys;
     this.#indexes = new Map(keys.map((key, index) => [key, index]));
     if (!hadFocus) this.#activeKey = selected ?? "";
@@ -81,16 +83,16 @@ export class VirtualList {
       const next = hadFocus ? oldKeys.slice(index).find((key) => this.#indexes.has(key)) : undefined;
       this.#activeKey = next ?? keys[Math.min(index, keys.length - 1)] ?? "";
     }
-    this.#list.style.height = this.#getCssTop(keys.length);
-    const movedPx = this.#getTop(topIndex + shift) - oldTop;
+    this.#measure();
+    const movedPx = this.#computeShiftPx(oldTops);
     if (scrollTop > 0 && movedPx !== 0) this.#panel.scrollTop = scrollTop + movedPx;
     this.#render();
     if (hadFocus && !this.#list.contains(document.activeElement)) this.#focusActiveRow();
   }
 
-  /** The size of the first group, and the index of the row at the top of the screen. */
-  get layout() {
-    return { split: this.#split, topIndex: Math.floor(this.#panel.scrollTop / rowHeightPx()) };
+  /** The index of the row at the top of the screen. */
+  get topIndex() {
+    return this.layout.indexAt(this.#panel.scrollTop + this.layout.inset);
   }
 
   /** @param {string} key */
@@ -98,30 +100,20 @@ export class VirtualList {
     return this.#indexes.get(key);
   }
 
-  /** @param {number} index */
-  #countHeadings(index) {
-    return this.#split === 0 ? 0 : 1 + Number(index >= this.#split);
-  }
-
-  /** @param {number} index */
-  #getTop(index) {
-    const headings = this.#countHeadings(index);
-    return index * rowHeightPx() + (headings && headings * readLengthPx("--heading-height"));
-  }
-
-  /** @param {number} index */
-  #getCssTop(index) {
-    return `calc(${index} * var(--row-height) + ${this.#countHeadings(index)} * var(--heading-height))`;
+  #measure() {
+    this.#heights = readHeightsPx();
+    this.layout = new ListLayout(this.#groups, this.#heights);
+    this.#list.style.height = `${this.layout.height}px`;
   }
 
   /** @param {string} key the row to scroll into view */
   reveal(key) {
     const index = this.#indexes.get(key);
     if (index === undefined || this.#panel.clientHeight === 0) return;
-    const [top, height] = [this.#getTop(index), rowHeightPx()];
+    const row = this.layout.rows[index];
     const { scrollTop, clientHeight } = this.#panel;
-    const bottom = top + (1 + CLEARANCE_ROWS) * height;
-    this.#panel.scrollTop = Math.min(top - this.#getTop(0), Math.max(scrollTop, bottom - clientHeight));
+    const bottom = row.bottom + CLEARANCE_ROWS * this.#heights.row;
+    this.#panel.scrollTop = Math.min(row.top - this.layout.inset, Math.max(scrollTop, bottom - clientHeight));
     this.#render();
   }
 
@@ -130,9 +122,9 @@ export class VirtualList {
     const index = this.#indexes.get(key);
     const { scrollTop, clientHeight } = this.#panel;
     if (index === undefined || clientHeight === 0) return false;
-    const height = rowHeightPx();
-    const top = this.#getTop(index) - scrollTop;
-    return top + 0.25 * height >= this.#getTop(0) && top + 0.75 * height <= clientHeight;
+    const { top, bottom } = this.layout.rows[index];
+    const quarter = (bottom - top) / 4;
+    return top + quarter >= scrollTop + this.layout.inset && bottom - quarter <= scrollTop + clientHeight;
   }
 
   /**
@@ -161,7 +153,7 @@ export class VirtualList {
     const index = this.#indexes.get(this.#activeKey);
     if (move === undefined || index === undefined) return;
     event.preventDefault();
-    const page = Math.max(1, Math.floor(this.#panel.clientHeight / rowHeightPx()) - 1);
+    const page = Math.max(1, Math.floor(this.#panel.clientHeight / this.#heights.row) - 1);
     const to = Math.max(0, Math.min(this.#keys.length - 1, move(index, page)));
     this.#activeKey = this.#keys[to];
     this.reveal(this.#activeKey);
@@ -174,6 +166,11 @@ export class VirtualList {
     const key = item?.dataset.key;
     if (key === undefined || key === this.#activeKey) return;
     this.#activeKey = key;
+    this.#render();
+  }
+
+  #onResize() {
+    this.#measure(); // the heights depend on the screen and on the text size
     this.#render();
   }
 
@@ -220,9 +217,8 @@ export class VirtualList {
   #visibleRange() {
     const { scrollTop, clientHeight } = this.#panel;
     if (clientHeight === 0) return [0, 0];
-    const height = rowHeightPx();
-    const first = Math.max(0, Math.floor(scrollTop / height) - OVERSCAN_ROWS);
-    const end = Math.ceil((scrollTop + clientHeight) / height) + OVERSCAN_ROWS;
+    const first = Math.max(0, this.layout.indexAt(scrollTop) - OVERSCAN_ROWS);
+    const end = this.layout.indexAt(scrollTop + clientHeight) + 1 + OVERSCAN_ROWS;
     return [first, Math.min(this.#keys.length, end)];
   }
 
@@ -233,30 +229,33 @@ export class VirtualList {
   #position(item, key) {
     const index = this.#indexes.get(key) ?? 0;
     item.dataset.key = key;
-    item.style.insetBlockStart = this.#getCssTop(index);
+    item.style.insetBlockStart = `${this.layout.rows[index].top}px`;
     item.setAttribute("aria-posinset", String(index + 1));
     item.setAttribute("aria-setsize", String(this.#keys.length));
     const button = item.querySelector("button");
     if (button) button.tabIndex = key === this.#activeKey ? 0 : -1;
   }
 
-  /**
-   * Return the number of positions that most of the visible rows have shifted. Using the most
-   * common shift keeps the list still when a single row jumps to the top.
-   * @param {string[]} keys the new order
-   */
-  #computeShift(keys) {
+  /** @returns {Map<string, number>} the position of each row on the screen */
+  #findVisibleTops() {
     const { scrollTop, clientHeight } = this.#panel;
-    if (scrollTop === 0 || clientHeight === 0) return 0;
-    const height = rowHeightPx();
-    const first = Math.floor(scrollTop / height);
-    const visible = this.#keys.slice(first, first + Math.ceil(clientHeight / height));
-    const wanted = new Set(visible);
+    const first = this.topIndex;
+    const visible = this.#keys.slice(first, this.layout.indexAt(scrollTop + clientHeight) + 1);
+    return new Map(visible.map((key, offset) => [key, this.layout.rows[first + offset].top]));
+  }
+
+  /**
+   * Return the distance that most of the visible rows have shifted. Using the most common shift
+   * keeps the list still when a single row jumps to the top.
+   * @param {Map<string, number>} oldTops
+   */
+  #computeShiftPx(oldTops) {
     /** @type {Map<number, number>} */
     const votes = new Map();
-    for (const [index, key] of keys.entries()) {
-      if (!wanted.has(key)) continue;
-      const shift = index - (this.#indexes.get(key) ?? 0);
+    for (const [key, oldTop] of oldTops) {
+      const index = this.#indexes.get(key);
+      if (index === undefined) continue;
+      const shift = Math.round(this.layout.rows[index].top - oldTop);
       votes.set(shift, (votes.get(shift) ?? 0) + 1);
     }
     const [mostCommon] = [...votes].sort(([, left], [, right]) => right - left);
@@ -264,12 +263,8 @@ export class VirtualList {
   }
 }
 
-function rowHeightPx() {
-  return readLengthPx("--row-height");
-}
-
-/** @param {string} property a length in rem */
-function readLengthPx(property) {
+function readHeightsPx() {
   const style = getComputedStyle(document.documentElement);
-  return parseFloat(style.getPropertyValue(property)) * parseFloat(style.fontSize);
+  const read = (/** @type {string} */ name) => parseFloat(style.getPropertyValue(name)) * parseFloat(style.fontSize);
+  return { row: read("--row-height"), runningRow: read("--running-row-height"), heading: read("--heading-height") };
 }

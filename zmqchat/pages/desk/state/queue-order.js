@@ -59,3 +59,12 @@ export function sortWaits(waits, now) {
     )
     .map(({ wait }) => wait);
 }
+
+/**
+ * Whether the customer is in the chat, or their reply window closes soon.
+ * @param {Wait} wait
+ * @param {number} now
+ */
+export function isPressing(wait, now) {
+  return wait.here || isClosing(wait, now);
+}

@@ -7,6 +7,7 @@ const START_TIMEOUT_MS = 3000; // while audio is blocked, `resume` never settles
 
 /** @type {AudioContext | null} */
 let context = null;
+let onChange = () => {};
 
 for (const name of ["pointerdown", "pointerup", "keydown"]) {
   addEventListener(name, unlockAudio, { capture: true });
@@ -22,9 +23,18 @@ export function canChime() {
  */
 export async function startAudio() {
   if (canChime() || typeof AudioContext === "undefined") return;
-  context ??= new AudioContext();
+  context ??= makeContext();
   const timeout = new Promise((resolve) => setTimeout(resolve, START_TIMEOUT_MS));
   await Promise.race([context.resume(), timeout]).catch(() => {}); // there may be no output device
+}
+
+/** @param {() => void} listener called when the result of `canChime` may have changed */
+export function watchAudio(listener) {
+  onChange = listener;
+}
+
+function makeContext() {
+  return Object.assign(new AudioContext(), { onstatechange: () => onChange() });
 }
 
 export function chime() {
@@ -45,6 +55,6 @@ export function chime() {
 function unlockAudio() {
   const { userActivation } = /** @type {any} */ (navigator); // missing in some browsers
   if (userActivation?.isActive === false) return; // keys such as Escape are not user gestures
-  context ??= new AudioContext();
+  context ??= makeContext();
   if (!canChime()) context.resume(); // iOS reports "interrupted" after an app switch
 }

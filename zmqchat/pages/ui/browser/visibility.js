@@ -36,8 +36,13 @@ export function whenFrameVisible(action) {
 }
 
 /** Whether the page has the focus and recent user input. */
+export function hasRecentInput(withinMs = ACTIVE_MS) {
+  return isPageVisible() && document.hasFocus() && performance.now() - lastInputAt < withinMs;
+}
+
+/** Like `hasRecentInput`, but false for an agent whose status is "away". */
 export function isUserActive() {
-  return isAvailable && document.hasFocus() && performance.now() - lastInputAt < ACTIVE_MS;
+  return isAvailable && hasRecentInput();
 }
 
 /** @param {boolean} isAway while true, the agent counts as inactive regardless of input */

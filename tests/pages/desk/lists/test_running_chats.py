@@ -1,0 +1,45 @@
+"""What only a browser shows. The rules are in tests/javascript/desk-running-chats.test.mjs."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.desk.lists.backlog import row
+from tests.support.browser.accessibility import is_accessible
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+# Playwright's own calls count as gestures, so the browser would block the sound only by chance.
+BLOCK_SOUND = """
+    Object.defineProperty(AudioContext.prototype, "state", {
+        get: () => (window.wasPressed ? "running" : "suspended"),
+    });
+    addEventListener("pointerdown", () => (window.wasPressed = true), { capture: true });
+"""
+
+
+def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(windows, start_cluster):
+    staff = start_cluster()
+    account = staff.hire("Anna")
+    anna = staff.peer(windows, account)
+    *chats, new = (windows.peers.customer(staff.urls[0], f"No. {n}", "hi") for n in range(9))
+    for customer in chats:
+        anna.say("One moment, please", to=customer.user)
+    page = staff.desk(windows, account, prepare=lambda page: page.add_init_script(BLOCK_SOUND)).page
+    expect(page.locator("#queue-group")).to_have_text("Your chats")
+    expect(page.locator("#waiting-count")).to_have_text("1")
+    third = row(page, chats[2].user)
+    expect(third).to_contain_text("answered")
+    place = third.bounding_box()
+    chats[2].say("Any news?")
+    expect(third).to_contain_text("your turn")
+    expect(page.locator("#waiting-count")).to_have_text("2")
+    assert third.bounding_box() == place
+
+    sound = page.get_by_role("button", name="Turn the sound on")
+    for width, height in [(1366, 650), (360, 640)]:
+        page.set_viewport_size({"width": width, "height": height})
+        expect(row(page, new.user)).to_be_in_viewport(ratio=1)
+        expect(sound).to_be_in_viewport(ratio=1)
+    sound.click()
+    expect(sound).to_be_hidden()
+    is_accessible(page)
