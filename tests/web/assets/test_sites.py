@@ -10,7 +10,7 @@ from pathlib import Path
 from urllib.parse import quote
 
 import pytest
-from tornado.httpclient import HTTPResponse
+from tornado.httpclient import AsyncHTTPClient, HTTPResponse
 
 from tests.support.client import DESK, V1Client, answer, fetch
 from tests.web.one_node import one_node
@@ -93,6 +93,21 @@ async def test_origin_named_by_the_widget(tmp_path: Path, host: str, code: int) 
         assert page.code == code
         assert page.headers["Content-Security-Policy"].endswith(" *") is (code != 200)
         assert ("page-framed.js" in page.body.decode()) is (code == 200)
+
+
+@pytest.mark.parametrize("accepted", ["gzip", "gzip, br"])
+async def test_a_first_page_view_loads_at_most_12_kb(tmp_path: Path, accepted: str) -> None:
+    """A closed widget loads two scripts. Their bodies count, compressed as the node sends them."""
+    size = 0
+    async with one_node(tmp_path, auth=ACCOUNTS) as node:
+        for path in ("/widget.js", "/widget-look.js?site=shop"):
+            response = await AsyncHTTPClient().fetch(
+                node.record.url + path,
+                headers={"Accept-Encoding": accepted},
+                decompress_response=False,
+            )
+            size += len(response.body)
+    assert size <= 12_000
 
 
 async def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
