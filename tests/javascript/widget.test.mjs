@@ -11,7 +11,7 @@ test("the count precedes any title, which is then restored", () => {
     const title = createPageTitle(page);
     for (const count of [1, 1, 12]) {
       title.show(count);
-      assert.deepEqual([page.title, title.read()], [`(${count}) ${own}`.trim(), own]);
+      assert.deepEqual([page.title, title.read()], [`(${count})\u00a0${own}`, own]);
     }
     title.show(0);
     assert.equal(page.title, own);
@@ -22,8 +22,9 @@ test("the site's changes to the title are followed", () => {
   for (const [written, own] of [
     ["Jackets", "Jackets"],
     ["Tents", "Tents"],
+    ["(1) Tents", "(1) Tents"],
     ["(1) Inbox", "(1) Inbox"],
-    ["New: (1) Tents | Shop", "New: Tents | Shop"],
+    ["New: (1)\u00a0Tents | Shop", "New: Tents | Shop"],
   ]) {
     for (const count of [0, 2]) {
       const page = { title: "Tents" };
@@ -32,7 +33,23 @@ test("the site's changes to the title are followed", () => {
       page.title = written;
       assert.equal(title.read(), own);
       title.show(count);
-      assert.equal(page.title, count ? `(2) ${own}` : own);
+      assert.equal(page.title, count ? `(2)\u00a0${own}` : own);
+    }
+  }
+});
+
+test("a title that the site saves and restores loses its outdated count", () => {
+  for (const own of ["Tents", "(1) Basket"]) {
+    const page = { title: own };
+    const title = createPageTitle(page);
+    title.show(1);
+    const saved = page.title;
+    for (const count of [2, 0]) {
+      page.title = "Come back!";
+      title.show(count);
+      page.title = saved;
+      title.show(count);
+      assert.equal(page.title, count ? `(2)\u00a0${own}` : own);
     }
   }
 });
@@ -74,29 +91,28 @@ test("a site's text leaves a draft or a file alone", () => {
 function runRecipe(name, events) {
   const manual = readFileSync(new URL("../../docs/developers/embed.md", import.meta.url), "utf8");
   const code = manual.split(/```(?:js)?\n/).find((block) => block.includes(`function ${name}(`));
-  const [listeners, calls, button] = [{}, [], { hidden: true }];
+  const [listeners, button] = [{}, { hidden: true }];
+  let visibility = "hidden";
+  const style = { setProperty: (_name, value) => (visibility = value) };
   runInNewContext(code, {
-    zmqchat(call, event, listener) {
-      if (call === "on") listeners[event] = listener;
-      else calls.push(call);
-    },
-    document: { querySelector: () => button },
+    zmqchat: (_call, event, listener) => (listeners[event] = listener),
+    document: { querySelector: () => button, documentElement: { style } },
     setTimeout: (action) => action(),
   });
   for (const [event, detail] of Object.entries(events)) listeners[event](detail);
-  return { isLauncherHidden: calls.at(-1) === "hide", isInvited: !button.hidden };
+  return { isLauncherHidden: visibility === "hidden", isInvited: !button.hidden };
 }
 
 test("the recipes neither invite nor hide while the availability is unknown", () => {
   for (const available of [true, false, null]) {
     const events = { availability: { available } };
     assert.equal(runRecipe("invite", events).isInvited, available === true);
-    assert.equal(runRecipe("keepLauncher", events).isLauncherHidden, available === false);
+    assert.equal(runRecipe("showLauncher", events).isLauncherHidden, available === false);
   }
 });
 
 test("the night's recipe hides no open chat and no unread answer", () => {
   const availability = { available: false };
-  assert.ok(!runRecipe("keepLauncher", { open: {}, availability }).isLauncherHidden);
-  assert.ok(!runRecipe("keepLauncher", { availability, unread: { count: 1 } }).isLauncherHidden);
+  assert.ok(!runRecipe("showLauncher", { open: {}, availability }).isLauncherHidden);
+  assert.ok(!runRecipe("showLauncher", { availability, unread: { count: 1 } }).isLauncherHidden);
 });

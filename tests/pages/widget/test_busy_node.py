@@ -16,6 +16,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 APPEARANCE = re.compile("widget-look")
 WAIT_MS = 3_600_000
+UNKNOWN = {"available": None, "hasConversation": False}
 BUSY = f"""document.currentScript.waitMs={WAIT_MS};
     document.currentScript.addEventListener("load", () => said.push(["deferred"]));"""
 # On a slow machine, the widget would otherwise take the node for dead.
@@ -47,7 +48,7 @@ def test_a_closed_widget_asks_again_until_it_is_admitted(windows, shop):
     widget = Widget(windows.page(shop.origin + shop.page(NO_TIMEOUT + identify()), prepare=defer))
     page = widget.page
     expect_deferred(widget)
-    assert widget.said("availability") == [{"available": None}]  # as from an old node
+    assert widget.said("availability") == [UNKNOWN]  # as from an old node
     widget.call("update", {"fields": {"Plan": "pro"}})
     page.evaluate("endWait()")
     expect_deferred(widget, 2)
@@ -118,6 +119,6 @@ def test_a_closed_widget_connects_without_a_response(context, shop, fault):
         wait_for(page, 1, held)
         page.evaluate("endWait()")
     expect(Widget(page).status).to_have_text("Connected")
-    assert Widget(page).said("availability") == [{"available": None}]
+    assert Widget(page).said("availability") == [UNKNOWN]
     expect(Widget(page).launcher).to_be_visible()
     page.unroute(APPEARANCE)

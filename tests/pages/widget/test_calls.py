@@ -59,7 +59,7 @@ def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
     widget.page.reload()
     widget.sees("for Kim")
     expect(widget.box).to_have_value("a draft")
-    assert widget.wait_for("availability")[-1] == {"available": True}
+    assert widget.wait_for("availability")[-1] == {"available": True, "hasConversation": True}
 
     windows.expected_error = re.compile("not_booted")
     widget.call("shutdown")

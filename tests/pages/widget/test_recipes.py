@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from pathlib import Path
 
@@ -10,6 +11,7 @@ from playwright.sync_api import expect
 
 from tests.pages.widget.site_users import make_token
 from tests.support.browser.sites import STUB, Widget
+from tests.support.browser.traffic import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -19,6 +21,7 @@ MANUAL = (ROOT / "docs/developers/embed.md").read_text(encoding="utf-8")
 # Only development builds run effects twice in StrictMode.
 REACT = ("react/umd/react.development.js", "react-dom/umd/react-dom.development.js")
 TURBO = ("@hotwired/turbo/dist/turbo.es2017-umd.js",)
+APPEARANCE = re.compile(r"/widget-look\.js")
 RENDER = """(props) => ReactDOM.flushSync(() => {
     window.app ??= ReactDOM.createRoot(document.querySelector("main"));
     const chat = props && React.createElement(SupportChat, props);
@@ -40,6 +43,7 @@ class App:
             pytest.skip("needs the npm packages that scripts/javascript installs")
         self.shop = shop
         self.user = None
+        self.body = "<main></main>"
         self.head = "".join(f'<script src="/npm/{name}"></script>' for name in libraries)
         self.head += f"""<title>App</title><link rel="icon" href="data:,">
             <script>{STUB}{find_code("getToken")}{find_code(function)}</script>
@@ -48,7 +52,7 @@ class App:
 
     def page(self):
         user = f'data-user-id="{self.user}"' if self.user else ""
-        html = f"<!doctype html><head>{self.head}</head><body {user}><main></main></body>"
+        html = f"<!doctype html><head>{self.head}</head><body {user}>{self.body}</body>"
         return self.shop.origin + self.shop.put(html)
 
     def open(self, windows):
@@ -141,18 +145,63 @@ def test_a_redirect_to_the_sign_in_page_signs_the_user_out(windows, shop):
     expect(widget.frame.locator("#who")).to_contain_text("Visitor")
 
 
-def test_cookie_consent(windows, shop):
+def add_shop_recipes(app):
+    """Add the product question, the invitation and the night's launcher, from a script file."""
+    (style,) = re.findall(r"```css\n(.*launcher-visibility.*)", MANUAL)
+    (invitation,) = re.findall(r'`(<button id="invitation".*?)`', MANUAL)
+    code = STUB + "".join(map(find_code, ("askAbout", "invite", "showLauncher")))
+    app.head += f"<style>{style}</style>"
+    app.body = f"""<button id="ask">Ask</button>{invitation}
+        <script src="{app.shop.put(code)}"></script>"""
+
+
+def load_with_consent(widget, available):
+    """Load the page as Cora, and let the node report this availability."""
+    page, held = widget.page, []
+    page.reload()
+    page.route(APPEARANCE, lambda route: held.append(route))  # noqa: PLW0108
+    page.evaluate("onConsent(true, 'cora')")
+    wait_for(page, 1, held)
+    expect(widget.launcher).to_have_css("visibility", "hidden")  # it does not flash
+    script = f"document.currentScript.available = {json.dumps(available)}"
+    held[0].fulfill(body=script, content_type="text/javascript")
+    page.evaluate('zmqchat("on", "availability", (detail) => (window.reported = detail))')
+    page.wait_for_function("([value]) => window.reported?.available === value", arg=[available])
+    page.unroute(APPEARANCE)
+
+
+def test_a_shop_with_cookie_consent(windows, shop):
     app = App(shop, "onConsent")
+    add_shop_recipes(app)
     app.user = "cora"
     widget = app.open(windows)
     page = widget.page
+    invitation = page.locator("#invitation")
     page.evaluate('zmqchat("identify", { id: "cora", getToken: () => (window.wasAsked = true) })')
     assert widget.kept() == []
     assert page.evaluate("window.wasAsked") is None
-    page.evaluate("onConsent(true, 'cora')")
-    widget.launcher.click()
+
+    page.clock.install()
+    for available in (False, None, True):
+        load_with_consent(widget, available)
+        expect(widget.launcher).to_be_visible(visible=available is not False)
+        expect(widget.status).to_have_text("Connected")
+    expect(invitation).to_be_hidden()
+    page.clock.fast_forward(20_000)
+    invitation.click()
+    expect(invitation).to_have_count(0)
+    page.click("#ask")
+    expect(widget.box).to_have_value("I have a question about the Alpine tent: ")
     widget.say("from Cora")
     assert widget.user == "shop:cora"
+    page.reload()
+    page.evaluate("onConsent(true, 'cora')")
+    expect(widget.box).to_be_visible()  # the chat stays open
+    widget.close()
+    load_with_consent(widget, available=False)  # she awaits an answer
+    expect(widget.launcher).to_be_visible()
+    expect(invitation).to_have_count(0)
+
     page.evaluate("onConsent(false, 'cora')")
     expect(widget.launcher).to_have_count(0)
     assert widget.kept() == []

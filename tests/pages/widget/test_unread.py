@@ -61,13 +61,15 @@ def test_unread_messages_are_counted_until_the_chat_opens(
     widget.is_labelled("Open chat, 3 unread")
     assert [one["text"] for one in widget.wait_for("message")] == ["three"]  # the others are old
     expect(widget.frame.locator("body")).to_have_attribute("data-sounded", "")
-    assert page.title() == "(3) The shop"
+    assert page.title() == "(3)\u00a0The shop"
     with page.expect_request(lambda one: "Basket" in (one.post_data or "")) as report:
         page.evaluate("document.title = 'Basket'")
     assert report.value.post_data_json["visit"]["title"] == "Basket"
     expect(page).to_have_title("(3) Basket")
     page.evaluate(SET_HIDDEN, False)
     assert page.title() == "Basket"
+    page.evaluate("document.title = '(3)\u00a0(1) Basket'")  # as the shop may have saved it
+    expect(page).to_have_title("(1) Basket")
 
     widget.launcher.click()
     widget.is_labelled("Close chat")

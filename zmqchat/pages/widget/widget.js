@@ -63,7 +63,7 @@ import { PageUser } from "./page-user.js";
   let isDeferred = false; // whether the frame is waiting for that
   let waits = 0; // responses with `waitMs`
   let admissionTimer = 0;
-  /** @type {{available: boolean | null} | null} */
+  /** @type {{available: boolean | null, hasConversation: boolean} | null} */
   let availability = null; // the detail of the last such event since `boot`
   let prefill = ""; // the text of an `open` call, until the frame has it
   let unread = 0;
@@ -121,7 +121,8 @@ import { PageUser } from "./page-user.js";
     const count = settings.title === "on" && document.hidden ? unread : 0;
     titleObserver.disconnect();
     pageTitle.show(count);
-    if (count) titleObserver.observe(document, { childList: true, characterData: true, subtree: true });
+    if (!pageTitle.hasShownCount()) return;
+    titleObserver.observe(document, { childList: true, characterData: true, subtree: true });
   }
 
   /**
@@ -154,9 +155,15 @@ import { PageUser } from "./page-user.js";
 
   /** @param {boolean | null} available null if unknown; nodes up to 0.8 do not report it */
   function setAvailable(available = null) {
-    if (!root.isConnected || (availability && availability.available === available)) return;
-    availability = { available };
+    const detail = { available, hasConversation: !pageUser.isPending && hasConversation() };
+    if (!root.isConnected || JSON.stringify(detail) === JSON.stringify(availability)) return;
+    availability = detail;
     emit("availability", availability);
+  }
+
+  /** Repeat the `availability` event if `hasConversation` has changed. */
+  function reportConversation() {
+    if (availability) setAvailable(availability.available);
   }
 
   /** @param {number} delay @param {() => void} action */
@@ -233,6 +240,7 @@ import { PageUser } from "./page-user.js";
     if (identity !== localData.all()[IDENTITY_KEY]) isAdmitted = true; // another person
     if (isOpen) rememberOpen();
     post("identify", { who: pageUser.toMessage() });
+    reportConversation();
     restore();
     load();
   }
@@ -291,6 +299,7 @@ import { PageUser } from "./page-user.js";
     methods.close();
     unload();
     if (root.isConnected && !pageUser.isPending) storage.claim(pageUser.current, settings.site);
+    reportConversation();
   }
 
   /** @param {string} name the id or account that another tab has stored; "" if it removed one */
@@ -322,10 +331,15 @@ import { PageUser } from "./page-user.js";
     return keys.some((key) => key === IDENTITY_KEY || key.startsWith(SIGNED_IN_PREFIX));
   }
 
-  /** Whether a token would expire, an answer may follow, or a message is unsent. */
+  /** Whether a token would expire, or the customer has a conversation. */
   function isUrgent() {
     const user = pageUser.current;
     if (waits > 2 && user && user.token && !user.getToken) return true;
+    return hasConversation();
+  }
+
+  /** Whether an answer may follow, or a message is unsent. */
+  function hasConversation() {
     const values = storage.all("browser");
     if (Date.now() - Number(values[LAST_MESSAGE_KEY]) < ACTIVE_MS) return true;
     return Object.keys(values).some((key) => key.startsWith(UNSENT_PREFIX));
@@ -486,6 +500,7 @@ import { PageUser } from "./page-user.js";
     keep({ area, key, text }) { // the frame asks this page to store a value
       storage.put(area === "tab" ? "tab" : "browser", key, text);
       if (key === LANGUAGE_KEY) loadAppearance();
+      if (key === LAST_MESSAGE_KEY) reportConversation();
     },
     token() { // a node has rejected the user's token
       const sender = frame;
@@ -522,7 +537,9 @@ import { PageUser } from "./page-user.js";
     const hasGuestLeft = chatKey === IDENTITY_KEY && !text && storage.hidesUser();
     if (hasGuestLeft && frame) endChat();
     else if (chatKey) post("elsewhere", { key: chatKey, text });
-    if (isDeferred && chatKey === LAST_MESSAGE_KEY) load();
+    if (chatKey !== LAST_MESSAGE_KEY) return;
+    reportConversation();
+    if (isDeferred) load();
   });
 
   // A page restored from the back/forward cache may have an outdated user or open state.
