@@ -15,7 +15,7 @@ from zmqchat.features.email.reading.document import has_html, list_bodies, to_ht
 from zmqchat.features.email.reading.mail import MailFile
 from zmqchat.features.email.reading.mime import Part
 from zmqchat.features.email.reading.transfer import decode_base64
-from zmqchat.features.email.text.html import find_elements
+from zmqchat.features.email.text.tokenizer import find_elements
 
 _JPEG_FRAMES = (0xFFC0, 0xFFC1, 0xFFC2)
 _MAX_JPEG_SEGMENTS = 100

@@ -1,82 +1,41 @@
-"""Converts the HTML of an e-mail to text, in linear time and without loading anything.
-
-It has its own tokenizer, because `html.parser` takes quadratic time for unclosed tags, and raises
-an error for some declarations, in Python versions that we support.
-"""
+"""Converts the HTML of an e-mail to text, in linear time and without loading anything."""
 
 from __future__ import annotations
 
-import html
 import re
 from collections import Counter
-from collections.abc import Iterator
-from dataclasses import dataclass, field
 
 from zmqchat.features.email.text import lists
-from zmqchat.features.email.text.looks import SEE_THROUGH, Look, read_hue, read_look
+from zmqchat.features.email.text.elements import (
+    CELLS,
+    CLOSES,
+    HEADINGS,
+    ROW_GROUPS,
+    TABLE_FRAME,
+    TABLE_PARTS,
+    VOID,
+    OpenElement,
+    make_element,
+)
 from zmqchat.features.email.text.outline import Box, Outline
-from zmqchat.features.email.text.styles import ZERO, StyleSheet, hides_content
+from zmqchat.features.email.text.styles import ZERO, StyleSheet
 from zmqchat.features.email.text.tables import Table, read_span
-from zmqchat.features.email.text.typesetting import add_typesetting
+from zmqchat.features.email.text.tokenizer import find_style_sheets, read_tokens
 from zmqchat.protocol.formatted_text import MARK, strike
 
 MAX_DEPTH = 500  # deeper elements get the state of their ancestor
-_MAX_INDENT = 8  # levels of quotes or lists; more would make the output quadratic
 
-# Each alternative consumes all that it scans, also if its end is missing. No repetition in
-# `attributes` may fail halfway: Python before 3.11.5 would mismatch the possessive group.
-_MARKUP = re.compile(
-    r"<!--(?:-?>|.*?(?:--!?>|\Z))"
-    r"|<(?P<raw>script|style|title|iframe)(?=[\s/>])(?:[^>]*+(?<=/)>|.*?(?:</(?P=raw)[^>]*+>?|\Z))"
-    r"|<(?P<end>/?)(?P<tag>[a-z][^\s/>]*+)"
-    r"""(?P<attributes>(?:[^>=]++|=\s*+(?:"[^"]*+"?|'[^']*+'?)?)*+)>?"""
-    r"|<[!?/][^>]*+>?",
-    re.DOTALL | re.IGNORECASE,
-)
-_ATTRIBUTE = re.compile(r"""([^\s=/]++)(?:\s*+=\s*+(?:"([^"]*+)"?|'([^']*+)'?|(\S*+)))?""")
-_HUGE_REFERENCE = re.compile(r"&#[0-9]{20,};?")  # `html.unescape` raises an error for some
+
 _SPACES = re.compile(r"[ \t\r\n\f]+")
 _INVISIBLE = re.compile(f"[\x00\u00ad\u034f\u200b\ufeff{MARK}]")
 _STRUCK = re.compile("\0([^\0]*+)\0")  # until a line is complete, NUL surrounds such text
 _STRUCK_GAP = re.compile(r"\0(\s*+)\0")
-_RELATIVE_SIZE = ("em", "%", "inherit")
 _HIDDEN_START, _HIDDEN_END = "[hidden text]", "[end of hidden text]"
 _HIDDEN = re.compile(
     rf"^{re.escape(_HIDDEN_START)}\n.*?(?:^{re.escape(_HIDDEN_END)}$|\Z)", re.DOTALL | re.MULTILINE
 )
 _EXPONENT = re.compile(r"[-+\u2212]?\d")
 _LINK = re.compile(r"(https?://|mailto:|tel:)(.+)", re.IGNORECASE)
-
-_VOID = {"area", "base", "br", "col", "embed", "hr", "img", "input", "link", "meta", "wbr"}
-_HEADINGS = {"h1", "h2", "h3", "h4", "h5", "h6"}
-_PARAGRAPHS = {"p", "pre", *_HEADINGS}
-_BLOCKS = _PARAGRAPHS | {
-    *("address", "article", "aside", "blockquote", "caption", "center", "dd", "div", "dl", "dt"),
-    *("fieldset", "figure", "footer", "form", "header", "hr", "li", "main", "nav", "ol"),
-    *("section", "table", "tr", "ul"),
-}
-_STRIKING = {"del", "s", "strike"}
-_CELLS = {"td", "th"}
-_ROW_GROUPS = {"caption", "colgroup", "tbody", "tfoot", "thead"}
-_TABLE_PARTS = {"tr", *_CELLS, *_ROW_GROUPS}
-_TABLE_FRAME = {"table", *_TABLE_PARTS} - {"caption", *_CELLS}  # its text is moved out of the table
-_OWN_FONT = {"button", "select", "table", "textarea"}  # they may not inherit the font size
-# The open elements that a start tag closes, since their end tags are optional.
-_CLOSES = {tag: {"p"} for tag in _BLOCKS} | {
-    **{tag: {"p", *_HEADINGS} for tag in _HEADINGS},
-    **{tag: {"p", "dd", "dt"} for tag in ("dd", "dt")},
-    **{tag: {"p", "caption", "colgroup", *_CELLS} for tag in _CELLS},
-    **{tag: {"p", *_TABLE_PARTS} for tag in _ROW_GROUPS},
-    **{tag: {tag} for tag in ("a", "button", "option")},
-    "li": {"p", "li"},
-    "tr": {"p", "caption", "colgroup", "tr", *_CELLS},
-}
-_CLOSABLE = set[str]().union(*_CLOSES.values())
-# The open elements that no start tag inside of an element closes.
-_SHIELDS = {tag: {"a"} for tag in _BLOCKS} | {
-    **{tag: {"a", "li", "dd", "dt"} for tag in ("blockquote", "dl", "ol", "ul")},
-    "table": _CLOSABLE,
-}
 
 
 def html_to_text(markup: str) -> str:
@@ -95,17 +54,14 @@ def read_outline(markup: str) -> Outline:
 
 
 def _convert(markup: str) -> _Converter:
-    sheets = (one[0] for one in _MARKUP.finditer(markup) if (one["raw"] or "").lower() == "style")
-    converter = _Converter(StyleSheet(sheet.partition(">")[2] for sheet in sheets))
-    position = 0
-    for match in _MARKUP.finditer(markup):
-        converter.add_text(_unescape(markup[position : match.start()]))
-        position = match.end()
-        if match["end"]:
-            converter.close(match["tag"].lower())
-        elif match["tag"]:
-            converter.open(match["tag"].lower(), _read_attributes(match["attributes"]))
-    converter.add_text(_unescape(markup[position:]))
+    converter = _Converter(StyleSheet(find_style_sheets(markup)))
+    for token in read_tokens(markup):
+        if isinstance(token, str):
+            converter.add_text(token)
+        elif token.is_end:
+            converter.close(token.name)
+        else:
+            converter.open(token.name, token.attributes)
     return converter
 
 
@@ -117,24 +73,6 @@ def split_hidden(text: str) -> tuple[str, str]:
     """Return the visible text, and the hidden text with its markers."""
     hidden = _HIDDEN.findall(text)
     return (_HIDDEN.sub("", text).strip("\n") if hidden else text), "\n".join(hidden)
-
-
-def find_elements(markup: str, tag: str) -> Iterator[dict[str, str]]:
-    """Yield the attributes of each element with this lower-case name."""
-    for match in _MARKUP.finditer(markup):
-        if not match["end"] and (match["tag"] or "").lower() == tag:
-            yield _read_attributes(match["attributes"])
-
-
-def _unescape(text: str) -> str:
-    return html.unescape(_HUGE_REFERENCE.sub("\ufffd", text)) if "&" in text else text
-
-
-def _read_attributes(source: str) -> dict[str, str]:
-    found: dict[str, str] = {}
-    for match in _ATTRIBUTE.finditer(source):
-        found.setdefault(match[1].lower(), _unescape(match[2] or match[3] or match[4] or ""))
-    return found
 
 
 def _link_suffix(label: str, href: str) -> str:
@@ -156,37 +94,13 @@ def _mark_struck(line: str) -> str:
     return _STRUCK.sub(lambda run: strike(run[1]), _STRUCK_GAP.sub(r"\1", line))
 
 
-@dataclass(slots=True)
-class _Element:
-    """An open element, with the state that it passes on to its content."""
-
-    tag: str = ""
-    is_hidden: bool = False
-    is_tiny: bool = False  # layouts set a font size of 0, and reset it further inside
-    is_invisible: bool = False  # by ``visibility``, which the content can reset too
-    closable: frozenset[str] = frozenset()  # the open elements that a start tag can close
-    outside: _Element | None = None  # for the frame of a table: the table's parent
-    keeps_spaces: bool = False
-    is_struck: bool = False
-    has_border: bool = False
-    quotes: int = 0
-    lists: int = 0
-    breaks: int = 0  # before and after it: 1 starts a line, and 2 a paragraph
-    number: int | None = None  # of the next item, in a numbered list
-    numbering: str = ""
-    style: dict[str, str] = field(default_factory=dict)
-    look: Look = field(default_factory=dict)
-    hue: str = ""  # of the background of a row or a cell
-    box: Box | None = None
-
-
 class _Converter:
     def __init__(self, sheet: StyleSheet) -> None:
         self.outline = Outline()
         self._follows_digit = False  # in this line, and not a raised one
         self._sheet = sheet
         self._hidden: list[str] = []
-        self._stack = [_Element()]
+        self._stack = [OpenElement()]
         self._open: Counter[str] = Counter()  # within the innermost table, which end tags stay in
         self._tables: list[tuple[Table, Counter[str]]] = []  # with the elements open around each
         self._output: list[str] = []  # all pieces and line ends, from which cells are cut
@@ -199,27 +113,27 @@ class _Converter:
         self._label: list[str] = []
 
     def open(self, tag: str, attributes: dict[str, str]) -> None:
-        if tag in _TABLE_PARTS and not self._open["table"]:
+        if tag in TABLE_PARTS and not self._open["table"]:
             attributes = {}  # browsers ignore the tag
-        if tag == "table" and self._stack[-1].tag in _TABLE_FRAME:
+        if tag == "table" and self._stack[-1].tag in TABLE_FRAME:
             self.close("table")
-        while not self._stack[-1].closable.isdisjoint(_CLOSES.get(tag, ())):
+        while not self._stack[-1].closable.isdisjoint(CLOSES.get(tag, ())):
             self._pop()
         parent = self._stack[-1]
-        element = self._inherit(parent, tag, attributes)
-        if element.breaks or tag == "br" or tag in _CELLS:
-            self._hidden.append(" " if tag in _CELLS else "\n")
+        element = make_element(self._sheet, parent, tag, attributes)
+        if element.breaks or tag == "br" or tag in CELLS:
+            self._hidden.append(" " if tag in CELLS else "\n")
         if not element.is_hidden:
             self._break(element.breaks)
             self._start(element, parent, attributes)
-        if tag not in _VOID and len(self._stack) <= MAX_DEPTH:
+        if tag not in VOID and len(self._stack) <= MAX_DEPTH:
             self._stack.append(element)
             self._enter_table_part(element, attributes)
             self._open[tag] += 1
 
     def close(self, tag: str) -> None:
-        if tag in _HEADINGS:  # each of their end tags closes any heading
-            tag = next((one for one in _HEADINGS if self._open[one]), tag)
+        if tag in HEADINGS:  # each of their end tags closes any heading
+            tag = next((one for one in HEADINGS if self._open[one]), tag)
         if self._open[tag]:
             while self._pop() != tag:
                 pass
@@ -266,55 +180,7 @@ class _Converter:
             self._lines.append(mark_hidden("\n".join(hidden)))
         return "\n".join(self._lines)
 
-    def _inherit(self, parent: _Element, tag: str, attributes: dict[str, str]) -> _Element:
-        closable = parent.closable.difference(_SHIELDS.get(tag, ())) | _CLOSABLE & {tag}
-        outside = parent.outside or parent
-        parent = parent if tag in _TABLE_PARTS else outside
-        style = self._sheet.apply(tag, attributes)
-        display = "block" if tag in _BLOCKS - _TABLE_FRAME else "inline"
-        has_size = tag in _OWN_FONT or (tag == "font" and "size" in attributes)
-        size = style.get("font-size", "medium" if has_size else "inherit")
-        visibility = style.get("visibility", "hidden" if parent.is_invisible else "visible")
-        is_relative = size.endswith(_RELATIVE_SIZE) and not size.endswith("rem")
-        # Gmail indents new text with a blockquote that has no border.
-        is_indent = style.get("border") == "none" and "border-left" not in style
-        is_quote = tag == "blockquote" and (attributes.get("type") == "cite" or not is_indent)
-        # Outlook writes each line as a paragraph without margins.
-        is_line = attributes.get("class", "").startswith("Mso") or ZERO.fullmatch(
-            style.get("margin", style.get("margin-bottom", ""))
-        )
-        decoration = style.get("text-decoration", "line-through" if tag in _STRIKING else "")
-        is_block = tag in _BLOCKS or (style.get("display") == "block" and tag not in _VOID)
-        is_inline = not (is_block or tag in _TABLE_PARTS or tag in {"html", "body"})
-        hue = ""
-        if tag in _TABLE_PARTS:
-            background = style.get("background", attributes.get("bgcolor", ""))
-            hue = parent.hue if background in SEE_THROUGH else read_hue(background)
-        look = read_look(parent.look, tag, attributes, style, is_inline=is_inline)
-        add_typesetting(look, tag, attributes, style)
-        return _Element(
-            tag,
-            is_hidden=parent.is_hidden
-            or tag == "template"
-            or hides_content(style, "none" if "hidden" in attributes else display),
-            is_tiny=bool(ZERO.fullmatch(size)) or (parent.is_tiny and is_relative),
-            is_invisible=visibility == "hidden",
-            closable=closable,
-            outside=outside if tag in _TABLE_FRAME else None,
-            keeps_spaces=parent.keeps_spaces
-            or tag == "pre"
-            or style.get("white-space", "").startswith("pre"),
-            is_struck=parent.is_struck or "line-through" in decoration,
-            has_border="solid" in style.get("border", ""),
-            quotes=min(parent.quotes + is_quote, _MAX_INDENT),
-            lists=min(parent.lists + (tag in {"ol", "ul"}), _MAX_INDENT),
-            breaks=2 if tag in _PARAGRAPHS and not is_line else int(is_block),
-            style=style,
-            look=look,
-            hue=hue,
-        )
-
-    def _start(self, element: _Element, parent: _Element, attributes: dict[str, str]) -> None:
+    def _start(self, element: OpenElement, parent: OpenElement, attributes: dict[str, str]) -> None:
         match element.tag:
             case "br":
                 self._end_line()
@@ -334,7 +200,9 @@ class _Converter:
             case "img":
                 self._add_image(element, attributes)
 
-    def _start_item(self, item: _Element, parent: _Element, attributes: dict[str, str]) -> None:
+    def _start_item(
+        self, item: OpenElement, parent: OpenElement, attributes: dict[str, str]
+    ) -> None:
         mark = "-"
         if parent.number is not None:
             number = lists.read_number(attributes.get("value", ""), parent.number)
@@ -344,7 +212,7 @@ class _Converter:
         self._bullet = f"{'  ' * (item.lists - 1)}{mark} "
         self.outline.items.add(self.outline.length)
 
-    def _add_image(self, image: _Element, attributes: dict[str, str]) -> None:
+    def _add_image(self, image: OpenElement, attributes: dict[str, str]) -> None:
         alt = attributes.get("alt", "")
         if not any(map(str.isalnum, alt)):
             self.add_text(alt)  # an emoji that was sent as a picture
@@ -368,7 +236,7 @@ class _Converter:
             self._leave_table_part(element)
         return element.tag
 
-    def _enter_table_part(self, element: _Element, attributes: dict[str, str]) -> None:
+    def _enter_table_part(self, element: OpenElement, attributes: dict[str, str]) -> None:
         tag, position = element.tag, len(self._output)
         if tag == "table":
             has_border = not ZERO.fullmatch(attributes.get("border", "0"))
@@ -379,9 +247,9 @@ class _Converter:
             table.is_layout |= tag == "blockquote" or len(self._stack) > MAX_DEPTH
             if tag == "tr":
                 table.end_row()
-            elif tag in _ROW_GROUPS:
+            elif tag in ROW_GROUPS:
                 table.end_group()
-            elif tag in _CELLS:
+            elif tag in CELLS:
                 element.box = Box(
                     start=self.outline.length,
                     first_image=len(self.outline.images),
@@ -392,13 +260,13 @@ class _Converter:
                 )
                 table.start_cell(position, element.box, has_border=element.has_border)
 
-    def _leave_table_part(self, element: _Element) -> None:
+    def _leave_table_part(self, element: OpenElement) -> None:
         table = self._tables[-1][0]
         if element.tag == "table":
             self._open = self._tables.pop()[1]
             if not element.is_hidden:
                 self._end_table(table, "> " * element.quotes)
-        elif element.tag in _ROW_GROUPS:
+        elif element.tag in ROW_GROUPS:
             table.end_group()
         elif element.tag == "tr" and not element.is_hidden:
             table.end_row(even_if_empty=True)

@@ -7,9 +7,10 @@ from collections.abc import Iterator, Sequence
 from urllib.parse import unquote
 
 from zmqchat.features.email.text.folding import fold
-from zmqchat.features.email.text.html import find_elements, html_to_text
+from zmqchat.features.email.text.html import html_to_text
 from zmqchat.features.email.text.introductions import find_introduction
 from zmqchat.features.email.text.lines import read_lines
+from zmqchat.features.email.text.tokenizer import find_elements
 from zmqchat.features.importing.format import records
 from zmqchat.features.importing.sources.chatwoot.wire import ChatwootMessage, dig
 from zmqchat.features.importing.sources.remote.conversion import join_texts

@@ -11,7 +11,8 @@ from urllib.parse import unquote_plus
 from msgspec import UNSET, UnsetType
 from msgspec.structs import asdict, astuple
 
-from zmqchat.features.email.text.html import find_elements, html_to_text
+from zmqchat.features.email.text.html import html_to_text
+from zmqchat.features.email.text.tokenizer import find_elements
 from zmqchat.features.importing.format import records
 from zmqchat.features.importing.format.report import Caution, ImportReport, Skip
 from zmqchat.features.importing.sources.intercom import wire

@@ -1,0 +1,69 @@
+"""Splits HTML into tags and text, in linear time.
+
+`html.parser` takes quadratic time for unclosed tags, and raises an error for some declarations, in
+Python versions that we support.
+"""
+
+from __future__ import annotations
+
+import html
+import re
+from collections.abc import Iterator
+from typing import NamedTuple
+
+# Each alternative consumes all that it scans, also if its end is missing. No repetition in
+# `attributes` may fail halfway: Python before 3.11.5 would mismatch the possessive group.
+_MARKUP = re.compile(
+    r"<!--(?:-?>|.*?(?:--!?>|\Z))"
+    r"|<(?P<raw>script|style|title|iframe)(?=[\s/>])(?:[^>]*+(?<=/)>|.*?(?:</(?P=raw)[^>]*+>?|\Z))"
+    r"|<(?P<end>/?)(?P<tag>[a-z][^\s/>]*+)"
+    r"""(?P<attributes>(?:[^>=]++|=\s*+(?:"[^"]*+"?|'[^']*+'?)?)*+)>?"""
+    r"|<[!?/][^>]*+>?",
+    re.DOTALL | re.IGNORECASE,
+)
+_ATTRIBUTE = re.compile(r"""([^\s=/]++)(?:\s*+=\s*+(?:"([^"]*+)"?|'([^']*+)'?|(\S*+)))?""")
+_HUGE_REFERENCE = re.compile(r"&#[0-9]{20,};?")  # `html.unescape` raises an error for some
+
+
+class HtmlTag(NamedTuple):
+    """A start tag or an end tag."""
+
+    name: str
+    attributes: dict[str, str]
+    is_end: bool
+
+
+def read_tokens(markup: str) -> Iterator[HtmlTag | str]:
+    """Yield the tags and the texts between them, without comments, scripts and style sheets."""
+    position = 0
+    for match in _MARKUP.finditer(markup):
+        yield _unescape(markup[position : match.start()])
+        position = match.end()
+        if match["tag"]:
+            attributes = {} if match["end"] else _read_attributes(match["attributes"])
+            yield HtmlTag(match["tag"].lower(), attributes, bool(match["end"]))
+    yield _unescape(markup[position:])
+
+
+def find_style_sheets(markup: str) -> Iterator[str]:
+    for match in _MARKUP.finditer(markup):
+        if (match["raw"] or "").lower() == "style":
+            yield match[0].partition(">")[2]
+
+
+def find_elements(markup: str, tag: str) -> Iterator[dict[str, str]]:
+    """Yield the attributes of each element with this lower-case name."""
+    for match in _MARKUP.finditer(markup):
+        if not match["end"] and (match["tag"] or "").lower() == tag:
+            yield _read_attributes(match["attributes"])
+
+
+def _unescape(text: str) -> str:
+    return html.unescape(_HUGE_REFERENCE.sub("\ufffd", text)) if "&" in text else text
+
+
+def _read_attributes(source: str) -> dict[str, str]:
+    found: dict[str, str] = {}
+    for match in _ATTRIBUTE.finditer(source):
+        found.setdefault(match[1].lower(), _unescape(match[2] or match[3] or match[4] or ""))
+    return found
