@@ -143,6 +143,8 @@ async def test_mail_server_is_entered_tested_and_held_after_a_restore(
             assert (await send_test())["reason"] == "incomplete"
             assert (await ask(f"{here.url}/api/mail/test", admin(here), {"to": "x"})).code == 400
 
+            await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
+            await store_draft(store, draft("zoe", "Before the setup", agent="anna"))
             await store.write(restore_hold.begin)
             look = {"look.name": "Tent Shop", "look.logo": "https://shop.example/logo.png"}
             await post(here, "settings/site/shop", changes=look)
@@ -162,12 +164,12 @@ async def test_mail_server_is_entered_tested_and_held_after_a_restore(
             result = await send_test()
             assert (result["ok"], result["status"], result["response"]) == (True, 250, "taken")
             send_reset()
-            await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
             await store_draft(store, draft("zoe", "It ships today", agent="anna"))
             await until("all mails", lambda: len(server.mails) == 3, lambda: server.mails)
     texts = {str(one["To"]): text_of(one) for one in server.mails}
     assert f"{here.url}/reset" in texts["anna@shop.example"]
     assert "It ships today" in texts["zoe@example.com"]
+    assert "Before the setup" not in texts["zoe@example.com"]
     mails = {str(one["To"]): one for one in server.mails}
     letter = mails.pop("zoe@example.com")
     assert letter["From"].addresses[0].display_name == "anna at Tent Shop"

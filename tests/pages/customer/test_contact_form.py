@@ -127,13 +127,17 @@ def test_queue_position_appears_only_while_an_agent_is_there(windows, running):
     expect(widget.frame.locator("#queue")).to_be_empty()
 
 
-def test_without_mail_no_address_is_asked_but_one_can_be_given(windows, staff):
+def test_without_mail_an_address_is_asked_but_nothing_is_promised(windows, staff):
     customer = windows.customer(staff.urls[0])
     customer.say("hello")
     page = customer.page
+    page.locator("#address").fill("ida@work.example")
+    page.locator("#follow-up").get_by_role("button", name="Save").click()
+    expect(page.locator("#address-card")).to_contain_text("Our team may write to ida@work.example")
     expect(page.get_by_text("You'll find our answer here when you come back.")).to_be_visible()
-    expect(page.locator("#address")).to_be_hidden()
+    expect(page.locator("#address-thanks")).to_be_hidden()
     open_contact_form(page)
+    page.locator("#reach-email").clear()
     page.locator("#reach-name").fill("ida@mail.example")  # the wrong field
     page.keyboard.press("Enter")
     expect(page.locator("#reach-saved")).to_have_text("Your address ida@mail.example is saved.")

@@ -28,9 +28,10 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 def talk(windows: Windows, url: str, name: str, lines: int, **options: Any) -> CustomerPage:
-    """Send more messages than fit on a phone."""
+    """Send more messages than fit on a phone, as a customer who has declined to give an address."""
     customer = windows.customer(url, **options)
     customer.enter(name)
+    customer.page.evaluate("localStorage.setItem('zmqchat-address-declined', Date.now())")
     expect(customer.status).to_have_attribute("data-state", "online")
     customer.say_at_once(*(f"line {number}" for number in range(1, lines + 1)))
     customer.sees(f"line {lines}")

@@ -202,7 +202,7 @@ export class ContactForm {
     this.#form.classList.remove(EXPANDED_CLASS);
     if (!this.#isRequired) browserStorage.set(STATE_KEY, this.#isAway ? ASKED_EMAIL : ASKED_NAME);
     else if (this.#savedEmail) browserStorage.set(STATE_KEY, COMPLETED);
-    if (this.#isAway && !this.#isOpenedByUser && !this.#savedEmail) this.#onDeclined();
+    if (this.#isAway && !this.#isOpenedByUser && !this.#savedEmail && asksForEmail()) this.#onDeclined();
     this.#isOpenedByUser = false;
     this.#render();
     this.#onChanged();

@@ -1,13 +1,14 @@
 /**
  * The automatic message below an unanswered question. It says when and where the answer will
- * arrive, and asks for an e-mail address if the answer can be e-mailed.
+ * arrive, and asks for an e-mail address if the answer can be e-mailed. It also asks if e-mail is
+ * not set up, since an agent can write from a mail program, but then promises nothing.
  *
  * It appears at once while no agent is available, and otherwise after `PATIENCE_MS`. It is not
  * stored, and the next answer removes it.
  *
  * @typedef {import("../client/protocol.js").Message} Message
  * @typedef {import("./contact-form.js").Contact} Contact
- * @typedef {Awaited<ReturnType<import("../net/api.js").Api["getContactStatus"]>>} ContactStatus
+ * @typedef {ApiSchemas["ContactStatus"]} ContactStatus
  */
 
 import { Resource } from "../net/resource.js";
@@ -32,6 +33,9 @@ const DECLINED_MS = 24 * 3600_000; // how long "No, thanks" applies
 const DECLINED_KEY = "zmqchat-address-declined"; // holds the time
 const SAVED_KEY = "zmqchat-address-saved"; // holds the time; its change notifies other tabs
 
+const TEXTS_WITH_MAIL = Object.freeze({ question: "contact.away", submit: "address.submit", saved: "address.saved" });
+const TEXTS_WITHOUT_MAIL = Object.freeze({ question: "contact.email_only", submit: "contact.save", saved: "address.may_write" });
+
 /** Reset the question for the next user of this browser. */
 export function resetFollowUp() {
   for (const key of [DECLINED_KEY, SAVED_KEY]) browserStorage.set(key, "");
@@ -48,6 +52,7 @@ export class FollowUp {
   /** @type {Contact} */
   #contact = { email: "" };
   #mailWorks = sendsMail;
+  #isMailOff = false; // not set up, as opposed to paused, failing or held
   #promisedSeq = -1; // the message whose answer can be e-mailed, as a node has confirmed
   /** @type {Message[]} the customer's messages since the last answer */
   #unanswered = [];
@@ -209,6 +214,7 @@ export class FollowUp {
     if (status && error) return; // a failed refresh brings nothing new
     if (status) {
       this.#mailWorks = status.mailWorks;
+      this.#isMailOff = status.mailOff ?? false;
       this.#contact = status;
       this.#bouncedEmail = status.bounced ? status.email : "";
       this.mailedSeq = status.mailedSeq ?? 0;
@@ -264,7 +270,7 @@ export class FollowUp {
   }
 
   get #mayAsk() {
-    return this.#mailWorks && site.contact.ask !== "off";
+    return (this.#mailWorks || this.#isMailOff) && site.contact.ask !== "off";
   }
 
   #render() {
@@ -276,18 +282,20 @@ export class FollowUp {
     const isFree = isVisible && !contactForm.isOpen; // one question at a time
     const lacksAddress = isFree && this.#mayAsk && !email;
     const isAsking = isFree && (this.#isEditing || (lacksAddress && !isDeclined));
-    const hasCard = this.#mailWorks && email !== "" && !isAsking;
-    const isPromised = hasCard && !unsubscribed;
+    const hasCard = (this.#mailWorks || this.#mayAsk) && email !== "" && !isAsking;
+    const isPromised = hasCard && this.#mailWorks && !unsubscribed;
     const isThanked = isPromised && this.#isJustSaved && isFree;
 
+    const texts = this.#isMailOff ? TEXTS_WITHOUT_MAIL : TEXTS_WITH_MAIL;
     const sentences = this.#needsAnswer ? [availability.describeWait()] : [];
     if (email !== this.#contact.email) sentences.push(t("address.bounced", { email: this.#bouncedEmail }));
-    if (isAsking || (isPromised && this.#isJustSaved)) sentences.push(t("contact.away"));
+    if (isAsking || (isPromised && this.#isJustSaved)) sentences.push(t(texts.question));
     else if (!isPromised && isFree) sentences.push(t("address.in_chat"));
     setText(byId("follow-up-text", HTMLElement), sentences.join(" "));
-    const cardTitle = t(unsubscribed ? "address.unsubscribed" : "address.saved");
+    const cardTitle = t(unsubscribed ? "address.unsubscribed" : texts.saved);
     setText(byId("address-title", HTMLElement), cardTitle);
     setText(byId("address-saved", HTMLElement), email);
+    setText(byId("address-submit", HTMLElement), t(texts.submit));
     setText(byId("address-skip", HTMLElement), t(email ? "message.cancel" : "contact.skip"));
     byId("address-card", HTMLElement).classList.toggle("promised", isPromised);
     const parts = {
@@ -307,6 +315,7 @@ export class FollowUp {
   #startAsking() {
     const texts = this.#unanswered.filter(({ msg, file }) => msg !== file?.name);
     this.#form.fill(lastAddress(texts.map(({ msg }) => msg).join("\n")));
+    if (this.#isMailOff) return; // the answer arrives in the chat, so the focus stays there
     setTimeout(() => {
       const { composer } = this.#options.chat;
       const focused = document.activeElement;

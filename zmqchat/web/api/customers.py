@@ -10,6 +10,7 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity, check_is_agent, check_read_scope
 from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.outbound.mail import mailer
 from zmqchat.protocol.customer_profile import (
     CustomerAddress,
     Details,
@@ -123,6 +124,7 @@ class ContactStatus(msgspec.Struct, rename="camel", omit_defaults=True):
     bounced: bool = False
     mailed_seq: int = 0
     done: bool = False
+    mail_off: bool = False
 
 
 class SignedInReport(msgspec.Struct, forbid_unknown_fields=True):
@@ -161,6 +163,7 @@ class ContactStatusHandler(ApiHandler):
         `bounced` is present if the last e-mail found no such address. `mailedSeq` is the last
         unread answer that was e-mailed from a mailbox; it does not say whether anyone replied.
         `done` is present while the conversation is closed, unless it continues by e-mail.
+        `mailOff` is present if e-mail is not set up, but not while it is paused, failing or held.
         """
         name, store = await self.checked_conversation(user), self.services.store
         details, edits = await store.read(customer_profile.find_with_edits, name)
@@ -179,6 +182,7 @@ class ContactStatusHandler(ApiHandler):
                 bounced=bool(email) and has_bounced,
                 mailed_seq=0 if has_bounced else max(mailed, default=0),
                 done=await store.read(closing.is_done_for_customer, name),
+                mail_off=mailer.make_receiver(self.services.settings.merged) is None,
             )
         )
 

@@ -78,8 +78,14 @@ def test_without_a_mail_server_the_agent_can_write_an_e_mail(windows, staff):
     desk.select("Ina Peak")
     outlook = desk.page.locator("#outlook")
     outlook.get_by_role("button", name="Use this address").click()
-    expect(outlook).to_contain_text("e-mail is not set up")
-    expect(outlook.get_by_role("link")).to_have_attribute("href", "mailto:ina%40example.com")
+    expect(outlook).to_contain_text("This will not be e-mailed: e-mail is not set up")
+    expect(outlook).to_contain_text("Not verified")
+    expect(outlook.get_by_role("link")).to_have_attribute("href", "mailto:ina@example.com")
+    desk.page.locator("#customer-email-edit").click()
+    desk.page.locator("#customer input").fill("ina?body=a&b#c@example.com")
+    desk.page.keyboard.press("Enter")
+    encoded = "mailto:ina%3Fbody%3Da%26b%23c@example.com"
+    expect(outlook.get_by_role("link")).to_have_attribute("href", encoded)
 
 
 def test_the_chat_promises_no_e_mail_to_an_unsubscribed_address(windows, mailing_staff):
