@@ -8,7 +8,7 @@
  *
  * @typedef {import("../client/protocol.js").Message} Message
  * @typedef {import("./contact-form.js").Contact} Contact
- * @typedef {ApiSchemas["ContactStatus"]} ContactStatus
+ * @typedef {Awaited<ReturnType<import("../net/api.js").Api["getContactStatus"]>> & {mailOff?: boolean}} ContactStatus
  */
 
 import { Resource } from "../net/resource.js";
