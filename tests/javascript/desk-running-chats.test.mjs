@@ -2,7 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SafeStorage } from "../../zmqchat/pages/client/safe-storage.js";
 import { groupRows, ListLayout } from "../../zmqchat/pages/desk/lists/list-layout.js";
-import { LONG_SILENCE_MS, RunningChats } from "../../zmqchat/pages/desk/state/running-chats.js";
+import {
+  LONG_SILENCE_MS,
+  RunningChats,
+  STAY_MS,
+} from "../../zmqchat/pages/desk/state/running-chats.js";
 
 /** `cases` begins with the newest message. All customers are in the chat. */
 function makeDesk(cases, storage = new SafeStorage(() => null)) {
@@ -18,8 +22,8 @@ function makeDesk(cases, storage = new SafeStorage(() => null)) {
     team: { user: "me", isMine: ({ assignee }) => assignee === "me" },
   };
   const running = new RunningChats(sources, storage);
-  const list = () => {
-    running.update();
+  const list = (now = 1000) => {
+    running.update(now);
     return running.names;
   };
   return { ...sources, here, running, list, storage };
@@ -54,17 +58,25 @@ test("the order survives a reload during which rows arrive one by one", () => {
   const { list, presence, here } = makeDesk({ ann: {}, bob: {} }, before.storage);
   presence.isLoaded = false;
   here.delete("ann");
-  assert.deepEqual(list(), ["bob"]);
+  assert.deepEqual(list(Infinity), ["bob"]);
   presence.isLoaded = true;
   here.add("ann");
   assert.deepEqual(list(), ["ann", "bob"]);
+});
+
+test("a customer who has left keeps the row for a while", () => {
+  const { list, here } = makeDesk({ bob: {}, ann: {} });
+  list();
+  here.delete("ann");
+  assert.deepEqual(list(999 + STAY_MS), ["ann", "bob"]);
+  assert.deepEqual(list(1000 + STAY_MS), ["bob"]);
 });
 
 test("an erased customer leaves the storage", () => {
   const { list, roster, storage } = makeDesk({ ann: {} });
   list();
   assert.equal(storage.keys("").length, 1);
-  roster.names = [];
+  roster.summary = () => ({ case: null, lastTime: "" });
   list();
   assert.deepEqual(storage.keys(""), []);
 });

@@ -72,10 +72,12 @@ def test_the_bell_counts_an_assignment_whose_row_is_out_of_view(windows, start_c
     page, count = desk.page, desk.page.locator("#bell-count")
     desk.open_tab("Waiting")
     expect(desk.person("D")).to_contain_text("from Bodo")
-    expect(count).to_have_text("1")  # an assignment does not lift its row
-    page.locator("#waiting-panel").evaluate("(panel) => panel.scrollBy(0, 100)")
     expect(count).to_have_text("0")
-    desk.select("C")
+    page.locator("#waiting-panel").evaluate("(panel) => panel.scrollBy(0, 100)")
+    expect(count).to_have_text("1")
+    page.locator("#waiting-panel").evaluate("(panel) => panel.scrollTo(0, 0)")
+    expect(count).to_have_text("0")
+    desk.select("A")
     page.wait_for_function("() => getComputedStyle(back, '::after').content !== 'none'")
 
 

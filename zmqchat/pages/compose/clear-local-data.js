@@ -65,6 +65,7 @@ export function clearLocalData(user) {
   tabStorage.removeAll(`${ACTION_PREFIX}${user}/`);
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
   tabStorage.set(`zmqchat-seen/${user}`, ""); // see desk/seen/seen.js
+  tabStorage.set(`zmqchat-running/${user}`, ""); // see desk/state/running-chats.js
   closeNotifications(user); // a customer's conversation is named after the customer
   allowUnload();
 }

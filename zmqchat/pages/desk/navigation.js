@@ -85,13 +85,13 @@ export class Navigation {
   }
 
   /**
-   * Open a conversation and scroll to its row.
+   * Open a conversation and scroll to its row, unless that would move rows under the pointer.
    * @param {string} name
    */
   goTo(name) {
     this.#components.search.palette.close();
     this.open(name);
-    this.#components.lists.reveal(name);
+    if (!this.#components.lists.isPointedAt) this.#components.lists.reveal(name);
   }
 
   /**
@@ -160,10 +160,11 @@ export class Navigation {
     if (name !== null) this.openForReply(name);
   }
 
-  /** Cycle through this agent's waiting customers, starting with any that have notifications. */
+  /** Cycle through this agent's waiting customers, or else running chats. Notifications come first. */
   openOwnWaiting() {
     const { chat, lists } = this.#components;
-    const names = lists.queue.myWaiting;
+    const { myWaiting } = lists.queue;
+    const names = myWaiting.length > 0 ? myWaiting : lists.running.names;
     const notified = lists.queue.notified.find((name) => name !== chat.name);
     const name = notified ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
     if (name === undefined) showToast(t("desk.mine_none_waiting"), "good");
@@ -177,13 +178,14 @@ export class Navigation {
   }
 
   /**
-   * Record that the agent skips the open conversation. Following a notification is only an
-   * interruption.
+   * Record that the agent skips the open conversation. Following a notification, or turning from
+   * other work to a live chat, is only an interruption.
    * @param {string} next
    */
   #skipFor(next) {
     const { chat, lists } = this.#components;
-    const isSkip = chat.name !== next && !lists.queue.notified.includes(next);
+    const turnsToChat = lists.isLive(next) && !lists.isLive(chat.name ?? "");
+    const isSkip = chat.name !== next && !turnsToChat && !lists.queue.notified.includes(next);
     if (chat.name !== null && isSkip) lists.queue.skip(chat.name);
   }
 }

@@ -331,7 +331,7 @@ def test_assignments_and_mentions_in_the_queue(windows, staff, queue):
     desk.selected.hover()  # releases the order of the rows
     colleague.request(f"/api/conversations/{cem.user}/entries", {"msg": "@Ines refund?"})
     colleague.request(f"/api/conversations/{bea.user}/case", {"act": "give", "to": account})
-    expect(page.locator("#waiting-panel .name")).to_have_text(["Ada", "Bea"])
+    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Ada"])
     expect(desk.person("Bea")).to_contain_text("from Olaf")
     page.keyboard.press("Alt+c")
     desk.wait_for_actions()
@@ -361,10 +361,11 @@ def test_assignments_and_mentions_in_the_queue(windows, staff, queue):
     desk.open_tab("Waiting")
     expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
     desk.say("here I am")
-    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea"])
+    expect(page.locator("#waiting-count")).to_have_text("1")
     with page.expect_response("**/api/notifications/read"):
         colleague.request(f"/api/conversations/{cem.user}/entries", {"msg": "it has shipped"})
-    expect(page.locator("#waiting-panel .name")).to_have_text(["Bea", "Cem"])
+    expect(desk.person("Cem")).to_contain_text("your turn")
+    expect(page.locator("#waiting-count")).to_have_text("2")
 
 
 def test_a_bad_rating_stays_out_of_the_queue(windows, staff, queue):

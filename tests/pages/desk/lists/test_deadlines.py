@@ -105,18 +105,19 @@ def test_a_chat_is_noticed_below_departed_rows_and_after_a_reconnect(windows, st
     for name in ("Select all", "Done", "Close anyway"):
         colleague.get_by_role("button", name=name).click()
     expect(page.locator("#waiting-count")).to_have_text("0")
-    windows.peers.customer(staff.urls[0], "Ada", "hi")
+    ada = windows.peers.customer(staff.urls[0], "Ada", "hi")
     page.get_by_role("button", name="1 here now").click()
     expect(first_row(page)).to_contain_text("Ada")
 
+    staff.erase(ada.user)  # or the desk would sound for her when it loads
     page.reload()  # forgets the sound that was just played
-    first_row(page).click()
+    page.get_by_role("tab", name="Waiting 0").click()
     page.evaluate(COUNT_NOTES)
     page.evaluate("Object.defineProperty(document, 'visibilityState', { value: 'hidden' }); 0")
     broken = traffic.wires[-1]
     traffic.lets_in = lambda wire, _: wire is not broken
     windows.peers.customer(staff.urls[0], "Bob", "hello?")
-    expect(colleague.locator("#waiting-count")).to_have_text("2")
+    expect(colleague.locator("#waiting-panel")).to_contain_text("Bob")
     broken.close()
     expect(page.locator("body")).to_have_attribute("data-notes", "2")
 

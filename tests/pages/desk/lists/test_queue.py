@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_handover_keeps_its_place_and_a_scheduled_answer_is_skipped(windows, start_cluster):
+def test_handover_keeps_its_turn_and_a_scheduled_answer_is_skipped(windows, start_cluster):
     staff = start_cluster()
     account, greta = staff.hire("Anna"), staff.peer(windows, staff.hire("Greta"))
     ada, bea, cem = (windows.peers.customer(staff.urls[0], n, "hi") for n in ("Ada", "Bea", "Cem"))
@@ -27,7 +27,7 @@ def test_handover_keeps_its_place_and_a_scheduled_answer_is_skipped(windows, sta
     expect(desk.selected).to_have_text("Cem")
     expect(desk.person("Cem")).not_to_contain_text("from Greta")
     page.mouse.move(0, 0)  # rows do not move under the pointer
-    expect(names).to_have_text(["Ada", "Bea", "Cem"])
+    expect(names).to_have_text(["Cem", "Ada", "Bea"])  # her own chat stands first
     desk.act("Next customer")
     expect(desk.selected).to_have_text("Bea")
 

@@ -28,7 +28,7 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     expect(page.locator("#queue-group")).to_have_text("Your chats")
     expect(page.locator("#waiting-count")).to_have_text("1")
     third = row(page, chats[2].user)
-    expect(third).to_contain_text("answered")
+    expect(third).to_contain_text("sent ·")
     place = third.bounding_box()
     chats[2].say("Any news?")
     expect(third).to_contain_text("your turn")

@@ -21,7 +21,7 @@ from zmqchat.protocol.client_events import Key
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 ORDER = """() => [...document.querySelectorAll("#waiting-panel .person")].map(
-    (row) => row.querySelector(".name").textContent)"""
+    (row) => [row.querySelector(".name").textContent, !row.textContent.includes("sent ·")])"""
 
 
 class Customer:
@@ -66,7 +66,7 @@ class Queue:
     def __init__(self, desks: dict[str, DeskPage]) -> None:
         self.desks = desks
         self.waiting: list[str] = []  # longest wait first
-        self.agent_of: dict[str, str] = {}
+        self.agent_of: dict[str, str] = {}  # of open cases, in the order of their first answers
         self._texts = itertools.count(1)
 
     def asked(self, customer: Customer) -> None:
@@ -102,7 +102,9 @@ class Queue:
     def _is_right(self, agent: str, desk: DeskPage) -> bool:
         names = self.waits_for(agent)
         count = desk.page.locator("#waiting-count").text_content()
-        return desk.page.evaluate(ORDER) == names and count == str(len(names))
+        running = [name for name, owner in self.agent_of.items() if owner == agent]
+        rows = [[name, name in names] for name in dict.fromkeys(running + names)]
+        return desk.page.evaluate(ORDER) == rows and count == str(len(names))
 
 
 @pytest.fixture
@@ -122,7 +124,7 @@ def thread() -> Iterator[LoopThread]:
 def test_no_waiting_customer_is_missed(
     windows: Windows, staff: Staff, thread: LoopThread, nodes: int, count: int
 ) -> None:
-    """Every agent's "Waiting" list is exact at each step, and empty at the end."""
+    """Every agent's "Waiting" list is exact at each step, and has only answered chats at the end."""
     windows.expect_outage()
     desks = {}
     for node, name in enumerate(("Anna", "Ben", "Cleo")[:nodes]):
@@ -159,6 +161,7 @@ def test_no_waiting_customer_is_missed(
         answered += 1
         if answered % 4 == 0 and queue.waits_for(agent):
             queue.answer_next(agent, "Alt+C")  # Done opens the next customer
+            del queue.agent_of[name]
         elif answered % 4 == 1 and answered < count:
             thread.wait(by_name[name].write())
             queue.asked(by_name[name])

@@ -166,7 +166,7 @@ def test_link_and_list_lead_to_messages_from_closed_hours(windows, start_cluster
     expect(page.locator("#waiting-count")).to_have_text("1")
     page.go_back()
     expect(page).to_have_url(f"{url}/desk")
-    page.locator("#waiting-panel .person").click()
+    page.locator("#waiting-panel .person", has_text="Kim").click()
     expect(page).to_have_url(f"{url}/desk/c/{kim.user}")
     page.reload()
     expect(desk.selected).to_have_text("Kim")

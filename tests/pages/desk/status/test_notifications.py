@@ -43,6 +43,7 @@ COUNT_NOTICES = """() => {
 }"""
 NOTES = 2  # per chime
 BURST_MS = 3000
+AUDIO_START_MS = 3000
 BACKGROUND_DELAY_MS = 200
 LOCK_MS = 10_000
 
@@ -81,6 +82,14 @@ def skip_the_burst(page: Page) -> None:
         page.clock.run_for(100)
 
 
+def forget_loading(page: Page) -> None:
+    """Discard the sound for the live chats that a desk finds when it loads."""
+    page.clock.run_for(AUDIO_START_MS)
+    page.evaluate("navigator.locks.query()")  # answered after its claim
+    skip_the_burst(page)
+    page.evaluate("window.heard = 0")
+
+
 def open_desk(
     windows: Windows, urls: list[str], name: str, setup: Prepare = prepare
 ) -> tuple[Peer, DeskPage]:
@@ -102,6 +111,7 @@ def ask_for_notifications(page: Page) -> None:
 def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     """None for an agent who is working at the desk, or for own messages; a setting turns it off."""
     customer, desk = open_desk(windows, urls, "Nadia", prepare_with_clock)
+    forget_loading(desk.page)
     customer.say("seen")
     desk.sees("seen")
     leave(desk.page)
@@ -164,12 +174,13 @@ def test_missed_messages_of_a_live_chat_sound_once(windows: Windows, urls: list[
     traffic = Traffic(lets_in=all_except(Key.MESSAGE))
 
     def both(page: Page) -> None:
-        prepare(page)
+        prepare_with_clock(page)
         traffic.prepare(page)
 
     customer = windows.peers.customer(urls[0], "Quintus")
     desk = windows.desk(urls[0], prepare=both)
     desk.select("Quintus")
+    forget_loading(desk.page)
     leave(desk.page)
     customer.say("one", "two")
     wait_for(desk, 2, lambda: traffic.received(Key.MESSAGE))

@@ -112,6 +112,10 @@ export class CustomerList {
     return this.#list.indexOf(name);
   }
 
+  get isPointedAt() {
+    return this.#order.isPointedAt;
+  }
+
   /** @param {string} name account to scroll into view */
   reveal(name) {
     this.#list.reveal(name);

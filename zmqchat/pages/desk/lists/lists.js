@@ -227,7 +227,7 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.queue.findWaiting();
-    this.running.update();
+    this.running.update(serverNow());
     this.#followNext(waiting);
     this.unloadedCount = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting) ?? 0;
     if (team) {
@@ -286,7 +286,7 @@ export class Lists {
     this.#moveFocus();
     const waits = waiting.flatMap((name) => this.queue.waits.get(name) ?? []);
     this.#heading.selected = selected;
-    this.#heading.show(waits);
+    this.#heading.show(waits, this.running.names.filter((name) => this.#getTurn(name)?.isSilent));
     this.#sources.mentions?.showCount();
   }
 
@@ -492,6 +492,11 @@ export class Lists {
     this.#lists[this.#currentList].reveal(name);
   }
 
+  /** Whether the pointer or a finger is on the current list. */
+  get isPointedAt() {
+    return this.#lists[this.#currentList].isPointedAt;
+  }
+
   /** @param {string} name whether the customer's row is on the screen */
   isInView(name) {
     return this.#lists[this.#currentList].isInView(name);
@@ -517,6 +522,11 @@ export class Lists {
     return this.query.tab;
   }
 
+  /** @param {string} name */
+  #getTurn(name) {
+    return this.running.getTurn(name, this.queue.getWait(name), serverNow());
+  }
+
   /** @param {string[]} accounts */
   #countNames(accounts) {
     this.#namesakes.clear();
@@ -537,11 +547,10 @@ export class Lists {
    */
   #updateRow(item, name, list) {
     const match = this.found.byName.get(name);
-    const wait = this.queue.getWait(name);
     this.rows.update(item, name, {
       isSelected: name === this.#selected && !this.selection.isActive,
-      wait,
-      turn: list === "waiting" ? this.running.getTurn(name, wait, serverNow()) : undefined,
+      wait: this.queue.getWait(name),
+      turn: list === "waiting" ? this.#getTurn(name) : undefined,
       canPick: !this.#isReadOnly,
       isPicked: this.selection.isActive ? this.selection.picked.has(name) : undefined,
       answerTime: this.queue.getAnswerTime(name),

@@ -1,6 +1,6 @@
 /**
- * The group headings of "Waiting". Live chats and closing reply windows that are out of sight, or
- * held back by a frozen order, are counted in the sticky heading. While another
+ * The group headings of "Waiting". The sticky one counts the live chats, silent running chats and
+ * closing reply windows that are out of sight, or held back by a frozen order. While another
  * tab is selected, a dot on the tab shows that a live chat is waiting.
  *
  * @typedef {import("../state/queue-order.js").Wait} Wait
@@ -22,6 +22,8 @@ export class QueueHeading {
   #pressing = [];
   /** @type {Set<string>} */
   #heldBack = new Set();
+  /** @type {string[]} */
+  #silent = [];
   #target = "";
 
   /**
@@ -41,8 +43,12 @@ export class QueueHeading {
     return this.#heldBack.has(name);
   }
 
-  /** @param {Wait[]} waits in queue order */
-  show(waits) {
+  /**
+   * @param {Wait[]} waits in queue order
+   * @param {string[]} silent running chats whose last answer was long ago
+   */
+  show(waits, silent) {
+    this.#silent = silent;
     const now = serverNow();
     this.#pressing = waits.filter((wait) => isPressing(wait, now));
     this.#heldBack = this.#findHeldBack(waits);
@@ -89,15 +95,19 @@ export class QueueHeading {
     });
     const live = missed.filter(({ here }) => here).length;
     const closing = missed.length - live;
-    this.#target = missed[0]?.conversation ?? "";
+    const silent = this.#silent.filter(
+      (name) => name !== this.selected && !this.#list.isInView(name),
+    );
+    this.#target = missed[0]?.conversation ?? silent[0] ?? "";
     const isBelow =
       !this.#heldBack.has(this.#target) && (this.#list.indexOf(this.#target) ?? 0) > topIndex;
     const counts = [
       live && t("queue.here_count", { count: live }),
       closing && t("queue.closing_count", { count: closing }),
+      silent.length && t("queue.silent_count", { count: silent.length }),
     ];
     setText(byId("queue-signal-text", HTMLElement), counts.filter(Boolean).join(" · "));
-    this.#link.hidden = missed.length === 0;
+    this.#link.hidden = this.#target === "";
     this.#link.classList.toggle("closing", live === 0);
     this.#link.classList.toggle("below", isBelow);
     this.#renderTitles();

@@ -252,7 +252,7 @@ function showRowTime(element, { lastTime, case: caseState }, { wait, turn, isInQ
   element.classList.toggle("your-turn", Boolean(turn?.isAgents));
   element.classList.toggle("silent", Boolean(turn?.isSilent));
   if (turn) {
-    const key = turn.isAgents ? "queue.your_turn" : "queue.answered";
+    const key = turn.isAgents ? "queue.your_turn" : "queue.sent";
     showTime(element, new Date(turn.since).toISOString(), (date) => t(key, { time: relativeTime(date) }));
   } else if (wait && text) {
     const format = wait.here && !isInQueue ? formatWaitTime : () => text.short;

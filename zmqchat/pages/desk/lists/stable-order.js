@@ -34,14 +34,17 @@ export class StableOrder {
     panel.addEventListener("focusout", onRelease);
   }
 
+  get isPointedAt() {
+    return this.#holds.size > 0;
+  }
+
   /**
    * @param {string[]} keys in sorted order
    * @param {boolean} [isHeld] freezes the order for another reason
    * @returns {string[]} in display order; `keys` itself unless the order is frozen
    */
   arrange(keys, isHeld = false) {
-    const isFrozen =
-      isHeld || this.#holds.size > 0 || this.#panel.querySelector("li :focus-visible");
+    const isFrozen = isHeld || this.isPointedAt || this.#panel.querySelector("li :focus-visible");
     this.#order =
       isFrozen && this.#order.length > 0 ? [...new Set([...this.#order, ...keys])] : keys;
     return this.#order;

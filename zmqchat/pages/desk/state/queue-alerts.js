@@ -10,7 +10,7 @@
  * @typedef {import("./queue-order.js").Wait} Wait
  */
 
-export const NO_INPUT_MS = 15_000;
+export const NO_INPUT_MS = 12_000;
 
 export class QueueAlerts {
   #desk;

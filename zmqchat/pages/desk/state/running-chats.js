@@ -12,6 +12,8 @@
 
 /** An answer such as "One moment, please" has no deadline, so its row is marked after this time. */
 export const LONG_SILENCE_MS = 2 * 60_000;
+/** A customer who leaves may still be owed an answer. The row stays this long after its last message. */
+export const STAY_MS = 30 * 60_000;
 
 export class RunningChats {
   /** @type {string[]} as of the last `update` */
@@ -19,6 +21,7 @@ export class RunningChats {
   #sources;
   #storage;
   #key;
+  #stored;
 
   /**
    * @param {Pick<import("../lists/lists.js").ListSources, "inbox" | "roster" | "presence" | "team">} sources
@@ -27,18 +30,23 @@ export class RunningChats {
   constructor(sources, storage) {
     this.#sources = sources;
     this.#storage = storage;
-    this.#key = `zmqchat-running-${sources.team?.user}`;
+    this.#key = `zmqchat-running/${sources.team?.user}`;
+    this.#stored = storage.get(this.#key);
   }
 
-  update() {
+  /** @param {number} now */
+  update(now) {
     const { inbox, roster, presence } = this.#sources;
-    const stored = this.#storage.get(this.#key);
+    const known = this.#stored
+      .split("\n")
+      .filter(Boolean)
+      .filter((name) => presence.isHere(name) || now - this.#getLastTime(name) < STAY_MS);
     // The roster begins with the newest message.
-    const running = new Set(roster.names.filter((name) => this.#isRunning(name)).reverse());
-    const known = stored.split("\n").filter((name) => running.has(name));
-    this.names = [...new Set([...known, ...running])];
+    const present = roster.names.filter((name) => presence.isHere(name)).reverse();
+    this.names = [...new Set([...known, ...present])].filter((name) => this.#isOwnOpen(name));
     const order = this.names.join("\n");
-    if (inbox.isLoaded && presence.isLoaded && order !== stored) {
+    if (inbox.isLoaded && presence.isLoaded && order !== this.#stored) {
+      this.#stored = order;
       this.#storage.set(this.#key, order);
     }
   }
@@ -52,14 +60,18 @@ export class RunningChats {
   getTurn(name, wait, now) {
     if (!this.names.includes(name)) return undefined;
     if (wait) return { isAgents: true, since: wait.since, isSilent: false };
-    const since = Date.parse(this.#sources.roster.summary(name).lastTime) || now;
+    const since = this.#getLastTime(name) || now;
     return { isAgents: false, since, isSilent: now - since >= LONG_SILENCE_MS };
   }
 
   /** @param {string} name */
-  #isRunning(name) {
-    const { roster, presence, team } = this.#sources;
-    if (!presence.isHere(name)) return false;
+  #getLastTime(name) {
+    return Date.parse(this.#sources.roster.summary(name).lastTime);
+  }
+
+  /** @param {string} name */
+  #isOwnOpen(name) {
+    const { roster, team } = this.#sources;
     const state = roster.summary(name).case;
     return state?.status === "open" && !state.snoozed && Boolean(team?.isMine(state));
   }
