@@ -10,7 +10,7 @@ import itertools
 from collections.abc import Iterable, Iterator
 
 from zmqchat.features.search.matches import describe_matches, mark_named
-from zmqchat.features.search.matching import ANY_TEXT, DefaultMatching, Interpretation
+from zmqchat.features.search.matching import ANY_TEXT, DefaultMatching, QueryPlan
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import MatchPage
 from zmqchat.features.search.scope import Scope
@@ -47,7 +47,7 @@ class ConversationSearch:
             matching = WideMatching(database, self._statements, self._query, scope)
         else:
             matching = DefaultMatching(database, self._query, scope)
-        named, merged = self._merge(matching.interpret())
+        named, merged = self._merge(matching.list_plans())
         first = self._choose_customers(named)
         rows, end = self._take_page(first, merged)
         matches = describe_matches(database, rows, viewer, matching.terms, matching.address)
@@ -59,14 +59,12 @@ class ConversationSearch:
             words=matching.words,
         )
 
-    def _merge(
-        self, meanings: Iterable[Interpretation]
-    ) -> tuple[Iterator[SourceRow], Iterator[SourceRow]]:
+    def _merge(self, plans: Iterable[QueryPlan]) -> tuple[Iterator[SourceRow], Iterator[SourceRow]]:
         """Return the rows that match by name, and all rows in order."""
         named, sources = [], []
-        for meaning in meanings:
-            rows: Iterator[SourceRow] = _merge_rows(self._open_sources(meaning))
-            if meaning.is_by_name:
+        for plan in plans:
+            rows: Iterator[SourceRow] = _merge_rows(self._open_sources(plan))
+            if plan.is_by_name:
                 rows, copy = itertools.tee(rows)
                 named.append(copy)
             sources.append(rows)
@@ -90,16 +88,16 @@ class ConversationSearch:
             size *= 3
         return {row.position.conversation: row for row in list(newest.values())[:count]}
 
-    def _open_sources(self, meaning: Interpretation) -> Iterator[Iterator[SourceRow]]:
-        scope, terms = meaning.scope, meaning.terms
+    def _open_sources(self, plan: QueryPlan) -> Iterator[Iterator[SourceRow]]:
+        scope, terms = plan.scope, plan.terms
         if scope.is_empty:
             return
         if terms == ANY_TEXT and not scope.has_dates:
-            yield meaning.check(self._sources.conversations(scope))
+            yield plan.post_filter(self._sources.conversations(scope))
             return
         for read in (self._sources.messages, self._sources.notes):
             rows = read(scope, terms)
-            yield meaning.check(map(_without_text, rows) if terms == ANY_TEXT else rows)
+            yield plan.post_filter(map(_without_text, rows) if terms == ANY_TEXT else rows)
 
     def _take_page(
         self, first: dict[object, SourceRow], rows: Iterable[SourceRow]

@@ -23,17 +23,17 @@ MAX_NAME_WORDS = 3  # before or after the other words
 ANY_TEXT = SearchQuery(())
 
 
-class Interpretation(NamedTuple):
-    """One meaning of a query's words: where to search, and for which text."""
+class QueryPlan(NamedTuple):
+    """One search for a query: in which conversations, and for which text."""
 
     scope: Scope
     terms: SearchQuery = ANY_TEXT
-    check: Callable[[Iterator[SourceRow]], Iterator[SourceRow]] = iter  # drops false matches
+    post_filter: Callable[[Iterator[SourceRow]], Iterator[SourceRow]] = iter
     is_by_name: bool = False  # its newest customers come first
 
 
 class DefaultMatching:
-    """Interprets one query within the ``visible`` conversations. It blocks."""
+    """Plans one query within the ``visible`` conversations. It blocks."""
 
     def __init__(self, database: Database, query: ConversationQuery, visible: Scope) -> None:
         self.address, self.words = split_address(query.q)
@@ -42,30 +42,30 @@ class DefaultMatching:
         self._query = query
         self._scope = narrow_to_query(database, visible, query, self.address).resolve(database)
 
-    def interpret(self) -> Iterator[Interpretation]:
+    def list_plans(self) -> Iterator[QueryPlan]:
         database, scope, words = self._database, self._scope, self.words
-        yield Interpretation(scope, self.terms)
+        yield QueryPlan(scope, self.terms)
         if not words:
             return
         yield from self._split_name(from_end=False)
         yield from self._split_name(from_end=True)
         if self._query.conversation is not None:
             return
-        yield Interpretation(customer_scopes.by_account(database, scope, self._query.q.strip()))
-        yield Interpretation(customer_scopes.by_subject(database, scope, words))
+        yield QueryPlan(customer_scopes.by_account(database, scope, self._query.q.strip()))
+        yield QueryPlan(customer_scopes.by_subject(database, scope, words))
         if prefixes := list_prefixes(words):
             for prefix in prefixes:
                 scope = customer_scopes.by_name(database, scope, prefix)
-            yield Interpretation(scope)
+            yield QueryPlan(scope)
 
-    def _split_name(self, *, from_end: bool) -> Iterator[Interpretation]:
+    def _split_name(self, *, from_end: bool) -> Iterator[QueryPlan]:
         """Read ``miller refund`` as the text ``refund`` in Miller's conversations."""
         scope, words = self._scope, self.words.split()
         for _ in range(min(MAX_NAME_WORDS, len(words) - 1)):
             name = strip_separators(fold(words.pop(-1 if from_end else 0)))
             scope = customer_scopes.by_name(self._database, scope, name, is_whole=True)
             with contextlib.suppress(InvalidField):  # the rest is too short to search for
-                yield Interpretation(scope, SearchQuery.parse(" ".join(words)))
+                yield QueryPlan(scope, SearchQuery.parse(" ".join(words)))
 
 
 def narrow_to_query(

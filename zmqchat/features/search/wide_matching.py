@@ -1,8 +1,21 @@
-"""The desk's matching: each term is in the conversation's heading, or else in one common text.
+"""Plans the desk's cross-field search, which the API calls ``matching=wide``.
 
-Trying every division of the terms would take a search for each. Instead, the few conversations
-with a rare term in their heading are searched for what their headings lack. In all others, the
-rare terms must be in the text, so that one search of the index finds them.
+A conversation matches if each term is in its metadata (the subject, and the customer's name and
+address), or else in one message or note that has all the remaining terms. Only those texts have a
+full-text index, and trying every split of n terms would take 2**n searches. So the terms are
+classed as rare or common, by the number of conversations that have them in their metadata.
+
+Take ``becker order voucher``. Two customers are called Becker, and no subject has "voucher", so
+both terms are rare. Thousands of subjects have "order".
+
+1. `_plan_names` looks for a customer with all three words in the name, and finds none.
+2. `_plan_candidates` takes the two Beckers. "Order 17" lacks only "voucher", and "Hello" also
+   "order". One plan searches the texts of both for "voucher".
+3. `_plan_index_search` covers everybody else. Their metadata has no rare term, so a text must have
+   "becker" and "voucher": one lookup in the index.
+4. `_post_filter` drops the hits of 2 and 3 that have "order" in neither text nor metadata.
+
+`conversations` runs the plans, and merges their rows.
 """
 
 from __future__ import annotations
@@ -15,8 +28,8 @@ from typing import Any
 from zmqchat.features.search import customer_scopes
 from zmqchat.features.search.candidates import has_tokens
 from zmqchat.features.search.customers import list_prefixes
-from zmqchat.features.search.headings import ComparedHeading, HeadingSearch, list_name_tests
-from zmqchat.features.search.matching import ANY_TEXT, Interpretation, narrow_to_query
+from zmqchat.features.search.matching import ANY_TEXT, QueryPlan, narrow_to_query
+from zmqchat.features.search.metadata import MetadataMatch, MetadataSearch, list_name_tests
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.scope import Scope, has_id
 from zmqchat.features.search.sources import SourceRow
@@ -29,7 +42,7 @@ MAX_CHECKED = 5000  # rows of one source per page
 
 
 class WideMatching:
-    """Interprets one query within the ``visible`` conversations. It blocks."""
+    """Plans one query within the ``visible`` conversations. It blocks."""
 
     def __init__(
         self,
@@ -53,80 +66,90 @@ class WideMatching:
         self._query = query
         self._scope = scope
         self._terms = sorted(terms, key=_selectivity, reverse=True)
-        self._headings = HeadingSearch(database, statements, self._terms)
+        self._metadata = MetadataSearch(database, statements, self._terms)
 
-    def interpret(self) -> Iterator[Interpretation]:
+    def list_plans(self) -> Iterator[QueryPlan]:
+        """Yield plans that together find every match. Their results may overlap."""
         if not self._terms or self._scope.is_empty:
             is_person = bool(self.address.partition("@")[0])
-            yield Interpretation(self._scope, is_by_name=is_person)
+            yield QueryPlan(self._scope, is_by_name=is_person)
         elif self._query.conversation is not None:
-            yield from (one for one in self._by_terms() if one.terms != ANY_TEXT)
+            yield from (plan for plan in self._plan_terms() if plan.terms != ANY_TEXT)
         else:
-            yield from self._by_name()
-            yield from self._by_terms()
+            yield from self._plan_names()
+            yield from self._plan_terms()
 
-    def _by_name(self) -> Iterator[Interpretation]:
+    def _plan_names(self) -> Iterator[QueryPlan]:
+        """Find the customers whose account, name or address matches the whole query."""
         database, scope = self._database, self._scope
         for narrow in (customer_scopes.by_account, customer_scopes.by_account_prefix):
-            yield Interpretation(narrow(database, scope, self._query.q.strip()), is_by_name=True)
+            yield QueryPlan(narrow(database, scope, self._query.q.strip()), is_by_name=True)
         if list_prefixes(self.words):
             is_whole = any(term.is_exact for term in self._terms)
             for test in list_name_tests(self.words, is_whole=is_whole):
                 scope = scope.narrow(database, *test)
-            yield Interpretation(scope, is_by_name=True)
+            yield QueryPlan(scope, is_by_name=True)
 
-    def _by_terms(self) -> Iterator[Interpretation]:
-        if self._scope.lengths is not None:
-            yield Interpretation(self._scope, self.terms)
-            yield from self._among_few(self._headings.may_have_any())
+    def _plan_terms(self) -> Iterator[QueryPlan]:
+        """Find the terms in any split between metadata and text."""
+        if self._scope.lengths is not None:  # few enough to compare all their metadata
+            yield QueryPlan(self._scope, self.terms)
+            yield from self._plan_candidates(self._metadata.may_have_any())
             return
-        rare, ids = self._headings.find_rare()
-        yield from self._among_all(rare)
+        rare, ids = self._metadata.find_rare()
+        yield from self._plan_index_search(rare)
         if ids:
-            yield from self._among_few(has_id(ConversationTable.id, ids))
+            yield from self._plan_candidates(has_id(ConversationTable.id, ids))
 
-    def _among_few(self, where: Any) -> Iterator[Interpretation]:
-        """Conversations that lack the same most selective term share a search."""
-        groups: dict[object, list[ComparedHeading]] = defaultdict(list)
-        for heading in self._headings.compare(self._scope.where & where):
-            if len(heading.missing) < len(self._terms):
-                groups[heading.missing[:1]].append(heading)
+    def _plan_candidates(self, where: Any) -> Iterator[QueryPlan]:
+        """Search the texts of a few conversations for the terms that their metadata lacks.
+
+        They are grouped by their most selective missing term. A group's plan searches for the terms
+        that all its members lack, and needs the post-filter only if some lack more.
+        """
+        groups: dict[object, list[MetadataMatch]] = defaultdict(list)
+        for match in self._metadata.compare(self._scope.where & where):
+            if len(match.missing) < len(self._terms):
+                groups[match.missing[:1]].append(match)
         for group in groups.values():
-            scope = self._scope.with_lengths({one.id: one.length for one in group})
-            variants = {one.missing for one in group}
-            shared = [term for term in self._terms if all(term in one for one in variants)]
-            meaning = Interpretation(scope, join_terms(shared))
-            yield meaning if len(variants) == 1 else meaning._replace(check=self._check)
+            scope = self._scope.with_lengths({match.id: match.length for match in group})
+            missing = {match.missing for match in group}
+            shared = [term for term in self._terms if all(term in terms for terms in missing)]
+            plan = QueryPlan(scope, join_terms(shared))
+            yield plan if len(missing) == 1 else plan._replace(post_filter=self._post_filter)
 
-    def _among_all(self, rare: list[SearchTerm]) -> Iterator[Interpretation]:
+    def _plan_index_search(self, rare: list[SearchTerm]) -> Iterator[QueryPlan]:
+        """Find the conversations that have all ``rare`` terms in a text."""
         scope = self._scope
         common = [term for term in self._terms if term not in rare]
         if join_terms(rare).grams or not common:
-            yield self._in_text(scope, rare, common)
+            yield self._plan_text(scope, rare, common)
             return
-        # The index needs a word. Each common one is in the text, or else in the heading.
+        # No rare term can be looked up. So plan n looks up the nth common term, in the
+        # conversations that have all earlier ones in their metadata.
         for index, term in enumerate(common):
             if index == 0 or term.query.grams or term.query.literal:
-                yield self._in_text(scope, [*rare, term], common[index + 1 :])
-            scope = scope._replace(conditions=(*scope.conditions, self._headings.may_have(term)))
+                yield self._plan_text(scope, [*rare, term], common[index + 1 :])
+            scope = scope._replace(conditions=(*scope.conditions, self._metadata.may_have(term)))
         if not rare or join_terms(rare).literal:  # a single letter isn't worth a scan
-            yield self._in_text(scope, rare, [])
+            yield self._plan_text(scope, rare, [])
 
-    def _in_text(
+    def _plan_text(
         self, scope: Scope, required: list[SearchTerm], anywhere: list[SearchTerm]
-    ) -> Interpretation:
+    ) -> QueryPlan:
+        """Find texts with the ``required`` terms; those in ``anywhere`` may be in the metadata."""
         if len(required) == len(self._terms):
-            return Interpretation(scope, self.terms)
-        hints = tuple(has_tokens(one.query) | self._headings.may_have(one) for one in anywhere)
-        return Interpretation(scope._replace(hints=hints), join_terms(required), self._check)
+            return QueryPlan(scope, self.terms)
+        hints = tuple(has_tokens(one.query) | self._metadata.may_have(one) for one in anywhere)
+        return QueryPlan(scope._replace(hints=hints), join_terms(required), self._post_filter)
 
-    def _check(self, rows: Iterator[SourceRow]) -> Iterator[SourceRow]:
-        """Keep the rows whose text has all that their heading lacks."""
+    def _post_filter(self, rows: Iterator[SourceRow]) -> Iterator[SourceRow]:
+        """Keep the rows whose text has all that their metadata lacks; stop at `MAX_CHECKED`."""
         size, count = min(BATCH_ROWS, self._query.limit + 1), 0
         while batch := list(itertools.islice(rows, size)):
             names = sorted({row.position.conversation for row in batch})
-            headings = self._headings.compare(ConversationTable.customer.in_(names))
-            missing = {one.customer: one.missing for one in headings}
+            matches = self._metadata.compare(ConversationTable.customer.in_(names))
+            missing = {match.customer: match.missing for match in matches}
             for row in batch:
                 terms = missing.get(row.position.conversation, self._terms)
                 if row.time_ms is None or all(term.query.matches(row.text) for term in terms):
@@ -139,9 +162,10 @@ class WideMatching:
 
 
 def _has_owner(database: Database, visible: Scope, address: str) -> bool:
-    """Filters don't count: they must not change what a query means."""
+    """Whether a visible conversation has the address. Filters must not change a query's meaning."""
     return not customer_scopes.by_address(database, visible, address).resolve(database).is_empty
 
 
 def _selectivity(term: SearchTerm) -> tuple[bool, int]:
+    """Rank a term: indexed and longer ones probably have fewer matches."""
     return bool(term.query.grams), len(term.text)

@@ -1,4 +1,4 @@
-"""Finds a query's terms in headings: a conversation's subject, and its customer's name and address.
+"""Finds a query's terms in metadata: a conversation's subject, and its customer's name and address.
 
 SQL only preselects subjects. They are then compared like messages.
 """
@@ -24,8 +24,8 @@ SAMPLE_SUBJECTS = 100  # they show which term is too common
 MIN_PREFIX_CHARS = 3  # a shorter term begins too many names
 
 
-class ComparedHeading(NamedTuple):
-    """A conversation, and the terms that its heading lacks."""
+class MetadataMatch(NamedTuple):
+    """A conversation, and the terms that its metadata lacks."""
 
     id: int
     customer: str
@@ -33,8 +33,8 @@ class ComparedHeading(NamedTuple):
     missing: tuple[SearchTerm, ...]
 
 
-class HeadingSearch:
-    """Serves one query. All methods block."""
+class MetadataSearch:
+    """Compares one query's terms with metadata. All methods block."""
 
     def __init__(
         self, database: Database, statements: SearchStatements, terms: list[SearchTerm]
@@ -50,7 +50,7 @@ class HeadingSearch:
                 self._look_up_name(term)
 
     def find_rare(self) -> tuple[list[SearchTerm], set[int]]:
-        """Return the terms that few headings have, and the ids of those conversations."""
+        """Return the terms in the metadata of few conversations, and those conversations' ids."""
         table = ChannelAddressTable
         rare = [term for term in self._terms if term not in self._common]
         while rare:
@@ -63,7 +63,7 @@ class HeadingSearch:
         return [], set()
 
     def may_have(self, term: SearchTerm) -> Any:
-        """Build a condition on conversations. `compare` has the last word."""
+        """Build an SQL prefilter for metadata with the term. `compare` drops false positives."""
         in_subject = has_row(OWN_CHANNEL.where(self._subject_may_have([term])))
         return in_subject | self._names[term] if term in self._names else in_subject
 
@@ -71,7 +71,8 @@ class HeadingSearch:
         in_subject = has_row(OWN_CHANNEL.where(self._subject_may_have(self._terms)))
         return scope.any_of([in_subject, *self._names.values()])
 
-    def compare(self, where: Any) -> Iterator[ComparedHeading]:
+    def compare(self, where: Any) -> Iterator[MetadataMatch]:
+        """Yield the selected conversations, each with the terms that its metadata lacks."""
         table, own_subject = ConversationTable, OWN_CHANNEL.select(ChannelAddressTable.subject)
         columns = (table.id, table.customer, table.last_seq, own_subject, *self._names.values())
         rows = self._database.execute(table.select(*columns).where(where)).fetchall()
@@ -79,7 +80,7 @@ class HeadingSearch:
             in_name = dict(zip(self._names, flags, strict=True))
             others = (term for term in self._terms if not in_name.get(term))
             missing = tuple(term for term in others if not term.query.matches(subject or ""))
-            yield ComparedHeading(row_id, customer, length, missing)
+            yield MetadataMatch(row_id, customer, length, missing)
 
     def _look_up_name(self, term: SearchTerm) -> None:
         is_whole = term.is_exact or len(term.text) < MIN_PREFIX_CHARS
@@ -127,7 +128,7 @@ def list_name_tests(text: str, *, is_whole: bool) -> list[NameTest]:
 
 
 def _make_word_test(word: str, *, is_whole: bool) -> NameTest:
-    """The index has a name's apostrophe as it was typed."""
+    """Match a word with any kind of apostrophe, since the index has the one that was typed."""
     forms = sorted({re.sub(f"[{APOSTROPHES}]", mark, word) for mark in APOSTROPHES})
     tests = [customer_scopes.make_name_test(form, is_whole=is_whole) for form in forms]
     candidates = [query for test in tests for query in test.candidates]
