@@ -114,11 +114,12 @@ function showContactForm(isRequested, isAway) {
   const hasQuestion = layOutContactForm(isAway);
   contactForm.hidden = !hasSiteForm() || !hasQuestion || !(isRequested || when === "before");
   contactForm.classList.toggle("required", ask === "required");
-  const asksInChat = isRequested && sendsMail && ask !== "off" && !hasSiteForm();
+  const asksInChat = isRequested && ask !== "off" && !hasSiteForm();
   for (const id of ["follow-up", "address-form"]) byId(id, HTMLElement).hidden = !asksInChat;
   if (!asksInChat) return;
-  const question = `${availability.describeWait()} ${t("contact.away")}`;
+  const question = `${availability.describeWait()} ${t(sendsMail ? "contact.away" : "contact.email_only")}`;
   byId("follow-up-text", HTMLElement).textContent = question;
+  byId("address-submit", HTMLElement).textContent = t(sendsMail ? "address.submit" : "contact.save");
   byId("address-skip", HTMLElement).textContent = t("contact.skip");
 }
 
