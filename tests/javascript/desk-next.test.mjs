@@ -86,3 +86,9 @@ test("a search continues after a live chat, and ends with a skipped one", () => 
   assert.equal(desk.queue.nextWaiting("ann"), "bob");
   assert.equal(desk.queue.nextWaiting("bob"), "cat");
 });
+
+test("only a customer who waits in the chat is pressing", () => {
+  const { queue, here } = makeDesk({ ann: {}, bob: {}, cat: { waitingSince: null } });
+  here.add("bob").add("cat");
+  assert.deepEqual([...queue.pressing.keys()], ["bob"]);
+});

@@ -3,66 +3,54 @@ import { test } from "node:test";
 import { NO_INPUT_MS, QueueAlerts } from "../../zmqchat/pages/desk/state/queue-alerts.js";
 
 const [OLD, NEW] = [1, 2];
-const wait = (conversation, writtenAt, here = true) => ({ conversation, writtenAt, here });
 
-function makeDesk(t, idleMs) {
+function makeDesk(t, isAttended) {
   t.mock.timers.enable({ apis: ["setTimeout"] });
-  const desk = { idleMs, alerted: [], isSeen: true };
+  const alerted = [];
   const alerts = new QueueAlerts({
-    hasRecentInput: (withinMs = 60_000) => desk.idleMs < withinMs,
+    isAttended: () => isAttended,
+    isSeen: (name) => name !== "hidden",
     isNewMessage: (time) => time >= NEW,
-    alert: (name) => desk.alerted.push(name),
+    alert: (name) => alerted.push(name),
   });
-  desk.show = (...waits) =>
-    alerts.update(
-      waits,
-      ({ here }) => here,
-      () => desk.isSeen,
-    );
-  desk.pass = (ms) => {
-    desk.idleMs += ms;
-    t.mock.timers.tick(ms);
-  };
-  return desk;
+  const show = (times) => alerts.update(new Map(Object.entries(times)));
+  return { alerts, alerted, show, wait: () => t.mock.timers.tick(NO_INPUT_MS) };
 }
 
-test("an untouched desk alerts once for the live chats that it finds, but not for mail", (t) => {
-  const desk = makeDesk(t, Infinity);
-  const waits = [wait("mail", OLD, false), wait("ann", OLD), wait("bob", OLD)];
-  desk.show(...waits);
-  desk.show(...waits);
-  assert.deepEqual(desk.alerted, ["ann"]);
+test("an untouched desk alerts once for the live chats that it finds", (t) => {
+  const { show, alerted } = makeDesk(t, false);
+  show({ ann: OLD, bob: OLD });
+  show({ ann: OLD, bob: OLD });
+  assert.deepEqual(alerted, ["ann"]);
 });
 
 test("a new message at an unattended desk is left to its own alert", (t) => {
-  const desk = makeDesk(t, Infinity);
-  desk.show(wait("ann", NEW));
-  desk.pass(NO_INPUT_MS);
-  assert.deepEqual(desk.alerted, []);
+  const { show, wait, alerted } = makeDesk(t, false);
+  show({ ann: NEW });
+  wait();
+  assert.deepEqual(alerted, []);
 });
 
-test("a waiting customer's first return to the chat alerts", (t) => {
-  const desk = makeDesk(t, Infinity);
-  for (const here of [false, true, false, true]) desk.show(wait("ann", OLD, here));
-  assert.deepEqual(desk.alerted, ["ann"]);
+test("a waiting customer who returns to the chat alerts again", (t) => {
+  const { show, alerted } = makeDesk(t, false);
+  for (const times of [{ ann: OLD }, {}, { ann: OLD }]) show(times);
+  assert.deepEqual(alerted, ["ann", "ann"]);
 });
 
-test("a working agent hears only a row that is out of sight", (t) => {
-  const desk = makeDesk(t, 0);
-  desk.show(wait("ann", NEW));
-  desk.isSeen = false;
-  desk.show(wait("ann", NEW + 1), wait("bob", NEW));
-  desk.pass(1000);
-  desk.idleMs = 0;
-  desk.pass(NO_INPUT_MS - 1000);
-  assert.deepEqual(desk.alerted, ["bob"]);
+test("a working agent hears only the messages that are out of sight", (t) => {
+  const { alerts, show, wait, alerted } = makeDesk(t, true);
+  show({ ann: NEW, hidden: NEW });
+  show({ ann: NEW + 1, hidden: NEW + 1 });
+  alerts.onInput();
+  wait();
+  assert.deepEqual(alerted, ["hidden", "hidden"]);
 });
 
 test("an agent who has just walked away is called back, unless the wait has ended", (t) => {
-  const desk = makeDesk(t, 5000);
-  desk.show(wait("ann", NEW), wait("bob", NEW));
-  desk.show(wait("ann", NEW + 1));
-  assert.deepEqual(desk.alerted, []);
-  desk.pass(NO_INPUT_MS);
-  assert.deepEqual(desk.alerted, ["ann"]);
+  const { show, wait, alerted } = makeDesk(t, true);
+  show({ ann: NEW, bob: NEW });
+  show({ ann: NEW + 1 });
+  assert.deepEqual(alerted, []);
+  wait();
+  assert.deepEqual(alerted, ["ann"]);
 });

@@ -11,9 +11,8 @@ import { showChatHeading } from "./conversation/conversation-head.js";
 import { activateCustomerPanel, showCustomer } from "./conversation/customer-panel.js";
 import { isNewMessage } from "../chat/notices.js";
 import { serverNow } from "../client/clock.js";
-import { hasRecentInput } from "../ui/browser/visibility.js";
+import { hasRecentInput, watchUserInput } from "../ui/browser/visibility.js";
 import { QueueAlerts } from "./state/queue-alerts.js";
-import { isPressing } from "./state/queue-order.js";
 import { QUEUE } from "./state/inbox.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import {
@@ -37,7 +36,8 @@ import {
 } from "./components.js";
 
 const queueAlerts = new QueueAlerts({
-  hasRecentInput,
+  isAttended: hasRecentInput,
+  isSeen: (name) => lists.isSeen(name),
   isNewMessage: (time) => isNewMessage(time, serverNow()),
   alert: (name) => alerts.remind(roster.summary(name).preview),
 });
@@ -48,6 +48,7 @@ export function startRendering() {
   names.watch(render);
   watchLanguage(render);
   watchTime(render);
+  watchUserInput(() => queueAlerts.onInput());
   for (const type of ["focus", "blur"]) addEventListener(type, render);
   render(); // the lists show progress before the first event
 }
@@ -77,8 +78,7 @@ function renderNow() {
   listFeed.follow(people, lists.showsOnline);
   if (isReadOnly) return;
   closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
-  const waits = queue.flatMap((name) => lists.queue.waits.get(name) ?? []);
-  queueAlerts.update(waits, (wait) => isPressing(wait, serverNow()), (name) => lists.isSeen(name));
+  queueAlerts.update(lists.queue.pressing);
 }
 
 /** @param {string | null} name */

@@ -1,7 +1,7 @@
 /**
  * The group headings of "Waiting". The sticky one counts the live chats, silent running chats and
  * closing reply windows that are out of sight, or held back by a frozen order. While another
- * tab is selected, a dot on the tab shows that a live chat is waiting.
+ * tab is selected, a dot on the tab shows that a live chat is waiting or silent.
  *
  * @typedef {import("../state/queue-order.js").Wait} Wait
  */
@@ -58,8 +58,10 @@ export class QueueHeading {
 
   /** @param {number} count the waiting customers who are here now */
   #markTab(count) {
-    byId("waiting-here", HTMLElement).hidden = count === 0;
-    byId("waiting-tab", HTMLElement).title = count > 0 ? t("queue.here_count", { count }) : "";
+    const key = count > 0 ? "queue.here_count" : "queue.silent_count";
+    const shown = count || this.#silent.length;
+    byId("waiting-here", HTMLElement).hidden = shown === 0;
+    byId("waiting-tab", HTMLElement).title = shown > 0 ? t(key, { count: shown }) : "";
   }
 
   /**

@@ -13,7 +13,7 @@ import { getCustomerChannel } from "../conversation/channels.js";
 import { matchesFilter, sortForFilter } from "./filter-rules.js";
 import { hasWantedStatus, isSearch } from "./query.js";
 import { isUnanswered, isWoken, SkippedCustomers, sortSnoozed } from "./queue.js";
-import { getRank, RANK, sortWaits } from "./queue-order.js";
+import { getRank, isPressing, RANK, sortWaits } from "./queue-order.js";
 
 export class AgentQueue {
   /** @type {Map<string, string>} when this agent's next scheduled answer to a customer is due */
@@ -41,6 +41,21 @@ export class AgentQueue {
   /** @returns {string[]} customers waiting for this agent or any agent, in the order of the list */
   get waiting() {
     return this.findWaiting().waiting;
+  }
+
+  /**
+   * The live chats and closing reply windows without a scheduled answer, this agent's own first.
+   * @returns {Map<string, number>} the time of each one's last message, except automatic replies
+   */
+  get pressing() {
+    const names = [...this.myWaiting, ...this.waiting].filter(
+      (name) =>
+        isPressing(/** @type {Wait} */ (this.waits.get(name)), this.#clock.now()) &&
+        !this.getAnswerTime(name),
+    );
+    const getTime = (/** @type {string} */ name) =>
+      Date.parse(this.#sources.roster.summary(name).preview?.createTime ?? "") || 0;
+    return new Map(names.map((name) => [name, getTime(name)]));
   }
 
   /** The first waiting customer whom nobody takes care of, whatever the list shows. */

@@ -6,20 +6,20 @@
  * - the customer returned to the chat, a snooze ended, or the assignee left;
  * - the agent is working, but the row is out of sight;
  * - the row appeared in sight, but no key or click followed: the agent has just walked away.
- *
- * @typedef {import("./queue-order.js").Wait} Wait
  */
 
 export const NO_INPUT_MS = 12_000;
 
 export class QueueAlerts {
   #desk;
-  /** @type {Map<string, number | undefined>} the newest handled message's time, by conversation */
-  #handled = new Map();
+  /** @type {Map<string, number>} the argument of the last `update` */
+  #pressing = new Map();
+  #inputCount = 0;
 
   /**
    * @param {object} desk
-   * @param {(withinMs?: number) => boolean} desk.hasRecentInput
+   * @param {() => boolean} desk.isAttended whether it has the focus and recent input
+   * @param {(conversation: string) => boolean} desk.isSeen whether it or its row is on the screen
    * @param {(time: number) => boolean} desk.isNewMessage whether one of that time has its own alert
    * @param {(conversation: string) => void} desk.alert
    */
@@ -27,38 +27,32 @@ export class QueueAlerts {
     this.#desk = desk;
   }
 
-  /**
-   * @param {Wait[]} waits all that are this agent's to answer
-   * @param {(wait: Wait) => boolean} isPressing
-   * @param {(conversation: string) => boolean} isSeen whether it or its row is on the screen
-   */
-  update(waits, isPressing, isSeen) {
-    const { hasRecentInput, isNewMessage, alert } = this.#desk;
-    const previous = this.#handled;
-    this.#handled = new Map();
+  onInput() {
+    this.#inputCount += 1;
+  }
+
+  /** @param {Map<string, number>} pressing who needs this agent now, and their last message's time */
+  update(pressing) {
+    const { isAttended, isSeen, isNewMessage, alert } = this.#desk;
     const missed = [];
-    for (const wait of waits) {
-      const { conversation, here, writtenAt } = wait;
-      const isKnown = previous.has(conversation);
-      if (!isKnown && !isPressing(wait)) continue;
-      this.#handled.set(conversation, writtenAt);
-      if (isKnown && (!here || Object.is(previous.get(conversation), writtenAt))) continue;
-      if (!hasRecentInput()) {
-        if (!isNewMessage(writtenAt ?? 0)) missed.push(conversation);
-      } else if (isKnown || isSeen(conversation)) this.#awaitInput(conversation, writtenAt);
-      else missed.push(conversation);
+    for (const [conversation, time] of pressing) {
+      if (this.#pressing.get(conversation) === time) continue;
+      if (isAttended() && isSeen(conversation)) this.#awaitInput(conversation, time);
+      else if (isAttended() || !isNewMessage(time)) missed.push(conversation);
     }
+    this.#pressing = pressing;
     if (missed.length > 0) alert(missed[0]);
   }
 
   /**
    * @param {string} conversation
-   * @param {number | undefined} writtenAt
+   * @param {number} time
    */
-  #awaitInput(conversation, writtenAt) {
+  #awaitInput(conversation, time) {
+    const inputCount = this.#inputCount;
     setTimeout(() => {
-      const isUnchanged = this.#handled.get(conversation) === writtenAt;
-      if (isUnchanged && !this.#desk.hasRecentInput(NO_INPUT_MS)) this.#desk.alert(conversation);
+      const isUnchanged = this.#pressing.get(conversation) === time;
+      if (isUnchanged && inputCount === this.#inputCount) this.#desk.alert(conversation);
     }, NO_INPUT_MS);
   }
 }

@@ -36,8 +36,8 @@ export function whenFrameVisible(action) {
 }
 
 /** Whether the page has the focus and recent user input. */
-export function hasRecentInput(withinMs = ACTIVE_MS) {
-  return isPageVisible() && document.hasFocus() && performance.now() - lastInputAt < withinMs;
+export function hasRecentInput() {
+  return isPageVisible() && document.hasFocus() && performance.now() - lastInputAt < ACTIVE_MS;
 }
 
 /** Like `hasRecentInput`, but false for an agent whose status is "away". */
