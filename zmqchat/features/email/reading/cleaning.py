@@ -10,6 +10,7 @@ from urllib.parse import quote
 
 from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.charsets import decode_text, find_utf_16
+from zmqchat.features.email.reading.embedded_pictures import EMBEDDED_PICTURE
 from zmqchat.features.email.reading.headers import (
     decode_words,
     read_addresses,
@@ -29,8 +30,6 @@ from zmqchat.protocol.card_numbers import mask_card_numbers
 from zmqchat.protocol.file_types import HEADER_BYTES, FileFormat, detect_format
 from zmqchat.protocol.formatted_text import MARK
 from zmqchat.protocol.names import one_line
-
-EMBEDDED_PICTURE = re.compile(r"data:(image/[\w.+-]{1,40});base64,([A-Za-z0-9+/=\r\n]+)", re.ASCII)
 
 _META_CHARSET = re.compile(rb"<meta[^<>]{0,200}charset=[\"']?([\w-]+)", re.IGNORECASE)
 # Other headers are not masked: the digits in ids are no card numbers.
@@ -92,9 +91,7 @@ class Cleaner:
 
     def _clean_html(self, source: str) -> tuple[str, str]:
         """Return the cleaned HTML and its text."""
-        pieces = re.split(r"(?<=;base64,)([A-Za-z0-9+/=\r\n]+)", self._remove_links(source))
-        pieces[::2] = map(self._mask, pieces[::2])  # masking would damage embedded pictures
-        cleaned = "".join(pieces)
+        cleaned = self._mask_around_pictures(self._remove_links(source))
         shown = html_to_text(_shorten(EMBEDDED_PICTURE.sub("", cleaned)))
         text = self.clean_text(shown)
         if text != shown:  # markup hid a link or a number from the first search
@@ -103,6 +100,15 @@ class Cleaner:
             )
             cleaned = f'<pre style="white-space: pre-wrap">{html.escape(text)}</pre>{pictures}'
         return cleaned, text
+
+    def _mask_around_pictures(self, source: str) -> str:
+        """Mask HTML, except for the data of embedded pictures, which that would damage."""
+        pieces: list[str] = []
+        position = 0
+        for picture in EMBEDDED_PICTURE.finditer(source):
+            pieces += self._mask(source[position : picture.start("data")]), picture["data"]
+            position = picture.end()
+        return "".join(pieces) + self._mask(source[position:])
 
     def _clean_file(self, part: Part) -> None:
         content = part.content

@@ -12,15 +12,15 @@ from collections.abc import Iterator, Mapping, Sequence
 import msgspec
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.cleaning import EMBEDDED_PICTURE
+from zmqchat.features.email.reading.embedded_pictures import EMBEDDED_PICTURE, decode_picture
 from zmqchat.features.email.reading.headers import decode_words
 from zmqchat.features.email.reading.mail import MailFile
 from zmqchat.features.email.reading.mime import MAIL_TYPE, Part, write_mail
-from zmqchat.features.email.reading.transfer import decode_base64
 from zmqchat.features.email.text.folding import fold
 from zmqchat.features.email.text.footnotes import remove_link_list
 from zmqchat.features.email.text.html import mark_hidden, split_hidden
 from zmqchat.features.email.text.lists import LABEL
+from zmqchat.features.email.text.ticks import BOX_LETTERS, has_boxes_of
 from zmqchat.protocol.file_types import FILE_TYPES, MAX_FILE_NAME_CHARS
 from zmqchat.protocol.formatted_text import MARK, Line, Span, parse
 from zmqchat.protocol.names import one_line
@@ -43,7 +43,6 @@ _ADDED = re.compile(r"\[[^\[\]]*+\]|<[^<>]*+>")  # for pictures and links
 _ITEM = re.compile(rf"^ *+{LABEL}\. .*", re.MULTILINE)
 _STUB = re.compile("html|browser|http", re.IGNORECASE)
 _MAX_STUB_CHARS = 200  # of a text such as "Please open this mail in a program that shows HTML"
-_EMBEDDED_BYTES = re.compile(EMBEDDED_PICTURE.pattern.encode())
 
 
 class _Reaction(msgspec.Struct):
@@ -76,12 +75,20 @@ def _choose_alternative(plain: str, rich: str) -> str:
     """Prefer the plain text, whose quotes are better marked, unless the other one says more."""
     visible = split_hidden(rich)[0]
     plain_words, rich_words = _read_words(plain), _read_words(visible)
+    has_boxes = has_boxes_of(plain, visible)
     if _has_footnotes_below_quote(plain, rich_words):
         plain = remove_link_list(plain)
-    elif MARK not in visible and rich_words <= plain_words and _has_labels(plain, visible):
+    elif (
+        has_boxes
+        and MARK not in visible
+        and rich_words <= plain_words
+        and _has_labels(plain, visible)
+    ):
         return plain
-    if MARK in visible and (form := _read_form(plain, visible)):
+    if has_boxes and MARK in visible and (form := _read_form(plain, visible)):
         return form
+    if _has_same_letters(plain, visible, ignored="" if has_boxes else BOX_LETTERS):
+        return rich
     known = _read_words(rich)
     if len(plain) >= _MAX_STUB_CHARS or not _STUB.search(plain):
         new = fold(plain).text
@@ -91,6 +98,13 @@ def _choose_alternative(plain: str, rich: str) -> str:
     lines = ((line, _read_words(_ADDED.sub("", line))) for line in plain.split("\n"))
     rest = "\n".join(line for line, words in lines if 2 * len(words - known) > len(words))
     return f"{rich}\n\n{mark_hidden(rest)}" if rest else rich
+
+
+def _has_same_letters(plain: str, rich: str, *, ignored: str) -> bool:
+    """Whether the plain text only runs the rich text's words together."""
+    table = str.maketrans("", "", ignored.casefold())
+    first, second = ("".join(_list_words(text)).translate(table) for text in (plain, rich))
+    return first == second
 
 
 def _has_labels(plain: str, rich: str) -> bool:
@@ -208,10 +222,10 @@ def list_files(mail: Part) -> Iterator[MailFile]:
             name = _shorten_name(part.file_name) or _make_name(part.mime)
             yield MailFile(name, part.mime, part.content, is_inline)
         elif part.mime == "text/html":
-            pictures = _EMBEDDED_BYTES.finditer(part.content)
+            pictures = EMBEDDED_PICTURE.finditer(part.content.decode("latin-1"))
             for picture in itertools.islice(pictures, limits.MAX_PARTS):
-                mime = picture[1].decode().lower()
-                yield MailFile(_make_name(mime), mime, decode_base64(picture[2]), is_inline=True)
+                mime = picture["mime"].lower()
+                yield MailFile(_make_name(mime), mime, decode_picture(picture), is_inline=True)
 
 
 def _shorten_name(name: str) -> str:

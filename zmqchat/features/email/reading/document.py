@@ -13,8 +13,11 @@ from urllib.parse import unquote
 import nh3
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.cleaning import EMBEDDED_PICTURE, Cleaner, read_source
+from zmqchat.features.email.reading.cleaning import Cleaner, read_source
+from zmqchat.features.email.reading.embedded_pictures import EMBEDDED_PICTURE
 from zmqchat.features.email.reading.mime import Part, split_mail
+from zmqchat.features.email.text.ticks import write_input
+from zmqchat.features.email.text.tokenizer import replace_tags
 
 MAX_PICTURE_CHARS = 16 * 2**20  # of all pictures in base64; each use counts
 
@@ -36,7 +39,10 @@ _ATTRIBUTES = {
     "table": {"cellpadding", "cellspacing"},
 }
 _LINK = re.compile(r"\s*(?:https?://|mailto:|tel:)", re.IGNORECASE)
-_PICTURE = re.compile(r"data:image/(?:png|p?jpe?g|gif|webp|bmp|avif);base64,", re.IGNORECASE)
+_PICTURE = re.compile(
+    r"data: ?image/(?:(?:x-)?png|p?jpe?g|gif|webp|bmp|avif)(?:;[^,]{0,700})?; ?base64 ?,",
+    re.IGNORECASE,
+)
 _BODY_TAG = re.compile(r"<(/?)body\b", re.IGNORECASE)  # nh3 would drop its style
 _STYLE_SHEET = re.compile(r"<style.*?</style>", re.DOTALL)
 _CSS_REQUEST = re.compile(r"\\|(?<=@)import|(?:url|src|image|image-set)(?=\()", re.IGNORECASE)
@@ -75,6 +81,14 @@ def to_html(part: Part) -> str:
     return f"<pre>{html.escape(read_source(part))}</pre>"
 
 
+def _draw_input(attributes: dict[str, str]) -> str:
+    """Return a checkbox or a radio button as a sign, since the page has no form controls."""
+    if "hidden" in attributes or not (sign := write_input(attributes)):
+        return "<input>"  # for the sanitizer to remove: the texts around it must not form a tag
+    style, names = (html.escape(attributes.get(name, "")) for name in ("style", "class"))
+    return f'<span style="{style}" class="{names}">{sign}</span>'
+
+
 class _Sanitizer:
     def __init__(self, root: Part) -> None:
         parts = root.walk(attached_mails=False)
@@ -83,7 +97,7 @@ class _Sanitizer:
 
     def clean(self, source: str) -> str:
         cleaned = nh3.clean(
-            source,
+            replace_tags(source, "input", _draw_input),
             tags=_TAGS,
             clean_content_tags={"script", "title", "iframe", "noembed", "noframes"},
             attributes=_ATTRIBUTES,

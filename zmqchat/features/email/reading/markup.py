@@ -10,11 +10,10 @@ from urllib.parse import unquote
 
 from zmqchat.features.email.layout.records import Markup, PictureFile
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.cleaning import EMBEDDED_PICTURE
 from zmqchat.features.email.reading.document import has_html, list_bodies, to_html
+from zmqchat.features.email.reading.embedded_pictures import EMBEDDED_PICTURE, decode_picture
 from zmqchat.features.email.reading.mail import MailFile
 from zmqchat.features.email.reading.mime import Part
-from zmqchat.features.email.reading.transfer import decode_base64
 from zmqchat.features.email.text.tokenizer import find_elements
 
 _JPEG_FRAMES = (0xFFC0, 0xFFC1, 0xFFC2)
@@ -32,7 +31,7 @@ def read_markup(root: Part, files: Sequence[MailFile]) -> Markup | None:
     by_url = {f"part:{index}": index for index in indexes.values()}
 
     def name_embedded(picture: re.Match[str]) -> str:
-        return f"part:{indexes.get(decode_base64(picture[2].encode()))}"
+        return f"part:{indexes.get(decode_picture(picture))}"
 
     pieces = []
     for part in parts:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 
 from zmqchat.features.email.text.looks import SEE_THROUGH, Look, read_hue, read_look
 from zmqchat.features.email.text.outline import Box
+from zmqchat.features.email.text.spacing import LINE_DISPLAYS, stands_apart
 from zmqchat.features.email.text.styles import ZERO, StyleSheet, hides_content
 from zmqchat.features.email.text.typesetting import add_typesetting
 
@@ -56,6 +57,7 @@ class OpenElement:
     outside: OpenElement | None = None  # for the frame of a table: the table's parent
     keeps_spaces: bool = False
     is_struck: bool = False
+    is_apart: bool = False  # from its neighbours in the line
     has_border: bool = False
     quotes: int = 0
     lists: int = 0
@@ -90,6 +92,7 @@ def make_element(
     decoration = style.get("text-decoration", "line-through" if tag in _STRIKING else "")
     is_block = tag in _BLOCKS or (style.get("display") == "block" and tag not in VOID)
     is_inline = not (is_block or tag in TABLE_PARTS or tag in {"html", "body"})
+    is_block |= is_inline and tag not in VOID and style.get("display") in LINE_DISPLAYS
     hue = ""
     if tag in TABLE_PARTS:
         background = style.get("background", attributes.get("bgcolor", ""))
@@ -109,6 +112,7 @@ def make_element(
         or tag == "pre"
         or style.get("white-space", "").startswith("pre"),
         is_struck=parent.is_struck or "line-through" in decoration,
+        is_apart=not is_block and stands_apart(tag, style, parent.style),
         has_border="solid" in style.get("border", ""),
         quotes=min(parent.quotes + is_quote, _MAX_INDENT),
         lists=min(parent.lists + (tag in {"ol", "ul"}), _MAX_INDENT),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 
-from zmqchat.features.email.text import lists
+from zmqchat.features.email.text import lists, spacing, ticks
 from zmqchat.features.email.text.elements import (
     CELLS,
     CLOSES,
@@ -98,6 +98,7 @@ class _Converter:
     def __init__(self, sheet: StyleSheet) -> None:
         self.outline = Outline()
         self._follows_digit = False  # in this line, and not a raised one
+        self._follows_edge = False  # of an element that stands apart
         self._sheet = sheet
         self._hidden: list[str] = []
         self._stack = [OpenElement()]
@@ -125,6 +126,7 @@ class _Converter:
             self._hidden.append(" " if tag in CELLS else "\n")
         if not element.is_hidden:
             self._break(element.breaks)
+            self._follows_edge |= element.is_apart
             self._start(element, parent, attributes)
         if tag not in VOID and len(self._stack) <= MAX_DEPTH:
             self._stack.append(element)
@@ -148,6 +150,7 @@ class _Converter:
             self._hidden.append(text if element.keeps_spaces else _SPACES.sub(" ", text))
             return
         self._hidden.append(" ")
+        text = ticks.write_font_boxes(text, element.look.get("symbol", ""))
         if self._href:
             self._label.append(text)
         self.outline.add_text(
@@ -156,6 +159,9 @@ class _Converter:
         is_raised = "raised" in element.look
         if is_raised and self._follows_digit and _EXPONENT.match(text):
             text = f"^{text}"  # or 19 with a raised 99 would read as 1999
+        elif self._follows_edge and self._pieces and spacing.needs_space(self._pieces[-1], text):
+            self._write(" ")
+        self._follows_edge = False
         self._follows_digit = not is_raised and text[-1].isdigit()
         if element.keeps_spaces:
             first, *others = text.replace("\r\n", "\n").split("\n")
@@ -197,6 +203,9 @@ class _Converter:
             case "a":
                 self._end_link()
                 self._href = attributes.get("href", "")
+            case "input" if not element.is_invisible:
+                self.add_text(ticks.write_input(attributes))
+                self._follows_edge = True
             case "img":
                 self._add_image(element, attributes)
 
@@ -230,6 +239,7 @@ class _Converter:
                 self._end_link()
             elif element.tag == "li":
                 self._bullet = ""
+            self._follows_edge |= element.is_apart
             self._break(element.breaks)
         self._open[self._stack.pop().tag] -= 1
         if self._tables:

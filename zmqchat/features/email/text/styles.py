@@ -8,9 +8,11 @@ from collections.abc import Iterable, Iterator
 ZERO = re.compile(r"(?:0++(?:\.0*+)?|\.0++)(?:[a-z]{2,3}|%)?")
 
 _SHOWING = {"display", "visibility", "opacity", "font-size", "height", "max-height", "overflow"}
+_SHOWING |= {"float"}
 _ALIASES = {"font": "font-size", "text-decoration-line": "text-decoration"}
 _ALIASES |= {"background-color": "background", "list-style-type": "list-style"}
 _MARKING = {"color", "background", "font-weight", "font-style", "list-style"}
+_MARKING |= {"margin-left", "margin-right", "padding", "padding-left", "padding-right"}
 _MAX_MARKING_CHARS = 60  # a rule's value is read again for each element
 _COMMENT = re.compile(r"/\*.*?(?:\*/|\Z)", re.DOTALL)
 _CONDITION = re.compile(r"\[[^\]]*+\]?|\([^)]*+\)?|:[\w-]*+")

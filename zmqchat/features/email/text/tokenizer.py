@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import html
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 # Each alternative consumes all that it scans, also if its end is missing. No repetition in
@@ -37,12 +37,12 @@ def read_tokens(markup: str) -> Iterator[HtmlTag | str]:
     """Yield the tags and the texts between them, without comments, scripts and style sheets."""
     position = 0
     for match in _MARKUP.finditer(markup):
-        yield _unescape(markup[position : match.start()])
+        yield unescape(markup[position : match.start()])
         position = match.end()
         if match["tag"]:
             attributes = {} if match["end"] else _read_attributes(match["attributes"])
             yield HtmlTag(match["tag"].lower(), attributes, bool(match["end"]))
-    yield _unescape(markup[position:])
+    yield unescape(markup[position:])
 
 
 def find_style_sheets(markup: str) -> Iterator[str]:
@@ -58,12 +58,22 @@ def find_elements(markup: str, tag: str) -> Iterator[dict[str, str]]:
             yield _read_attributes(match["attributes"])
 
 
-def _unescape(text: str) -> str:
+def replace_tags(markup: str, tag: str, write: Callable[[dict[str, str]], str]) -> str:
+    """Replace each start tag with this lower-case name, given its attributes."""
+
+    def replace(match: re.Match[str]) -> str:
+        is_wanted = not match["end"] and (match["tag"] or "").lower() == tag
+        return write(_read_attributes(match["attributes"])) if is_wanted else match[0]
+
+    return _MARKUP.sub(replace, markup)
+
+
+def unescape(text: str) -> str:
     return html.unescape(_HUGE_REFERENCE.sub("\ufffd", text)) if "&" in text else text
 
 
 def _read_attributes(source: str) -> dict[str, str]:
     found: dict[str, str] = {}
     for match in _ATTRIBUTE.finditer(source):
-        found.setdefault(match[1].lower(), _unescape(match[2] or match[3] or match[4] or ""))
+        found.setdefault(match[1].lower(), unescape(match[2] or match[3] or match[4] or ""))
     return found
