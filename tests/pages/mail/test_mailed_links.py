@@ -156,6 +156,7 @@ def test_the_link_of_a_reply_can_only_rate(windows, staff):
         page = windows.page(f"{staff.urls[0]}/mail#rate={token}&rating=bad")
         expect(page.get_by_role("button", name="Not really", pressed=True)).to_be_visible()
         expect(page.get_by_role("button")).to_have_text(["It helped", "Not really", "Send"])
+        expect(page.get_by_role("heading", level=1)).to_have_text("Your conversation with us")
         page.get_by_role("textbox").fill("Too late")
         assert cases.find_rating(database, ina.user) is None
         page.get_by_role("button", name="Send").click()

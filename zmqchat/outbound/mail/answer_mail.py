@@ -97,6 +97,7 @@ class AnswerContent(NamedTuple):
     written: Sequence[Message] | None = None  # if set, only their texts precede the signature
     signs: bool = True  # with `written`: whether the signature is added
     rating_link: str = ""  # for the thumbs of a reply
+    rating_translator: Translator | None = None  # if their language is not that of the mail
 
 
 class _Block(NamedTuple):
@@ -278,12 +279,13 @@ class _Writer:
         return _paragraph(lines[first_line:])
 
     def _thumbs(self, link: str, suffix: str = "") -> _Block:
+        t = self._content.rating_translator or self._t
         thumbs = [
-            self._link(f"{sign} {self._t(key)}", f"{link}&rating={rating}{suffix}", _THUMB_STYLE)
+            self._link(f"{sign} {t(key)}", f"{link}&rating={rating}{suffix}", _THUMB_STYLE)
             for rating, (sign, key) in _THUMBS.items()
         ]
         row = _Block("\n".join(one.text for one in thumbs), " ".join(one.html for one in thumbs))
-        return _paragraph([self._line(self._t("answer_mail.rate")), row])
+        return _paragraph([self._line(t("answer_mail.rate")), row])
 
     def _footer(self, links: ChatLinks) -> Iterator[_Block]:
         t = self._t

@@ -32,8 +32,9 @@ let rating = link.get("rating");
 
 acceptInput();
 addEventListener("hashchange", () => location.reload());
-if (isForAgent) showAlertsTitle();
+if (isForAgent) showTitle("mail.alerts_title");
 else applySiteSettings();
+if (canOnlyRate || rating) showTitle("mail.title");
 website.href = metaContent("zmqchat-website");
 website.hidden = isForAgent || !website.getAttribute("href");
 byId("open-title", HTMLElement).textContent = site.name
@@ -108,10 +109,11 @@ async function sendRating() {
   }
 }
 
-function showAlertsTitle() {
+/** @param {Key} key */
+function showTitle(key) {
   for (const title of document.querySelectorAll("title,h1")) {
-    title.setAttribute("data-i18n", "mail.alerts_title");
-    title.textContent = t("mail.alerts_title");
+    title.setAttribute("data-i18n", key);
+    title.textContent = t(key);
   }
 }
 

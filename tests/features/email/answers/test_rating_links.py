@@ -30,6 +30,7 @@ from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.features.email.reading.sign_in_links import REMOVED, remove_links
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
+from zmqchat.i18n.translator import Translator
 from zmqchat.protocol.tokens import Purpose, Tokens
 from zmqchat.store.cases import cases
 from zmqchat.store.channels import rating_tokens
@@ -209,3 +210,14 @@ async def test_without_thumbs_a_yes_below_the_quote_is_new(rating_shop):
         letter = await send(shop)
         assert not token_of(letter)
         assert "Yes" in await reply(shop, letter, f"Thanks!\n\n{HEADER}{text_of(letter)}\nYes")
+
+
+async def test_the_thumbs_use_the_customers_language(rating_shop):
+    async with rating_shop() as shop:
+        question = "Guten Tag, meine Bestellung ist noch nicht angekommen. Können Sie mir helfen?"
+        await reply(shop, await send(shop), question)
+        letter = await send(shop)
+        assert Translator("de")("answer_mail.rate") in text_of(letter)
+        assert "lang=" not in text_of(letter)
+        assert await reply(shop, letter, f"Danke!\n\n{HEADER}{text_of(letter)}") == "Danke!"
+        data_of(await rate(shop, token_of(letter)))

@@ -167,11 +167,13 @@ class MailboxChannel:
                 t = await quotes.read_translator(services, first.message.conversation)
                 content = await contents.read(services, first.route, answers)
                 content = content._replace(attachments=files)
-                link = await rating_links.make(services, self._mailbox, handover, t.language)
+                link = await rating_links.make(services, self._mailbox, handover)
                 if link and self._mailbox.sent_folder:  # the team must not rate its own answers
                     copy = await asyncio.to_thread(self._build, origin, first, content, t)
                     origin.sent_copy = copy.text
-                content = content._replace(rating_link=link)
+                if link:
+                    thumbs = await rating_links.choose_translator(services, handover)
+                    content = content._replace(rating_link=link, rating_translator=thumbs)
                 built = await asyncio.to_thread(self._build, origin, first, content, t)
             return built
 

@@ -159,7 +159,7 @@ def _read_sent_quote(database: Database, customer: str, route: ReplyRoute) -> st
     if not (route.letter and route.letter.quotes):
         return ""
     answered = find_answered(database, customer, route)
-    return textwrap.indent(_to_text(answered), "> ") if answered else ""
+    return textwrap.indent(to_text(answered), "> ") if answered else ""
 
 
 def _find_imported_answer(database: Database, customer: str, seq: int) -> QuoteSource | None:
@@ -204,7 +204,7 @@ async def read(services: Services, customer: str, seq: int) -> QuotedText | None
 
 
 async def make_quote(services: Services, customer: str, mail: QuoteSource) -> QuotedText | None:
-    if not (text := _to_text(mail)):
+    if not (text := to_text(mail)):
         return None
     t, date = await read_translator(services, customer), _to_time(services, customer, mail).date()
     name = (mail.sender.name or mail.sender.address).partition("@")[0] if mail.sender else ""
@@ -226,7 +226,7 @@ async def read_forwarded(services: Services, customer: str, mail: QuoteSource) -
     }
     lines = (t(key, value=inline(one, t.direction)) + "\n" for key, one in headers.items() if one)
     title = f"----- {t('forward_mail.title')} -----\n"
-    return _clean(services, title + "".join(lines), _to_text(mail))
+    return _clean(services, title + "".join(lines), to_text(mail))
 
 
 def clean_folded(services: Services, mail: QuoteSource) -> str:
@@ -234,7 +234,7 @@ def clean_folded(services: Services, mail: QuoteSource) -> str:
     return _clean(services, "", split_hidden(mail.folded)[0].strip()).text
 
 
-def _to_text(mail: QuoteSource) -> str:
+def to_text(mail: QuoteSource) -> str:
     placeholders = {one["seq"] for one in mail.refused_files}
     text = "\n".join(
         formatted_text.to_text(one.msg) if one.agent and one.formatted else one.msg

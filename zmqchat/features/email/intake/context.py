@@ -14,7 +14,10 @@ from zmqchat.features.email.intake.placement import Placement
 from zmqchat.features.email.intake.queries import decode_envelope
 from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.mail import ReplyContext
+from zmqchat.features.email.reading.sign_in_links import REMOVED
 from zmqchat.features.email.text.sent_texts import letters_of
+from zmqchat.i18n.catalogues import CustomPhrases, languages
+from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.mail.answer_mail import ChatLinks, build_answer_email
 from zmqchat.protocol.client_events import Message
 from zmqchat.protocol.names import get_customer_site
@@ -69,8 +72,9 @@ async def _rebuild(
     t = mailer.translator(sent.customer, details.visit)
     content = await contents.read_sent(services, sent, answers[::-1])
     # Thumbs that the mail did not have would hide a "Yes" that is typed into its quote.
-    if sent.is_reply and await asyncio.to_thread(_quotes, reply, t("answer_mail.rate")):
-        content = content._replace(rating_link=_LINKS.open)
+    custom = services.config.phrases
+    if sent.is_reply and (thumbs := await asyncio.to_thread(_find_thumbs, reply, t, custom)):
+        content = content._replace(rating_link=_LINKS.open, rating_translator=thumbs)
     mail = await asyncio.to_thread(
         build_answer_email,
         content,
@@ -88,8 +92,20 @@ async def _rebuild(
     return "\n".join(texts)
 
 
-def _quotes(reply: str, text: str) -> bool:
-    return letters_of(text) in letters_of(reply)
+def _find_thumbs(reply: str, default: Translator, custom: CustomPhrases) -> Translator | None:
+    """Return the language of the first thumbs that a reply quotes, if any."""
+    letters = letters_of(reply)
+    codes = languages("mail") if "👍" in reply or REMOVED in reply else ()
+    candidates = [default, *(Translator(code, custom=custom) for code in codes)]
+
+    def find(t: Translator, key: str) -> int:
+        return letters.find(letters_of(t(key)))
+
+    def rank(t: Translator) -> tuple[int, int]:  # related languages share some of the texts
+        missing = sum(find(t, key) < 0 for key in ("answer_mail.good", "answer_mail.bad"))
+        return missing, find(t, "answer_mail.rate")
+
+    return min((t for t in candidates if find(t, "answer_mail.rate") >= 0), key=rank, default=None)
 
 
 def _list_messages(database: Database, customer: str, seqs: Sequence[int] = ()) -> list[Message]:
