@@ -6,7 +6,7 @@ import { SKIP_MS } from "../../zmqchat/pages/desk/state/queue.js";
 /** The customers have waited since 1970, in the given order. */
 function makeDesk(cases, query = { tab: "waiting", filter: {} }) {
   const names = Object.keys(cases);
-  const desk = { query, shown: names, time: 0, here: new Set() };
+  const desk = { query, shown: names, time: 0, here: new Set(), running: { unattended: [] } };
   const summary = (name) => {
     const waitingSince = new Date(names.indexOf(name)).toISOString();
     return { case: { status: "open", waitingSince, ...cases[name] } };
@@ -85,6 +85,14 @@ test("a search continues after a live chat, and ends with a skipped one", () => 
   desk.queue.skip("cat");
   assert.equal(desk.queue.nextWaiting("ann"), "bob");
   assert.equal(desk.queue.nextWaiting("bob"), "cat");
+});
+
+test("a silent running chat comes after live chats, and before mail", () => {
+  const { queue, here, running } = makeDesk({ mail: {}, bob: {}, cat: { waitingSince: null } });
+  here.add("bob");
+  running.unattended = ["cat"];
+  assert.equal(queue.nextWaiting(null, true), "bob");
+  assert.equal(queue.nextWaiting("bob", true), "cat");
 });
 
 test("only a customer who waits in the chat is pressing", () => {

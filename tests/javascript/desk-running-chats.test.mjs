@@ -72,6 +72,15 @@ test("a customer who has left keeps the row for a while", () => {
   assert.deepEqual(list(1000 + STAY_MS), ["bob"]);
 });
 
+test("a silent chat is unattended until the agent has opened it, or the customer has left", () => {
+  const { running, here } = makeDesk({ cat: {}, bob: {}, ann: {} });
+  running.update(1000, "ann");
+  assert.deepEqual(running.unattended, []);
+  here.delete("cat");
+  for (const open of ["bob", null]) running.update(1000 + LONG_SILENCE_MS, open);
+  assert.deepEqual(running.unattended, ["ann"]);
+});
+
 test("an erased customer leaves the storage", () => {
   const { list, roster, storage } = makeDesk({ ann: {} });
   list();

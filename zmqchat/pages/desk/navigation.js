@@ -164,7 +164,7 @@ export class Navigation {
   openOwnWaiting() {
     const { chat, lists } = this.#components;
     const { myWaiting } = lists.queue;
-    const names = myWaiting.length > 0 ? myWaiting : lists.running.names;
+    const names = myWaiting.some((name) => name !== chat.name) ? myWaiting : [...new Set([...lists.running.names, ...myWaiting])];
     const notified = lists.queue.notified.find((name) => name !== chat.name);
     const name = notified ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];
     if (name === undefined) showToast(t("desk.mine_none_waiting"), "good");

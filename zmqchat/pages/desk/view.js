@@ -64,7 +64,7 @@ function renderNow() {
   setText(byId("online-total", HTMLElement), total);
   const { waiting: queue, notified } = lists.queue;
   const pending = [...new Set([...notified, ...queue.filter((name) => !lists.queue.getAnswerTime(name))])];
-  buttons.next.disabled = !lists.isFiltered && !pending.some((name) => name !== chat.name);
+  buttons.next.disabled = !lists.isFiltered && ![...pending, ...lists.running.unattended].some((name) => name !== chat.name);
   const { unloadedCount } = lists;
   showEmptyPane(queue.length + unloadedCount);
   const title = t("desk.name");

@@ -227,7 +227,7 @@ export class Lists {
     this.#selected = selected;
     this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
     const { waiting, others } = this.queue.findWaiting();
-    this.running.update(serverNow());
+    this.running.update(serverNow(), selected);
     this.#followNext(waiting);
     this.unloadedCount = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting) ?? 0;
     if (team) {

@@ -29,7 +29,8 @@ export class AgentQueue {
 
   /**
    * @param {Omit<import("../lists/lists.js").ListSources, "inbox" | "requests">} sources
-   * @param {{query: import("./query.js").Query, shown: string[]}} list the one on the screen
+   * @param {{query: import("./query.js").Query, shown: string[], running: {unattended: string[]}}} list
+   *   the one on the screen
    * @param {{now: () => number, elapsed: () => number}} clock database time, and monotonic time
    */
   constructor(sources, list, clock) {
@@ -79,9 +80,20 @@ export class AgentQueue {
    *   one. A conversation that a colleague is viewing is skipped, unless it is assigned to this
    *   agent. So is one with a scheduled answer. Conversations of other teams come last. A customer
    *   of a higher rank, such as a live chat, comes before either, unless the agent has skipped them.
+   *   A running chat that has fallen silent comes once, before all customers who are not in the chat.
    */
   nextWaiting(current, fromTop = false) {
-    if (this.goesByRows) return this.#nextRow(current);
+    const next = this.goesByRows ? this.#nextRow(current) : this.#nextInQueue(current, fromTop);
+    if (next !== null && this.#isLive(next)) return next;
+    const isSilent = (/** @type {string} */ name) => name !== current && !this.waits.has(name);
+    return this.#list.running.unattended.find(isSilent) ?? next;
+  }
+
+  /**
+   * @param {string | null} current
+   * @param {boolean} fromTop
+   */
+  #nextInQueue(current, fromTop) {
     const tasks = this.#sources.mentions?.tasks; // these have their place in the queue
     const notified = this.notified.find(
       (name) => name !== current && !tasks?.has(name) && this.#belongs(name),

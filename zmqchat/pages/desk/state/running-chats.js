@@ -18,6 +18,10 @@ export const STAY_MS = 30 * 60_000;
 export class RunningChats {
   /** @type {string[]} as of the last `update` */
   names = [];
+  /** @type {string[]} silent chats whose customer is here, and that the agent has not opened since */
+  unattended = [];
+  /** @type {string[]} silent chats that the agent has opened */
+  #revisited = [];
   #sources;
   #storage;
   #key;
@@ -34,8 +38,11 @@ export class RunningChats {
     this.#stored = storage.get(this.#key);
   }
 
-  /** @param {number} now */
-  update(now) {
+  /**
+   * @param {number} now
+   * @param {string | null} open the open conversation
+   */
+  update(now, open) {
     const { inbox, roster, presence } = this.#sources;
     const known = this.#stored
       .split("\n")
@@ -44,6 +51,11 @@ export class RunningChats {
     // The roster begins with the newest message.
     const present = roster.names.filter((name) => presence.isHere(name)).reverse();
     this.names = [...new Set([...known, ...present])].filter((name) => this.#isOwnOpen(name));
+    const silent = this.names.filter((name) => now - this.#getLastTime(name) >= LONG_SILENCE_MS);
+    this.#revisited = silent.filter((name) => name === open || this.#revisited.includes(name));
+    this.unattended = silent.filter(
+      (name) => presence.isHere(name) && !this.#revisited.includes(name),
+    );
     const order = this.names.join("\n");
     if (inbox.isLoaded && presence.isLoaded && order !== this.#stored) {
       this.#stored = order;
