@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from zmqchat.features.email.text.looks import Look
 from zmqchat.features.email.text.outline import read_pixels
 
-# By font: the signs that Word writes as letters.
+# By font: the signs that Word writes as letters. `ticks` has the boxes.
 SYMBOLS = {
-    "wingdings": dict(zip("JKLûüýþ¨§Øßàçè", "☺😐☹✗✓☒☑☐▪➢←→←→", strict=True)),
+    "wingdings": dict(zip("JKLûü§Øßàçè", "☺😐☹✗✓▪➢←→←→", strict=True)),
     "wingdings 2": {"O": "✗", "P": "✓"},
 }
 
