@@ -104,6 +104,8 @@ def rows_of(here: World) -> dict[str, int]:
             "user_word",
             "details_word",
             "note_word",
+            "details_field",
+            "record_field",
         }
         tables = [m for m in models.tables() if m._meta.table_name not in by_themselves]
         return {

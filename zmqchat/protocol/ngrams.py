@@ -114,10 +114,10 @@ class SearchQuery(NamedTuple):
     literal: tuple[re.Pattern[str], ...] = ()
 
     @classmethod
-    def parse(cls, text: str) -> SearchQuery:
+    def parse(cls, text: str, max_chars: int = MAX_CHARS) -> SearchQuery:
         """Parse a user's query; raise `Refused` if it is too long or too broad."""
-        if len(text) > MAX_CHARS:
-            raise _query_error(f"{len(text)} characters; expected at most {MAX_CHARS}")
+        if len(text) > max_chars:
+            raise _query_error(f"{len(text)} characters; expected at most {max_chars}")
         folded = fold_letters(text)
         runs = tuple(dict.fromkeys(split_runs(folded)))
         if any(map(_is_selective, runs)):

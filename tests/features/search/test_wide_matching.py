@@ -58,7 +58,7 @@ EXPECTED = {
 }
 
 
-async def fill(here):
+async def fill(here, rows=SHOP):
     shop = [
         Conversation(
             customer=f"v-email-{number:016x}",
@@ -73,7 +73,7 @@ async def fill(here):
             is_expired=False,
             texts=[Text(TIMES[number + 2], text, "message") for text in texts],
         )
-        for number, (name, subject, *texts) in enumerate(SHOP)
+        for number, (name, subject, *texts) in enumerate(rows)
     ]
     store = here.node.services.store
     await store.write(store_all, shop)
@@ -99,6 +99,44 @@ async def test_typed_and_pasted_forms_are_found(tmp_path, db, monkeypatch, few_r
         assert await find(here, " ".join(chr(0x4E00 + n) for n in range(50))) == []
 
 
+@pytest.mark.parametrize("few_rows", [1, 2000])
+async def test_names_are_found_in_their_usual_spellings(tmp_path, db, monkeypatch, few_rows):
+    monkeypatch.setattr(scope, "FEW_ROWS", few_rows)
+    names = ("Jan Müller", "Susan Mueller", "Una O’Brien", "Al OBrien", "Søren Ågård")
+    names += ("Hans-Jürgen Bauermüller", "Soeren Aagaard")
+    expected = {
+        **dict.fromkeys(("mueller", "MÜLLER", "muel", "mueller tent", "tent müller"), (0, 1)),
+        **dict.fromkeys(("obrien", "o'brien", "obrien order tent"), (2, 3)),
+        **dict.fromkeys(("soeren aagaard", "Søren Ågård"), (4, 6)),
+        "hansjuergen bauermueller": (5,),
+        '"mueller"': (1,),
+        "sue": (),
+    }
+    async with two_teams(tmp_path, database=db.url) as here:
+        await fill(here, [(name, "Order", "My tent") for name in names])
+        assert {q: tuple(sorted(await find(here, q))) for q in expected} == expected
+        assert await find(here, "mueller", path=DEFAULT) == [1]
+
+
+@pytest.mark.parametrize("few_rows", [1, 2000])
+async def test_a_stored_subject_can_be_pasted(tmp_path, db, monkeypatch, few_rows):
+    monkeypatch.setattr(scope, "FEW_ROWS", few_rows)
+    words = " ".join(first + second for first in "bcdfghjk" for second in "lmnpqrstvw")
+    subjects = (
+        f"{words} xx",
+        f"{words} yy",
+        " ".join(chr(0x4E00 + n) for n in range(128)),
+        "Maß" * 80,
+        "Payment from 0@home.example",
+        '[#4711] Größe 3.5 & 27" – it’s 50% "off"… (C++) +44 (0)7700 900123, a\\b x@y.example ' * 2,
+    )
+    async with two_teams(tmp_path, database=db.url) as here:
+        await fill(here, [("ann", subject, "Hello") for subject in subjects])
+        for number, subject in enumerate(subjects):
+            assert await find(here, subject) == await find(here, f"Re: {subject}") == [number]
+        assert await find(here, subjects[4], "anna") == []
+
+
 async def test_a_hidden_owner_is_like_none_but_a_filtered_one_is_not(tmp_path):
     async with two_teams(tmp_path) as here:
         await fill(here)
@@ -121,7 +159,13 @@ async def test_only_a_valid_parameter_changes_the_results(tmp_path):
         for q in ("10482 voucher", "rita@post.example", "07700 900123", "#66120"):
             assert await find(here, q, path=DEFAULT) == []
         assert await find(here, "tent", path=DEFAULT) == [4, 3, 0]
-        for path, q in ((WIDE + "r", "tent"), (WIDE, "a"), (WIDE, '""'), (WIDE, "x" * 101)):
+        for path, q in (
+            (WIDE + "r", "tent"),
+            (WIDE, "a"),
+            (WIDE, '""'),
+            (WIDE, "x" * 401),
+            (DEFAULT, "x" * 101),
+        ):
             assert error_of(await request(here, "root", path, {"q": q}))[0] == 400
 
 

@@ -231,6 +231,7 @@ class _Writer:
         self._create("tag", "name", [(name,) for name in LABELS])
         self._insert("label", "tag", name="name", folded_name="name", colour="rowid")
         values = dict.fromkeys(key_values.INDEX_PROGRESS_KEYS, self._now_ms)
+        del values[key_values.FIELDS_BACKFILL]  # not a time
         values |= {"first_start_finished": 1, "waits_marked": 1}
         self._database.executemany(
             "REPLACE INTO setting (key, value) VALUES (?, ?)", values.items()

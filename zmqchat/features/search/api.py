@@ -94,6 +94,9 @@ class ConversationSearchHandler(CancellingHandler):
         Quoted words must match exactly, apart from case and accents. A phone number's prefix and
         a leading `Re:` or `Fwd:` are ignored. An address without a visible conversation is searched
         as text. The first page begins with up to four customers whom `q` names, marked `byName`.
+        Names also match in their usual spellings, such as `mueller` and `obrien`. If `q` is the
+        whole value of a customer's field, of at least four characters, the match has that `field`.
+        `complete` is also false while the stored fields are being indexed.
         """
         # It is in the URL, because nodes that don't know it refuse unknown fields of the body.
         matching = self.get_query_argument("matching", "")

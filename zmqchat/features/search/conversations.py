@@ -9,6 +9,8 @@ import heapq
 import itertools
 from collections.abc import Iterable, Iterator
 
+from msgspec.structs import replace
+
 from zmqchat.features.search.matches import describe_matches, mark_named
 from zmqchat.features.search.matching import ANY_TEXT, DefaultMatching, QueryPlan
 from zmqchat.features.search.query import ConversationQuery
@@ -42,20 +44,34 @@ class ConversationSearch:
 
     def page(self, viewer: Viewer, *, is_wide: bool = False) -> MatchPage:
         database, scope = self._database, Scope((visible(viewer), _IS_LISTED))
-        matching: WideMatching | DefaultMatching
-        if is_wide:
-            matching = WideMatching(database, self._statements, self._query, scope)
-        else:
-            matching = DefaultMatching(database, self._query, scope)
-        named, merged = self._merge(matching.list_plans())
+        if not is_wide:
+            default = DefaultMatching(database, self._query, scope)
+            return self._run(default, default.list_plans(), viewer, default.address)
+        wide = WideMatching(database, self._statements, self._query, scope)
+        page = self._run(wide, wide.list_plans(), viewer, wide.address)
+        if not page.matches and page.next is None:
+            plans = [plan for plan in wide.list_fallback_plans() if not plan.scope.is_empty]
+            page = self._run(wide, plans, viewer, address="") if plans else page
+        is_complete = page.complete and wide.fields.is_complete
+        return replace(page, matches=wide.fields.add_fields(page.matches), complete=is_complete)
+
+    def _run(
+        self,
+        matching: WideMatching | DefaultMatching,
+        plans: Iterable[QueryPlan],
+        viewer: Viewer,
+        address: str,
+    ) -> MatchPage:
+        database = self._database
+        named, merged = self._merge(plans)
         first = self._choose_customers(named)
         rows, end = self._take_page(first, merged)
-        matches = describe_matches(database, rows, viewer, matching.terms, matching.address)
+        matches = describe_matches(database, rows, viewer, matching.terms, address)
         return MatchPage(
             matches=mark_named(database, matches, first),
             next=None if end is None else end.cursor,
             complete=self._sources.is_complete,
-            address=matching.address,
+            address=address,
             words=matching.words,
         )
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import unicodedata
 from collections.abc import Collection
 from typing import Any, NamedTuple
 
@@ -91,6 +92,19 @@ def make_name_test(word: str, *, is_whole: bool) -> NameTest:
     return NameTest(any_of(conditions), candidates)
 
 
+def make_variant_test(word: str, letters: str) -> NameTest:
+    """Like `make_name_test`, but with ``letters``, only in names that have one of them."""
+    if not letters:
+        return make_name_test(word, is_whole=False)
+    cased = letters + letters.upper()
+    forms = [*cased, *(unicodedata.normalize("NFD", letter) for letter in cased)]
+    has_letter = any_of([fn.INSTR(UserTable.display_name, form) > 0 for form in forms])
+    own = UserTable.select().where(UserTable.name == ConversationTable.customer, has_letter)
+    condition = has_row(own.where(NAME_SOURCE.has_word(word, word + MAX_CHAR)))
+    candidates = _select_by_word(NAME_SOURCE, UserTable.name, word, word + MAX_CHAR)
+    return NameTest(condition, [candidates.where(has_letter)])
+
+
 def make_phone_test(digits: str) -> NameTest:
     """Also match within a number in the name or handle, which may begin with a country code."""
     word = UserWordTable.word
@@ -106,6 +120,14 @@ def by_subject(database: Database, scope: Scope, words: str) -> Scope:
     has_words = all_of(map(_subject_has, words.split()))
     condition = has_row(OWN_CHANNEL.where(has_words))
     return scope.narrow(database, condition, [select_by_channel(has_words)])
+
+
+def by_exact_subject(database: Database, scope: Scope, subjects: list[str]) -> Scope:
+    column = ChannelAddressTable.subject
+    is_equal = fn.LENGTH(column).in_([fn.LENGTH(subject) for subject in subjects])  # faster
+    is_equal &= fn.LOWER(column).in_([fn.LOWER(subject) for subject in subjects])
+    condition = has_row(OWN_CHANNEL.where(is_equal))
+    return scope.narrow(database, condition, [select_by_channel(is_equal)])
 
 
 def find_verified(database: Database, customers: Collection[str], address: str) -> set[str]:

@@ -20,6 +20,8 @@ from zmqchat.store.models import (
     UserTable,
     UserWordTable,
 )
+from zmqchat.store.models.customer_records import CustomerRecordTable
+from zmqchat.store.models.search import DetailsFieldTable, RecordFieldTable
 from zmqchat.store.person import Person, scan_since
 
 
@@ -43,6 +45,8 @@ DATA = FeatureData(
         (IndexProgressTable.conversation, ConversationTable.id),
         (UserWordTable.owner, UserTable.id),
         (DetailsWordTable.owner, CustomerDetailsTable.id),
+        (DetailsFieldTable.owner, CustomerDetailsTable.id),
+        (RecordFieldTable.owner, CustomerRecordTable.id),
         (NoteWordTable.owner, CaseEntryTable.id),
     ],
 )

@@ -28,6 +28,7 @@ from typing import Any
 import peewee
 
 from zmqchat.features.search.customers import EMAIL_SOURCE, NAME_SOURCE
+from zmqchat.features.search.field_index import FieldIndexer
 from zmqchat.features.search.index_batches import IndexBatch, read_by_conversation, read_by_id
 from zmqchat.features.search.index_writer import IndexWriter
 from zmqchat.features.search.notes import NOTES
@@ -81,6 +82,7 @@ class Indexer:
             WordIndexer(transactions, self._writer, source)
             for source in (NAME_SOURCE, EMAIL_SOURCE, NOTES)
         ]
+        self._field_indexer = FieldIndexer(transactions, self._writer)
         # Conversation id reached by the startup sweep, or None when it is done.
         self._sweep_cursor: int | None = MAX_NUMBER
         self._indexed_until_ms = 0  # valid once the sweep has finished
@@ -120,10 +122,10 @@ class Indexer:
         return pause_s if has_more else max(pause_s, POLL_INTERVAL_S)
 
     def step_words(self) -> bool:
-        """Index some customers and notes; return whether there may be more."""
+        """Index some customers, fields and notes; return whether there may be more."""
         now_ms = self._clock(self._transactions.reader.cursor())
         has_more = [indexer.step(now_ms) for indexer in self._word_indexers]
-        return any(has_more)
+        return self._field_indexer.step(now_ms) or any(has_more)
 
     def _follow_other_node(self) -> bool:
         """Adopt the progress that another node has stored; return whether there was any."""

@@ -12,9 +12,11 @@ from typing import Any, NamedTuple
 from zmqchat.features.search import customer_scopes, scope
 from zmqchat.features.search.customer_scopes import OWN_CHANNEL, NameTest
 from zmqchat.features.search.customers import strip_separators
+from zmqchat.features.search.name_variants import NameVariants
 from zmqchat.features.search.scope import all_of, has_id, has_row, read_ids_if_few
 from zmqchat.features.search.spellings import may_contain
 from zmqchat.features.search.terms import APOSTROPHES, SearchTerm
+from zmqchat.protocol.ngrams import MAX_CHARS
 from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, fold
 from zmqchat.store.db.dialects.base import Database, SearchStatements
 from zmqchat.store.models import ConversationTable
@@ -37,8 +39,13 @@ class MetadataSearch:
     """Compares one query's terms with metadata. All methods block."""
 
     def __init__(
-        self, database: Database, statements: SearchStatements, terms: list[SearchTerm]
+        self,
+        database: Database,
+        statements: SearchStatements,
+        terms: list[SearchTerm],
+        variants: NameVariants,
     ) -> None:
+        self._variants = variants
         self._database = database
         self._statements = statements
         self._terms = terms
@@ -84,7 +91,7 @@ class MetadataSearch:
 
     def _look_up_name(self, term: SearchTerm) -> None:
         is_whole = term.is_exact or len(term.text) < MIN_PREFIX_CHARS
-        tests = list_name_tests(term.text, is_whole=is_whole)
+        tests = list_name_tests(term.text, self._variants, is_whole=is_whole)
         if not tests:
             return
         condition = all_of(test.condition for test in tests)
@@ -116,20 +123,24 @@ class MetadataSearch:
         return {row_id for (row_id,) in self._database.execute(query).fetchall() if row_id}
 
 
-def list_name_tests(text: str, *, is_whole: bool) -> list[NameTest]:
-    """Return a test for each word, the most selective first."""
+def list_name_tests(text: str, variants: NameVariants, *, is_whole: bool) -> list[NameTest]:
+    """Return a test for each word, the most selective first; none if it is too long a name."""
+    if len(text) > MAX_CHARS:
+        return []
     words = sorted(set(map(strip_separators, fold(text).split())) - {""}, key=len, reverse=True)
     return [
         customer_scopes.make_phone_test(word)
         if word.isdigit() and len(word) >= MIN_PHONE_DIGITS
-        else _make_word_test(word, is_whole=is_whole)
+        else _make_word_test(word, variants, is_whole=is_whole)
         for word in words
     ]
 
 
-def _make_word_test(word: str, *, is_whole: bool) -> NameTest:
-    """Match a word with any kind of apostrophe, since the index has the one that was typed."""
+def _make_word_test(word: str, variants: NameVariants, *, is_whole: bool) -> NameTest:
+    """Match a word with any kind of apostrophe and, unless it must be whole, in its variants."""
     forms = sorted({re.sub(f"[{APOSTROPHES}]", mark, word) for mark in APOSTROPHES})
     tests = [customer_scopes.make_name_test(form, is_whole=is_whole) for form in forms]
+    if not is_whole:
+        tests += [customer_scopes.make_variant_test(*variant) for variant in variants.find(word)]
     candidates = [query for test in tests for query in test.candidates]
     return NameTest(scope.any_of([test.condition for test in tests]), candidates)

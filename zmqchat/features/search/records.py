@@ -34,6 +34,14 @@ class FoundNote(msgspec.Struct, frozen=True, rename="camel"):
     create_time: str  # ISO 8601
 
 
+class FoundField(msgspec.Struct, frozen=True):
+    """A customer's field whose value is the query. It is `unverified` if only a page sent it."""
+
+    name: str
+    value: str
+    unverified: bool
+
+
 class ConversationMatch(msgspec.Struct, frozen=True, rename="camel"):
     """A found conversation, with its newest matching message or note, if it has one."""
 
@@ -50,6 +58,7 @@ class ConversationMatch(msgspec.Struct, frozen=True, rename="camel"):
     is_file: bool = False
     by_name: bool = False  # it comes first, because the query names its customer
     email: str = ""  # of a customer who is found by name
+    field: FoundField | None = None
 
 
 class MatchPage(msgspec.Struct, frozen=True, rename="camel"):

@@ -6,16 +6,18 @@ import re
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
-from zmqchat.features.search.query import ADDRESS, CONTROL, QUOTES
-from zmqchat.protocol.ngrams import SHORT_TERM, SearchQuery, split_runs
+from zmqchat.features.search.query import ADDRESS, CONTROL, MAX_TEXT_CHARS, QUOTES
+from zmqchat.protocol.ngrams import MAX_CHARS, SHORT_TERM, SearchQuery, split_runs
 from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, fold_letters
 
 MAX_PHONE_DIGITS = 12  # without the prefix
+MAX_PASTED_TERMS = 6  # in a query of more than `MAX_CHARS`; each can cost a search
 APOSTROPHES = "'\u2018\u2019"  # phones type curly ones
 
 _SUBJECT_PREFIXES = re.compile(
     r"^(?:\s*(?:re|fwd?|aw|wg|tr|rv|res|enc|r|i|antw|doorst|sv|vs|vb|odp|pd|ynt|ilt"
-    r"|回复|答复|转发|回覆|轉寄|返信|転送) ?:)+(?=.*\w\w)"
+    r"|回复|答复|转发|回覆|轉寄|返信|転送) ?:)+(?=.*(?:\w\w|[^\W\0-\x7f]))",
+    re.IGNORECASE,
 )
 _PHRASE_OR_WORD = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]|[^\\s{QUOTES}]+")
 _PHRASE = re.compile(f"[{QUOTES}]([^{QUOTES}]*)[{QUOTES}]")
@@ -52,14 +54,20 @@ def parse_query(text: str) -> tuple[str, list[SearchTerm]]:
     address, text = _take_address(CONTROL.sub(" ", text))
     if not text.strip():
         return address, []
-    SearchQuery.parse(" ".join(text.split()))  # checks the length as typed
-    text = _SUBJECT_PREFIXES.sub("", fold_letters(text))
+    typed = " ".join(text.split())
+    SearchQuery.parse(typed, MAX_TEXT_CHARS)  # refuses what is too broad
+    text = drop_subject_prefixes(fold_letters(text))
     terms: list[SearchTerm] = []
     for index, part in enumerate(_PHRASE.split(text)):
         terms += _parse_phrase(part) if index % 2 else _parse_words(part)
     if not any(term.is_exact or term.query.grams for term in terms):  # such as "5 €"
-        return address, [SearchTerm(text.strip(), SearchQuery.parse(text))]
-    return address, list(dict.fromkeys(terms))
+        return address, [SearchTerm(text.strip(), SearchQuery.parse(text, MAX_TEXT_CHARS))]
+    terms = list(dict.fromkeys(terms))
+    return address, _limit_terms(terms) if len(typed) > MAX_CHARS else terms
+
+
+def drop_subject_prefixes(text: str) -> str:
+    return _SUBJECT_PREFIXES.sub("", text).strip()
 
 
 def make_address_term(address: str) -> SearchTerm:
@@ -72,6 +80,15 @@ def join_terms(terms: Collection[SearchTerm]) -> SearchQuery:
     """Build the query for a text that has all of the terms."""
     runs = dict.fromkeys(run for term in terms for run in term.query.runs)
     return SearchQuery(tuple(runs), tuple(one for term in terms for one in term.query.literal))
+
+
+def _limit_terms(terms: list[SearchTerm]) -> list[SearchTerm]:
+    """Keep the numbers and longest words of a pasted text apart, and join the rest to one term."""
+    if len(terms) <= MAX_PASTED_TERMS:
+        return terms
+    ranked = sorted(terms, key=lambda term: (not re.search(r"\d{3}", term.text), -len(term.text)))
+    kept, rest = ranked[: MAX_PASTED_TERMS - 1], ranked[MAX_PASTED_TERMS - 1 :]
+    return [*kept, SearchTerm(" ".join(term.text for term in rest), join_terms(rest))]
 
 
 def _take_address(text: str) -> tuple[str, str]:

@@ -8,7 +8,8 @@ classed as rare or common, by the number of conversations that have them in thei
 Take ``becker order voucher``. Two customers are called Becker, and no subject has "voucher", so
 both terms are rare. Thousands of subjects have "order".
 
-1. `_plan_names` looks for a customer with all three words in the name, and finds none.
+1. `_plan_names` looks for a customer with all three words in the name, and finds none. Nor
+   does `FieldSearch` find a field with the whole query as its value.
 2. `_plan_candidates` takes the two Beckers. "Order 17" lacks only "voucher", and "Hello" also
    "order". One plan searches the texts of both for "voucher".
 3. `_plan_index_search` covers everybody else. Their metadata has no rare term, so a text must have
@@ -28,12 +29,20 @@ from typing import Any
 from zmqchat.features.search import customer_scopes
 from zmqchat.features.search.candidates import has_tokens
 from zmqchat.features.search.customers import list_prefixes
+from zmqchat.features.search.fields import FieldSearch
 from zmqchat.features.search.matching import ANY_TEXT, QueryPlan, narrow_to_query
 from zmqchat.features.search.metadata import MetadataMatch, MetadataSearch, list_name_tests
+from zmqchat.features.search.name_variants import NameVariants
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.scope import Scope, has_id
 from zmqchat.features.search.sources import SourceRow
-from zmqchat.features.search.terms import SearchTerm, join_terms, make_address_term, parse_query
+from zmqchat.features.search.terms import (
+    SearchTerm,
+    drop_subject_prefixes,
+    join_terms,
+    make_address_term,
+    parse_query,
+)
 from zmqchat.store.db.dialects.base import Database, SearchStatements
 from zmqchat.store.models import ConversationTable
 
@@ -66,7 +75,10 @@ class WideMatching:
         self._query = query
         self._scope = scope
         self._terms = sorted(terms, key=_selectivity, reverse=True)
-        self._metadata = MetadataSearch(database, statements, self._terms)
+        self._variants = NameVariants(database, query.q)
+        self._metadata = MetadataSearch(database, statements, self._terms, self._variants)
+        self._without_address = narrow_to_query(database, visible, query, "") if address else scope
+        self.fields = FieldSearch(database, query.q if query.conversation is None else "")
 
     def list_plans(self) -> Iterator[QueryPlan]:
         """Yield plans that together find every match. Their results may overlap."""
@@ -78,15 +90,30 @@ class WideMatching:
         else:
             yield from self._plan_names()
             yield from self._plan_terms()
+        for scope in self.fields.list_scopes(self._without_address):
+            yield QueryPlan(scope, is_by_name=True)
+
+    def list_fallback_plans(self) -> Iterator[QueryPlan]:
+        """Read a query that found nothing as a pasted subject with another customer's address.
+
+        This scans all subjects. It is skipped if a filter may be the reason for the empty result.
+        """
+        query = self._query
+        is_filtered = query.filters or self._scope.has_dates or query.conversation is not None
+        if self.address and self._terms and not is_filtered:
+            subjects = [query.q.strip(), drop_subject_prefixes(query.q)]
+            scope = self._without_address
+            yield QueryPlan(customer_scopes.by_exact_subject(self._database, scope, subjects))
 
     def _plan_names(self) -> Iterator[QueryPlan]:
         """Find the customers whose account, name or address matches the whole query."""
         database, scope = self._database, self._scope
         for narrow in (customer_scopes.by_account, customer_scopes.by_account_prefix):
             yield QueryPlan(narrow(database, scope, self._query.q.strip()), is_by_name=True)
-        if list_prefixes(self.words):
-            is_whole = any(term.is_exact for term in self._terms)
-            for test in list_name_tests(self.words, is_whole=is_whole):
+        is_whole = any(term.is_exact for term in self._terms)
+        tests = list_name_tests(self.words, self._variants, is_whole=is_whole)
+        if tests and list_prefixes(self.words):
+            for test in tests:
                 scope = scope.narrow(database, *test)
             yield QueryPlan(scope, is_by_name=True)
 

@@ -78,6 +78,10 @@ class WordIndexer:
         self._checked: set[tuple[Any, ...]] = set()  # the rows of the last step
         self._position: tuple[int, int] | None = None  # time and id of the last row that was read
 
+    def rewind(self) -> None:
+        """Start again at the oldest row."""
+        self._position, self._checked = (0, 0), set()
+
     def step(self, now_ms: int) -> bool:
         """Index some rows, oldest change first; return whether there may be more."""
         reader = self._transactions.reader

@@ -13,7 +13,13 @@ SEARCH_SINCE = "search_since"  # conversations changed before this time are full
 USER_WORDS_SINCE = "user_words_since"  # accounts changed before this time are fully indexed
 DETAILS_WORDS_SINCE = "details_words_since"  # indexing progress for customer details
 NOTE_WORDS_SINCE = "note_words_since"  # indexing progress for notes
-INDEX_PROGRESS_KEYS = (SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE)
+DETAILS_FIELDS_SINCE = "details_fields_since"  # indexing progress for the fields in details
+RECORD_FIELDS_SINCE = "record_fields_since"  # indexing progress for the fields in records
+FIELDS_BACKFILL = "fields_backfill"  # the id of the last complete pass over all fields, or "0"
+INDEX_PROGRESS_KEYS = (
+    *(SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE),
+    *(DETAILS_FIELDS_SINCE, RECORD_FIELDS_SINCE, FIELDS_BACKFILL),
+)
 IMPORTED_AT = "imported_at"  # when the last import ended
 ERASE_KEY = "erase_key"  # the HMAC key for hashing erased names
 CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - a key name, not a secret

@@ -20,7 +20,7 @@ class CustomerRecordTable(Table):
     author = peewee.CharField(64, null=True, index=True)  # of the note
     noted_at = peewee.BigIntegerField(null=True)
     fields_json = free_text(peewee.TextField(default="{}"))
-    changed_at = peewee.BigIntegerField()
+    changed_at = peewee.BigIntegerField(index=True)
 
     class Meta:
         indexes = ((("customer", "address"), True),)

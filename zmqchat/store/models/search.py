@@ -8,6 +8,7 @@ from zmqchat.store.models.accounts import (
     UserTable,
 )
 from zmqchat.store.models.base import Table, no_names
+from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.models.desk import (
     CaseEntryTable,
     CustomerDetailsTable,
@@ -56,6 +57,32 @@ class DetailsWordTable(Table):
     id = peewee.BigAutoField()
     owner = peewee.ForeignKeyField(CustomerDetailsTable, on_delete="CASCADE")
     word = no_names(peewee.CharField(64))
+
+    class Meta:
+        indexes = ((("word", "owner"), False),)
+
+
+class DetailsFieldTable(Table):
+    """The hash of a field's value in a customer's details; see `features.search.field_index`."""
+
+    is_derived = True
+
+    id = peewee.BigAutoField()
+    owner = peewee.ForeignKeyField(CustomerDetailsTable, on_delete="CASCADE")
+    word = no_names(peewee.CharField(32))
+
+    class Meta:
+        indexes = ((("word", "owner"), False),)
+
+
+class RecordFieldTable(Table):
+    """The hash of a field's value in a customer's record; see `features.search.field_index`."""
+
+    is_derived = True
+
+    id = peewee.BigAutoField()
+    owner = peewee.ForeignKeyField(CustomerRecordTable, on_delete="CASCADE")
+    word = no_names(peewee.CharField(32))
 
     class Meta:
         indexes = ((("word", "owner"), False),)

@@ -72,6 +72,11 @@ def test_customer_details_are_searchable(windows: Windows, staff: Staff) -> None
     search.hit("Tomas").click()
     expect(desk.bubble("my tent leaks")).to_be_visible()
 
+    customer.request(f"/api/customers/{customer.user}", {"said": {"fields": {"<b>No": "C-90210"}}})
+    search.wait_for_hit("c-90210", "not confirmed · <b>No: C-90210")
+    search.list_all("c-90210")
+    expect(search.rows).to_contain_text("not confirmed · <b>No: C-90210")
+
 
 def test_the_palette_shows_the_first_rows_of_the_list(windows: Windows, urls: list[str]) -> None:
     for name in ("Olaf", "Pia"):

@@ -28,6 +28,7 @@ import { kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { getChannelHint, getCustomerChannel, usesMail } from "../conversation/channels.js";
 import { describeFailure } from "../conversation/delivery-failures.js";
 import { letterStore } from "../letters/state/desk-store.js";
+import { prependField } from "../search/found-field.js";
 import { dropSubject, excerpt } from "../search/highlight.js";
 import { isWoken } from "../state/queue.js";
 import { UNCONFIRMED } from "../state/roster.js";
@@ -155,7 +156,7 @@ export class RowRenderer {
     const line = find("line");
     const due = answerTime && t("people.scheduled", { time: formatDueTime(new Date(answerTime)) });
     const notice = typing || failure || due;
-    const found = match?.excerpt && !notice ? describeMatch(match, subject, words) : null;
+    const found = (match?.excerpt || match?.field) && !notice ? describeMatch(match, subject, words) : null;
     showParts(line, found ?? [notice || (isWoken(caseState) ? t("people.back", { text }) : text)]);
     line.classList.toggle("doing", typing !== "");
     line.classList.toggle("failed", Boolean(failure));
@@ -204,10 +205,12 @@ export class RowRenderer {
  * @param {string | null} subject
  * @param {string} words
  */
-function describeMatch({ kind, excerpt: text }, subject, words) {
+function describeMatch({ kind, excerpt: text, field }, subject, words) {
+  if (!text) return prependField(field, words, [subject ?? ""]);
   const heading = kind === "note" ? t("note.mode") : subject;
   const start = heading ? [...excerpt(heading, words, MATCH_SUBJECT_CHARS, 0), " · "] : [];
-  return [...start, ...excerpt(dropSubject(text, subject), words, MAX_PREVIEW_CHARS, MATCH_CONTEXT_CHARS)];
+  const body = excerpt(dropSubject(text, subject), words, MAX_PREVIEW_CHARS, MATCH_CONTEXT_CHARS);
+  return prependField(field, words, [...start, ...body]);
 }
 
 /**

@@ -29,6 +29,7 @@ import { t } from "../../ui/i18n.js";
 import { icon, make } from "../../ui/dom.js";
 import { fold, makeMatcher } from "../../ui/search-text.js";
 import { dropSubject, excerpt } from "./highlight.js";
+import { prependField } from "./found-field.js";
 import { formatWaitTime, showTime } from "../../shell/relative-time.js";
 import { staffName } from "../../shell/staff-name.js";
 import { describeReason, describeSender } from "../set-aside/entries.js";
@@ -57,8 +58,8 @@ export function findCustomers(query, found, sources) {
     const { newest, subject } = roster.summary(name);
     const match = customers.get(name);
     const heading = [subject || match?.subject, match?.email].filter(Boolean).join(" · ");
-    const detail = heading || (newest ? displayText(newest) : name);
-    return customerResult(name, detail, query, sources);
+    const detail = heading || (newest ? displayText(newest) : match?.field ? "" : name);
+    return customerResult(name, detail, query, sources, match?.field);
   });
 }
 
@@ -76,7 +77,7 @@ export function textResult(match, query, { names, roster, onJump }) {
     updateFileMarker(marker, Boolean(match.isFile));
     const body = highlight(dropSubject(match.excerpt, subject), query);
     const parts = [...makeSubject(subject, query), author ? byline(author) : "", marker, ...body];
-    const text = kind === "conversation" ? highlight(subject, query) : parts;
+    const text = prependField(match.field, query, kind === "conversation" ? highlight(subject, query) : parts);
     const symbol = subject ? "email" : "speech";
     return makeHit(kind === "note" ? "note-mode" : symbol, make("bdi", "", names.get(conversation)), text, makeTime(match.time));
   };
@@ -142,9 +143,10 @@ function makeSubject(subject, query) {
  * @param {string} detail
  * @param {string} query
  * @param {SearchSources} sources
+ * @param {Match["field"]} field
  * @returns {SearchResult}
  */
-function customerResult(name, detail, query, { names, roster, onJump }) {
+function customerResult(name, detail, query, { names, roster, onJump }, field) {
   const { lastTime, case: state } = roster.summary(name);
   return {
     key: name,
@@ -152,7 +154,7 @@ function customerResult(name, detail, query, { names, roster, onJump }) {
     render: () => {
       const title = make("bdi", "", ...highlight(names.get(name), query));
       const time = state?.waitingSince ? makeTime(state.waitingSince, formatWaitTime) : makeTime(lastTime);
-      return makeHit("person", title, highlight(detail, query), time);
+      return makeHit("person", title, prependField(field, query, highlight(detail, query)), time);
     },
   };
 }

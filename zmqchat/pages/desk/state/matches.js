@@ -16,11 +16,12 @@
  * @property {boolean} [isFile]
  * @property {boolean} [byName] whether it comes first, because the query names its customer
  * @property {string} [email] of such a customer
+ * @property {{name: string, value: string, unverified: boolean} | null} [field] whose value is the query
  *
  * @typedef {object} MatchPage
  * @property {Match[]} matches
  * @property {string | null} next null unless older conversations remain to be searched
- * @property {boolean} complete false while some messages are not indexed yet
+ * @property {boolean} complete false while some messages or fields are not indexed yet
  * @property {string} words the text without its address
  * @property {number} time
  */
