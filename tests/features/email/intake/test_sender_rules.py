@@ -158,8 +158,9 @@ async def test_always_lets_no_absence_notes_in(tmp_path):
         assert await put(shop, "Lomalla", In_Reply_To="<news@x>", **marked) is None
 
 
-async def test_forged_spam_does_not_silence_the_real_sender(tmp_path, db):
-    forged = {"Authentication_Results": "mx; dmarc=fail header.from=home.example"}
+@pytest.mark.parametrize("result", ["fail", "none"])
+async def test_forged_spam_does_not_silence_the_real_sender(tmp_path, db, result):
+    forged = {"Authentication_Results": f"mx; dmarc={result} header.from=home.example"}
     async with open_threads(tmp_path, database=db.url) as shop:
         await shop.call(f"/api/conversations/{await put(shop, 'Watches', **forged)}/spam", {})
         assert await put(shop, "More watches", **forged) is None

@@ -10,11 +10,13 @@ from zmqchat.features.email.layout.making import make_layout
 from zmqchat.features.email.layout.matching import NoLayoutError
 from zmqchat.features.email.layout.records import NOT_LOADED, LayoutSource
 from zmqchat.features.email.reading.parsing import parse_mail
+from zmqchat.features.email.text.html import read_outline
 
 
 def lay_out(content):
     parsed = parse_mail(mail(content))
-    return parsed.text, make_layout(LayoutSource(parsed.markup, parsed.body, parsed.text), str)
+    source = LayoutSource(parsed.markup, parsed.body, parsed.text)
+    return parsed.text, make_layout(source, read_outline(parsed.markup.html), str)
 
 
 def cut(text, one):
@@ -103,7 +105,7 @@ def test_cells_show_the_pale_colour_of_their_row():
 
 
 def test_many_sizes_do_not_cost_the_other_marks():
-    _, layout = lay_out(alternatives("", "<font size=1>a</font> b " * 400 + "<b>c"))
+    _, layout = lay_out(alternatives("", "<font size=1>a</font> b " * 11_000 + "<b>c"))
     assert [one.kind for one in layout.marks] == ["bold"]
 
 
@@ -120,7 +122,7 @@ def test_a_picture_between_two_plain_parts():
     assert layout.marks == []
 
 
-@pytest.mark.parametrize(("plain", "count"), [("Never pay now", 1), ("", 500)])
+@pytest.mark.parametrize(("plain", "count"), [("Never pay now", 1), ("", 12_000)])
 def test_other_words_or_too_many_marks_give_no_layout(plain, count):
     with pytest.raises(NoLayoutError):
         lay_out(alternatives(plain, "<b>pay</b> now " * count))

@@ -4,11 +4,17 @@ import json
 
 import pytest
 
-from tests.features.email.intake.shop import TOM, open_shop, verified
+from tests.features.email.intake.shop import SUPPORT, TOM, open_shop, verified
 from tests.features.email.layout.samples import alternatives
+from tests.features.email.reading import mails
 from tests.features.email.reading.mails import GIF, LINK, file, multipart, safe_link
+from zmqchat.features.email.answers.own_addresses import OwnAddresses
+from zmqchat.features.email.intake.arrival import make_arrival
 from zmqchat.features.email.reading import limits
+from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.store.messages import edits
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.channels import ChannelAddressTable
 
 pytestmark = pytest.mark.long
 
@@ -49,9 +55,41 @@ async def test_a_repeated_picture_stays_in_its_cell(tmp_path):
         assert (first["pictureSeqs"], second["pictureSeqs"]) == ([1], [second["seq"]])
 
 
+def checked(result):
+    headers = verified()
+    return {name: value.replace("=pass", f"={result}") for name, value in headers.items()}
+
+
+@pytest.mark.parametrize("headers", [{}, checked("none"), checked("temperror")])
+async def test_a_missing_result_allows_a_layout_and_proves_nothing(tmp_path, headers):
+    content = alternatives("", "<mark>Pay</mark>")
+    async with open_shop(tmp_path) as shop:
+        await shop.receive(content, **headers)
+        [stored] = await shop.mails()
+        assert stored["layout"]
+        assert (stored["marks"], stored["verified"]) == ("in_layout", False)
+        # Links between people need a verified address, and routing needs a sender.
+        verified_rows = ChannelAddressTable.select().where(ChannelAddressTable.is_verified)
+        assert not await shop.store.read(fetch_rows, verified_rows)
+    own = OwnAddresses([SUPPORT.address])
+    arrival = make_arrival(parse_mail(mails.mail(content, **headers)), own, SUPPORT, ())
+    assert arrival.to_first_message().sender == ""
+
+
+async def test_an_order_of_500_lines_keeps_its_table(tmp_path, db):
+    link = f"<a href=https://a.example/{'tent' * 20}>Tent</a>"
+    row = f"<tr><td><b>ZX-1</b><td>{link}<td>2<td>pieces<td><mark>49.50</mark><td>2027-02-14"
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await shop.receive(alternatives("", f"<table border=1>{row * 500}"), **verified())
+        [mail] = await shop.mails()
+        assert len(json.loads(mail["layout"])["tables"][0][2]) == 500
+        assert (mail["lastSeq"], mail["marks"]) == (2, "in_layout")
+
+
 async def test_a_failed_sender_check_or_worker_leaves_the_text(tmp_path, monkeypatch):
     async with open_shop(tmp_path) as shop:
-        await shop.receive(alternatives("", "<b>Pay</b>"))
+        await shop.receive(alternatives("", "<mark>Pay</mark>"), **checked("fail"))
+        assert (await shop.mails())[0]["marks"] == "lost"
         monkeypatch.setattr(limits, "MAX_DOCUMENT_S", 0.000_001)
         await shop.receive(alternatives("", "<b>Pay</b>" + "<i></i>" * 9000), **verified())
         assert [one["layout"] for one in await shop.mails()] == ["", ""]

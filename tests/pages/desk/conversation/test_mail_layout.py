@@ -21,7 +21,8 @@ ORDER = f"""<p>😀 Cancel the <span style="background:yellow">stove</span>, see
 <a href="{URL}">my <b>order</b></a>.</p><img src="cid:wide"><p>I want this:</p><img src="cid:tall">
 <table border=1><tr><th colspan=2>Price<tr bgcolor=#ffc7ce><td>Cap<td>19<sup>99</sup></table>
 <img src="https://far.example/a.png"><p align=center>Lids <font face=Wingdings>û</font></p>
-<p>On 3 Feb 2025, Bo &lt;bo@b.example&gt; wrote:</p><blockquote>Ten percent off</blockquote>"""
+<p>On 3 Feb 2025, Bo &lt;bo@b.example&gt; wrote:</p><blockquote>Ten <mark>percent</mark> off
+<table border=1><tr><td>Hat<td>7</table></blockquote>"""
 
 
 @pytest.fixture(scope="module")
@@ -52,8 +53,9 @@ def test_marks_and_pictures_stand_in_their_places(windows, staff, mailbox):
     expect(text.get_by_role("link")).to_have_attribute("href", URL)
     expect(text.locator("td[data-hue=red] sup")).to_have_text("99")
     expect(text.get_by_text("I want this:").get_by_title("tall.png")).to_be_visible()
-    expect(text).to_contain_text("Picture not loaded")
-    expect(desk.log.get_by_text("Ten percent off")).to_be_visible()
+    expect(desk.log).to_contain_text("Remote or missing pictures left out: 1")
+    expect(desk.log.locator("blockquote td")).to_have_text(["Hat", "7"])
+    expect(desk.log.get_by_text("Ten percent off", exact=True)).to_be_visible()
     assert [url for url in requests if "/mails/" in url or "far.example" in url] == []
     expect(text.get_by_text("Lids ✗")).to_have_css("text-align", "center")
     page.emulate_media(color_scheme="dark")
@@ -63,6 +65,8 @@ def test_marks_and_pictures_stand_in_their_places(windows, staff, mailbox):
     page.set_viewport_size(SMALL_PHONE)
     fits(page)
     is_accessible(page)
+    desk.log.locator(".lost-marks").get_by_role("button").press("Enter")
+    expect(page.frame_locator("dialog iframe").locator("mark")).to_have_text("percent")
 
     with staff.transactions() as transactions:  # the layout no longer fits
         table = MessageTable
@@ -90,5 +94,5 @@ def test_a_card_neither_hides_nor_adds_a_word(windows, staff, mailbox):
         card.locator("[data-action=more]").click()
         drawn = card.locator(".text").inner_text()
         assert WORD.findall(drawn) == words, name
-        rest = re.sub(r"Picture not loaded|a\.example|\d\. ", "", WORD.sub("", drawn))
+        rest = re.sub(r"a\.example|\d\. ", "", WORD.sub("", drawn))
         assert re.findall(r"\w+", rest) == [], name

@@ -12,7 +12,13 @@ from zmqchat.config import Config
 from zmqchat.errors import Refused
 from zmqchat.features.email.intake.context import list_picture_hashes
 from zmqchat.features.email.intake.records import RefusedFile, RepeatedPicture
-from zmqchat.features.email.layout.records import ONLY_LINK, Layout, LayoutSource, Markup
+from zmqchat.features.email.layout.records import (
+    ONLY_LINK,
+    Layout,
+    LayoutSource,
+    Markup,
+    Presentation,
+)
 from zmqchat.features.email.reading.limits import MAX_LOGO_BYTES, TEXT_CONTINUES, describe_problem
 from zmqchat.features.email.reading.mail import Mail, MailFile, MailKind
 from zmqchat.features.email.text.html import split_hidden
@@ -47,8 +53,12 @@ class Content:
     is_thanks: bool = False  # the text needs no answer
     uploader: str = ""  # of the files
     heading: str = ""  # the lines before the text that name its sender and subject
-    layout: Layout | None = None
+    presentation: Presentation = dataclasses.field(default_factory=Presentation)
     pictures: list[int] = dataclasses.field(default_factory=list)  # seqs, in the mail's order
+
+    @property
+    def layout(self) -> Layout | None:
+        return self.presentation.layout
 
     def to_layout_source(self, markup: Markup, body: str) -> LayoutSource:
         """Call this before files are added."""

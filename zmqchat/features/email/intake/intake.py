@@ -32,7 +32,7 @@ from zmqchat.features.email.intake.placement import Aside, Placement
 from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter
 from zmqchat.features.email.intake.storing import Committed, IntakeResult, Prepared
-from zmqchat.features.email.layout.records import Layout
+from zmqchat.features.email.layout.records import Presentation
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailProblem
 from zmqchat.features.email.reading.worker import MailParser
 from zmqchat.log import RateLimitedLog
@@ -135,16 +135,18 @@ class Intake:
     def _list_hosts(self) -> Sequence[str]:
         return self._services.config.public_hosts(self._services.outbound.mailer.base_url)
 
-    async def _make_layout(self, arrival: Arrival, content: Content) -> Layout | None:
+    async def _present(self, arrival: Arrival, content: Content) -> Presentation:
         mail = arrival.mail
-        has_failed_check = not arrival.to_first_message().sender and not arrival.is_in_sent
-        if not (mail.markup and mail.markup.html) or mail.problem or has_failed_check:
-            return None
+        if not (mail.markup and mail.markup.html) or mail.problem:
+            return Presentation()
+        has_failed = mail.sender_check is not None and mail.sender_check.dmarc == "fail"
         source = content.to_layout_source(mail.markup, mail.body)
-        mask_cards = self._store.transactions.masks_card_numbers
-        return await self.parser.make_layout(
-            source, mask_cards=mask_cards, hosts=self._list_hosts()
+        presentation = await self.parser.make_presentation(
+            replace(source, allows_layout=arrival.is_in_sent or not has_failed),
+            mask_cards=self._store.transactions.masks_card_numbers,
+            hosts=self._list_hosts(),
         )
+        return presentation or Presentation()
 
     async def _make_arrival(
         self, mail: Mail, source: MailboxConfig, others: Sequence[MailboxConfig] = ()
@@ -209,6 +211,8 @@ class Intake:
         await require_room(store, charge.quota_bytes)
         try:
             prepared = await self._prepare(arrival, placement, with_files=remaining > 0)
+            if prepared.content and (layout := prepared.content.layout):
+                charge = charge._replace(quota_bytes=charge.quota_bytes + len(layout.encode()))
             original = await self._prepare_original(prepared, address)
             return await self._commit(prepared._replace(original=original, charge=charge))
         except Refused as refused:  # its sender has just been blocked or erased
@@ -254,7 +258,7 @@ class Intake:
         content = make_content(
             mail, placement.other_sender, names, has_new_subject=placement.has_new_subject
         )
-        content.layout = await self._make_layout(arrival._replace(mail=mail), content)
+        content.presentation = await self._present(arrival._replace(mail=mail), content)
         if mail.attachments:
             customer = placement.customer or await store.write(storing.create_customer, placement)
             logos = await store.read(queries.read_logo_seqs, customer)

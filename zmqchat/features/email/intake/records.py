@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from zmqchat.features.email.layout.records import MarksState
 from zmqchat.features.email.reading.mail import MailAddress, MailKind, MailProblem
 
 
@@ -43,9 +44,12 @@ class Envelope(msgspec.Struct, frozen=True, kw_only=True, rename="camel"):
     refused_files: list[RefusedFile] = []
     via: MailAddress | None = None  # the From of a mail that names its writer in Reply-To
     suggested: MailAddress | None = None  # who seems to have written it, by its text
+    customer_forward: bool = False  # a customer forwarded it, so `suggested` is a third party
     redirected: bool = False  # an agent has copied it to another contact's conversation
     plain: bool = False  # it is known to have no HTML
     layout: str = ""  # how the desk draws the text; its format can change with any release
+    marks: MarksState = "none"  # where the words are that a person seems to have marked
+    omitted_pictures: int = 0  # remote or missing ones, without spacers and quoted ones
     picture_seqs: list[int] = []  # of the pictures that are not folded, in the mail's order
     quotes_unknown: bool = False  # it starts its conversation, and quotes no mail of ours
 

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.email.answers import sent_mails
-from zmqchat.features.email.answers.own_addresses import OwnAddresses
+from zmqchat.features.email.answers.own_addresses import OwnAddresses, to_stored
 from zmqchat.features.email.intake import away_reply, originals, rules, staff_mail
 from zmqchat.features.email.intake.arrival import Arrival
 from zmqchat.features.email.intake.content import Content, has_quote
@@ -28,6 +28,7 @@ from zmqchat.features.persons import links
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
+from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import separate_replies, wait_marks
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.cases import CaseUpdate
@@ -35,6 +36,7 @@ from zmqchat.store.cases.thanks import THANKS_SUFFIX
 from zmqchat.store.channels import addresses, handovers, receipts, routes
 from zmqchat.store.channels.incoming import Incoming
 from zmqchat.store.database import Store
+from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_states import Recorded
@@ -120,7 +122,7 @@ def commit(
             transactions,
             now_ms,
             prepared._replace(arrival=arrival),
-            _make_placed_envelope(arrival, placement, content, first.seq),
+            _make_placed_envelope(database, arrival, placement, content, first.seq),
             address=get_address(arrival, placement),
             customer=customer,
             id_hash=hash_id(arrival.mail.message_id) if arrival.mail.message_id else None,
@@ -234,14 +236,17 @@ def _set_aside(
 
 
 def _make_placed_envelope(
-    arrival: Arrival, placement: Placement, content: Content, first_seq: int
+    database: Database, arrival: Arrival, placement: Placement, content: Content, first_seq: int
 ) -> Envelope:
     return replace(
         _make_envelope(arrival, placement),
+        customer_forward=_is_customer_forward(database, arrival, placement.writer),
         from_customer=not (placement.other_sender or placement.answer),
         folded_seqs=[first_seq + index for index in content.folded],
         plain=not (arrival.mail.markup or arrival.mail.problem),
         layout=content.layout.encode().decode() if content.layout else "",
+        marks=content.presentation.marks,
+        omitted_pictures=content.presentation.omitted_pictures,
         picture_seqs=[first_seq + index for index in content.pictures],
         quotes_unknown=first_seq == 1 and placement.sent is None and has_quote(arrival.mail),
         logo_hashes=list(content.logos.values()),
@@ -262,10 +267,25 @@ def _make_envelope(arrival: Arrival, placement: Aside | Placement) -> Envelope:
 
 def _suggest(arrival: Arrival, writer: MailAddress | None) -> MailAddress | None:
     mail = arrival.mail
-    is_in_doubt = writer is None or arrival.is_from_website or mail.has_form_fields
-    if arrival.reply_address or not (is_in_doubt or mail.kind is MailKind.FORWARD):
+    if arrival.reply_address or not (
+        _is_in_doubt(arrival, writer) or mail.kind is MailKind.FORWARD
+    ):
         return arrival.reply_address
     return suggest_customer(mail, arrival.own)
+
+
+def _is_in_doubt(arrival: Arrival, writer: MailAddress | None) -> bool:
+    return writer is None or arrival.is_from_website or arrival.mail.has_form_fields
+
+
+def _is_customer_forward(database: Database, arrival: Arrival, writer: MailAddress | None) -> bool:
+    """Whether a mail is a forward from outside the team, and nothing else questions its writer."""
+    if writer is None or arrival.mail.kind is not MailKind.FORWARD:
+        return False
+    if arrival.reply_address or _is_in_doubt(arrival, writer):  # includes the shop's domains
+        return False
+    team = accounts.list_agents(database, disabled=True)
+    return writer.address not in {to_stored(one.email) for one in team if one.email}
 
 
 def make_envelope(mail: Mail, own: OwnAddresses, *, is_verified: bool | None) -> Envelope:

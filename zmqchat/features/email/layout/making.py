@@ -24,8 +24,8 @@ from zmqchat.features.email.layout.records import (
     Picture,
     Target,
 )
-from zmqchat.features.email.text.html import read_outline, split_hidden
-from zmqchat.features.email.text.outline import Box, Image, Run
+from zmqchat.features.email.text.html import split_hidden
+from zmqchat.features.email.text.outline import Box, Image, Outline, Run
 from zmqchat.features.email.text.typesetting import SYMBOLS
 from zmqchat.protocol.formatted_text import MARK
 
@@ -34,16 +34,17 @@ _TARGET = re.compile(r"https?://[^/?#@\\]++(?:[/?#].*)?|(?:mailto|tel):.+", re.I
 _URL_NOISE = re.compile(r"[\t\r\n]")  # browsers ignore it
 _ADDRESS = re.compile(r"^(?:mailto|tel):([^?]*).*")
 _ASTRAL = re.compile("[\U00010000-\U0010ffff]")
-_STRUCK = re.compile(f"{MARK}~~([^{MARK}\n]*)~~{MARK}")
+STRUCK = re.compile(f"{MARK}~~([^{MARK}\n]*)~~{MARK}")
 _LINE = re.compile(r"[^\s>](?:.*\S)?")
 _EMPHASIS = "*_/"
 _DISPENSABLE = ("size", "font", "aligned", "level", "bullet")  # the plain card lacks them too
+_MAX_URL_CHARS = 8000
 _MAX_PREFIX_CHARS = 40  # of an indent and a list label
 
 
-def make_layout(source: LayoutSource, clean: Callable[[str], str]) -> Layout:
+def make_layout(source: LayoutSource, outline: Outline, clean: Callable[[str], str]) -> Layout:
     """Return the layout, or raise `NoLayoutError`. ``clean`` removes secrets from a text."""
-    layout = _Builder(source, clean).build()
+    layout = _Builder(source, outline, clean).build()
     _count_in_utf_16(layout, source.text)
     if len(layout.encode()) > MAX_LAYOUT_BYTES:
         layout.marks = [mark for mark in layout.marks if mark.kind not in _DISPENSABLE]
@@ -53,11 +54,11 @@ def make_layout(source: LayoutSource, clean: Callable[[str], str]) -> Layout:
 
 
 class _Builder:
-    def __init__(self, source: LayoutSource, clean: Callable[[str], str]) -> None:
+    def __init__(self, source: LayoutSource, outline: Outline, clean: Callable[[str], str]) -> None:
         self._text = source.text
         self._files = source.markup.files
         self._read_url = functools.cache(functools.partial(_read_url, clean))
-        self._outline = read_outline(source.markup.html)
+        self._outline = outline
         body = split_hidden(source.body)[0]
         self._matching = Matching(self._outline, body, source.text, source.start)
         self._layout = Layout(zlib.adler32(source.text.encode()), [], [], [])
@@ -100,7 +101,7 @@ class _Builder:
 
     def _add_struck(self) -> None:
         """The text itself says what is struck out. Its other marks belong to tables."""
-        for found in _STRUCK.finditer(self._text):
+        for found in STRUCK.finditer(self._text):
             self._layout.marks.append(Mark(*found.span(1), "struck"))
             self._hide(found.start(), found.start(1))
             self._hide(found.end(1), found.end())
@@ -217,7 +218,7 @@ class _Builder:
 def _read_url(clean: Callable[[str], str], href: str) -> str:
     """Return "" for a target that is not allowed, or has a secret."""
     url = _URL_NOISE.sub("", href).strip()
-    if len(url) > MAX_LAYOUT_BYTES or not _TARGET.fullmatch(url):
+    if len(url) > _MAX_URL_CHARS or not _TARGET.fullmatch(url):
         return ""
     decoded = unquote(url)
     forms = {url, decoded, unquote(decoded), decoded.replace("+", " ")}

@@ -11,10 +11,14 @@ _MAX_ICON_PIXELS = 48
 _MAX_SPACER_PIXELS = 3  # also of a tracking pixel
 
 
+def is_spacer(image: Image) -> bool:
+    return any(one is not None and one <= _MAX_SPACER_PIXELS for one in (image.width, image.height))
+
+
 def choose_file(image: Image, file: PictureFile | None, *, is_in_cell: bool) -> int:
     """Leave out decoration. In a table, an icon may be the data, such as a tick."""
     sides = [side for side in (image.width, image.height) if side is not None]
-    if sides and min(sides) <= _MAX_SPACER_PIXELS:
+    if is_spacer(image):
         return ONLY_LINK
     is_icon = bool(sides) and max(sides) <= _MAX_ICON_PIXELS
     if file is None:

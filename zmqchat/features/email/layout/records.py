@@ -5,14 +5,17 @@ Positions count UTF-16 units in the mail's text messages, joined by line breaks.
 
 from __future__ import annotations
 
+from typing import Literal
+
 import msgspec
 
-MAX_LAYOUT_BYTES = 8000
+MAX_LAYOUT_BYTES = 256_000  # an order of 500 lines needs 45 kB, and more with links and colours
 MAX_IMAGES = 1000  # with spacers, and those in quotes
 NOT_LOADED = -1  # instead of a file: the mail does not contain the picture
-ONLY_LINK = -2  # instead of a file: the picture is left out, but its link is drawn
+ONLY_LINK = -2  # instead of a file: the picture is decoration with a link
 
 Target = str | tuple[int, int]  # a URL, or the range in which the text spells it out
+MarksState = Literal["none", "in_layout", "lost"]
 
 
 class Mark(msgspec.Struct, array_like=True):
@@ -78,6 +81,14 @@ class Layout(msgspec.Struct):
         return [*self.pictures, *(one for cell in self.list_cells() for one in cell.pictures)]
 
 
+class Presentation(msgspec.Struct, frozen=True):
+    """What a card draws of a mail's HTML, and what it leaves out."""
+
+    layout: Layout | None = None
+    marks: MarksState = "none"
+    omitted_pictures: int = 0
+
+
 class PictureFile(msgspec.Struct, frozen=True):
     """An attachment that the HTML shows."""
 
@@ -102,3 +113,4 @@ class LayoutSource(msgspec.Struct, frozen=True):
     body: str  # the complete text
     text: str  # the stored text
     start: int = 0  # in it, after the lines that name the sender and the subject
+    allows_layout: bool = True

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from zmqchat.features.email.layout.records import Layout, Markup
+from zmqchat.features.email.layout.records import Markup, Presentation
 from zmqchat.features.email.reading.quoted_links import QuotedLink
 
 # All attempts to send a letter have the same Message-ID, so this header numbers them.
@@ -138,7 +138,7 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     words: str = ""  # after `fold_again`: all that is new, if it is short enough for a thank-you
     attachments: tuple[MailFile, ...] = ()
     markup: Markup | None = None
-    layout: Layout | None = None  # only in the worker's response to `make_layout`
+    presentation: Presentation | None = None  # only in the response to `make_presentation`
     original: bytes = b""  # rebuilt from the cleaned parts
     had_token: bool = False  # a sign-in link or token was removed
     links: tuple[QuotedLink, ...] = ()  # those that were readable

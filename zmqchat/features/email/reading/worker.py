@@ -19,7 +19,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqchat.children import ChildProcess, start_child
-from zmqchat.features.email.layout.records import Layout, LayoutSource
+from zmqchat.features.email.layout.records import LayoutSource, Presentation
 from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.mail import Mail, MailKind, MailProblem, ReplyContext
 
@@ -86,16 +86,16 @@ class MailParser:
         log.warning("cannot search an e-mail for quoted answers, they may stay visible: %s", result)
         return mail
 
-    async def make_layout(
+    async def make_presentation(
         self, source: LayoutSource, *, mask_cards: bool, hosts: Sequence[str]
-    ) -> Layout | None:
-        """Return None if the HTML does not fit the text, and on any failure."""
+    ) -> Presentation | None:
+        """Return None on any failure."""
         request = ParseRequest(
             mask_cards, hosts, limits.MAX_DOCUMENT_S, limits.MAX_WORKER_BYTES, as_layout=True
         )
         result = await self._try(request, msgspec.msgpack.encode(source))
         if isinstance(result, Mail):
-            return result.layout
+            return result.presentation
         log.warning("cannot make the layout of an e-mail, it is shown as text: %s", result)
         return None
 

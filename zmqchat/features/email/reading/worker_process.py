@@ -14,9 +14,8 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqchat.features.email.answers.reply_keys import remove_keys
-from zmqchat.features.email.layout.making import make_layout
-from zmqchat.features.email.layout.matching import NoLayoutError
-from zmqchat.features.email.layout.records import Layout, LayoutSource
+from zmqchat.features.email.layout.presentation import make_presentation
+from zmqchat.features.email.layout.records import LayoutSource, Presentation
 from zmqchat.features.email.reading.cleaning import Cleaner
 from zmqchat.features.email.reading.document import make_document
 from zmqchat.features.email.reading.mail import Mail
@@ -67,7 +66,7 @@ def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:
         document = make_document(read_frame(requests), mask_cards=request.mask_cards)
         return Mail(identity="", original=document)
     if request.as_layout:
-        return Mail(identity="", layout=_make_layout(request, read_frame(requests)))
+        return Mail(identity="", presentation=_present(request, read_frame(requests)))
     if request.context is not None:
         parts, words = fold_reply(read_frame(requests).decode(), request.context)
         return Mail(identity="", text=parts.text, folded=parts.folded, words=words)
@@ -76,13 +75,10 @@ def _parse(request: ParseRequest, requests: IO[bytes]) -> Mail:
     return parse_mail(read_frame(requests), mask_cards=request.mask_cards, hosts=request.hosts)
 
 
-def _make_layout(request: ParseRequest, data: bytes) -> Layout | None:
+def _present(request: ParseRequest, data: bytes) -> Presentation:
     source = msgspec.msgpack.decode(data, type=LayoutSource)
     cleaner = Cleaner(mask_cards=request.mask_cards, hosts=request.hosts)
-    try:
-        return make_layout(source, lambda url: remove_keys(cleaner.clean_text(url)))
-    except NoLayoutError:
-        return None
+    return make_presentation(source, lambda url: remove_keys(cleaner.clean_text(url)))
 
 
 def _make_frames(mail: Mail) -> list[bytes]:

@@ -14,6 +14,7 @@ import { Resource } from "../../net/resource.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { joinParts } from "../conversation/channels.js";
+import { drawBlocks, joinBlocks } from "./quotes.js";
 
 /**
  * @param {import("./cards.js").MailCard} card
@@ -74,7 +75,9 @@ export function makePhoto(photos, seq) {
 
 /** @param {string} text */
 function makeOpenQuote(text) {
-  const quote = Object.assign(make("div", "mail-text", renderText(text)), { tabIndex: 0 });
+  const quote = Object.assign(make("div", "mail-text", joinBlocks(drawBlocks(text))), {
+    tabIndex: 0,
+  });
   const [button] = makeFold(t("email.quoted"), quote);
   button.setAttribute("aria-expanded", "true");
   quote.hidden = false;
@@ -145,7 +148,9 @@ export async function loadText(target, path, field) {
     if (!target.isConnected || target.hidden) return mail.close();
     showLoadState(target, mail, t("route.email"));
     const text = mail.data?.data[field] ?? "";
-    target.replaceChildren(renderText(text));
+    target.replaceChildren(
+      text && field === "folded" ? joinBlocks(drawBlocks(text)) : renderText(text),
+    );
   }
 }
 

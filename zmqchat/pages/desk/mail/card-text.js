@@ -5,6 +5,7 @@ import { make } from "../../ui/dom.js";
 import { listPhotos, makePhoto } from "./card-extras.js";
 import { LayoutView } from "./layout.js";
 import { shortenAddresses } from "./mail-links.js";
+import { appendBlock, drawBlocks, joinBlocks } from "./quotes.js";
 
 export const MAX_LINES = 200; // before "Show more"
 
@@ -15,9 +16,7 @@ export const MAX_LINES = 200; // before "Show more"
 export function makeReceivedText(card, layout) {
   const { text } = card;
   if (!text) return [];
-  const elements = layout
-    ? makeLaidOut(card, layout)
-    : makeText({ text, formatted: false }, MAX_LINES);
+  const elements = layout ? makeLaidOut(card, layout) : makePlain(text);
   const [root, moreButton] = elements;
   shortenAddresses(root);
   moreButton?.addEventListener("click", () => shortenAddresses(root));
@@ -32,22 +31,31 @@ function makeLaidOut(card, layout) {
   const { text, storedText, parts } = card;
   const photos = listPhotos(card);
   const view = new LayoutView(storedText, layout, (file) => makePhoto(photos, parts[0].seq + file));
-  const blocks = view.draw(storedText.length - text.length);
+  const elements = makeCollapsed(view.draw(storedText.length - text.length));
+  elements[0].classList.add("laid-out");
+  return elements;
+}
+
+/** @param {string} text */
+function makePlain(text) {
+  if (/^>/m.test(text)) return makeCollapsed(drawBlocks(text).values());
+  return makeText({ text, formatted: false }, MAX_LINES);
+}
+
+/**
+ * Draw the first blocks, and a button for the others.
+ * @param {IterableIterator<import("./quotes.js").Block>} blocks
+ */
+function makeCollapsed(blocks) {
   const shown = make("div", "formatted");
   const root = make("div", "text", shown);
-  root.classList.add("laid-out");
   let length = 0;
   let block = blocks.next().value;
-  while (block && length < MAX_CHARS && shown.childElementCount < MAX_LINES) {
-    shown.append(block);
-    length += block.textContent?.length ?? 0;
+  for (let lines = 0; block && length < MAX_CHARS && lines < MAX_LINES; lines += 1) {
+    appendBlock(shown, block);
+    length += block.element.textContent?.length ?? 0;
     block = blocks.next().value;
   }
-  if (!block) return [root];
-  const rest = make("div", "formatted", block);
-  const moreButton = makeMoreButton(root, () => {
-    for (const later of blocks) rest.append(later);
-    return rest;
-  });
-  return [root, moreButton];
+  const next = block;
+  return next ? [root, makeMoreButton(root, () => joinBlocks([next, ...blocks]))] : [root];
 }

@@ -19,6 +19,7 @@ import { joinParts } from "../conversation/channels.js";
 import { printConversation } from "../conversation/print.js";
 import { describeAddresses, describeRecipients } from "./headers.js";
 import { makeExtras, onResized } from "./card-extras.js";
+import { makeOmissions } from "./card-omissions.js";
 import { MAX_LINES, makeReceivedText } from "./card-text.js";
 import { listPlacedFiles, readLayout } from "./layout.js";
 import { describeSentTime, openOriginal } from "./original.js";
@@ -134,7 +135,7 @@ class CardView {
  * @param {MailCard} card
  */
 function makeBody(entry, card) {
-  const { subject, parts, mail, path } = card;
+  const { subject, parts, mail } = card;
   const layout = readLayout(card);
   // Each part of an answer has its own format.
   const texts =
@@ -143,16 +144,10 @@ function makeBody(entry, card) {
       : makeReceivedText(card, layout);
   const placed = layout ? listPlacedFiles(layout).map((file) => parts[0].seq + file) : [];
   const extras = makeExtras(card, placed);
-  const mayShowMore =
-    mail?.hasFolded || mail?.repeatedPictures?.length || (!layout && !mail?.plain);
-  if (mail?.hasOriginal && mayShowMore && !parts[0].withdrawn) {
-    const button = make("button", "quiet", t("email.original"));
-    button.classList.add("view-original");
-    button.onclick = () => openOriginal(mail, path);
-    extras.append(button);
-  }
+  const { above, below } = makeOmissions(card, layout);
+  extras.append(...below);
   const heading = subject ? [make("p", "letter-subject", make("bdi", "", subject))] : [];
-  return [...heading, ...texts, extras];
+  return [...heading, ...above, ...texts, extras];
 }
 
 /**

@@ -12,6 +12,7 @@
  * @property {{address: string, name: string} | null} sender
  * @property {{address: string, name: string} | null} [via] the form or person that passed it on
  * @property {{address: string, name: string} | null} [suggested] a customer named in its text
+ * @property {boolean} [customerForward] whether a customer forwarded it, and not a colleague
  * @property {boolean} [redirected] whether an agent chose to answer somebody else
  * @property {boolean} fromCustomer
  * @property {string[]} to without the shop's own addresses, like `cc`
@@ -28,6 +29,8 @@
  * @property {boolean} hasOriginal
  * @property {boolean} [plain] whether it is known to have no HTML
  * @property {string} [layout] JSON; see layout.js
+ * @property {"none" | "in_layout" | "lost"} [marks] where its highlights and colours are
+ * @property {number} [omittedPictures]
  * @property {number[]} [pictureSeqs] in the order of the mail
  * @property {string} [quote] the folded text, if the desk has it nowhere else
  */

@@ -15,6 +15,7 @@ import { isMostlyRightToLeft, orderNumbers } from "../../ui/direction.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { makeMailLink } from "./mail-links.js";
+import { readQuotePrefix } from "./quote-levels.js";
 
 /** @type {Record<string, keyof HTMLElementTagNameMap>} from the innermost to the outermost */
 const TAGS = {
@@ -32,7 +33,7 @@ const TAGS = {
 };
 const LINE_KINDS = ["aligned", "level", "bullet"];
 const KINDS = [...Object.keys(TAGS), ...LINE_KINDS, "link", "syntax", "break", "symbol"];
-const ONLY_LINK = -2;
+export const NOT_LOADED = -1;
 const ADLER_MODULUS = 65521;
 const MAX_ORDERED_CHARS = 4000;
 const MAX_UNWRAPPED_CHARS = 10; // of a cell
@@ -89,7 +90,7 @@ export class LayoutView {
   /**
    * Yield the lines and tables.
    * @param {number} from the first position to draw
-   * @returns {Generator<HTMLElement, void>}
+   * @returns {Generator<import("./quotes.js").Block, void>}
    */
   *draw(from) {
     const tables = [...this.#layout.tables];
@@ -98,16 +99,18 @@ export class LayoutView {
       const table = tables[0]?.[0] <= start ? tables.shift() : undefined;
       const lineEnd = this.#text.indexOf("\n", start);
       const end = table?.[1] ?? (lineEnd < 0 ? this.#text.length : lineEnd);
+      const { depth, length } = readQuotePrefix(this.#text.slice(start, end));
       if (table) {
         const above = takeUpTo(pictures, start);
-        if (above.length > 0) yield this.#fill(make("div"), start, start, above);
-        yield this.#drawTable(table);
+        if (above.length > 0)
+          yield { element: this.#fill(make("div"), start, start, above), depth };
+        yield { element: this.#drawTable(table), depth };
         const below = takeUpTo(pictures, end);
-        if (below.length > 0) yield this.#fill(make("div"), end, end, below);
+        if (below.length > 0) yield { element: this.#fill(make("div"), end, end, below), depth };
       } else {
-        const line = this.#fill(make("div"), start, end, takeUpTo(pictures, end));
-        if (start === end && !line.hasChildNodes()) line.append(make("br"));
-        yield line;
+        const line = this.#fill(make("div"), start + length, end, takeUpTo(pictures, end));
+        if (start + length === end && !line.hasChildNodes()) line.append(make("br"));
+        yield { element: line, depth };
       }
       start = this.#text[end] === "\n" || end === this.#text.length ? end + 1 : end;
     }
@@ -116,18 +119,24 @@ export class LayoutView {
   /** @param {Grid} grid */
   #drawTable([start, end, rows]) {
     const table = make("table");
-    for (const cells of rows)
-      table.append(make("tr", "", ...cells.map((one) => this.#drawCell(one))));
+    for (const cells of rows) {
+      const filled = cells.filter(([from, to]) => to > from);
+      const marks = overlapping(this.#layout.marks, filled[0]?.[0] ?? 0, filled.at(-1)?.[1] ?? 0);
+      table.append(make("tr", "", ...cells.map((one) => this.#drawCell(one, marks))));
+    }
     const dir = isMostlyRightToLeft(this.#text.slice(start, end)) ? "rtl" : "ltr";
     return Object.assign(make("div", "text-table", table), { tabIndex: 0, dir });
   }
 
-  /** @param {Cell} cell */
-  #drawCell([start, end, hue, isHeading, colSpan = 1, rowSpan = 1, pictures = []]) {
+  /**
+   * @param {Cell} cell
+   * @param {Mark[]} marks of its row
+   */
+  #drawCell([start, end, hue, isHeading, colSpan = 1, rowSpan = 1, pictures = []], marks) {
     const cell = Object.assign(make(isHeading && end > start ? "th" : "td"), { colSpan, rowSpan });
     if (hue) cell.dataset.hue = hue;
     if (end - start <= MAX_UNWRAPPED_CHARS) cell.style.whiteSpace = "pre";
-    return this.#fill(cell, start, end, [...pictures]);
+    return this.#fill(cell, start, end, [...pictures], marks);
   }
 
   /**
@@ -136,8 +145,8 @@ export class LayoutView {
    * @param {number} end
    * @param {Place[]} pictures is emptied
    */
-  #fill(block, start, end, pictures) {
-    const all = this.#layout.marks.filter(([from, to]) => from < end && to > start);
+  #fill(block, start, end, pictures, candidates = this.#layout.marks) {
+    const all = overlapping(candidates, start, end);
     const marks = all.filter(([, , kind]) => !LINE_KINDS.includes(kind));
     for (const [, , kind, value] of all) {
       if (LINE_KINDS.includes(kind)) block.dataset[kind] = String(value);
@@ -148,11 +157,15 @@ export class LayoutView {
     const cuts = [...new Set([start, ...inner, end])].sort((left, right) => left - right);
     /** @type {(string | HTMLElement)[]} */
     let label = [];
+    const waiting = marks.sort((left, right) => left[0] - right[0]).reverse();
+    /** @type {Mark[]} */
+    let active = [];
     for (const [index, cut] of cuts.entries()) {
       for (const place of takeUpTo(pictures, cut)) block.append(...this.#drawPicture(place));
       if (cut === end) break;
       const next = cuts[index + 1];
-      const active = marks.filter(([from, to]) => from <= cut && cut < to);
+      while ((waiting.at(-1)?.[0] ?? end) <= cut) active.push(...waiting.splice(-1));
+      active = active.filter(([, to]) => cut < to);
       const link = active.find(([, , kind]) => kind === "link");
       const pieces = this.#drawPiece(this.#text.slice(cut, next), active);
       if (!link) block.append(...pieces);
@@ -191,10 +204,10 @@ export class LayoutView {
 
   /** @param {Place} place */
   #drawPicture([, file, width, height, link]) {
+    if (file < 0) return []; // the card counts them, and offers the original
     const url = this.#readTarget(link);
-    if (file === ONLY_LINK && !url) return [];
-    const photo = file >= 0 ? this.#makePhoto(file) : null;
-    const label = photo || file === ONLY_LINK ? [] : [t("email.picture_not_loaded")];
+    const photo = this.#makePhoto(file);
+    const label = photo ? [] : [t("email.picture_not_loaded")];
     const note = make("span", "picture-note", ...(url ? makeMailLink(label, url) : label));
     if (!photo) return [note];
     if (width > 0 && height > 0) {
@@ -209,6 +222,15 @@ export class LayoutView {
   #readTarget(target) {
     return typeof target === "string" ? target : this.#text.slice(...target);
   }
+}
+
+/**
+ * @param {Mark[]} marks
+ * @param {number} start
+ * @param {number} end
+ */
+function overlapping(marks, start, end) {
+  return marks.filter((mark) => mark[0] < end && mark[1] > start);
 }
 
 /**
