@@ -81,7 +81,11 @@ def test_mails_in_the_thread(windows, staff, mailbox, mail_servers):
     mailbox.put(paula.compose(mailbox.address, files={f"{n}.txt": b"x" for n in range(201)}))
     expect(desk.log).to_contain_text("too many or too complex parts")
     mailbox.put(paula.compose(mailbox.address, FORWARD, subject="Fwd: Needles"))
-    page.locator("#field-notice").get_by_role("button", name="Answer somebody else…").click()
+    forward = page.locator("#log .letter", has_text="Do you sell needles?")
+    expect(forward.locator(".addresses").first).to_contain_text(paula.address)
+    open_menu(forward)
+    page.get_by_role("menuitem", name="Answer somebody else…").click()
+    expect(page.locator("#field-notice")).not_to_contain_text("seems to be from")
     expect(page.get_by_role("dialog").get_by_label("E-mail address")).to_have_value(
         "olga@far.example"
     )

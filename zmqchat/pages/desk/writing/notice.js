@@ -75,7 +75,8 @@ function findNotice() {
 }
 
 function suggestCustomer() {
-  const address = getDraftMail()?.suggested?.address;
+  const mail = getDraftMail();
+  const address = mail?.customerForward ? "" : mail?.suggested?.address;
   if (!canRedirect() || !(lacksRecipient() || (address && currentCase()?.waitingSince)))
     return null;
   const text = address ? t("other_customer.suggested", { address }) : t("other_customer.needed");
