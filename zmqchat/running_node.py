@@ -36,7 +36,7 @@ from zmqchat.web.monitoring.database_watch import DatabaseWatch
 from zmqchat.web.monitoring.metrics import make_registry
 from zmqchat.web.monitoring.node_status import NodeMonitor
 from zmqchat.web.rest.services import Services
-from zmqchat.web.server.http import Server
+from zmqchat.web.server.listener import Server
 from zmqchat.web.server.open_sockets import OpenSockets
 from zmqchat.web.server.tls import Certificate
 

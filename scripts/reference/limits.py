@@ -67,6 +67,7 @@ from zmqchat.web.api import conversations, desk, messages
 from zmqchat.web.api import devices as devices_api
 from zmqchat.web.api import pictures as pictures_api
 from zmqchat.web.server import http
+from zmqchat.web.server.client_stream import MAX_HEADER_LINES
 
 FILE = Path(__file__).parents[2] / "docs/reference/limits.md"
 
@@ -333,7 +334,7 @@ SECTIONS = {
         " a later one is not shown",
     },
     "Requests": {
-        "request headers": f"{_size(http.MAX_HEADER_BYTES)} in {http.MAX_HEADER_LINES} lines",
+        "request headers": f"{_size(http.MAX_HEADER_BYTES)} in {MAX_HEADER_LINES} lines",
         "query arguments": f"{http.MAX_ARGUMENTS}",
         "JSON body": _size(http.MAX_BODY_BYTES),
         "JSON body with a message or a saved reply": _size(http.MAX_MESSAGE_BODY_BYTES),

@@ -14,7 +14,7 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.features.export import datasets, transcripts
 from zmqchat.store.accounts import accounts
 from zmqchat.store.messages import files
-from zmqchat.web.server.http import ClientStream
+from zmqchat.web.server.client_stream import ClientStream
 
 
 async def test_transcript_has_internal_data_only_on_request(tmp_path):

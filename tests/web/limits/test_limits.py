@@ -29,7 +29,6 @@ from zmqchat.errors import CloseCode
 from zmqchat.running_node import RunningNode
 from zmqchat.web.limits import half_open
 from zmqchat.web.limits.limiter import Limiter
-from zmqchat.web.server import http
 
 
 @pytest.fixture
@@ -278,7 +277,7 @@ async def test_accept_pauses_without_file_descriptors(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The node logs it, does not spin, and serves the waiting clients afterwards."""
-    monkeypatch.setattr(http, "ACCEPT_BACKOFF_S", 0.2)
+    monkeypatch.setattr("zmqchat.web.server.listener.ACCEPT_BACKOFF_S", 0.2)
     async with one_node(tmp_path) as node:
         soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
         async with raw_connection(node) as (reader, writer):

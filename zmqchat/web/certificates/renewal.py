@@ -20,7 +20,7 @@ from zmqchat.web.certificates.folder import CertificateFolder, format_time, now_
 from zmqchat.web.certificates.keys import make_placeholder
 from zmqchat.web.certificates.order_process import OrderRequest, run_order
 from zmqchat.web.limits.limiter import Limiter
-from zmqchat.web.server.http import Server
+from zmqchat.web.server.listener import Server
 from zmqchat.web.server.tls import Certificate
 
 log = logging.getLogger(__name__)
