@@ -65,9 +65,9 @@ RANKS = {package: rank for rank, packages in enumerate(LAYERS) for package in pa
 # Within these packages, each folder or module may import only those before it.
 ORDERS = {
     "store": (
-        *("models", "migrations", "db", "objects", "accounts", "notifications", "cases", "writer"),
-        *("messages", "channels", "person", "declarations", "database", "jobs", "settings"),
-        *("queue", "outbound"),
+        *("models", "migrations", "db", "objects", "accounts", "notifications", "cases"),
+        *("messages", "channels", "writer", "person", "declarations", "database", "jobs"),
+        *("settings", "queue", "outbound"),
     ),
     "chat": (
         "sessions",
@@ -389,12 +389,7 @@ def test_private_names_of_tornado_are_used_in_one_place() -> None:
     """Checks imports and subclass use or overrides; ruff (SLF001) covers other objects."""
     allowed = MODULES.keys() - OTHER_MODULES.keys()
     assert any(name for module in allowed for name in tornado_internals_in(module))
-    forbid(
-        (module, name)
-        for module in OTHER_MODULES
-        if package_of(module) in ("web", "features", "running_node", "node", "node_process")
-        for name in tornado_internals_in(module)
-    )
+    forbid((module, name) for module in OTHER_MODULES for name in tornado_internals_in(module))
 
 
 def test_log_lines_of_tornado_are_matched_in_one_place() -> None:

@@ -91,7 +91,7 @@ async def test_a_cancelled_request_closes_its_connection_at_any_step(monkeypatch
         streams.append(IOStream(*args, **options))
         return streams[-1]
 
-    monkeypatch.setattr("tornado.tcpclient.IOStream", record)
+    monkeypatch.setattr("zmqchat.outbound.connections.IOStream", record)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         for steps in range(12):
             request = asyncio.create_task(fetch(f"http://127.0.0.1:{silent.getsockname()[1]}"))

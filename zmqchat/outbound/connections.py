@@ -9,14 +9,14 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import re
+import socket
 import ssl
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
 from tornado.iostream import IOStream, StreamClosedError
 from tornado.netutil import Resolver
-from tornado.tcpclient import TCPClient
 
 from zmqchat.config import OutgoingProxy
 from zmqchat.config.formats import Address
@@ -26,33 +26,9 @@ from zmqchat.outbound import addresses
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
 from zmqchat.outbound.http_connection import CLOSED, HttpConnection
 
+_OTHER_FAMILY_DELAY_S = 0.3
 _MAX_HEADER_BYTES = 16 * 1024
 _STATUS_LINE = re.compile(rb"HTTP/1\.[01] (\d{3})\b")
-
-
-class _Resolved(Resolver):
-    """Returns addresses that have already been checked."""
-
-    def initialize(self, checked: Sequence[tuple[int, Any]]) -> None:
-        self._checked = list(checked)
-
-    async def resolve(self, *_: Any, **__: Any) -> list[tuple[int, Any]]:
-        return self._checked
-
-
-class _RecordingTcpClient(TCPClient):
-    """Lists its streams: Tornado leaves one open if its caller is cancelled as it connects."""
-
-    def __init__(self, resolver: Resolver) -> None:
-        super().__init__(resolver)
-        self.streams: list[IOStream] = []
-
-    def _create_stream(
-        self, *args: Any, **options: Any
-    ) -> tuple[IOStream, asyncio.Future[IOStream]]:
-        stream, connected = super()._create_stream(*args, **options)
-        self.streams.append(stream)
-        return stream, connected
 
 
 async def open_connection(
@@ -72,7 +48,8 @@ async def open_connection(
         by_address = [Address(address[0], target.port) for _, address in checked]
         stream = await _open_tunnel(proxy.url, [target] if proxy.send_host_names else by_address)
     else:
-        stream = await _connect(target, _Resolved(checked), str(target))
+        with _connecting_to(str(target)):
+            stream = await _connect(checked)
     with contextlib.closing(stream):
         if stream.closed():
             raise OSError(f"cannot connect to {target}: {CLOSED}")
@@ -88,16 +65,49 @@ async def open_connection(
     return connection
 
 
-async def _connect(address: Address, resolver: Resolver, name: str) -> IOStream:
-    client = _RecordingTcpClient(resolver)
+@contextlib.contextmanager
+def _connecting_to(name: str) -> Iterator[None]:
     try:
-        return await client.connect(*address)
-    except asyncio.CancelledError:
-        for stream in client.streams:
-            stream.close()
-        raise
+        yield
     except OSError as error:
         raise OSError(f"cannot connect to {name}: {describe(error)}") from error
+
+
+async def _connect(resolved: Sequence[tuple[int, Any]]) -> IOStream:
+    """Return a stream to the first address that accepts, or raise the last error.
+
+    Each address family has one attempt at a time, and the second family starts if the first is
+    slow (Happy Eyeballs, RFC 6555). Tornado's `TCPClient` does the same, but leaves a stream open
+    if its caller is cancelled as it connects.
+    """
+    untried = list(resolved)
+    attempts: dict[asyncio.Future[IOStream], tuple[int, IOStream]] = {}
+    last_error: BaseException = OSError("connection failed")
+    try:
+        while untried or attempts:
+            busy = {family for family, _ in attempts.values()}
+            if candidate := next((pair for pair in untried if pair[0] not in busy), None):
+                untried.remove(candidate)
+                family, address = candidate
+                try:
+                    stream = IOStream(socket.socket(family))
+                except OSError as error:  # such as a host without IPv6
+                    last_error = error
+                    continue
+                attempts[stream.connect(address)] = family, stream
+            delay_s = _OTHER_FAMILY_DELAY_S if untried else None
+            done, _ = await asyncio.wait(
+                attempts, timeout=delay_s, return_when=asyncio.FIRST_COMPLETED
+            )
+            for attempt in done:
+                del attempts[attempt]  # a stream that fails closes itself
+                if (failure := attempt.exception()) is None:
+                    return attempt.result()
+                last_error = failure
+        raise last_error
+    finally:
+        for _, stream in attempts.values():
+            stream.close()
 
 
 async def _open_tunnel(proxy_url: str, targets: Sequence[Address]) -> IOStream:
@@ -109,7 +119,8 @@ async def _open_tunnel(proxy_url: str, targets: Sequence[Address]) -> IOStream:
     )
     for target in targets:
         with contextlib.ExitStack() as on_failure:
-            stream = await _connect(proxy, Resolver(), f"the proxy {proxy}")
+            with _connecting_to(f"the proxy {proxy}"):
+                stream = await _connect(await Resolver().resolve(*proxy))
             on_failure.callback(stream.close)
             status = await _request_tunnel(stream, target, authorization)
             if status is None:
