@@ -124,6 +124,11 @@ class Outbound:
     def mail_sender(self) -> EventSender | None:
         return self._event_senders.get(mailer.RECEIVER)
 
+    @property
+    def is_mail_set_up(self) -> bool:
+        """Whether answers are queued for mailing, even if they cannot be sent now."""
+        return mailer.make_receiver(self._settings.merged) is not None
+
     def add_sender(self, sender: Sender[Any, Any]) -> None:
         """Run a feature's sender until the node stops, and include it in the metrics.
 
@@ -171,10 +176,9 @@ class Outbound:
         if self._mail_server != self.mailer.server:
             self._mail_server = self.mailer.server
             self.retry(mailer.RECEIVER)
-        self.channels.update()
+        self.channels.update(receivers)
         for channel in self.channels.transports:
             self.retry(channel)
-        self._store.set_receivers([*receivers, self.channels.receiver])
         self._update_task.run_soon()
 
     def retry(self, receiver: str) -> None:

@@ -10,7 +10,6 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity, check_is_agent, check_read_scope
 from zmqchat.config import Config
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.outbound.mail import mailer
 from zmqchat.protocol.customer_profile import (
     CustomerAddress,
     Details,
@@ -182,7 +181,7 @@ class ContactStatusHandler(ApiHandler):
                 bounced=bool(email) and has_bounced,
                 mailed_seq=0 if has_bounced else max(mailed, default=0),
                 done=await store.read(closing.is_done_for_customer, name),
-                mail_off=mailer.make_receiver(self.services.settings.merged) is None,
+                mail_off=not self.services.outbound.is_mail_set_up,
             )
         )
 
