@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
-from peewee import SQL, Select, fn
+from peewee import JOIN, SQL, Select, fn
 
 from zmqchat.features.search import field_index
 from zmqchat.features.search.field_index import hash_value, list_details_fields, list_record_fields
@@ -25,27 +25,35 @@ class _Lookup(NamedTuple):
     """One way from the index to conversations."""
 
     index: Any
-    owners: Any  # a query of the rows with fields
-    customer: Any  # its column with the conversation's name
-    encoded: Any  # its column with the fields
+    by_customer: Any  # a query of the rows with fields, for a condition on the customer
+    by_id: Any  # the same rows, for a condition on their ids
+    customer: Any  # the column with the conversation's name
+    encoded: Any  # the column with the fields
     decode: Callable[[str], list[FoundField]]
 
 
 _BY_ACCOUNT = _Lookup(
     RecordFieldTable,
     CustomerRecordTable.select().where(CustomerRecordTable.address == ""),
+    CustomerRecordTable.select().where(CustomerRecordTable.address == ""),
     CustomerRecordTable.customer,
     CustomerRecordTable.fields_json,
     list_record_fields,
 )
+_IS_CONTACT = (ChannelAddressTable.address == CustomerRecordTable.address) & IS_EMAIL
+# CROSS JOIN fixes the order. SQLite would start with all records whose customer is "".
 _BY_ADDRESS = _BY_ACCOUNT._replace(
-    owners=CustomerRecordTable.select()
-    .join(ChannelAddressTable, on=ChannelAddressTable.address == CustomerRecordTable.address)
-    .where(CustomerRecordTable.customer == "", IS_EMAIL),
+    by_customer=ChannelAddressTable.select()
+    .join(CustomerRecordTable, JOIN.CROSS)
+    .where(_IS_CONTACT, CustomerRecordTable.customer == ""),
+    by_id=CustomerRecordTable.select()
+    .join(ChannelAddressTable, JOIN.CROSS)
+    .where(_IS_CONTACT, CustomerRecordTable.address != ""),
     customer=ChannelAddressTable.customer,
 )
 _BY_DETAILS = _Lookup(
     DetailsFieldTable,
+    CustomerDetailsTable.select(),
     CustomerDetailsTable.select(),
     CustomerDetailsTable.customer,
     CustomerDetailsTable.details_json,
@@ -74,13 +82,13 @@ class FieldSearch:
 
     def list_scopes(self, scope: Scope) -> Iterator[Scope]:
         """Yield the parts of a scope whose customers have the value."""
-        for (index, owners, customer, *_), key in self._lookups:
+        for (index, by_customer, by_id, customer, *_), key in self._lookups:
             is_own = ConversationTable.customer == customer
-            is_entry = (index.owner == owners.model.id) & (index.word == key)
-            condition = has_row(owners.where(is_own, has_row(index.select().where(is_entry))))
+            is_entry = (index.owner == by_id.model.id) & (index.word == key)
+            condition = has_row(by_customer.where(is_own, has_row(index.select().where(is_entry))))
             own_id = ConversationTable.select(ConversationTable.id).where(is_own)
-            indexed = owners.model.id.in_(index.select(index.owner).where(index.word == key))
-            yield scope.narrow(self._database, condition, [owners.select(own_id).where(indexed)])
+            indexed = by_id.model.id.in_(index.select(index.owner).where(index.word == key))
+            yield scope.narrow(self._database, condition, [by_id.select(own_id).where(indexed)])
 
     def add_fields(self, matches: list[ConversationMatch]) -> list[ConversationMatch]:
         """Add the field with the value to each match that has one, preferring a verified field."""
@@ -88,8 +96,8 @@ class FieldSearch:
             return matches
         names = [match.conversation for match in matches]
         found: dict[str, FoundField] = {}
-        for (_, owners, customer, column, decode), _key in self._lookups:
-            query = owners.select(customer, column).where(customer.in_(names))
+        for (_, by_customer, _, customer, column, decode), _key in self._lookups:
+            query = by_customer.select(customer, column).where(customer.in_(names))
             for name, encoded in fetch_rows(self._database, query):
                 for field in decode(encoded):
                     if name not in found and hash_value(field.value) == self._key:
