@@ -36,7 +36,7 @@ class RecordKey(NamedTuple):
 
 
 class StoredRecord(NamedTuple):
-    """The content of a row."""
+    """The content of a row. Each field is read from and written to the column of its name."""
 
     note: str = ""
     author: str | None = None
@@ -66,7 +66,7 @@ def has_key(key: RecordKey) -> Any:
 @PreparedQuery
 def _select(customer: str, address: str) -> Any:
     table = CustomerRecordTable
-    query = table.select(table.note, table.author, table.noted_at, table.fields_json)
+    query = table.select(*(getattr(table, name) for name in StoredRecord._fields))
     return query.where(has_key(RecordKey(customer, address)))
 
 
@@ -90,7 +90,7 @@ def set_note(
             refusal.data = {"current": old.note}
             raise refusal
         author, noted_at = (viewer.user, now_ms) if note else (None, None)
-        _save(database, now_ms, key, StoredRecord(note, author, noted_at, old.fields_json))
+        _save(database, now_ms, key, old._replace(note=note, author=author, noted_at=noted_at))
         return True
 
 

@@ -9,13 +9,13 @@ from datetime import UTC, datetime
 import msgspec
 from msgspec.structs import replace
 
-from zmqchat.features.email.intake.records import Envelope, RepeatedPicture
+from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.email.reading import limits
 from zmqchat.features.importing.format.records import Time, to_ms
 from zmqchat.features.importing.format.source import PlacedMessage, Placement
 from zmqchat.features.importing.sources.archive import datasets
 from zmqchat.features.importing.sources.archive.index import RecordIndex
-from zmqchat.protocol.channels import MAX_COPIES, ReplyRoute
+from zmqchat.protocol.channels import MAX_COPIES
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.delivery import DeliveryState
@@ -116,8 +116,10 @@ class _Writer:
             picture_seqs=[self._find_seq(message, seq) for seq in envelope.picture_seqs],
             folded_seqs=[self._find_seq(message, seq) for seq in envelope.folded_seqs],
             repeated_pictures=[
-                RepeatedPicture(
-                    self._placement.find_quoted(one.seq, message.seq) or 0, self._mask(one.name)
+                replace(
+                    one,
+                    seq=self._placement.find_quoted(one.seq, message.seq) or 0,
+                    name=self._mask(one.name),
                 )
                 for one in envelope.repeated_pictures
             ],
@@ -129,7 +131,8 @@ class _Writer:
 
     def _add_route(self, message: PlacedMessage, record: datasets.Route) -> None:
         old = record.route
-        route = ReplyRoute(
+        route = replace(
+            old,
             channel=one_line(old.channel),
             to=one_line(old.to),
             tagged_to=one_line(old.tagged_to),
@@ -140,9 +143,8 @@ class _Writer:
             thread=one_line(old.thread),
             first_seq=old.first_seq and self._find_seq(message, old.first_seq),
             question_seqs=tuple(self._find_seq(message, seq) for seq in old.question_seqs),
-            is_automated=old.is_automated,
-            stops_bots=old.stops_bots,
             sender=one_line(old.sender),
+            letter=None,  # only pinned routes have one, and they are not imported
         )
         seq = max(message.seq - 1, self._find_seq(message, record.after_seq))
         at_ms = self._past_ms(record.create_time)

@@ -76,7 +76,7 @@ def _convert_record(
         account = accounts.find(transactions.database, record.author or "")
         author = account.name if account and account.role.is_agent else None
         noted_at = to_ms(record.note_time or record.updated_at)
-        content = customer_records.StoredRecord(note, author, noted_at)
+        content = content._replace(note=note, author=author, noted_at=noted_at)
     fields = mask_details(check_field_changes(record.fields), transactions.mask)
     return customer_records.merge_fields(content, fields)
 
