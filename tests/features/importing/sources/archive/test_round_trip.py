@@ -1,5 +1,7 @@
 """Export, import and export again."""
 
+import ast
+
 import msgspec
 import pytest
 
@@ -13,18 +15,21 @@ from tests.features.importing.sources.archive.archives import (
 )
 from tests.features.privacy.copies import TEXT, erase, places
 from tests.store.stores import TempSqlite, draft, opened, store_draft
+from tests.support.processes import ROOT
 from tests.support.template_database import copy_template
 from tests.web.uploads.real_pictures import PNG
 from zmqchat.features.customer_records import queries as customer_records
 from zmqchat.features.email.intake.records import Envelope
+from zmqchat.features.export.datasets import DATASETS
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.report import ImportCounts
 from zmqchat.features.importing.sources.archive import datasets
+from zmqchat.features.installed import DATA
 from zmqchat.features.labels import queries as labels
 from zmqchat.features.persons import graph
 from zmqchat.features.replies import queries as replies
 from zmqchat.features.replies import sections
-from zmqchat.features.replies.records import SectionChange
+from zmqchat.features.replies.records import ReplyFields, SectionChange
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import File, Role
@@ -54,6 +59,16 @@ ENVELOPE = {
 }
 EQUAL = datasets.BY_NAME.keys() - {"accounts", "scheduled-messages", "topic-labels"}
 SKIPPED = {"audit-log", "read-log", "reply-examples", "sender-rules", "sent-mails", "team-members"}
+DECLARED_FIELDS = {one.name: getattr(one, "fields", ()) for one in (*DATASETS, *DATA.datasets)}
+# Exported fields that the importer leaves out on purpose.
+IGNORED_FIELDS = {
+    "accounts": {"auditor", "picture", "public"},  # the team arrives as disabled agents
+    "customer-records": {"address"},  # found through the customer
+    "messages": {"receiver", "sender"},  # derived from the author
+    "pictures": {"type"},  # detected from the content
+    "received-mails": {"seq", "setAside"},  # a mail follows its message, or is skipped
+    "saved-replies": {"key", "updated", "uses"},
+}
 
 
 @pytest.fixture
@@ -155,6 +170,35 @@ async def test_round_trip_and_second_run(old, db, tmp_path):
         await store.write(cases.act, "shop:42", Close(ANNA))
     assert import_archive(db, await export_archive(old, first)).added.messages == 1
     assert_equal(first, await export_archive(db, tmp_path / "second.zip"))
+
+
+def list_attributes_used_by_importer():
+    """Goes by name only, so it cannot tell which record's attribute is read."""
+    folder = ROOT / "zmqchat/features/importing"
+    paths = [*folder.glob("loading/*.py"), *folder.glob("sources/archive/*.py")]
+    nodes = (node for path in paths for node in ast.walk(ast.parse(path.read_bytes())))
+    names = {node.attr for node in nodes if isinstance(node, ast.Attribute)}
+    return names | set(ReplyFields.__struct_fields__)  # these are copied in a loop
+
+
+async def test_every_exported_field_is_imported_or_ignored(old, tmp_path):
+    """A round trip alone misses a new field, which has its default in both archives."""
+    await fill(old)
+    exported = read_datasets(await export_archive(old, tmp_path / "first.zip"))
+    used = list_attributes_used_by_importer()
+    for name, dataset in datasets.BY_NAME.items():
+        if dataset is datasets.SCHEDULED:  # it only marks conversations as waiting
+            continue
+        assert exported[name], f"store a record of {name} in fill()"
+        fields = set(DECLARED_FIELDS.get(name, ())).union(*exported[name])
+        decoded = msgspec.structs.fields(dataset.record_type)
+        read = {field.encode_name for field in decoded if field.name in used} | {dataset.group}
+        ignored = IGNORED_FIELDS.get(name, set())
+        assert ignored <= fields, f"{name}: an ignored field is not exported"
+        assert not fields - read - ignored, (
+            f"{name}: add the field to {dataset.record_type} and store it in the importer,"
+            " or list it in IGNORED_FIELDS"
+        )
 
 
 async def test_a_case_that_started_as_done_gains_no_closing(old, db, tmp_path):
