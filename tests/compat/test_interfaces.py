@@ -83,6 +83,7 @@ def test_configuration_hashes_equal_those_of_the_last_release(
     last_release: Path, tmp_path: Path, routing
 ) -> None:
     """If this fails, add the new key to `_NEW_KEYS` in config/printing.py."""
+    # Upgrade from 0.8: its `doctor` compares hashes across versions.
     sections = {
         "nodes": [{"name": "n1", "http": "127.0.0.1:0"}],
         "auth": {"sites": [{"name": "shop", "origins": ["https://shop.example"]}]},

@@ -1,4 +1,4 @@
-"""Nodes of different releases must compute the same hashes for the same nodes.yaml."""
+"""Upgrade from 0.8: its `doctor` expects the same hashes for the same nodes.yaml."""
 
 import pytest
 

@@ -116,9 +116,8 @@ _PER_NODE_SECTIONS = frozenset(
     | {"suggestions"}  # a small machine can do without the model
     | {"messenger_urls"}  # each machine may have its own relay
 )
-# The keys that 0.2 did not have are hashed only when they are set. Consecutive releases must
-# compute the same hashes for the same file, so this list only grows, and the special cases in
-# `shared_hashes` are permanent.
+# Upgrade from 0.8: its `doctor` compares hashes across versions, so the keys that 0.2 did not have
+# are hashed only when they are set.
 _NEW_KEYS: dict[type, set[str]] = {
     Config: {
         "retention",
@@ -166,13 +165,19 @@ _NEW_KEYS: dict[type, set[str]] = {
     Alerts: {"problems", "internal_heartbeat"},
     DeskConfig: {"targets"},
 }
-# The hash of the default `files` section in every release. It is hard-coded because adding a file
+# Upgrade from 0.8: its hash of the default `files` section. It is hard-coded because adding a file
 # type changes the default.
 _DEFAULT_FILES_HASH = "e7123912"
 
 
 def shared_hashes(config: Config) -> dict[str, str]:
-    """Return a short hash of each section that must be the same on all nodes."""
+    """Return a short hash of each section that must be the same on all nodes.
+
+    Only hashes of the same version are comparable. They are also part of a desk's checkpoint, so a
+    desk that moves to a node with other hashes reloads its data instead of replaying events.
+    """
+    # Upgrade from 0.8: every special case here, and `_FIXED_LANGUAGES` in a hash, imitates its
+    # hashes. Without them, hash each redacted section as it is, except for its file paths.
     # Released nodes hash a file that sets such a limit to its default like one that omits it.
     routing = msgspec.structs.replace(config.routing, shared_limit=False)
     limits = msgspec.structs.replace(config.limits, file_limit_in_channels=False)

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from zmqchat import config
+from zmqchat import __version__, config
 from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load_config, write_json
 from zmqchat.cli.config import summarize
 from zmqchat.cli.config_file import find_file, is_unconfigured_image
@@ -242,16 +242,25 @@ def _check_node(cfg: config.Config, name: str, status: NodeStatus) -> Iterator[F
             f"{name} is not accepting connections: it is {status.state}",
             "wait, or check its log",
         )
+    yield from check_node_config(cfg, name, status)
+    if not status.database:  # a database error prevents measuring the clock skew
+        yield checks.check_clock(name, round(status.clock_behind * 1000))
+    if status.open_files is not None:
+        yield _check_file_limit(name, status.open_files, status.file_limit)
+
+
+def check_node_config(cfg: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
+    """Compare a node's configuration with the file. Another version may hash it differently."""
+    if status.version != __version__:
+        text = f"{name}: not compared, since it runs {status.version} and this is {__version__}"
+        yield ok_finding("configuration", text)
+        return
     local_hashes = config.shared_hashes(cfg)
     if changed_keys := sorted(
         key for key in local_hashes if status.config.get(key) != local_hashes[key]
     ):
         text = f"{name} is running with a different configuration: {', '.join(changed_keys)}"
         yield warning_finding("configuration", text, "restart the node to apply nodes.yaml")
-    if not status.database:  # a database error prevents measuring the clock skew
-        yield checks.check_clock(name, round(status.clock_behind * 1000))
-    if status.open_files is not None:
-        yield _check_file_limit(name, status.open_files, status.file_limit)
 
 
 def _check_file_limit(name: str, open_files: int, limit: int) -> Finding:
