@@ -41,14 +41,14 @@ def choose_size(image: Image, file: PictureFile | None) -> tuple[int, int]:
     return file.width, file.height
 
 
-def find_place(image: Image, matching: Matching) -> int | None:
-    """Return None if the picture belongs to folded text."""
-    text, places = matching.text, matching.places
-    if not places:
+def find_offset(image: Image, matching: Matching) -> int | None:
+    """Return the picture's offset in the stored text, or None if it belongs to folded text."""
+    text, offsets = matching.text, matching.offsets
+    if not offsets:
         return len(text)
-    is_last = image.position == len(places)
-    before = places[image.position - 1] if image.position else ABSENT
-    after = ABSENT if is_last else places[image.position]
+    is_last = image.position == len(offsets)
+    before = offsets[image.position - 1] if image.position else ABSENT
+    after = ABSENT if is_last else offsets[image.position]
     if image.is_quoted and (before == ABSENT or (after == ABSENT and not is_last)):
         return None
     if image.precedes_text and after != ABSENT:
