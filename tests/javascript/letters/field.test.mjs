@@ -147,6 +147,33 @@ async function simulateAll() {
 
 test("no keystroke reaches a recipient whom the agent did not choose", () => simulateAll());
 
+test("the example in field.js", async () => {
+  const world = new World();
+  const agent = new Agent(world, "laptop", new Map(MAILS.map((name) => [name, name])));
+  const { desk } = agent;
+  const check = (...expected) =>
+    assert.deepEqual([desk.conversation, desk.letter?.content.kind, desk.hasCursor], expected);
+  const send = () => {
+    agent.type();
+    agent.send();
+    return world.pass(1000);
+  };
+  desk.open("ann");
+  check("ann", "answer", true);
+  agent.forward();
+  check("ann", "forward", true);
+  await send();
+  check("ann", "answer", false);
+  agent.click();
+  check("ann", "answer", true);
+  await send();
+  desk.field.advanceAfterSend(() => desk.open("bob"));
+  check("bob", "answer", true);
+  await send();
+  desk.field.advanceAfterSend(() => desk.open("chat-cem"));
+  check("chat-cem", undefined, false);
+});
+
 test("a refused forward does not take a cursor that a new address has released", async () => {
   const world = new World();
   world.node.refuse = (act) => act === "send" && "unseen";

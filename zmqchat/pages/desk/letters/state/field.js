@@ -1,9 +1,18 @@
 /**
- * Decides what the message field writes to, and whether the cursor may stay in it. The field holds a
- * chosen letter, or else the open conversation's answer, or else the chat's draft.
+ * Decides which draft the desk's one message field edits, and when the field loses the focus. It
+ * edits either a letter (an e-mail: an answer, a forward or a new one) or the chat's draft.
+ * `#selectLetter` has the order of precedence. The `Editor` does all DOM work.
  *
- * Only the agent chooses who gets her words. If the recipient changes in any other way, the cursor
- * leaves the field.
+ * Only the agent chooses the recipient. If it changes in any other way, the field is released
+ * (blurred), so that further keystrokes cannot reach the wrong person. For example:
+ *
+ *   event                                  the field edits      focus
+ *   the agent opens Ann's e-mail           an answer to Ann     yes
+ *   the agent starts a forward             the forward          yes
+ *   the agent sends it                     the answer to Ann    no: a postscript would go to Ann
+ *   the agent clicks into the field        the answer to Ann    yes
+ *   "Send and done" opens Bob's e-mail     an answer to Bob     yes: Enter sends no e-mail
+ *   "Send and done" opens Cem's live chat  the chat's draft     no: Enter would send at once
  *
  * @typedef {import("./entry.js").Letter} Letter
  * @typedef {import("./store.js").Notice} Notice
@@ -18,21 +27,21 @@
  *
  * @typedef {object} Editor
  * @property {() => Screen} read
- * @property {() => Letter} beginAnswer
- * @property {() => Letter} takeFromChat
+ * @property {() => Letter} beginAnswer creates a blank answer
+ * @property {() => Letter} takeFromChat turns the chat's draft into an answer
  * @property {(letter: Letter, previous: Letter | null) => void} draw
  * @property {() => void} close returns the field to the chat
  * @property {(id: string) => void} openLetter goes to its conversation, and focuses it
  * @property {() => void} focus
  * @property {() => void} release takes the cursor out of the field
- * @property {(letter: Letter) => void} onLeft
+ * @property {(letter: Letter) => void} onLeft called when a letter was sent, discarded or put aside
  * @property {(error: unknown) => void} onBroken
  */
 
 import { isDraft } from "./store.js";
 
 export class Field {
-  /** Drawing fills in defaults. That changes the store, which asks for another update. */
+  /** Prevents re-entry: drawing fills in defaults, so the store asks for another update. */
   isUpdating = false;
   #store;
   #getSession;
@@ -42,8 +51,8 @@ export class Field {
   #shown = null;
   /** @type {Map<string | null, string>} the answer that was last shown, by conversation */
   #lastAnswers = new Map();
-  #justSent = ""; // the id of the last forward or new e-mail, until the agent does something else
-  #isOpening = false; // until the drafts have loaded, or the agent does something
+  #justSentId = ""; // the id of the last forward or new e-mail, until the agent does something else
+  #mayResumeForward = false; // from opening until the drafts load, or the agent does something
 
   /**
    * @param {import("./store.js").LetterStore} store
@@ -59,18 +68,27 @@ export class Field {
     this.#editor = editor;
   }
 
-  /** @param {Letter} letter */
+  /**
+   * Return whether a letter is a draft, or is becoming one through Undo, and no Send is pending.
+   * @param {Letter} letter
+   */
   isEditable(letter) {
     const isOpen = isDraft(letter) || letter.status === "undoing";
     return isOpen && !this.#getSession(letter.id).isPreparing;
   }
 
-  /** @param {Letter} letter */
+  /**
+   * Return whether a letter is being sent, or its Send waits for uploads.
+   * @param {Letter} letter
+   */
   isLeaving({ id, status }) {
     return status === "sending" || this.#getSession(id).isPreparing;
   }
 
-  /** @param {string} [wanted] the letter to show; by default the open one, and "" for the answer */
+  /**
+   * Select the letter for the field, and draw it.
+   * @param {string} [wanted] the letter to show; by default the open one, and "" for the answer
+   */
   update(wanted) {
     const editor = this.#editor;
     if (!editor || this.isUpdating) return;
@@ -84,26 +102,31 @@ export class Field {
     }
   }
 
+  /** Start over in a newly opened conversation, and show its unfinished forward, if any. */
   onOpened() {
-    this.#justSent = "";
-    this.#isOpening = true;
+    this.#justSentId = "";
+    this.#mayResumeForward = true;
     this.#resumeForward();
   }
 
-  /** The agent has pressed a key or a button, anywhere. */
+  /** Stop a forward that loads late from taking the field. Called for any key or button. */
   onPressed() {
-    this.#isOpening = false;
+    this.#mayResumeForward = false;
   }
 
-  /** The agent has changed the text of any field. */
+  /** Stop a refused letter from taking the field. Called for input in any field. */
   onTyped() {
-    this.#justSent = "";
+    this.#justSentId = "";
   }
 
-  /** @param {Letter} letter no other draft may follow an answer into the field */
+  /**
+   * Prepare for a Send. For an answer, put the conversation's other answers aside, so that none
+   * follows it into the field. Remember any other letter for `reopenRefused`.
+   * @param {Letter} letter
+   */
   onSend({ id, content }) {
     if (content.kind !== "answer") {
-      this.#justSent = id;
+      this.#justSentId = id;
       return;
     }
     for (const other of this.#listEditable(content.conversation).filter(isAnswer))
@@ -111,8 +134,8 @@ export class Field {
   }
 
   /**
-   * She may still add a postscript. Only from one e-mail to the next does the cursor stay, since
-   * Enter sends nothing there.
+   * Open the next conversation after "Send and done", and release the field, since the agent may
+   * still type a postscript. From one e-mail to the next the focus stays: Enter sends nothing there.
    * @param {() => void} openNext opens the next conversation, if there is one
    */
   advanceAfterSend(openNext) {
@@ -124,21 +147,29 @@ export class Field {
     if (!isMailToMail) this.#editor?.release();
   }
 
+  /** Update the field, and release it if a forward that has loaded late takes it. */
   onStoreChanged() {
     this.update();
     const before = this.#shown;
     this.#resumeForward();
-    if (this.#shown?.id !== before?.id) this.#editor?.release(); // the drafts have loaded late
+    if (this.#shown?.id !== before?.id) this.#editor?.release();
   }
 
-  /** @param {Notice} notice a refused letter takes only an unused field */
+  /**
+   * Reopen a forward or new e-mail whose Send has failed, unless the agent has moved on or any field
+   * has the focus. A refused answer returns through the ordinary selection.
+   * @param {Notice} notice
+   */
   reopenRefused({ kind, id }) {
     if (kind !== "refused" && kind !== "unqueued") return;
-    if (id === this.#justSent && !this.#editor?.read().hasCursor) this.#editor?.openLetter(id);
+    if (id === this.#justSentId && !this.#editor?.read().hasCursor) this.#editor?.openLetter(id);
     else this.update();
   }
 
-  /** @param {Notice} notice nothing on screen changes with a letter's id */
+  /**
+   * Keep showing the open letter, with the same focus, when the store gives it a new id.
+   * @param {Notice} notice
+   */
   followNewId({ id, newId }) {
     if (!newId || !this.#shown || this.#editor?.read().letterId !== id) return;
     this.#shown = { ...this.#shown, id: newId };
@@ -146,36 +177,43 @@ export class Field {
   }
 
   /**
+   * Draw the selected letter, or return the field to the chat. Then adjust the focus, unless the
+   * agent has asked for this letter.
    * @param {Editor} editor
    * @param {string} wanted
    */
   #show(editor, wanted) {
     const before = this.#shown;
     const previous = editor.read().letterId ? before : null;
-    const letter = this.#choose(editor, this.#store.get(wanted));
-    const isOther = letter?.id !== previous?.id;
+    const letter = this.#selectLetter(editor, this.#store.get(wanted));
+    const hasSwitched = letter?.id !== previous?.id;
     this.#shown = letter;
     if (letter) {
-      if (isOther) this.#getSession(letter.id).isPutAside = false;
-      if (isOther && previous?.id !== this.#justSent) this.#justSent = "";
+      if (hasSwitched) this.#getSession(letter.id).isPutAside = false;
+      if (hasSwitched && previous?.id !== this.#justSentId) this.#justSentId = "";
       if (isAnswer(letter)) this.#lastAnswers.set(letter.content.conversation, letter.id);
       editor.draw(letter, previous);
       this.#shown = this.#store.get(letter.id) ?? letter; // with its defaults
     } else if (before) editor.close();
-    const isChosen = isOther && wanted === letter?.id;
+    const isChosen = hasSwitched && wanted === letter?.id;
     if (!previous || isChosen) return;
-    if (isOther) this.#onLeft(editor, previous);
-    if (this.#shown && isRedirected(previous, this.#shown)) {
-      this.#justSent = ""; // the field only seems unused now
+    if (hasSwitched) this.#onLeft(editor, previous);
+    if (this.#shown && hasRecipientChanged(previous, this.#shown)) {
+      this.#justSentId = ""; // the field only seems unused now
       editor.release();
     }
   }
 
   /**
+   * Return the letter to edit, or null for the chat's draft. The first that applies wins:
+   * 1. the wanted letter, if it is editable and not a blank, untouched answer;
+   * 2. the chat's draft, if it has content; in an e-mail conversation it becomes an answer;
+   * 3. an existing answer of the conversation;
+   * 4. a new answer in an e-mail conversation, and the chat's draft in any other.
    * @param {Editor} editor
    * @param {Letter | null} wanted
    */
-  #choose(editor, wanted) {
+  #selectLetter(editor, wanted) {
     const { conversation, letterId, isMail, hasContent } = editor.read();
     const current = wanted && this.isEditable(wanted) ? wanted : null;
     if (current && !isAnswer(current)) return current;
@@ -187,6 +225,8 @@ export class Field {
   }
 
   /**
+   * Return the answer to continue: the last shown one if it has content, or else a draft that is not
+   * put aside (the agent's before a program's), or else the last shown blank one.
    * @param {string} conversation
    * @param {boolean} mayBeBlank
    */
@@ -202,11 +242,11 @@ export class Field {
     return own.at(-1) ?? offered.at(-1) ?? (mayBeBlank ? last : null);
   }
 
-  /** A conversation opens with its unfinished forward, unless it has another draft. */
+  /** Show a newly opened conversation's unfinished forward, if that is its only draft. */
   #resumeForward() {
-    if (!this.#editor || !this.#isOpening || this.isUpdating) return;
+    if (!this.#editor || !this.#mayResumeForward || this.isUpdating) return;
     if (this.#store.resource.state !== "loaded") return;
-    this.#isOpening = false;
+    this.#mayResumeForward = false;
     const { conversation, hasContent, isNote } = this.#editor.read();
     if (conversation === null || hasContent || isNote) return;
     const drafts = this.#listEditable(conversation).filter(isDraft);
@@ -214,6 +254,8 @@ export class Field {
   }
 
   /**
+   * Adjust the focus after a letter has left the field. After a forward, a new e-mail or a failed
+   * Undo, release the field, unless the agent has only put the letter aside.
    * @param {Editor} editor
    * @param {Letter} letter one that was sent, discarded or put aside
    */
@@ -246,7 +288,7 @@ function isAnswer({ content }) {
  * @param {Letter} before
  * @param {Letter} after
  */
-function isRedirected(before, after) {
+function hasRecipientChanged(before, after) {
   if (!isAnswer(before) || !before.content.to || !after.content.to) return false;
   const isPicked = before.id === after.id && before.content.replyTo !== after.content.replyTo;
   return !isPicked && before.content.to !== after.content.to;
