@@ -18,7 +18,8 @@ from packaging.version import Version
 
 from tests.support.processes import ANY_PORT, ROOT, Process
 from zmqchat import __version__, config
-from zmqchat.web.server.http import MAX_LETTER_BODY_BYTES, MAX_MESSAGE_BODY_BYTES, STREAMED_PATHS
+from zmqchat.features.installed import ROUTES
+from zmqchat.web.server.http import STREAMED
 
 DEPLOY = ROOT / "docs" / "deploy"
 UNITS = ("zmqchat@.service", "zmqchat-forwarder@.service")
@@ -94,10 +95,10 @@ def test_nginx_accepts_every_body_that_a_node_accepts() -> None:
     """The routes that stream their bodies have a location without a limit."""
     text = (DEPLOY / "nginx.conf").read_text()
     (default_mib,) = re.findall(r"client_max_body_size +(\d+)m;", text)
-    assert int(default_mib) * 2**20 > max(MAX_MESSAGE_BODY_BYTES, MAX_LETTER_BODY_BYTES)
+    sizes = {operation.max_body for operation in ROUTES.operations} - {STREAMED}
+    assert int(default_mib) * 2**20 > max(sizes)
     (unlimited,) = re.findall(r"location ~ (\S+) {[^}]*client_max_body_size 0;", text)
-    paths = json.loads((ROOT / "docs/openapi.json").read_text())["paths"]
-    streamed = [path for path in paths if re.match(STREAMED_PATHS, path)]
+    streamed = [operation.path for operation in ROUTES.operations if operation.max_body == STREAMED]
     assert streamed
     assert [path for path in streamed if not re.match(unlimited, path)] == []
 

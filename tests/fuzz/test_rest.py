@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote, quote_from_bytes
 
+import msgspec
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -24,11 +25,12 @@ from tests.fuzz.hostile import (
     scaled_examples,
     texts,
 )
-from tests.support.accounts import address_for
+from tests.support.accounts import address_for, ask, data_of
+from tests.web.example_requests import sample_path
 from tests.web.one_node import GENEROUS
 from tests.web.world import World, vouched, world
 from zmqchat.features.installed import ROUTES
-from zmqchat.web.routes import PARAMETER
+from zmqchat.web.rest.operations import PARAMETER, Only, Operation
 
 METHODS = (
     "GET",
@@ -45,7 +47,8 @@ METHODS = (
     "get",
 )
 FIELDS = ("name", "password", "link", "displayName", "token", "team", "route", "x")
-ARGUMENTS = ("limit", "before", "after", "ticket", "team", "agent", "x")
+DECLARED = [(operation, name) for operation in ROUTES.operations for name in operation.query]
+ARGUMENTS = sorted({"ticket", "x", *(name for _, name in DECLARED)})
 PATHS = [PARAMETER.sub("{}", route.path) for route in ROUTES]
 ANSWERED_IN_JSON = (*PATHS, "/x{}", "/api/{}")
 PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/mq/websocket/{}")
@@ -204,6 +207,54 @@ async def test_every_request_gets_a_well_formed_response(
                 assert isinstance(decoded["error"], str), decoded
 
         await run_in_thread(play)
+    assert logged_errors(caplog) == []
+
+
+def declared_values(kind: object) -> list[str]:
+    """Return each choice of a parameter, both of its bounds, or typical texts."""
+    schema = msgspec.json.schema(kind)
+    if schema.get("format") == "date":
+        return ["1971-01-01", "2024-02-29", "9000-01-01"]
+    bounds = [schema[key] for key in ("minimum", "maximum") if key in schema]
+    return [str(value) for value in schema.get("enum") or bounds or ("anna", "en")]
+
+
+@pytest.mark.long
+async def test_every_declared_parameter_is_drawn(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    """Each gets its declared values and an odd one; then combinations are drawn at random."""
+    accepted = set()
+    async with world(tmp_path, {"limits": GENEROUS}) as here:
+        data_of(await ask(f"{here.url}/api/messages", here["ann"], {"msg": "a refund, please"}))
+
+        def send(operation: Operation, arguments: dict[str, str], words: str) -> None:
+            query = "&".join(f"{name}={quoted(value)}" for name, value in arguments.items())
+            path = sample_path(operation, quoted(here["ann"].user))
+            caller = here["ann" if operation.only is Only.OWNER else "root"]
+            fields = {"q": words} if hasattr(operation.request, "q") else {}
+            body = json.dumps(fields).encode() if operation.method == "POST" else b""
+            headers = [*caller.headers.items(), ("X-XSRF-Token", caller.xsrf)]
+            request = _request(operation.method, path, "", f"?{query}", headers, body)
+            status, _, response = send_request(here.url, request.whole)
+            assert status < 500 or status == 503, (path, query, response)
+            if status == 200:
+                accepted.add(query)
+
+        @scaled_examples(2)
+        @given(st.sampled_from(DECLARED), texts, st.data())
+        def play(declared: tuple[Operation, str], words: str, data: st.DataObject) -> None:
+            operation, name = declared
+            query = operation.query.items()
+            valid = {key: st.sampled_from(declared_values(kind)) for key, kind in query}
+            own = {name: valid.pop(name) | texts | numbers.map(str)}
+            send(operation, data.draw(st.fixed_dictionaries(own, optional=valid)), words)
+
+        for operation, name in DECLARED:
+            for value in (*declared_values(operation.query[name]), "-1\x00é"):
+                await asyncio.to_thread(send, operation, {name: value}, "refund")
+        await run_in_thread(play)
+    assert "matching=wide" in accepted
     assert logged_errors(caplog) == []
 
 

@@ -7,7 +7,7 @@ from tests.web.world import (
 )
 from zmqchat.store import models
 from zmqchat.store.db.transactions import open_database
-from zmqchat.web.routes import PARAMETER
+from zmqchat.web.rest.operations import HEX_ID, PARAMETER
 
 OPEN = (200,) * 9
 ANY_KNOWN = (401, 200, 200, 200, 200, 200, 200, 401, 401)
@@ -90,7 +90,8 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
 
 
 def sample_path(operation, user):
-    values = {"user": user, "id": "0" * 32}
+    hex_ids = {name: "0" * 32 for name, pattern in operation.params.items() if pattern == HEX_ID}
+    values = {"user": user, **hex_ids}
     return PARAMETER.sub(lambda match: values.get(match[1], "1"), operation.path)
 
 

@@ -128,6 +128,7 @@ def make_app(
         default_handler_class=NotFoundHandler,
         default_handler_args={"services": services},
         limiter=services.limiter,
+        find_max_body=routes.find_max_body,
         origins=services.access.origins,
         versions=versions,
         site_origins=SiteOrigins(services),

@@ -23,8 +23,8 @@ from zmqchat.web.api.settings.cards import SettingsCard
 from zmqchat.web.assets.static import FileHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.second_factor.challenges import FactorChallenge
-from zmqchat.web.rest.operations import Operation
-from zmqchat.web.routes import PARAMETER, Routes
+from zmqchat.web.rest.operations import PARAMETER, Operation
+from zmqchat.web.routes import Routes
 from zmqchat.web.server.compression import compress_in_thread
 
 # Schema names by class name, where they differ. Generated clients depend on the schema names.
@@ -113,7 +113,7 @@ def describe(routes: Routes) -> dict[str, Any]:
                 operation.method.lower(): _operation(operation, schemas)
                 for operation in route.operations
             }
-            | _path_parameters(route.path)
+            | _path_parameters(route.operations[0])
             for route in routes
         },
         "components": {
@@ -237,11 +237,14 @@ def _response(status: int, content: Mapping[str, Any]) -> dict[str, Any]:
     return response
 
 
-def _path_parameters(path: str) -> dict[str, Any]:
-    names = PARAMETER.findall(path)
-    string = {"type": "string"}
-    parameters = [{"name": n, "in": "path", "required": True, "schema": string} for n in names]
-    return {"parameters": parameters} if names else {}
+def _path_parameters(operation: Operation) -> dict[str, Any]:
+    parameters = []
+    for name in PARAMETER.findall(operation.path):
+        schema = {"type": "string"}
+        if name in operation.params:
+            schema["pattern"] = f"^(?:{operation.params[name]})$"
+        parameters.append({"name": name, "in": "path", "required": True, "schema": schema})
+    return {"parameters": parameters} if parameters else {}
 
 
 def _envelope(code: int, data: Any, extra: Mapping[str, Any]) -> dict[str, Any]:

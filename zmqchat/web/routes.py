@@ -39,7 +39,8 @@ from zmqchat.web.api.auth import (
 )
 from zmqchat.web.api.settings import cards, outbound, sites, status
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import Operation, get_operation
+from zmqchat.web.rest.operations import PARAMETER, Operation, get_operation
+from zmqchat.web.server.http import MAX_BODY_BYTES, STREAMED, MaxBody
 
 Sections = Mapping[str, Sequence[ModuleType]]  # modules with handlers, by their heading in the docs
 
@@ -59,11 +60,12 @@ CORE_SECTIONS: Sections = {
 }
 
 PREFIX = r"(?:/test/mq)?"  # the URL prefix that clients of the legacy server use
-PARAMETER = re.compile(r"\{(\w+)\}")
-# Patterns for path parameters. A parameter that is not listed matches any path segment.
-_ROW_ID = "([0-9]{1,18})"
-_PATTERNS = {"id": "([0-9a-f]{32})", "seq": "([0-9]+)", "label": _ROW_ID, "mail": _ROW_ID}
-_CHOSEN_IDS = "/api/drafts/"  # the client chooses these ids, and the handler checks them
+
+
+def _make_pattern(path: str, params: Mapping[str, str]) -> str:
+    prefix = PREFIX if path.startswith("/chatMsg/") else ""
+    escaped = path.replace(".", r"\.")
+    return prefix + PARAMETER.sub(lambda match: f"({params.get(match[1], '[^/]+')})", escaped)
 
 
 class RestRoute(NamedTuple):
@@ -77,10 +79,7 @@ class RestRoute(NamedTuple):
     @property
     def pattern(self) -> str:
         """The path as a regular expression, with one group per parameter."""
-        patterns = {} if self.path.startswith(_CHOSEN_IDS) else _PATTERNS
-        prefix = PREFIX if self.path.startswith("/chatMsg/") else ""
-        escaped = self.path.replace(".", r"\.")
-        return prefix + PARAMETER.sub(lambda match: patterns.get(match[1], "([^/]+)"), escaped)
+        return _make_pattern(self.path, self.operations[0].params)
 
     @property
     def by_method(self) -> dict[str, Operation]:
@@ -106,6 +105,8 @@ def make_route(handler: type[ApiHandler]) -> RestRoute | None:
         return None
     if len({(operation.path, operation.accounts_only) for operation in operations}) > 1:
         raise TypeError(f"{handler.__name__}: operations must agree on path and accounts_only")
+    if any(operation.params != operations[0].params for operation in operations):
+        raise TypeError(f"{handler.__name__}: operations must agree on params")
     return RestRoute(operations[0].path, handler, operations, operations[0].accounts_only)
 
 
@@ -120,6 +121,25 @@ def routes_in(*modules: ModuleType) -> list[RestRoute]:
     ]
 
 
+def _list_body_limits(operations: Sequence[Operation]) -> Iterator[tuple[str, MaxBody]]:
+    """Yield patterns for the targets of POST requests, each with its limit; the first match wins.
+
+    A target without an operation gets the limit of one whose path it begins with, so that a long
+    message to a mistyped path gets 404 or 405, not 413.
+    """
+    posts = [operation for operation in operations if operation.method == "POST"]
+    # A stem is a path without its final parameter.
+    stems = [
+        (_make_pattern(re.sub(PARAMETER.pattern + "$", "", post.path), {}), post.max_body)
+        for post in posts
+        if post.max_body != MAX_BODY_BYTES
+    ]
+    for post in posts:
+        if any(re.match(stem, post.path) for stem, _ in stems):  # the others get the default
+            yield _make_pattern(post.path, post.params) + "$", post.max_body
+    yield from ((stem, limit) for stem, limit in stems if limit != STREAMED)
+
+
 class Routes:
     """The REST routes of the core, and those in the sections of ``features``."""
 
@@ -132,6 +152,17 @@ class Routes:
         # "{" sorts after letters and digits, so /x/new is matched before /x/{name}.
         self._sorted = sorted(routes, key=lambda route: route.path)
         self.operations = [operation for route in self._sorted for operation in route.operations]
+        limits = list(_list_body_limits(self.operations))
+        # One expression tries them all. The empty group that ends each branch names its limit.
+        self._max_bodies = {f"_{index}": limit for index, (_, limit) in enumerate(limits)}
+        self._post_paths = re.compile(
+            "|".join(f"{pattern}(?P<_{index}>)" for index, (pattern, _) in enumerate(limits))
+        )
+
+    def find_max_body(self, target: str) -> MaxBody:
+        """Return the body limit of a POST to a path, which may have a query."""
+        match = self._post_paths.match(target.partition("?")[0])
+        return self._max_bodies[str(match.lastgroup)] if match else MAX_BODY_BYTES
 
     def __iter__(self) -> Iterator[RestRoute]:
         return iter(self._sorted)

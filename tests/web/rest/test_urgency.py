@@ -12,12 +12,10 @@ from tests.support.accounts import ask, connected, data_of, visitor
 from tests.support.client import DESK, until
 from tests.support.processes import PATIENCE_S
 from tests.web.teams import call, start_conversation, two_teams
-from zmqchat.features.installed import ROUTES
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.db.read_order import Urgency, reading_as
 from zmqchat.store.db.threads import POOL_SIZE
 from zmqchat.store.messages import conversations
-from zmqchat.web.rest import urgency
 from zmqchat.web.rest.handler import ApiHandler
 
 LIST = "/chatMsg/getUserList"
@@ -85,11 +83,6 @@ async def abandon(here, monkeypatch, kind, place, line, body=""):
     writer.close()
     await writer.wait_closed()
     await asyncio.wait_for(closed.wait(), PATIENCE_S)
-
-
-def test_each_listed_path_exists():
-    paths = {route.path for route in ROUTES}
-    assert paths > urgency.CHAT_PATHS | urgency.OPENING_PATHS | urgency.SEARCH_PATHS
 
 
 @pytest.mark.parametrize("agent", ["anna", "root"], ids=["restricted", "unrestricted"])

@@ -15,7 +15,7 @@ from zmqchat.store.accounts.devices import DeviceUpdate, PushSubscription
 from zmqchat.web.api.auth.sign_in import AuthHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, operation
 
 
 class PushKey(msgspec.Struct):
@@ -98,6 +98,7 @@ class PushTestHandler(ApiHandler):
         "Send a test notification to one of your devices",
         response=SendResult,
         accounts_only=True,
+        params={"id": HEX_ID},
     )
     async def post(self, device_id: str) -> None:
         """Returns the push service's response, or the `reason` why it was not contacted.

@@ -23,7 +23,7 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import Body
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
-from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_MESSAGE_BODY_BYTES
+from zmqchat.web.server.http import MAX_BODY_BYTES, MAX_MESSAGE_BODY_BYTES, STREAMED
 
 _MESSAGES: Any = BridgeMessage | BridgeBatch
 
@@ -91,6 +91,7 @@ class BridgeMessageHandler(BridgeHandler):
         request=_MESSAGES,
         response=BridgeReceipt | list[BridgeReceipt],
         accounts_only=True,
+        max_body=STREAMED,
     )
     async def post(self, _messenger: str) -> None:
         """Repeating a request is safe; see [the API channel](../developers/api-channel.md)."""
@@ -117,6 +118,7 @@ class BridgeEditHandler(BridgeHandler):
         request=BridgeEdit,
         response=None,
         accounts_only=True,
+        max_body=STREAMED,
     )
     async def post(self, _messenger: str) -> None:
         await self.receive(updates.from_edit(self.parse_body(BridgeEdit)))

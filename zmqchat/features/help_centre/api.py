@@ -19,7 +19,7 @@ from zmqchat.web.rest.operations import bounded_int, operation
 
 MAX_LISTED = 1000
 _MAX_LANGUAGES = 4  # of a reader's preferences
-_QUERY = {"site": str, "lang": str}
+_QUERY = {"site": str, "lang": str, "browser": str}
 
 
 class ListedArticle(msgspec.Struct):
@@ -73,7 +73,7 @@ class ArticlesHandler(_PublicArticlesHandler):
 
         `site` defaults to the only site. An unknown site has the articles that are for all sites.
         """
-        limit = self.limit_argument(MAX_LISTED, MAX_LISTED)
+        limit = self.limit_argument(MAX_LISTED)
         centre, wanted = await self._read()
         if query := self.get_query_argument("q", ""):
             search = self.services.component(ArticleSearch)

@@ -8,13 +8,13 @@ import msgspec
 
 from zmqchat.features.labels import queries
 from zmqchat.protocol.cases import Case
-from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.protocol.client_events import Number
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import topics
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import ROW_ID, operation
 
 _Colour = Annotated[int, msgspec.Meta(ge=1, le=queries.COLOUR_COUNT)]
 _LabelIds = Annotated[list[Number], msgspec.Meta(max_length=queries.MAX_PER_TOPIC)]
@@ -77,7 +77,7 @@ class TopicLabelsHandler(ApiHandler):
         """
         conversation, store = await self.checked_conversation(user), self.services.store
         body = self.parse_body(TopicLabelChange)
-        version = self.int_argument("version", 0, MAX_NUMBER)
+        version = self.int_argument("version")
         case = await store.write(
             queries.apply, conversation, body.add, body.remove, self.viewer, version
         )
@@ -125,6 +125,7 @@ class LabelHandler(ApiHandler):
         request=LabelChange,
         response=queries.Label,
         scope=Scope.ADMIN,
+        params={"label": ROW_ID},
     )
     async def post(self, label: str) -> None:
         body, store = self.parse_body(LabelChange), self.services.store
@@ -140,6 +141,7 @@ class LabelDeletionHandler(ApiHandler):
         "Delete a label from all topics",
         response=None,
         scope=Scope.ADMIN,
+        params={"label": ROW_ID},
     )
     async def post(self, label: str) -> None:
         await self.services.store.write(queries.delete, int(label))

@@ -120,6 +120,7 @@ class LinkCandidatesHandler(ApiHandler):
         request=LinkCandidatesQuery,
         response=list[RelatedConversation],
         accounts_only=True,
+        read_only=True,
     )
     async def post(self, user: str) -> None:
         """The same as `GET`, whose URL a proxy may write to its log."""

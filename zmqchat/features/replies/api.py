@@ -24,6 +24,7 @@ from zmqchat.web.api.pictures import UploadedPicture, store_upload
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 
 class ReplyChange(ReplyFields, kw_only=True):
@@ -78,6 +79,7 @@ class RepliesHandler(ApiHandler):
         request=ReplyChange,
         response=Reply,
         scope=Scope.ADMIN,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
         """To rename a reply, send its old name as `insteadOf`. To delete it, send no text.
@@ -144,6 +146,7 @@ class ReplySectionsHandler(ApiHandler):
         request=SectionChange,
         response=list[Section],
         scope=Scope.ADMIN,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
         """Without `key`, a section is added. `position` counts from 0.
@@ -164,6 +167,7 @@ class ReplyPictureHandler(ApiHandler):
         request=bytes,
         response=UploadedPicture,
         accounts_only=True,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
         """The body is a PNG, JPEG, WebP or GIF of at most 200 KiB.

@@ -13,7 +13,7 @@ from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
-from zmqchat.web.server.http import content_length, limit_body
+from zmqchat.web.server.http import STREAMED, content_length, limit_body
 
 
 @stream_request_body
@@ -39,6 +39,7 @@ class ReplyImportHandler(ApiHandler):
         query={"dryRun": Literal[0, 1], "publish": Literal[0, 1], "language": str, "encoding": str},
         response=CsvReport,
         scope=Scope.ADMIN,
+        max_body=STREAMED,
     )
     async def post(self) -> None:
         """The body is the file, of at most 4 MiB. Replies with the same name are updated.
@@ -51,8 +52,8 @@ class ReplyImportHandler(ApiHandler):
             sites=[site.name for site in self.services.config.auth.sites],
             language=self.get_query_argument("language", "") or "en",
             encoding=self.get_query_argument("encoding", None),
-            dry_run=bool(self.int_argument("dryRun", 0, 1)),
-            publish=bool(self.int_argument("publish", 0, 1)),
+            dry_run=bool(self.int_argument("dryRun")),
+            publish=bool(self.int_argument("publish")),
         )
         data, author = bytes(self._data), get_author(self)
         self.respond(await self.services.store.write(import_csv, data, options, author))

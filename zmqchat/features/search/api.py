@@ -70,6 +70,7 @@ class ConversationSearchHandler(CancellingHandler):
         request=ConversationQuery,
         response=FoundConversations,
         scope=Scope.READ,
+        read_only=True,
     )
     async def post(self) -> None:
         """Return up to 500 `matches`, newest first, and the `rows` of up to 50. It changes nothing.
@@ -178,8 +179,8 @@ class SearchHandler(CancellingHandler):
             # Tornado removes control characters, which the search treats as spaces.
             q=self.get_query_argument("q", ""),
             before=before,
-            limit=self.limit_argument(SEARCH_DEFAULT, SEARCH_MAX),
-            named=None if before else self.int_argument("named", 1, SEARCH_MAX),
+            limit=self.limit_argument(SEARCH_DEFAULT),
+            named=None if before else self.int_argument("named"),
         )
         await self.while_connected(self._search(request))
 
@@ -191,6 +192,7 @@ class SearchHandler(CancellingHandler):
         response=list[Hit],
         extra=_EXTRA,
         scope=Scope.READ,
+        read_only=True,
     )
     async def post(self) -> None:
         """The same as `GET`, whose URL a proxy may write to its log."""

@@ -50,6 +50,7 @@ _FILTERS: dict[str, Any] = {
     "agent": str,
     "channel": str,
 }
+_LAG = {"lag": bounded_int(_LONGEST_LAG_DAYS)}
 _COUNTING: dict[str, Any] = {"counting": Counting, "incoming": Literal[0, 1]}
 
 
@@ -88,7 +89,7 @@ class _ReportHandler(CancellingHandler):
         if name and not per_agent:
             raise Refused(ErrorCode.FORBIDDEN, "agent: statistics per agent are switched off")
         label, agent = (
-            self.int_argument("label", 1, MAX_NUMBER),
+            self.int_argument("label"),
             check_user_name(name) if name else None,
         )
         return ReportScope(
@@ -108,9 +109,9 @@ class _ReportHandler(CancellingHandler):
         rules = self.services.store.deadline_rules
         zone = self._parse_zone()
         scope = self._parse_scope()
-        lag_days = self.int_argument("lag", 1, _LONGEST_LAG_DAYS) or 0
+        lag_days = self.int_argument("lag") or 0
         counting = self._parse_counting()
-        incoming = bool(self.int_argument("incoming", 0, 1))
+        incoming = bool(self.int_argument("incoming"))
         if incoming and counting != "team":
             raise InvalidField("incoming", "expected together with counting=team")
         return Period(days, zone, now_ms, scope, open_times, rules, counting, lag_days, incoming)
@@ -175,6 +176,7 @@ class NumbersHandler(_ReportHandler):
             "format": Literal["json", "csv"],
             **_COUNTING,
             "language": str,
+            **_LAG,
         },
         response=report.StatisticsReport,
         produces="text/csv",
@@ -272,7 +274,7 @@ class OverviewHandler(_ReportHandler):
             **_FILTERS,
             "step": bounded_int(MAX_DAYS),
             **_COUNTING,
-            "lag": bounded_int(_LONGEST_LAG_DAYS),
+            **_LAG,
         },
         response=overview.Overview,
         scope=Scope.REPORTS,
@@ -287,7 +289,7 @@ class OverviewHandler(_ReportHandler):
         The page adds `incoming=1`, which fills in `incoming` and completes the busy hours.
         For comparisons, `lag` counts only up to the current time of day, that many days ago.
         """
-        period, step = self._parse_period(), self.int_argument("step", 1, MAX_DAYS) or 1
+        period, step = self._parse_period(), self.int_argument("step") or 1
         await self.respond_large(await self._read_report(overview.read, period, step))
 
 
@@ -298,7 +300,7 @@ class GroupsHandler(_ReportHandler):
         "/api/numbers/groups",
         Right.LEAD,
         "Get the main figures by label, agent, team, site or channel",
-        query={**_FILTERS, "by": Grouping, **_COUNTING},
+        query={**_FILTERS, "by": Grouping, **_COUNTING, **_LAG},
         response=list[overview.Summary],
         scope=Scope.REPORTS,
     )
@@ -324,11 +326,11 @@ class ListingHandler(_ReportHandler):
             "figure": listing.Figure,
             "by": Grouping,
             "key": str,
-            "weekday": int,
-            "hour": int,
-            "offset": int,
+            "weekday": bounded_int(6, minimum=0),
+            "hour": bounded_int(23, minimum=0),
+            "offset": bounded_int(MAX_OFFSET, minimum=0),
             "limit": bounded_int(MAX_LISTED),
-            "lag": bounded_int(_LONGEST_LAG_DAYS),
+            **_LAG,
             "assignee": str,
             **_COUNTING,
         },
@@ -348,8 +350,8 @@ class ListingHandler(_ReportHandler):
         `channel` and `assignee`, which is empty for unassigned conversations.
         """
         period, selection = self._parse_period(), self._parse_selection()
-        offset = self.int_argument("offset", 0, MAX_OFFSET) or 0
-        limit = self.limit_argument(MAX_LISTED, MAX_LISTED)
+        offset = self.int_argument("offset") or 0
+        limit = self.limit_argument(MAX_LISTED)
         overdue = await self._read_overdue() if selection.figure in ("wait", "overdue") else []
         if selection.figure == "overdue":
             page = await self._read_report(listing.read_overdue, period, overdue, offset, limit)
@@ -375,7 +377,7 @@ class ListingHandler(_ReportHandler):
         key = self.get_query_argument("key", "")
         if key and by is None:
             raise InvalidField("key", "expected together with by")
-        weekday, hour = self.int_argument("weekday", 0, 6), self.int_argument("hour", 0, 23)
+        weekday, hour = self.int_argument("weekday"), self.int_argument("hour")
         if weekday is not None and hour is not None:
             return listing.Selection(figure, by, key, (weekday, hour))
         if weekday is not None or hour is not None:
@@ -392,14 +394,18 @@ class RatingsHandler(_ReportHandler):
         "/api/ratings",
         Right.LEAD,
         "List ratings, bad ones first",
-        query={**_FILTERS, "offset": int, "limit": bounded_int(MAX_RATINGS)},
+        query={
+            **_FILTERS,
+            "offset": bounded_int(MAX_NUMBER, minimum=0),
+            "limit": bounded_int(MAX_RATINGS),
+        },
         response=ratings.RatingPage,
         scope=Scope.READ,
     )
     async def get(self) -> None:
         """The filters are those of `/api/numbers`. `offset` skips that many ratings."""
-        offset = self.int_argument("offset", 0, MAX_NUMBER) or 0
-        limit = self.limit_argument(MAX_RATINGS, MAX_RATINGS)
+        offset = self.int_argument("offset") or 0
+        limit = self.limit_argument(MAX_RATINGS)
         rating_page = await self._read_report(
             ratings.read, self._parse_days(), self._parse_scope(), offset, limit
         )

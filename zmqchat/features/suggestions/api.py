@@ -24,7 +24,8 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import customer_profile
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, operation
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 
 class SuggestedReply(msgspec.Struct):
@@ -103,6 +104,7 @@ class ReplyExamplesHandler(ApiHandler):
         Right.AGENT,
         "List the newest 50 questions that were answered with a reply",
         response=LearnedExamples,
+        params={"id": HEX_ID},
     )
     async def get(self, key: str) -> None:
         """`id` is the reply's `key`."""
@@ -118,6 +120,8 @@ class ReplyExamplesHandler(ApiHandler):
         "Remove a learned example, and list the others",
         request=ExampleRemoval,
         response=LearnedExamples,
+        params={"id": HEX_ID},
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self, key: str) -> None:
         body = self.parse_body(ExampleRemoval)

@@ -38,7 +38,7 @@ class NotificationsHandler(ApiHandler):
         With `grouped=1`, the handover of a colleague's work is one notification.
         """
         store = self.services.store
-        grouped = bool(self.int_argument("grouped", 0, 1))
+        grouped = bool(self.int_argument("grouped"))
         items = await store.read(bell.list_items, self.viewer, grouped=grouped)
         if self.caller.is_admin:
             items += await store.read(service_notifications.list_items, self.caller.user)

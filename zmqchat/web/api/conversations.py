@@ -18,6 +18,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.paging import first_page
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.messages import changes, conversation_lists, conversations, list_filters
 from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
@@ -62,7 +63,7 @@ class OnlineHandler(ApiHandler):
         the responding `node`.
         """
         after = self.get_query_argument("after", "")
-        limit = self.limit_argument(LIST_DEFAULT, LIST_MAX)
+        limit = self.limit_argument(LIST_DEFAULT)
         online, version = await self.services.chat.presence.online_for(self.caller)
         candidates = heapq.nsmallest(limit + 1, (name for name in online if name > after))
         names = candidates[:limit]
@@ -195,11 +196,11 @@ class ConversationsHandler(ApiHandler):
         return _ListQuery(
             order=self._order_argument(),
             adjusts_deadlines=self._wants_adjusted_deadlines(),
-            excerpt_chars=self.int_argument("excerpt", 1, MAX_EXCERPT_CHARS),
+            excerpt_chars=self.int_argument("excerpt"),
             conditions=list_filters.parse_filters(self.get_query_arguments("filter")),
-            limit=self.limit_argument(LIST_DEFAULT, LIST_MAX),
+            limit=self.limit_argument(LIST_DEFAULT),
             before=self.get_query_argument("before", None) or None,
-            label=self.int_argument("label", 1, MAX_NUMBER),
+            label=self.int_argument("label"),
         )
 
     async def _read_queue(self, query: _ListQuery) -> list[ConversationHead]:
@@ -302,7 +303,7 @@ class ConversationCountHandler(ApiHandler):
     async def get(self) -> None:
         """The arguments are those of `/api/conversations`, but `list` defaults to `waiting`."""
         conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
-        label = self.int_argument("label", 1, MAX_NUMBER)
+        label = self.int_argument("label")
         if label is not None:
             conditions.append(has_label(label))
         list_name = self.get_query_argument("list", "waiting")
@@ -335,6 +336,7 @@ class WatermarksHandler(ApiHandler):
         response=ReadMarks,
         for_sites=True,
         scope=Scope.READ,
+        urgency=Urgency.ACTION,
     )
     async def get(self, user: str) -> None:
         conversation = await self.checked_conversation(user)
@@ -375,6 +377,7 @@ class PollHandler(ApiHandler):
         request=PollRequest,
         response=PollResult,
         for_sites=True,
+        urgency=Urgency.CHAT,
     )
     async def post(self, user: str) -> None:
         """For customers whose WebSockets are blocked. It responds at once.

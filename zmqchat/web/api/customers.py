@@ -256,8 +256,8 @@ class CustomerHandler(ApiHandler):
         """
         check_is_agent(self.caller)
         name = await self.checked_conversation(user)
-        with_record = self._records is not None and bool(self.int_argument("record", 0, 1))
-        all_accounts = bool(self.int_argument("allAccounts", 0, 1))
+        with_record = self._records is not None and bool(self.int_argument("record"))
+        all_accounts = bool(self.int_argument("allAccounts"))
         profile = await self.services.store.read(
             self._read_profile, name, self.viewer, all_accounts
         )

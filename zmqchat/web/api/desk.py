@@ -10,7 +10,7 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, NotApplicable, Refused
 from zmqchat.protocol.cases import Case, CaseAction, Entry
-from zmqchat.protocol.client_events import MAX_NUMBER, Number, Role
+from zmqchat.protocol.client_events import Number, Role
 from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
 from zmqchat.protocol.scopes import Scope
@@ -19,6 +19,7 @@ from zmqchat.store.cases import case_entries, cases, repeats
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.visibility import visible
 from zmqchat.store.messages import conversations, scheduled_lists
 from zmqchat.store.notifications import looking
@@ -197,10 +198,11 @@ class CaseEntriesHandler(ApiHandler):
         response=list[Entry],
         extra={"case": Case | None, "needsAnswer": bool, "readLogEnabled": bool},
         scope=Scope.READ,
+        urgency=Urgency.ACTION,
     )
     async def get(self, user: str) -> None:
         """`needsAnswer` is true while a question (not a mere thank-you) is open, even snoozed."""
-        after_id = self.int_argument("after", 0, MAX_NUMBER) or 0
+        after_id = self.int_argument("after") or 0
         conversation, store = await self.checked_conversation(user), self.services.store
         case, rows, needs_answer = await store.read(_read_case, conversation, after_id)
         await self.log_read(ReadKind.OPENED, conversation)

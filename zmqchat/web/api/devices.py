@@ -19,7 +19,7 @@ from zmqchat.store.notifications.alert_preferences import AlertPreferences, Quie
 from zmqchat.web.api.auth.sign_in import AuthHandler
 from zmqchat.web.auth.qr_code import make_qr_code
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, operation
 
 MAX_PAUSE_MS = 366 * 24 * 3600 * 1000
 MAX_ORIGIN_CHARS = 300
@@ -163,6 +163,7 @@ class RemoveDeviceHandler(AuthHandler):
         "Sign out one of your devices",
         response=None,
         accounts_only=True,
+        params={"id": HEX_ID},
     )
     async def post(self, device_id: str) -> None:
         """The device's sessions are closed on all nodes, and it receives no more notifications."""

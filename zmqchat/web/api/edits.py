@@ -15,7 +15,8 @@ from zmqchat.store.messages import earlier_texts
 from zmqchat.web.api.messages import SenderHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import MAX_DIGITS, ApiHandler
-from zmqchat.web.rest.operations import Only, operation
+from zmqchat.web.rest.operations import DIGITS, Only, operation
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 
 class MessageChange(msgspec.Struct):
@@ -40,6 +41,8 @@ class MessageChangeHandler(SenderHandler):
         response=Message,
         for_sites=True,
         scope=Scope.SEND,
+        params={"seq": DIGITS},
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self, user: str, seq: str) -> None:
         """The time limit is 15 minutes; see [the protocol](protocol.md#edit-or-withdraw).
@@ -85,6 +88,7 @@ class EarlierTextsHandler(ApiHandler):
         "List the earlier texts of a message, oldest first",
         response=list[EarlierText],
         scope=Scope.READ,
+        params={"seq": DIGITS},
     )
     async def get(self, user: str, seq: str) -> None:
         conversation, store = await self.checked_conversation(user), self.services.store

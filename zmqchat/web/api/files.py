@@ -24,13 +24,20 @@ from zmqchat.protocol.file_types import FILE_TYPES, OTHER_TYPE, safe_file_name
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.channels import addresses
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import StoredFile, Upload
 from zmqchat.store.messages import files
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
-from zmqchat.web.rest.operations import Only, operation
+from zmqchat.web.rest.operations import HEX_ID, Only, operation
 from zmqchat.web.server.byte_ranges import requested_range
-from zmqchat.web.server.http import UPLOADS_PATH, close_connection, content_length, limit_body
+from zmqchat.web.server.http import (
+    STREAMED,
+    UPLOADS_PATH,
+    close_connection,
+    content_length,
+    limit_body,
+)
 from zmqchat.web.uploads.incoming_file import IncomingFile, too_large_error
 
 NAME_HEADER = "X-File-Name"
@@ -128,11 +135,12 @@ class FileUploadHandler(ApiHandler):
         Right.SIGNED_IN,
         "Upload a file",
         only=Only.OWNER_OR_AGENT,
-        query={"name": str},
+        query={"name": str, "user": str},
         request=bytes,
         response=File,
         for_sites=True,
         scope=Scope.SEND,
+        max_body=STREAMED,
     )
     async def post(self, conversation: str) -> None:  # noqa: ARG002 - handled in `prepare`
         """The body is the file. Send the returned `id` [in a message](protocol.md#files)."""
@@ -206,6 +214,7 @@ class PlaybackLinkHandler(ApiHandler):
         only=Only.OWNER_OR_AGENT,
         response=PlaybackLink,
         for_sites=True,
+        params={"id": HEX_ID},
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """The link needs no other credentials. It works for ten minutes, while you have access."""
@@ -243,6 +252,8 @@ class FileDownloadHandler(ApiHandler):
         statuses=(200, 206, 304),
         for_sites=True,
         scope=Scope.READ,
+        params={"id": HEX_ID},
+        urgency=Urgency.ACTION,
     )
     async def get(self, conversation: str, file_id: str) -> None:
         """Pictures are served inline, other files as attachments.

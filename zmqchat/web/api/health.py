@@ -9,6 +9,7 @@ from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.scopes import Scope
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.limits.proxies import PROBLEMS_HEADER
 from zmqchat.web.monitoring.health_report import ServiceHealth
@@ -22,7 +23,9 @@ class LiveHandler(ApiHandler):
 
     is_monitoring = True
 
-    @operation("/livez", Right.ANYBODY, "Check that the node responds", response=str)
+    @operation(
+        "/livez", Right.ANYBODY, "Check that the node responds", response=str, urgency=Urgency.CHAT
+    )
     async def get(self) -> None:
         if problems := self.services.access.proxies.find_problems(self.request):
             self.set_header(PROBLEMS_HEADER, " ".join(problems))  # for zmqchat doctor
@@ -47,6 +50,7 @@ class ReadyHandler(ApiHandler):
         Right.OPTIONAL_AUTH,
         "Check that the node accepts clients",
         response=str | Readiness,
+        urgency=Urgency.CHAT,
     )
     async def get(self) -> None:
         """The status is 200 or 503. Only operators see the details."""
@@ -76,6 +80,7 @@ class SocketCheckHandler(ApiHandler):
         "Check that the node would accept a WebSocket",
         response=str,
         for_sites=True,
+        urgency=Urgency.CHAT,
     )
     async def get(self) -> None:
         """If the status is 200 and WebSockets keep failing, the network blocks them.
@@ -97,7 +102,13 @@ class MetricsHandler(ApiHandler):
 
     is_monitoring = True
 
-    @operation("/metrics", Right.OPERATOR, "Get the metrics in Prometheus format", response=bytes)
+    @operation(
+        "/metrics",
+        Right.OPERATOR,
+        "Get the metrics in Prometheus format",
+        response=bytes,
+        urgency=Urgency.CHAT,
+    )
     async def get(self) -> None:
         monitor = self.services.monitor
         await asyncio.gather(monitor.run_checks(), monitor.health.refresh(READY_TIMEOUT_S))

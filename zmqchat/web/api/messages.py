@@ -18,11 +18,13 @@ from zmqchat.protocol.names import check_name
 from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.server_events import Receipt, ScheduledMessage
 from zmqchat.store.db.paging import first_page
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.messages import scheduled_lists
 from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 MAX_DELAY_MS = 366 * 24 * 3600 * 1000
 PAGE_ROWS = 50  # kept small, since each row can be up to 64 KiB
@@ -98,6 +100,8 @@ class MessagesHandler(SenderHandler):
         response=Receipt,
         for_sites=True,
         scope=Scope.SEND,
+        urgency=Urgency.CHAT,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
         """[The protocol](protocol.md) describes scheduling, retries and limits."""
@@ -170,7 +174,7 @@ class ScheduledMessagesHandler(SenderHandler):
         "/api/messages/scheduled",
         Right.SIGNED_IN,
         "List the caller's scheduled messages",
-        query={"after": str},
+        query={"after": str, "sender": str},
         response=list[ScheduledMessage],
         extra={"hasMore": bool},
         for_sites=True,
@@ -198,6 +202,7 @@ class ScheduledMessageActsHandler(SenderHandler):
         response=Receipt,
         for_sites=True,
         scope=Scope.SEND,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self, client_id: str) -> None:
         """`act` is `deliver` or `cancel`.

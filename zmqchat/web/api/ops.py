@@ -12,6 +12,7 @@ import msgspec
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.protocol.names import clean_name
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.transactions import OPERATOR
 from zmqchat.timeouts import scaled
@@ -103,7 +104,13 @@ class NodeStatusHandler(OpsHandler):
 
     is_monitoring = True
 
-    @operation("/api/node", Right.OPERATOR, "Get the status of this node", response=NodeStatus)
+    @operation(
+        "/api/node",
+        Right.OPERATOR,
+        "Get the status of this node",
+        response=NodeStatus,
+        urgency=Urgency.CHAT,
+    )
     async def get(self) -> None:
         self.respond(await self.services.monitor.status())
 
@@ -118,6 +125,7 @@ class ClusterStatusHandler(OpsHandler):
         Right.OPERATOR,
         "Get the status and the problems of all nodes",
         response=cluster_status.ClusterStatus,
+        urgency=Urgency.CHAT,
     )
     async def get(self) -> None:
         config = self.services.config

@@ -11,6 +11,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, Message, Number
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.messages import conversations
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
@@ -32,6 +33,7 @@ class WebSocketAddressHandler(ApiHandler):
         only=Only.OWNER,
         response=str,
         for_sites=True,
+        urgency=Urgency.CHAT,
     )
     async def get(self, user: str) -> None:
         name = check_user_name(user)
@@ -53,16 +55,21 @@ class HistoryHandler(ApiHandler):
         Right.SIGNED_IN,
         "List the messages of a conversation, oldest first",
         only=Only.OWNER_OR_AGENT,
-        query={"before": Number, "after": Number, "limit": bounded_int(HISTORY_MAX)},
+        query={
+            "before": bounded_int(MAX_NUMBER),
+            "after": Number,
+            "limit": bounded_int(HISTORY_MAX),
+        },
         response=list[Message],
         extra={"hasMore": bool},
         for_sites=True,
         scope=Scope.READ,
+        urgency=Urgency.ACTION,
     )
     async def get(self, user: str) -> None:
         """Return the newest messages, or those `before` or `after` a `seq`."""
-        before = self.int_argument("before", 1, MAX_NUMBER)
-        after = self.int_argument("after", 0, MAX_NUMBER)
+        before = self.int_argument("before")
+        after = self.int_argument("after")
         if before is not None and after is not None:
             raise Refused(ErrorCode.BAD_ARGUMENT, "before and after are mutually exclusive")
         conversation = await self.checked_conversation(user)
@@ -71,7 +78,7 @@ class HistoryHandler(ApiHandler):
             conversation,
             before=before,
             after=after,
-            limit=self.limit_argument(HISTORY_DEFAULT, HISTORY_MAX),
+            limit=self.limit_argument(HISTORY_DEFAULT),
         )
         # The client may have missed the ERASED event.
         if not page.messages and await self.services.store.is_erased(conversation):

@@ -11,7 +11,7 @@ from zmqchat.store.db.records import PICTURE_PATH
 from zmqchat.web.api.files import DOWNLOAD_CSP
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, operation
 from zmqchat.web.uploads.incoming_file import IncomingFile
 
 MAX_PICTURE_BYTES = 60 * 1024
@@ -59,6 +59,7 @@ class PictureHandler(ApiHandler):
         response=bytes,
         accounts_only=True,
         for_sites=True,
+        params={"id": HEX_ID},
     )
     async def get(self, key: str) -> None:
         picture = await self.services.store.read(pictures.find, key)

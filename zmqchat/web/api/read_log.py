@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, read_log
 from zmqchat.store.db.paging import first_page
@@ -20,7 +20,7 @@ class ReadLogHandler(ApiHandler):
         "/api/read-log",
         Right.AUDITOR,
         "List the read log, newest first",
-        query={"before": Number, "agent": str, "limit": bounded_int(PAGE_MAX)},
+        query={"before": bounded_int(MAX_NUMBER), "agent": str, "limit": bounded_int(PAGE_MAX)},
         response=list[read_log.ReadLogEntry],
         extra={"hasMore": bool, "displayNames": DisplayNames, "enabled": bool, "days": int},
         accounts_only=True,
@@ -32,12 +32,12 @@ class ReadLogHandler(ApiHandler):
         `kind` is `opened`, `searched` or `exported`. `displayNames` has the customers' names;
         `enabled` and `days` are the current `read_log` settings.
         """
-        limit = self.limit_argument(PAGE_DEFAULT, PAGE_MAX)
+        limit = self.limit_argument(PAGE_DEFAULT)
         agent = self.get_query_argument("agent", "")
         store, settings = self.services.store, self.services.config.read_log
         entries = await store.read(
             read_log.list_entries,
-            before=self.int_argument("before", 1, MAX_NUMBER),
+            before=self.int_argument("before"),
             agent=check_user_name(agent) if agent else None,
             limit=limit + 1,
         )

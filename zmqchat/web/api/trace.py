@@ -13,7 +13,7 @@ from zmqchat.errors import InvalidField
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import MAX_DIGITS, ApiHandler, check_user_name
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import DIGITS, operation
 
 
 class TracedSession(msgspec.Struct, rename="camel"):
@@ -50,6 +50,7 @@ class TraceHandler(ApiHandler):
         Right.COMMAND,
         "List the delivery steps of a message on this node, with their times",
         response=MessageTrace,
+        params={"seq": DIGITS},
     )
     async def get(self, user: str, digits: str) -> None:
         conversation = check_user_name(user)

@@ -16,7 +16,7 @@ from asyncio import Future
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
 from types import TracebackType
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 from tornado.web import Finish, HTTPError, RequestHandler
@@ -40,7 +40,7 @@ from zmqchat.web.auth.rights import Right, apply_scopes, check_right
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.redaction import without_texts
 from zmqchat.web.rest.services import Services
-from zmqchat.web.rest.urgency import find_urgency, is_read_only
+from zmqchat.web.rest.urgency import find_urgency
 from zmqchat.web.server.compression import compress_in_thread
 from zmqchat.web.server.http import EXPOSED_HEADERS, close_connection
 
@@ -127,7 +127,7 @@ class ApiHandler(ReadHandler):
 
     _field_and_reason: tuple[str | None, str | None] = (None, None)  # of a refusal
     _is_disconnected = False
-    is_monitoring = False  # if true, operators are not rate-limited, and reads do not wait
+    is_monitoring = False  # if true, operators are not rate-limited
     defers_account_check = False  # if true, a customer's account is checked when the socket opens
     auditors_may_post = False  # true only for searches, and changes to the caller's own account
 
@@ -142,8 +142,6 @@ class ApiHandler(ReadHandler):
         self._requester = Requester(self._find_urgency())
 
     def _find_urgency(self) -> Urgency:
-        if self.is_monitoring:
-            return Urgency.CHAT
         if self._operation is None:  # a page
             return Urgency.ACTION
         return find_urgency(self._operation, self.identity)
@@ -151,7 +149,7 @@ class ApiHandler(ReadHandler):
     def on_connection_close(self) -> None:
         super().on_connection_close()
         self._is_disconnected = True
-        if self._operation is not None and is_read_only(self._operation):
+        if self._operation is not None and self._operation.read_only:
             self._requester.drop_reads(Finish)
             self.set_status(CLIENT_CLOSED, "Client Closed Request")
 
@@ -402,11 +400,33 @@ class ApiHandler(ReadHandler):
 
     # Arguments.
 
-    def int_argument(self, name: str, low: int, high: int) -> int | None:
+    if not TYPE_CHECKING:  # callers keep the types of Tornado's overloads
+
+        def get_query_argument(self, name: str, *args: Any, **kwargs: Any) -> str | None:
+            self._check_declared(name)
+            return super().get_query_argument(name, *args, **kwargs)
+
+    def get_query_arguments(self, name: str, strip: bool = True) -> list[str]:
+        self._check_declared(name)
+        return super().get_query_arguments(name, strip)
+
+    def _check_declared(self, name: str) -> None:
+        if self._operation is not None and name not in self._operation.query:
+            raise TypeError(f"{self._operation.id}: declare {name!r} in the operation's query")
+
+    def read_foreign_query(self) -> dict[str, str]:
+        """Return all query arguments, for a webhook whose sender defines their names."""
+        read = super().get_query_argument
+        return {name: read(name) for name in self.request.query_arguments}
+
+    def int_argument(self, name: str) -> int | None:
         """Return an integer query argument, or None if it is missing.
 
-        Raises `Refused` if the value is not a number from ``low`` to ``high``.
+        Raises `Refused` if the value is not a number within the operation's declared bounds.
         """
+        if self._operation is None or name not in self._operation.bounds:
+            raise TypeError(f"{type(self).__name__}: declare {name!r} as a bounded_int in query")
+        low, high = self._operation.bounds[name]
         text = self.get_query_argument(name, None)
         if text is None or text == "":
             return None
@@ -416,8 +436,8 @@ class ApiHandler(ReadHandler):
             raise InvalidField(name, f"expected a number from {low} to {high}, got {excerpt!r}")
         return int(text)
 
-    def limit_argument(self, default: int, maximum: int) -> int:
-        limit = self.int_argument("limit", 1, maximum)
+    def limit_argument(self, default: int) -> int:
+        limit = self.int_argument("limit")
         return default if limit is None else limit
 
 

@@ -33,7 +33,7 @@ class BodyLimit(NamedTuple):
 
 @stream_request_body
 class StreamedHandler(ApiHandler):
-    """Collects the body in memory. Its path must match `STREAMED_PATHS`."""
+    """Collects the body in memory. For a large one, declare ``max_body=STREAMED``."""
 
     def initialize(
         self, services: Services, operations: Mapping[str, Operation] | None = None

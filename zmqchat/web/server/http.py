@@ -16,10 +16,10 @@ Once a WebSocket takes over the stream, these timeouts end, and it pings the cli
 
 from __future__ import annotations
 
-import re
 import time
+from collections.abc import Callable
 from http import HTTPStatus
-from typing import Any
+from typing import Any, Final, Literal
 
 import msgspec
 from tornado.http1connection import HTTP1Connection
@@ -39,30 +39,31 @@ from zmqchat.web.server.client_stream import ClientStream
 MAX_BODY_BYTES = 64 * 1024
 # Sending and editing accept a full-size message even if all of it is \u-escaped.
 # Articles and their pictures have the same limit.
-MESSAGE_PATHS = "/api/messages|/api/mails|/api/conversations/[^/]+/messages/|/api/replies"
 MAX_MESSAGE_BODY_BYTES = 3 * MAX_MESSAGE_BYTES + 8 * 1024
 # A letter can also have 200,000 forwarded characters, of up to four bytes each.
-LETTER_PATHS = "/api/letters|/api/drafts/"
 MAX_LETTER_BODY_BYTES = 1024 * 1024
 UPLOADS_PATH = "/api/files/"
-# These bodies are streamed, and their handlers set the size limit.
-STREAMED_PATHS = (
-    rf"{UPLOADS_PATH}|/api/(mailboxes/[^/?]+/(mail|mime)|replies/import|import/uploads/[^/?]+"
-    r"|messengers/[^/?]+/(hook|messages|edits))(\?|$)"
-)
+STREAMED: Final = "streamed"  # instead of a size: the handler calls `limit_body`
 MAX_HEADER_BYTES = 16 * 1024
 MAX_ARGUMENTS = 100  # maximum query arguments; the web UI sends at most five
 MAX_RATE_LIMITED_RESPONSES = 20  # the connection is closed after this many 429s in a row
 MAX_DIGITS = 19  # maximum digits parsed from Content-Length
 EXPOSED_HEADERS = "Retry-After, Date"  # pages of other origins may read these
 
+MaxBody = int | Literal["streamed"]
+
 
 class LimitedRequest(HTTPMessageDelegate):
     """Forwards a request to the application, with a timeout for each step."""
 
     def __init__(
-        self, delegate: HTTPMessageDelegate, connection: HTTP1Connection, limiter: Limiter
+        self,
+        delegate: HTTPMessageDelegate,
+        connection: HTTP1Connection,
+        limiter: Limiter,
+        find_max_body: Callable[[str], MaxBody],
     ) -> None:
+        self._find_max_body = find_max_body
         self._delegate = delegate
         self._connection = connection
         self._limiter = limiter
@@ -89,14 +90,14 @@ class LimitedRequest(HTTPMessageDelegate):
         is_preflight = isinstance(start_line, RequestStartLine) and start_line.method == "OPTIONS"
         if self._stream.rate_limited_count >= MAX_RATE_LIMITED_RESPONSES and not is_preflight:
             return self._reject(ErrorCode.RATE_LIMITED, "too many requests were refused")
-        if _is_post(start_line, STREAMED_PATHS):
+        max_body: MaxBody = MAX_BODY_BYTES
+        if isinstance(start_line, RequestStartLine) and start_line.method == "POST":
+            max_body = self._find_max_body(start_line.path)
+        if max_body == STREAMED:
             self._set_timeout("upload_timeout_s", self._limiter.limits.upload_timeout_s)
         else:
             self._set_timeout("body_timeout_s", self._limiter.limits.body_timeout_s)
-            if _is_post(start_line, MESSAGE_PATHS):
-                self._stream.max_body_bytes = MAX_MESSAGE_BODY_BYTES
-            elif _is_post(start_line, LETTER_PATHS):
-                self._stream.max_body_bytes = MAX_LETTER_BODY_BYTES
+            self._stream.max_body_bytes = max_body
             if content_length(headers) > self._stream.max_body_bytes:
                 return self._reject_body()
         self._is_delegated = True
@@ -187,9 +188,3 @@ def content_length(headers: HTTPHeaders) -> int:
     """Return the Content-Length, or 0 if it is missing or invalid."""
     length = headers.get("Content-Length", "")
     return int(length[:MAX_DIGITS]) if length.isascii() and length.isdigit() else 0
-
-
-def _is_post(line: RequestStartLine | ResponseStartLine, prefix_pattern: str) -> bool:
-    return isinstance(line, RequestStartLine) and (
-        line.method == "POST" and re.match(prefix_pattern, line.path) is not None
-    )

@@ -29,7 +29,7 @@ from tornado.web import Application
 from zmqchat.log import RateLimitedLog
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.server.client_stream import ClientStream, ClientTlsStream
-from zmqchat.web.server.http import MAX_ARGUMENTS, MAX_HEADER_BYTES, LimitedRequest
+from zmqchat.web.server.http import MAX_ARGUMENTS, MAX_BODY_BYTES, MAX_HEADER_BYTES, LimitedRequest
 from zmqchat.web.server.lingering import LingeringSockets
 from zmqchat.web.server.proxy_queue import BATCH_SIZE, Accepted, ProxyQueue
 from zmqchat.web.server.tls import Certificate
@@ -54,6 +54,7 @@ class Server(HTTPServer):
         # `LimitedRequest` limits the body, since Tornado would respond with a bare 400.
         super().initialize(app, max_body_size=2**63, max_header_size=MAX_HEADER_BYTES)
         self._limiter = limiter
+        self._find_max_body = app.settings.get("find_max_body", lambda _: MAX_BODY_BYTES)
         self._certificate = certificate
         self._all_closed = asyncio.Event()
         self._backlog_since: dict[socket.socket, float] = {}  # by listener, until it is drained
@@ -193,4 +194,4 @@ class Server(HTTPServer):
     ) -> HTTPMessageDelegate:
         delegate = super().start_request(server_conn, request_conn)
         assert isinstance(request_conn, HTTP1Connection)  # nosec B101 # noqa: S101 - only HTTP/1 is served
-        return LimitedRequest(delegate, request_conn, self._limiter)
+        return LimitedRequest(delegate, request_conn, self._limiter, self._find_max_body)

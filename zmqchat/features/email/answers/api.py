@@ -24,6 +24,7 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
 from zmqchat.web.rest.services import Services
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 
 class MailboxChoice(msgspec.Struct):
@@ -81,6 +82,7 @@ class NewMailHandler(messages.SenderHandler):
         request=NewMail,
         response=NewMailResult,
         scope=Scope.SEND,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
         """It starts a conversation, or joins that of `to` if the mailbox has one per sender.

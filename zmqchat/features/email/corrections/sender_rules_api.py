@@ -14,7 +14,7 @@ from zmqchat.features.email.corrections import spam
 from zmqchat.features.email.intake import sender_rules
 from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.protocol.cases import Case, ClosingReason, Entry, Status
-from zmqchat.protocol.client_events import MAX_NUMBER, Number
+from zmqchat.protocol.client_events import Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.cases.case_events import Close, Reopen
@@ -145,7 +145,7 @@ class NotSpamHandler(ApiHandler):
         if case.status is Status.DONE:
             request = RepeatableRequest(
                 client_id=self.get_query_argument("clientId", None),
-                version=self.int_argument("version", 0, MAX_NUMBER),
+                version=self.int_argument("version"),
             )
             reopen = request.make_repeatable(Reopen((self.caller.user, self.caller.display_name)))
             try:

@@ -18,7 +18,7 @@ from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter, Set
 from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.operations import bounded_int, operation
+from zmqchat.web.rest.operations import ROW_ID, bounded_int, operation
 
 
 class SetAsidePage(msgspec.Struct, rename="camel"):
@@ -94,7 +94,7 @@ class SetAsideHandler(_SetAsideHandler):
         query = SetAsideQuery(
             q=self.get_query_argument("q", ""),
             mailbox=self.get_query_argument("mailbox", ""),
-            before=self.int_argument("before", 1, MAX_NUMBER),
+            before=self.int_argument("before"),
         )
         await self._list(query)
 
@@ -173,6 +173,7 @@ class SetAsideTextHandler(_SetAsideHandler):
         "Get an e-mail that was set aside, with its complete text",
         response=SetAsideText,
         accounts_only=True,
+        params={"mail": ROW_ID},
     )
     async def get(self, mail_id: str) -> None:
         entry = await self.read_entry(mail_id)
@@ -189,6 +190,7 @@ class SetAsideOriginalHandler(_SetAsideHandler):
         "Download an e-mail that was set aside",
         response=bytes,
         accounts_only=True,
+        params={"mail": ROW_ID},
     )
     async def get(self, mail_id: str) -> None:
         await self.send_original(await self.read_mail(mail_id, self.visible), None)
@@ -204,6 +206,7 @@ class TakeMailHandler(_SetAsideHandler):
         request=TakeMailRequest,
         response=TakenMail,
         accounts_only=True,
+        params={"mail": ROW_ID},
     )
     async def post(self, mail_id: str) -> None:
         """It is `forbidden` while its sender is blocked. The body is optional.

@@ -14,11 +14,12 @@ from zmqchat.features.email.intake.records import MailText, ReceivedMail
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.messages.files import CHUNK_BYTES, MovedChunk
 from zmqchat.web.api.attachment import AttachmentHandler
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.operations import bounded_int, operation
+from zmqchat.web.rest.operations import ROW_ID, bounded_int, operation
 
 # The document keeps its origin, so that the desk can measure and print it. Never allow scripts.
 DOCUMENT_CSP = (
@@ -71,6 +72,7 @@ class ReceivedMailsHandler(StoredMailHandler):
         response=list[ReceivedMail],
         accounts_only=True,
         scope=Scope.READ,
+        urgency=Urgency.ACTION,
     )
     async def get(self, user: str) -> None:
         """Returns the newest 100 that start before the seq `before`, oldest first.
@@ -78,7 +80,7 @@ class ReceivedMailsHandler(StoredMailHandler):
         `to` and `cc` leave out your own addresses.
         """
         name = await self.checked_conversation(user)
-        before = self.int_argument("before", 1, MAX_NUMBER)
+        before = self.int_argument("before")
         await self.log_read(ReadKind.OPENED, name)
         await self.respond_large(await self.services.store.read(queries.list_page, name, before))
 
@@ -93,6 +95,8 @@ class MailTextHandler(StoredMailHandler):
         response=MailText,
         accounts_only=True,
         scope=Scope.READ,
+        params={"mail": ROW_ID},
+        urgency=Urgency.ACTION,
     )
     async def get(self, user: str, mail_id: str) -> None:
         name = await self.checked_conversation(user)
@@ -111,6 +115,8 @@ class MailDocumentHandler(StoredMailHandler):
         response=bytes,
         accounts_only=True,
         scope=Scope.READ,
+        params={"mail": ROW_ID},
+        urgency=Urgency.ACTION,
     )
     async def get(self, user: str, mail_id: str) -> None:
         """A page without scripts, forms or remote content.
@@ -171,6 +177,7 @@ class MailOriginalHandler(StoredMailHandler):
         response=bytes,
         accounts_only=True,
         scope=Scope.READ,
+        params={"mail": ROW_ID},
     )
     async def get(self, user: str, mail_id: str) -> None:
         """It is rebuilt without sign-in links. A mail with a `problem` is only for admins."""

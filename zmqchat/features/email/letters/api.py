@@ -16,6 +16,7 @@ from zmqchat.web.api import messages
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import operation
 from zmqchat.web.rest.services import Services
+from zmqchat.web.server.http import MAX_LETTER_BODY_BYTES
 
 UNDO_MS = int(timeouts.scaled(10) * 1000)
 
@@ -30,6 +31,7 @@ class LettersHandler(messages.SenderHandler):
         request=NewLetter,
         response=Receipt,
         scope=Scope.SEND,
+        max_body=MAX_LETTER_BODY_BYTES,
     )
     async def post(self) -> None:
         """It is a scheduled message for ten seconds, or until `deliverAt`.

@@ -23,6 +23,7 @@ from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, HeldBytes, StreamedHandler
+from zmqchat.web.server.http import STREAMED
 from zmqchat.web.uploads.received_file import DiskFullError
 
 log = logging.getLogger(__name__)
@@ -80,6 +81,7 @@ class RawMailHandler(StreamedHandler):
         request=bytes,
         response=MailReceipt,
         accounts_only=True,
+        max_body=STREAMED,
     )
     async def post(self, mailbox_id: str) -> None:
         """The body is the [raw mail](../developers/raw-mail.md). Repeating a request is safe."""
@@ -115,6 +117,7 @@ class MailgunMailHandler(RawMailHandler):
         request=bytes,
         response=MailReceipt,
         accounts_only=True,
+        max_body=STREAMED,
     )
     async def post(self, mailbox_id: str) -> None:
         """Like `…/mail`. Mailgun posts the raw mail only to a URL that ends in `mime`."""

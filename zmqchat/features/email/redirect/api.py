@@ -16,7 +16,7 @@ from zmqchat.features.email.redirect import file_copies, mail_copies, storing
 from zmqchat.protocol.names import clean_name
 from zmqchat.web.api import messages
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import ROW_ID, operation
 
 
 class OtherRecipient(msgspec.Struct):
@@ -44,6 +44,7 @@ class RedirectMailHandler(messages.SenderHandler):
         request=OtherRecipient,
         response=RedirectedMail,
         accounts_only=True,
+        params={"mail": ROW_ID},
     )
     async def post(self, user: str, mail_id: str) -> None:
         """A copy of the e-mail starts a conversation with `address`. Nothing is sent.

@@ -15,9 +15,10 @@ from zmqchat.features.importing.sources.request import MAX_NAME_CHARS, ImportReq
 from zmqchat.protocol.scopes import Scope
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, bounded_int, operation
 from zmqchat.web.rest.relay import RelayHandler
 from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
+from zmqchat.web.server.http import STREAMED
 
 
 class ImportStatus(msgspec.Struct, rename="camel"):
@@ -147,15 +148,17 @@ class ImportPieceHandler(StreamedHandler, _LauncherHandler):
         "/api/import/uploads/{id}",
         Right.ADMIN,
         "Upload the next piece of a file",
-        query={"offset": int},
+        query={"offset": bounded_int(MAX_UPLOAD_BYTES, minimum=0)},
         request=bytes,
         response=ImportUpload,
         accounts_only=True,
         scope=Scope.ADMIN,
+        params={"id": HEX_ID},
+        max_body=STREAMED,
     )
     async def post(self, upload_id: str) -> None:
         """The body has at most `pieceBytes` bytes. A repeated piece is ignored."""
-        offset = self.int_argument("offset", 0, MAX_UPLOAD_BYTES) or 0
+        offset = self.int_argument("offset") or 0
         piece = self.take_body()
         await self.relay(piece)
         self.respond(await self.launcher.uploads.write(upload_id, offset, piece))

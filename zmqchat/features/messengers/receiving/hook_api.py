@@ -15,6 +15,7 @@ from zmqchat.log import RateLimitedLog
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, HeldBytes, StreamedHandler
+from zmqchat.web.server.http import STREAMED
 
 _throttled_log = RateLimitedLog(logging.getLogger(__name__))
 
@@ -72,6 +73,7 @@ class MessengerHookHandler(StreamedHandler):
         request=bytes,
         response=bytes,
         accounts_only=True,
+        max_body=STREAMED,
     )
     async def post(self, account_id: str) -> None:
         """The messenger defines the body and its signature. Repeating a request is safe."""
@@ -85,7 +87,7 @@ class MessengerHookHandler(StreamedHandler):
 
     async def _handle(self, account_id: str) -> None:
         messenger, request = self._require(account_id), self.request
-        query = {name: self.get_query_argument(name) for name in request.query_arguments}
+        query = self.read_foreign_query()
         hook = HookRequest(str(request.method), query, request.headers, self.take_body())
         result = await self._read(messenger, hook)
         await self._apply(messenger, result)

@@ -14,7 +14,7 @@ from zmqchat.store.accounts.scoped_tokens import ApiToken
 from zmqchat.web.api.auth.sign_in import AuthHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, operation
 
 
 class CreatedApiToken(ApiToken, frozen=True, kw_only=True):
@@ -90,6 +90,7 @@ class TokenRevocationHandler(ApiHandler):
         response=None,
         accounts_only=True,
         scope=Scope.ADMIN,
+        params={"id": HEX_ID},
     )
     async def post(self, token_id: str) -> None:
         """Admins can revoke any token, and other callers their own."""

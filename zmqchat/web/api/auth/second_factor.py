@@ -12,7 +12,7 @@ from zmqchat.store.accounts.factors import FactorKind
 from zmqchat.web.api.auth.sign_in import AuthHandler, SignedIn
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.second_factor.challenges import FactorAnswer, FactorChallenge
-from zmqchat.web.rest.operations import operation
+from zmqchat.web.rest.operations import HEX_ID, operation
 
 
 class OwnerProof(msgspec.Struct, rename="camel"):
@@ -205,6 +205,7 @@ class RemoveFactorHandler(FactorOwnerHandler):
         request=OwnerProof,
         response=None,
         accounts_only=True,
+        params={"id": HEX_ID},
     )
     async def post(self, key: str) -> None:
         """A required last factor, or the last passkey of an account without a password, stays."""

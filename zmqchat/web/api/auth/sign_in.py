@@ -21,6 +21,7 @@ from zmqchat.protocol.tokens import Purpose, UserToken
 from zmqchat.store.accounts import devices
 from zmqchat.store.accounts.accounts import LINK_MINUTES
 from zmqchat.store.accounts.devices import Device, DeviceUpdate
+from zmqchat.store.db.read_order import Urgency
 from zmqchat.timeouts import scaled
 from zmqchat.web.auth.authentication import COOKIE_TTL_S, DEVICE_TTL_S
 from zmqchat.web.auth.device_label import device_label
@@ -213,6 +214,7 @@ class MeHandler(AuthHandler):
         accounts_only=True,
         for_sites=True,
         scope=ANY_SCOPE,
+        urgency=Urgency.ACTION,
     )
     async def get(self) -> None:
         """A cookie that is more than six hours old is renewed."""

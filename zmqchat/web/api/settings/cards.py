@@ -153,7 +153,7 @@ class SettingsCardHandler(CardsHandler):
         as in `1,000`; use it for text that a person has typed.
         """
         body, card_id = self.parse_body(CardChange), parse_card_id(section, item)
-        is_strict = bool(self.int_argument("strict", 0, 1))
+        is_strict = bool(self.int_argument("strict"))
         declared = all_sections()[card_id.section]
         if body.changes.keys() & declared.own_keys:
             keys = " and ".join(f"`{key}`" for key in declared.own_keys)
