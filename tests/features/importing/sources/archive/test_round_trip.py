@@ -195,8 +195,9 @@ async def test_every_exported_field_is_imported_or_ignored(old, tmp_path):
         read = {field.encode_name for field in decoded if field.name in used} | {dataset.group}
         ignored = IGNORED_FIELDS.get(name, set())
         assert ignored <= fields, f"{name}: an ignored field is not exported"
-        assert not fields - read - ignored, (
-            f"{name}: add the field to {dataset.record_type} and store it in the importer,"
+        dropped = sorted(fields - read - ignored)
+        assert not dropped, (
+            f"{name}: add {dropped} to {dataset.record_type} and store it in the importer,"
             " or list it in IGNORED_FIELDS"
         )
 
