@@ -38,7 +38,7 @@ COMPILED_MODULES = (
     "store/cases/message_rules.py",
     "store/cases/rule_steps.py",
     "store/db/dialects/sqlite_sql.py",
-    "store/writer/drafts.py",
+    "store/messages/drafts.py",
     "store/db/events.py",
     "store/writer/heads.py",
     "store/db/ids.py",

@@ -7,6 +7,7 @@ from pathlib import Path
 from tests.cli.runner import Run
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import SUCCESS
+from zmqchat.config.sections.data import Masking
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile
@@ -17,7 +18,7 @@ NODES = "{database: 'sqlite:///chat.db', nodes: [{name: n1, http: '127.0.0.1:800
 def test_same_address_in_another_profile_is_reported(run: Run) -> None:
     copy_template(Path("chat.db"))
     Path("nodes.yaml").write_text(NODES)
-    with open_database("sqlite:///chat.db") as transactions:
+    with open_database("sqlite:///chat.db", masking=Masking()) as transactions:
         for name in ("u1", "u2"):
             accounts.save_customer(transactions, name, "Zoe")
             customer_profile.update(transactions, name, {"email": "zoe@example.com"})

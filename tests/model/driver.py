@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from tests.chat.two_nodes import Node
 from tests.features.importing.afterwards.old_tool import history, move_in
 from tests.model.record import BOT
+from tests.store.stores import change_rules
 from tests.support.client import DESK
 from tests.support.memory_bus import MemoryNetwork
 from zmqchat.chat.cases import snooze_job
@@ -130,7 +131,7 @@ class Driver:
         record = await store.register("n1", http="h:1", url="http://h:1", mesh="")
         router = channel_answers.ChannelRouter(store.transactions.database)
         router.is_used = True
-        store.set_receivers([Receiver("channels", frozenset(), router=router)])
+        change_rules(store, receivers=[Receiver("channels", frozenset(), router=router)])
         bus = MemoryNetwork().bus(Codec("test", record.number, record.incarnation))
         config = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
         node = self._node = Node(config, store, bus, record)

@@ -1,7 +1,7 @@
 """A mailer with a controlled clock, and queued answers for it to send."""
 
 from tests.outbound.smtp_server import PASSWORD, USER
-from tests.store.stores import draft, store_draft
+from tests.store.stores import change_rules, draft, store_draft
 from zmqchat.config import Config
 from zmqchat.config.sections.outbound import Mail
 from zmqchat.outbound.event_sender import Backlog, EventReader
@@ -29,7 +29,7 @@ def mailer(node, now_ms, mail=None):
 
 async def answers(node, *times, customer="zoe", text="hi"):
     """Store an answer for each of these times, and return the customer's backlog."""
-    node.services.store.set_receivers([Receiver(RECEIVER, frozenset({EventKind.ANSWER}))])
+    change_rules(node.services.store, receivers=[Receiver(RECEIVER, frozenset({EventKind.ANSWER}))])
     for _ in times:
         await store_draft(node.services.store, draft(customer, text, agent="anna"))
     backlog = await read_backlog(node, customer)

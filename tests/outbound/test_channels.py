@@ -40,8 +40,7 @@ class Pager:
         context = SenderContext(self.store, "n1", lambda: self.now_ms[0])
         self.channels = Channels(context, lambda *_: None, lambda: None)
         self.channels.add_kind(ChannelKind("email", lambda: channels, None))
-        self.channels.update()
-        self.store.set_receivers([self.channels.receiver])
+        self.channels.update([])
 
     async def send(self, handover):
         if fault := self.faults.pop("before", None):

@@ -9,7 +9,7 @@ import pytest
 from tests.outbound.mailing import mail_settings, mailer, read_backlog
 from tests.outbound.smtp_server import SmtpServer, text_of
 from tests.store.messages.uploading import CHUNK, upload, with_file
-from tests.store.stores import draft, store_draft
+from tests.store.stores import change_rules, draft, store_draft
 from tests.support.accounts import ask, bearer, data_of, error_of
 from tests.support.client import DESK
 from tests.support.shop import Shop
@@ -80,8 +80,9 @@ def open_shop(tmp_path, monkeypatch):
     async def opened():
         async with world(tmp_path) as here:
             shop = LetterShop(here, server)
-            shop.store.set_receivers(
-                [Receiver(mailer_module.RECEIVER, frozenset({EventKind.ANSWER}))]
+            change_rules(
+                shop.store,
+                receivers=[Receiver(mailer_module.RECEIVER, frozenset({EventKind.ANSWER}))],
             )
             await store_draft(shop.store, draft(shop.user, "Where is my tent?"))
             shop.proof = await shop.enter("Ann@straße.de")

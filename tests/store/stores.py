@@ -7,10 +7,11 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import dataclasses
 import re
 import sqlite3
 import time
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator, Iterator, Sequence
 from pathlib import Path
 from typing import Any, Protocol
 
@@ -21,6 +22,7 @@ from tests.support.databases import Server
 from tests.support.processes import wait_until
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects import dialect_from_url
+from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.migrate import TABLES, migrate
 from zmqchat.store.db.records import Draft, Login, Outcome, Side, Stored
 
@@ -351,10 +353,17 @@ def mark(store: Store, conversation: str, side: Side, seq: int) -> asyncio.Futur
     return answer
 
 
+def change_rules(store: Store, **changes: Any) -> None:
+    store.rules = dataclasses.replace(store.rules, **changes)
+
+
 @contextlib.asynccontextmanager
-async def opened(db: TempDatabase, name: str = "n1", **options: Any) -> AsyncIterator[Store]:
+async def opened(
+    db: TempDatabase, name: str = "n1", *, receivers: Sequence[Receiver] = (), **options: Any
+) -> AsyncIterator[Store]:
     """Open a store under a node's name, and close it at the end of the block."""
     store = Store.open(db.url, asyncio.get_running_loop(), **options)
+    change_rules(store, receivers=receivers)
     try:
         await store.register(name, http="h:1", url="http://h:1", mesh="")
         yield store

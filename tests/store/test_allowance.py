@@ -5,7 +5,7 @@ import itertools
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import draft, opened, send
+from tests.store.stores import change_rules, draft, opened, send
 from tests.support.messengers.customers import add_customer
 from zmqchat.protocol.channels import Capabilities, ReplyWindow
 from zmqchat.protocol.client_events import iso_time
@@ -60,10 +60,10 @@ async def test_bot_that_cannot_reach_a_customer_leaves_them_waiting(db):
         await store.write(bots.renew, "robo", None)
         zoe = await store.write(add_customer, "shop", "1")
         answer = replace(draft(zoe, "Hi", agent="robo", client_id="a"), assigns_case=False)
-        store.messengers = {"shop": LIMITED}
+        change_rules(store, messengers={"shop": LIMITED})
         assert not (await send(store, answer)).duplicate
         await send(store, draft(zoe, "?"))
-        store.messengers = {"shop": Capabilities(automatic=False)}
+        change_rules(store, messengers={"shop": Capabilities(automatic=False)})
         assert (await send(store, answer)).duplicate
         assert "automatic_off" in (await send(store, replace(answer, client_id="b"))).text
         assert db.run("SELECT last_seq FROM conversation WHERE waiting_since > 0") == [(2,)]

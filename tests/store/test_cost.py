@@ -19,6 +19,7 @@ from zmqchat.store.db.records import Outcome, Stored
 from zmqchat.store.messages import conversation_lists, conversations
 from zmqchat.store.writer import logins
 from zmqchat.store.writer.batch import Batch
+from zmqchat.store.writer.rules import StoreRules
 
 ROUNDS = 15
 BATCH = 200
@@ -35,7 +36,9 @@ async def test_batch_uses_indexes_and_few_statements(db: TempDatabase) -> None:
             for count in (3, 500):
                 database.begin()
                 cursor = WatchedCursor(database.cursor())
-                Batch(some_jobs(count), str).write(cursor, dialect.statements, 1, is_retry=True)
+                Batch(some_jobs(count), database, StoreRules(), str).write(
+                    cursor, dialect.statements, 1, is_retry=True
+                )
                 database.rollback()
                 assert {sql.split()[0] for sql, _ in cursor.asked} >= {"SELECT", "INSERT"}
                 scans = [db.scans(*asked, may_walk=False) for asked in cursor.asked]

@@ -47,6 +47,7 @@ from zmqchat.cli.server.commands import server_commands
 from zmqchat.cli.settings import settings_commands
 from zmqchat.cli.token import token_commands
 from zmqchat.cli.user import user_commands
+from zmqchat.config.sections.data import Masking
 from zmqchat.errors import ConfigError, NodeReplaced, ZmqchatError
 from zmqchat.file_access import describe_os_error, match_directory_owner
 from zmqchat.log import configure_logging
@@ -169,6 +170,7 @@ def announce(cfg: config.Config, text: str, to: str) -> None:
     from zmqchat.features.announcements import queries as announcements
 
     with open_database(cfg) as transactions:
+        transactions.masking = Masking(card_numbers=False)  # an operator's text is stored as typed
         announcements.add(transactions, text, Recipients(to))
     click.echo(f"stored the announcement; running nodes show it to connected users ({to})")
 

@@ -53,7 +53,7 @@ def import_replies(
         raise ConfigError(f"{source}: cannot be read: {describe_os_error(error)}") from None
     with open_database(config, may_create=True) as transactions:
         merged = merging.read_settings(transactions, config).config
-        transactions.masks_card_numbers = merged.masking.card_numbers
+        transactions.masking = merged.masking
         options = CsvOptions([site.name for site in merged.auth.sites], language, encoding, dry_run)
         try:
             report = import_csv(transactions, data, options, COMMAND_LINE)

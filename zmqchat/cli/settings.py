@@ -59,7 +59,7 @@ def import_settings(config: Config, source: Path, yes: bool) -> int:
     with open_database(config, may_create=True) as transactions:
         editor = editing.Editor(merging.read_sources(transactions, config))
         current = merging.read_settings(transactions, config)
-        transactions.masks_card_numbers = current.config.masking.card_numbers
+        transactions.masking = current.config.masking
         try:
             store_replies = functools.partial(
                 replies.store, transactions, replies.take_from(document)

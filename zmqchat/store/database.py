@@ -11,34 +11,30 @@ import contextvars
 import functools
 import sys
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, cast
 
 import msgspec
 import peewee
 
-from zmqchat.config import Config, Routing, TeamConfig
 from zmqchat.config.targets import DeadlineRules
 from zmqchat.errors import Refused, StoreUnavailable
 from zmqchat.protocol.cases import Route
 from zmqchat.protocol.channels import Capabilities
-from zmqchat.store.cases.closing import find_thanks
 from zmqchat.store.channels import notices
-from zmqchat.store.channels.allowance import find_bot_obstacle, refuses_bots
 from zmqchat.store.channels.threads import find_open_time
 from zmqchat.store.db import migrate, nodes
 from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Clock, Database, Dialect
 from zmqchat.store.db.erased_names import ErasedNames
-from zmqchat.store.db.events import Events, Receiver
+from zmqchat.store.db.events import Events
 from zmqchat.store.db.following import DatabaseFollower
 from zmqchat.store.db.health import HealthRecorder
 from zmqchat.store.db.ids import MessageIds
 from zmqchat.store.db.migrate import SchemaState
 from zmqchat.store.db.queue import LoginJob, MessageJob, ReadMarkJob
 from zmqchat.store.db.records import (
-    BotObstacle,
     Draft,
     Login,
     NodeRecord,
@@ -54,7 +50,7 @@ from zmqchat.store.db.write_counters import WriteCounters
 from zmqchat.store.messages import files, scheduled_claims
 from zmqchat.store.messages.file_reader import FileReader
 from zmqchat.store.messages.moved_chunks import ChunkFetcher
-from zmqchat.store.writer.routing import Router
+from zmqchat.store.writer.rules import StoreRules
 from zmqchat.store.writer.writer import Writer
 from zmqchat.timeouts import scaled
 
@@ -77,7 +73,7 @@ class Store:
 
     ``clock`` returns milliseconds since 1970 and overrides the database clock. Each conversation
     may store up to ``file_quota`` bytes of files, and uploads must leave ``reserved_bytes`` of disk
-    space free. Events are queued for the ``receivers`` (webhooks and the mailer).
+    space free. All settings that can change while it is open are in `rules`.
     """
 
     def __init__(
@@ -90,7 +86,6 @@ class Store:
         file_quota: int | None = sys.maxsize,
         reserved_bytes: int = 0,
         bucket: Bucket | None = None,
-        receivers: Sequence[Receiver] = (),
         max_queued_jobs: int = MAX_QUEUED_JOBS,
         max_queued_bytes: int = MAX_QUEUED_BYTES,
     ) -> None:
@@ -114,12 +109,6 @@ class Store:
         self.file_limits = files.FileLimits(file_quota, reserved_bytes, dialect.free_bytes)
         self._statements = dialect.statements
         self.search_statements = dialect.search
-        self.has_channels = False  # a mailbox or a messenger; set it before `messengers`
-        self.per_sender_channels: set[str] = set()  # of the mailboxes without threads
-        self.site_names: set[str] | None = None  # None in open mode, where any name can connect
-        self._messengers: Mapping[str, Capabilities] = {}
-        self.deadline_rules = DeadlineRules(Config(nodes=[]))  # replaced when settings are loaded
-        events = Events(dialect.statements, receivers)
         self._write_connections = ConnectionPool(dialect, dialect.database(for_writing=True))
         self._writer = Writer(
             dialect,
@@ -127,7 +116,6 @@ class Store:
             loop,
             clock=self.clock,
             name_hash=names.hash_name,
-            events=events if receivers else None,
             max_jobs=max_queued_jobs,
             max_bytes=max_queued_bytes,
         )
@@ -135,13 +123,10 @@ class Store:
         self.counts = self._writer.counts
         self._erased_names = names
         self.transactions = Transactions(
-            self._write_connections, dialect.statements, self.clock, names, self._database, events
+            self._write_connections, dialect.statements, self.clock, names, self._database
         )
         self.transactions.find_open_thread = find_open_time
-        self._writer.find_open_thread = functools.partial(find_open_time, self._writer.database)
-        self._writer.find_receiver_problem = functools.partial(
-            self.find_receiver_problem, self._writer.database
-        )
+        self.rules = StoreRules()
         self._on_close: list[Callable[[], None]] = []
         self.health = HealthRecorder(self.write)
         self.moved_chunks = ChunkFetcher(bucket, self.health, self.read)
@@ -278,43 +263,34 @@ class Store:
             is_lost = isinstance(cause, Exception) and self._dialect.is_disconnect(cause)
             await write(probe if is_lost else witness, WRITE_TIMEOUT_S)
 
-    def set_receivers(self, receivers: Sequence[Receiver]) -> None:
-        """Queue events for these receivers; running transactions finish with the previous ones."""
-        events = Events(self._statements, receivers)
-        self.transactions.events = events
-        self._writer.events = events if receivers else None
+    @property
+    def rules(self) -> StoreRules:
+        """The current settings. Assign a new record in the event loop; the next batch uses it."""
+        return self._rules
 
-    def set_routing(self, teams: Sequence[TeamConfig], routing: Routing) -> None:
-        """Route new conversations by these settings, starting with the next batch."""
-        self._writer.router = Router(teams, routing) if teams or routing.auto_assign else None
+    @rules.setter
+    def rules(self, rules: StoreRules) -> None:
+        self._rules = rules
+        self.transactions.masking = rules.masking
+        self.transactions.events = Events(self._statements, rules.receivers)
+        self._writer.set_rules(rules, self.transactions.events)
 
-    def select_team(self, site: str | None) -> str | None:
-        """Return the team that routing gives a conversation that the desk starts for a site."""
-        router = self._writer.router
-        return router.select_team("", Route(site=site or "")) if router else None
-
-    def set_keep_done_on_thanks(self, *, enabled: bool) -> None:
-        """Set whether a case stays closed or snoozed when the customer only says thanks."""
-        writer = self._writer
-        writer.find_thanks = functools.partial(find_thanks, writer.database) if enabled else None
+    @property
+    def deadline_rules(self) -> DeadlineRules:
+        return self._rules.deadlines
 
     @property
     def messengers(self) -> Mapping[str, Capabilities]:
-        """The capabilities of the connected messengers, by channel id."""
-        return self._messengers
+        return self._rules.messengers
 
-    @messengers.setter
-    def messengers(self, messengers: Mapping[str, Capabilities]) -> None:
-        self._messengers = messengers
-        find = self._find_bot_obstacle
-        self._writer.find_bot_obstacle = find if messengers or self.has_channels else None
+    @property
+    def site_names(self) -> Collection[str] | None:
+        return self._rules.site_names
 
-    def _find_bot_obstacle(self, customer: str, now_ms: int) -> BotObstacle | None:
-        database = self._writer.database
-        reason = find_bot_obstacle(database, self._messengers, customer, now_ms)
-        if reason is None:
-            return None
-        return BotObstacle(reason, refuses_bots(database, customer, self.per_sender_channels))
+    def select_team(self, site: str | None) -> str | None:
+        """Return the team that routing gives a conversation that the desk starts for a site."""
+        router = self._rules.router
+        return router.select_team("", Route(site=site or "")) if router else None
 
     def find_receiver_problem(self, database: Database, name: str) -> str | None:
         """Return why no customer could read a notice to this name."""
@@ -368,7 +344,7 @@ class Store:
         - ``erased``: its author or its customer was erased
         - ``no_file``: its author did not upload the file to this conversation, or already sent it
         """
-        if self.transactions.masks_card_numbers and (msg := self.mask(draft.msg)) != draft.msg:
+        if self._rules.masking.card_numbers and (msg := self.mask(draft.msg)) != draft.msg:
             draft = msgspec.structs.replace(draft, msg=msg)
         return self._writer.put(MessageJob(draft, on_done, sys.getsizeof(draft.msg)))
 

@@ -8,6 +8,7 @@ import contextlib
 import msgspec
 
 from tests.chat.two_nodes import MANY, two_nodes
+from tests.store.stores import change_rules
 from tests.support.cases import author_of
 from tests.support.client import DESK, identity_of, until
 from zmqchat.config import ReadLog, Routing, TeamConfig
@@ -18,6 +19,7 @@ from zmqchat.protocol.client_events import (
 )
 from zmqchat.store.accounts import accounts, bots, teams
 from zmqchat.store.cases.case_events import Give
+from zmqchat.store.writer.routing import Router
 
 CONFIG = msgspec.structs.replace(
     MANY,
@@ -95,5 +97,5 @@ async def open_shop(directory):
     async with two_nodes(directory, CONFIG) as parts:
         shop = NodePair(*parts)
         await shop.change(add_staff)
-        shop.first.store.set_routing(CONFIG.teams, CONFIG.routing)
+        change_rules(shop.first.store, router=Router(CONFIG.teams, CONFIG.routing))
         yield shop

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 import msgspec
 import pytest
 
-from tests.store.stores import draft, one_batch, opened, send
+from tests.store.stores import change_rules, draft, one_batch, opened, send
 from tests.support.messengers.customers import add_customer
 from zmqchat.config import Config
 from zmqchat.errors import Refused
@@ -125,12 +125,15 @@ async def test_reminders_wait_for_a_restore_and_use_the_customers_language(db):
 
 async def test_case_closes_without_a_reminder_that_its_messenger_does_not_allow(db, monkeypatch):
     async with closing_shop(db) as shop:
-        shop.store.messengers = {
-            "costly": Capabilities(automatic=False),
-            "short": Capabilities(window_s=DELAY_S),
-            "scarce": Capabilities(quota=1),
-            "free": Capabilities(),
-        }
+        change_rules(
+            shop.store,
+            messengers={
+                "costly": Capabilities(automatic=False),
+                "short": Capabilities(window_s=DELAY_S),
+                "scarce": Capabilities(quota=1),
+                "free": Capabilities(),
+            },
+        )
         names = [await shop.store.write(add_customer, key, "1") for key in shop.store.messengers]
         await shop.answer(*names)
         monkeypatch.setattr(closing, "MAX_CASES_PER_STEP", 3)  # the others must not fill the step

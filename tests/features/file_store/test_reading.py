@@ -21,7 +21,7 @@ from tests.features.privacy.copies import erase
 from tests.outbound.mailing import mail_settings, mailer, read_backlog
 from tests.outbound.smtp_server import SmtpServer
 from tests.store.messages.uploading import CHUNK, upload, with_file
-from tests.store.stores import draft, store_draft
+from tests.store.stores import change_rules, draft, store_draft
 from tests.support.accounts import ask, error_of
 from tests.support.client import until
 from tests.web.world import world
@@ -272,7 +272,7 @@ async def test_a_channel_waits_for_the_store_and_fails_without_the_object(db, ga
 async def test_a_chat_mail_never_leaves_without_its_file(tmp_path, garage, monkeypatch, is_lost):
     async with world(tmp_path, {"files": garage.config.files}) as here:
         store, name = here.node.services.store, here["ann"].user
-        store.set_receivers([Receiver("mail", frozenset({EventKind.ANSWER}))])
+        change_rules(store, receivers=[Receiver("mail", frozenset({EventKind.ANSWER}))])
         await store_draft(store, draft(name, "Where is my tent?"))
         await ask(f"{here.url}/api/customers/{name}", here["ann"], {"email": "ann@home.example"})
         picture = await upload(store, name, "anna")

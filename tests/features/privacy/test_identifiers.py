@@ -9,6 +9,7 @@ import pytest
 
 from tests.store.stores import TempSqlite
 from tests.support.template_database import copy_template
+from zmqchat.config.sections.data import Masking
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.accounts import accounts
@@ -22,7 +23,7 @@ from zmqchat.store.person import Identifiers
 def transactions(tmp_path: Path) -> Iterator[Transactions]:
     db = TempSqlite(tmp_path)
     copy_template(db.path)
-    with open_database(db.url) as opened:
+    with open_database(db.url, masking=Masking()) as opened:
         yield opened
 
 

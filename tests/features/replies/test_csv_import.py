@@ -2,6 +2,7 @@
 
 import pytest
 
+from zmqchat.config.sections.data import Masking
 from zmqchat.errors import Refused
 from zmqchat.features.replies import csv_import, queries, rules
 from zmqchat.features.replies.records import COMMAND_LINE
@@ -13,7 +14,7 @@ LONG = "What happens to my order if I am not at home when the parcel arrives"
 
 @pytest.fixture
 def shop(db):
-    with open_database(db.url, may_create=True) as transactions:
+    with open_database(db.url, may_create=True, masking=Masking()) as transactions:
         yield transactions
 
 

@@ -6,7 +6,8 @@ import pytest
 
 from tests.compat import releases
 from tests.features.privacy.copies import TEXT, erase, places
-from tests.store.stores import TempDatabase, opened
+from tests.store.stores import TempDatabase, change_rules, opened
+from zmqchat.config.sections.data import Masking
 from zmqchat.errors import Refused
 from zmqchat.features.replies import csv_import, library
 from zmqchat.features.replies import queries as replies
@@ -110,7 +111,7 @@ async def test_an_imported_article_does_not_publish_a_reply_with_the_same_name(d
 async def test_names_and_slugs_are_masked(db):
     card, options = "4242 4242 4242 4242", csv_import.CsvOptions(())
     async with opened(db) as store:
-        store.transactions.masks_card_numbers = True
+        change_rules(store, masking=Masking(card_numbers=True))
         reply = await store.write(replies.save, f"a {card}", {"en": "x"}, slug=card, public=True)
         assert (reply.name, reply.slug) == ("a •••• 4242", "4242")
         changed = await store.write(replies.save, f"a {card}", {"en": "y"}, replaces=f"a {card}")

@@ -1,6 +1,7 @@
 """Memberships, auditors and read log entries in the database."""
 
 from tests.features.privacy.persons import erase, exported, left
+from zmqchat.config.sections.data import Masking
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, profiles, teams
 from zmqchat.store.db.transactions import open_database
@@ -22,7 +23,7 @@ def test_auditor_is_never_active_but_can_reset_the_password(db):
 
 
 def test_memberships_and_reads_are_exported_and_erased(db):
-    with open_database(db.url) as transactions:
+    with open_database(db.url, masking=Masking()) as transactions:
         accounts.add_user(transactions, "Ann", role=Role.AGENT, password=None)
         accounts.save_customer(transactions, "u1", "Zoe")
         teams.set_member(transactions, "sales", "Ann")

@@ -8,7 +8,7 @@ import zoneinfo
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import draft, one_batch, opened, send, store_draft
+from tests.store.stores import change_rules, draft, one_batch, opened, send, store_draft
 from tests.support.waiting import waiting_cases
 from zmqchat.errors import Refused
 from zmqchat.features.installed import DATA
@@ -97,7 +97,7 @@ async def open_desk(db):
     desk = Desk()
     async with opened(db, clock=lambda: desk.now_ms) as desk.store:
         router = ChannelRouter(desk.store.transactions.database)
-        desk.store.set_receivers([Receiver("channels", frozenset(), router=router)])
+        change_rules(desk.store, receivers=[Receiver("channels", frozenset(), router=router)])
         for name in ("anna", "ben"):
             await desk.store.write(accounts.add_user, name, role=Role.AGENT, password=None)
         yield desk

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.store.stores import draft, one_batch, opened, send, store_draft
+from tests.store.stores import change_rules, draft, one_batch, opened, send, store_draft
 from zmqchat.config import Routing
 from zmqchat.features.statistics.sources import unanswered_waits
 from zmqchat.protocol.cases import Rating
@@ -26,6 +26,7 @@ from zmqchat.store.cases.case_events import (
 from zmqchat.store.cases.thanks import is_thanks
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.records import Revision
+from zmqchat.store.writer.routing import Router
 
 EXAMPLES = tomllib.loads(Path(__file__).with_name("thanks_examples.toml").read_text("utf-8"))
 ANNA = ("Anna", "Anna")
@@ -50,7 +51,7 @@ def test_doubtful_messages_are_not_thanks(text):
 
 
 async def answer_and_close(store, *customers):
-    store.set_keep_done_on_thanks(enabled=True)
+    change_rules(store, keep_done_on_thanks=True)
     for name in customers:
         await store_draft(store, draft(name, "where is my tent?"))
         await store_draft(store, draft(name, "on its way", agent="Anna"))
@@ -60,8 +61,8 @@ async def answer_and_close(store, *customers):
 async def test_thanks_changes_nothing_until_an_agent_corrects_it(db):
     async with opened(db, clock=itertools.count(10**12, 1000).__next__) as store:
         await answer_and_close(store, "zoe")
-        store.set_routing([], Routing(auto_assign=True))
-        store.set_receivers([Receiver("hook", frozenset(EventKind))])
+        change_rules(store, router=Router([], Routing(auto_assign=True)))
+        change_rules(store, receivers=[Receiver("hook", frozenset(EventKind))])
         stored = await store_draft(store, draft("zoe", "Thanks, Anna! 👍🏽"))
         case = stored.case
         assert (case.status, case.waiting_since, case.assignee) == ("done", None, "Anna")
@@ -127,7 +128,7 @@ async def test_thanks_that_may_be_consent_reopens_the_case(db):
 )
 async def test_thanks_leaves_a_timed_snooze_in_place(db, answer, until, text, stays):
     async with opened(db, clock=itertools.count(10**12, 1000).__next__) as store:
-        store.set_keep_done_on_thanks(enabled=True)
+        change_rules(store, keep_done_on_thanks=True)
         await store_draft(store, draft("zoe", "where is my tent?"))
         await store_draft(store, draft("zoe", answer, agent="Anna"))
         await store.write(cases.act, "zoe", Snooze(ANNA, until))

@@ -6,7 +6,7 @@ import types
 
 import pytest
 
-from tests.store.stores import draft, opened, store_draft
+from tests.store.stores import change_rules, draft, opened, store_draft
 from tests.web.one_node import config_of
 from zmqchat import tasks
 from zmqchat.config import Auth, GroupChatConfig, Mail, Webhook
@@ -90,11 +90,12 @@ class MonitoredServices:
         return [(item.text, item.read) for item in items]
 
     async def queue_events(self):
-        self.store.set_receivers(
-            [
+        change_rules(
+            self.store,
+            receivers=[
                 Receiver(HOOK[1], frozenset({EventKind.MESSAGE})),
                 Receiver("mail", frozenset({EventKind.ANSWER}), 600_000),
-            ]
+            ],
         )
         await store_draft(self.store, draft("zoe", "It ships today", agent="anna"))
 

@@ -5,7 +5,7 @@ import contextlib
 import pytest
 
 from tests.store.outbound.queued_events import ANNA, waiting
-from tests.store.stores import draft, opened, store_draft
+from tests.store.stores import change_rules, draft, opened, store_draft
 from tests.support.client import DESK
 from zmqchat.config import Retention
 from zmqchat.features.installed import DATA
@@ -97,7 +97,7 @@ async def test_only_webhooks_that_ask_get_changes(db):
     async with with_question(db) as store:
         await answer(store)
         default = Receiver("default", frozenset(map(EventKind, DEFAULT_WEBHOOK_KINDS)))
-        store.set_receivers([default, Receiver("asks", frozenset({EventKind.DELIVERY}))])
+        change_rules(store, receivers=[default, Receiver("asks", frozenset({EventKind.DELIVERY}))])
         for _ in range(3):
             await report(store, 2, state=DeliveryState.QUEUED)
         (((*_, event),),) = await waiting(store, "asks")

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from tests.features.search.searching import index, search_of, texts
 from tests.store.outbound.queued_events import ALL, ANNA, ANSWERS, clock, kinds, waiting
-from tests.store.stores import draft, opened, send, store_draft
+from tests.store.stores import change_rules, draft, opened, send, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.alerts import content as alerts
 from zmqchat.features.alerts import unattended
@@ -77,7 +77,7 @@ async def test_refusals_name_their_cause(db, monkeypatch):
 async def test_thanks_edited_into_a_question_reopens_the_case(db):
     get_time, now = clock()
     async with opened(db, clock=get_time, receivers=[ALL, ANSWERS]) as store:
-        store.set_keep_done_on_thanks(enabled=True)
+        change_rules(store, keep_done_on_thanks=True)
         await store_draft(store, draft("u1", "Shipped.", agent="anna"))
         await store.write(cases.act, "u1", Close(ANNA))
         await store_draft(store, draft("u1", "Thanks"))

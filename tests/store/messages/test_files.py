@@ -28,6 +28,7 @@ from zmqchat.store.messages import conversations, files
 from zmqchat.store.messages.files import MIN_BYTES
 from zmqchat.store.models import FileChunkTable, FileTable
 from zmqchat.store.writer.batch import Batch
+from zmqchat.store.writer.rules import StoreRules
 
 
 async def test_file_round_trip(db: TempDatabase) -> None:
@@ -175,7 +176,9 @@ async def test_attachments_cost_two_statements_per_batch(db: TempDatabase) -> No
                 ]
                 database.begin()
                 cursor = WatchedCursor(database.cursor())
-                Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
+                Batch(jobs, database, StoreRules(), str).write(
+                    cursor, dialect.statements, 1, is_retry=False
+                )
                 database.rollback()
                 numbers.append(len(cursor.asked))
                 about_files = [sql for sql, _ in cursor.asked if " file " in sql]

@@ -10,7 +10,15 @@ import pytest
 from tests.features.privacy.persons import erase, exported
 from tests.store.outbound.queued_events import ALL, ANNA, ANSWERS, clock, kinds, waiting
 from tests.store.statements import WatchedCursor, some_jobs
-from tests.store.stores import TempDatabase, draft, one_batch, opened, send, store_draft
+from tests.store.stores import (
+    TempDatabase,
+    change_rules,
+    draft,
+    one_batch,
+    opened,
+    send,
+    store_draft,
+)
 from tests.support.cases import action
 from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.protocol.webhooks import EventKind
@@ -24,6 +32,7 @@ from zmqchat.store.models import WebhookDeliveryTable
 from zmqchat.store.outbound import deliveries, event_queue
 from zmqchat.store.outbound.event_queue import MAX_AGE_MS, DeliveryFailure
 from zmqchat.store.writer.batch import Batch
+from zmqchat.store.writer.rules import StoreRules
 
 
 async def test_each_change_queues_one_event_in_order(db: TempDatabase) -> None:
@@ -79,7 +88,7 @@ async def test_events_cost_one_statement_per_batch(db: TempDatabase) -> None:
                 database.begin()
                 cursor = WatchedCursor(database.cursor())
                 events = Events(dialect.statements, receivers) if receivers else None
-                batch = Batch(some_jobs(64), str, events)
+                batch = Batch(some_jobs(64), database, StoreRules(), str, events)
                 batch.write(cursor, dialect.statements, 1, is_retry=False)
                 database.rollback()
                 asked.append(len(cursor.asked))
@@ -132,7 +141,7 @@ async def test_delivery_log_is_bounded_and_cleanup_spares_file_webhooks(db: Temp
     )
     attempts = [deliveries.WebhookDelivery(at, "done", True, 200, "OK", 1) for at in range(60)]
     async with opened(db) as store:
-        store.set_receivers([ALL._replace(name=name) for name in (deleted, in_file)])
+        change_rules(store, receivers=[ALL._replace(name=name) for name in (deleted, in_file)])
         await store_draft(store, draft("u1", "hi"))
         for name in (deleted, in_file):
             await store.write(deliveries.add, name, attempts)

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import draft, one_batch, opened, send, store_draft
+from tests.store.stores import change_rules, draft, one_batch, opened, send, store_draft
 from tests.support.waiting import count_open_cases, list_unassigned, waiting_cases
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.errors import Refused
@@ -74,7 +74,7 @@ async def test_only_the_first_message_selects_the_team(db):
         return send(store, replace(draft(customer, "help"), route=Route(language=language)))
 
     async with opened(db) as store:
-        store.set_routing(TEAMS, Routing())
+        change_rules(store, router=Router(TEAMS, Routing()))
         assert (await ask("a", "fr")).case.team == "french"
         await asyncio.gather(ask("a", "fr-CA"), ask("b", "fr-CA"), ask("b", "fr"), ask("c", "en"))
         queue = await store.read(list_unassigned)
@@ -97,7 +97,7 @@ async def test_the_first_message_after_notices_selects_the_team(db, text, route,
 
     async with opened(db) as store:
         teams = [*TEAMS, TeamConfig("bills", "Bills", words=["invoice"])]
-        store.set_routing(teams, Routing(default_team="support"))
+        change_rules(store, router=Router(teams, Routing(default_team="support")))
         await store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
         await store.write(bots.renew, "faq", None)
         expected = {"new": team, "closed": team, "moved": "sales"}
@@ -123,8 +123,8 @@ async def test_the_first_question_is_routed_in_a_case_that_started_as_done(db):
 
     async with opened(db) as store:
         teams = [*TEAMS, TeamConfig("bills", "Bills", words=["invoice"])]
-        store.set_routing(teams, Routing())
-        store.set_keep_done_on_thanks(enabled=True)
+        change_rules(store, router=Router(teams, Routing()))
+        change_rules(store, keep_done_on_thanks=True)
         await store.write(bots.renew, "faq", None)
         for name in ("direct", "polite"):
             assert (await first(name)).case.status == "done"
@@ -139,7 +139,7 @@ async def test_the_first_question_is_routed_in_a_case_that_started_as_done(db):
 
 async def test_an_ordinary_message_counts_no_notices(db, monkeypatch):
     async with opened(db) as store:
-        store.set_routing(TEAMS, Routing(default_team="support"))
+        change_rules(store, router=Router(TEAMS, Routing(default_team="support")))
         await store_draft(store, replace(draft("u", "help"), route=Route(language="fr")))
         await store_draft(store, replace(notice("u"), is_interim=False))
         for dialect in (sqlite_sql, mysql_sql):
@@ -177,7 +177,7 @@ async def test_access_is_checked_inside_the_transaction(db):
 
 async def test_a_returning_customer_is_queued_again(db):
     async with opened(db) as store:
-        store.set_routing([], Routing(auto_assign=True))
+        change_rules(store, router=Router([], Routing(auto_assign=True)))
         await store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
         await store.write(bots.renew, "faq", None)
         for name in ("anna", "faq"):

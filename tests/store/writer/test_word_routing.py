@@ -5,12 +5,13 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from tests.store.stores import draft, one_batch, opened, send, store_draft
+from tests.store.stores import change_rules, draft, one_batch, opened, send, store_draft
 from zmqchat.config import Routing, TeamConfig
 from zmqchat.protocol.cases import Route
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import ArticlesOffered, Close, Give, MarkUrgent, Take
 from zmqchat.store.db.dialects import mysql_sql, sqlite_sql
+from zmqchat.store.writer.routing import Router
 
 ANNA = ("anna", "Anna")
 TEAMS = [
@@ -47,7 +48,7 @@ async def test_words_apply_until_a_match_an_answer_or_the_third_message(db, is_o
     }
     drafts = [make_draft(name, text) for name in expected for text in name.split(".")]
     async with opened(db) as store:
-        store.set_routing(TEAMS, ROUTING)
+        change_rules(store, router=Router(TEAMS, ROUTING))
         if is_one_batch:
             async with one_batch(store, db):
                 sent = [send(store, one) for one in drafts]
@@ -65,7 +66,7 @@ def offer_articles(transactions, name):
 
 async def test_an_action_ends_the_routing_but_offered_articles_do_not(db):
     async with opened(db) as store:
-        store.set_routing(TEAMS, ROUTING)
+        change_rules(store, router=Router(TEAMS, ROUTING))
         for action in Take(ANNA), Close(ANNA), MarkUrgent(ANNA), Give(ANNA, team=""):
             name = type(action).__name__.lower()
             await store_draft(store, draft(name, "hi"))
@@ -82,7 +83,7 @@ async def test_other_messages_keep_their_team_and_cost_no_statement(db, monkeypa
     for dialect in (sqlite_sql, mysql_sql):
         monkeypatch.delattr(dialect, "opening_sql")
     async with opened(db) as store:
-        store.set_routing(TEAMS, ROUTING)
+        change_rules(store, router=Router(TEAMS, ROUTING))
         for name, greetings, team in (
             ("long", 6, None),
             (f"v-email-{1:016x}", 1, None),

@@ -15,6 +15,7 @@ from tests.support.browser.pages import ADDRESSES, DeskPage, Prepare, Windows
 from tests.support.browser.peers import Peer
 from tests.support.client import DESK
 from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
+from zmqchat.config.sections.data import Masking
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
@@ -126,7 +127,7 @@ class Staff:
 
     @contextmanager
     def transactions(self) -> Iterator[Transactions]:
-        with open_database(f"sqlite:///{self.cluster.database}") as transactions:
+        with open_database(f"sqlite:///{self.cluster.database}", masking=Masking()) as transactions:
             yield transactions
 
 

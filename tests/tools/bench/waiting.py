@@ -6,6 +6,7 @@ The node runs in this process, so the CPU time covers the client, the node and t
 from __future__ import annotations
 
 import asyncio
+import dataclasses
 import random
 import statistics
 import tempfile
@@ -78,7 +79,9 @@ async def _measure(
         customer = await connected(shop.url, person)
         waits = [*_make_waits(settings.waiting, now_ms), StoredWait(person.user, now_ms, now_ms)]
         await shop.store.write(store_waits, waits)
-        shop.store.messengers = {"whatsapp": Capabilities(window_s=86_400)}
+        shop.store.rules = dataclasses.replace(
+            shop.store.rules, messengers={"whatsapp": Capabilities(window_s=86_400)}
+        )
 
         async def read_page() -> None:
             if (await shop.call(FIRST_PAGE))[0]["conversation"] != person.user:

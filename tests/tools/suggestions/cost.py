@@ -25,6 +25,7 @@ from tests.tools.bench.servers import BenchError, Servers
 from tests.tools.bench.settings import Settings
 from tests.tools.suggestions.desk import RestDesk
 from tests.tools.suggestions.quality import GYM, read_set
+from zmqchat.config.sections.data import Masking
 from zmqchat.features.replies import queries
 from zmqchat.features.suggestions.examples import REVISION
 from zmqchat.features.suggestions.model.files import DIMENSIONS, MODEL_ID
@@ -55,7 +56,7 @@ def _spread(values: list[float]) -> str:
 def _fill(path: Path, examples: int) -> None:
     """Store random vectors, which cost as much as real ones."""
     fill(path, examples, examples // 2)
-    with open_database(f"sqlite:///{path}") as transactions:
+    with open_database(f"sqlite:///{path}", masking=Masking()) as transactions:
         for name, text in read_set(GYM)[0].items():
             for copy in range(COPIES):
                 queries.save(transactions, f"{name} {copy}", {"en": text})

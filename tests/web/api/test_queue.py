@@ -1,7 +1,7 @@
 """The queue and its deadlines, as desks and programs see them."""
 
 from tests.settings.admin import admin_node
-from tests.store.stores import TempSqlite, draft, store_draft
+from tests.store.stores import TempSqlite, change_rules, draft, store_draft
 from tests.support.accounts import connected, error_of
 from tests.support.waits import StoredWait, store_mails
 from tests.web.teams import call, start_conversation, two_teams
@@ -37,7 +37,7 @@ async def test_a_closing_window_is_the_deadline_everywhere(tmp_path):
         end = now + 20 * MINUTE
         await store_mails(shop, 3, StoredWait(name, now, end - DAY))
         desk = await connected(shop.url, shop.person)
-        shop.store.messengers = {"whatsapp": Capabilities(window_s=86_400)}
+        change_rules(shop.store, messengers={"whatsapp": Capabilities(window_s=86_400)})
         (row,) = await shop.call(f"{QUEUE}&limit=1")
         assert list(row["queue"].values()) == [False, iso_time(end), iso_time(end - 60 * MINUTE)]
         taken = await shop.call(f"/api/conversations/{name}/case", {"act": "take"})

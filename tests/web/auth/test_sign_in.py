@@ -9,6 +9,7 @@ import pytest
 
 from tests.support.accounts import PASSWORD, ask, data_of, error_of, sign_in
 from tests.web.world import world
+from zmqchat.config.sections.data import Masking
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, profiles
 from zmqchat.store.db.transactions import open_database
@@ -70,7 +71,7 @@ async def test_sign_in_by_email_address(tmp_path: Path, monkeypatch: pytest.Monk
             answer = await ask(f"{here.url}/api/sign-in", body={"name": name, "password": password})
             return error_of(answer) == (401, "sign_in_failed")
 
-        with open_database(here.database) as transactions:
+        with open_database(here.database, masking=Masking()) as transactions:
             for name in ("anna", "root"):
                 profiles.update(transactions, name, by=name, email="all@shop.example")
             assert await is_rejected("all@shop.example")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import logging
 from collections.abc import Callable, Sequence
 
@@ -60,8 +61,8 @@ class Channels:
         self._kinds[kind.name] = kind
         self._on_added()
 
-    def update(self) -> None:
-        """Apply the current settings."""
+    def update(self, other_receivers: Sequence[Receiver]) -> None:
+        """Apply the current settings, and give the store the channels and all event receivers."""
         previous, self.transports = self.transports, {}
         messengers = {}
         for kind in self._kinds.values():
@@ -71,8 +72,12 @@ class Channels:
                 self.transports[key].channel = channel
                 if kind.name != EMAIL_CHANNEL:
                     messengers[key] = channel.capabilities
-        self._store.has_channels = bool(self.transports)
-        self._store.messengers = messengers
+        self._store.rules = dataclasses.replace(
+            self._store.rules,
+            receivers=(*other_receivers, self.receiver),
+            has_mailboxes=len(self.transports) > len(messengers),
+            messengers=messengers,
+        )
         self._router.delays_ms = {key: t.channel.gather_ms for key, t in self.transports.items()}
         self._router.edit_checks = {key: t.check_edit for key, t in self.transports.items()}
         if self.transports:

@@ -52,7 +52,9 @@ class ReadLogEntry(msgspec.Struct, frozen=True, rename="camel"):
 
 def record(transactions: Transactions, access: ReadAccess) -> None:
     """Add an entry, unless it repeats a recent one or names an erased customer."""
-    detail = access.detail and transactions.mask(one_line(access.detail))[:MAX_DETAIL_CHARS]
+    detail = (
+        access.detail and transactions.mask_log_detail(one_line(access.detail))[:MAX_DETAIL_CHARS]
+    )
     access = access._replace(detail=detail)
     # Most reads are repeats, which must not wait for the write lock.
     if _is_repeat(transactions.reader, access, transactions.now_ms()):

@@ -24,8 +24,6 @@ from zmqchat.store.models import CaseEntryTable, ConversationTable, MessageTable
 MAX_CASES_PER_STEP = 20
 _RECENT_MESSAGES = 20  # how many messages are searched for the latest answer
 
-ThanksFinder = Callable[[Sequence[Draft], Mapping[str, HeadRow]], set[str]]  # see `find_thanks`
-
 
 class InactiveCase(NamedTuple):
     """An open case whose last message is a reply to the customer."""

@@ -46,7 +46,7 @@ def add(transactions: Transactions, now_ms: int, *entries: AuditEntry) -> None:
             "actor": _truncate(shown_name(entry.actor), 64),
             "subject": _truncate(entry.subject and shown_name(entry.subject), 64),
             "address": _truncate(entry.address, 64),
-            "detail": _truncate(detail and transactions.mask(detail), 255),
+            "detail": _truncate(detail and transactions.mask_log_detail(detail), 255),
             "old_values": _encode(entry.before),
             "new_values": _encode(entry.after),
             "token": token if shown_name(entry.actor) == owner else None,

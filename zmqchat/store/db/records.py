@@ -22,13 +22,6 @@ class Revision(NamedTuple):
     case_version: int
 
 
-class BotObstacle(msgspec.Struct, frozen=True, gc=False):
-    """Why a customer's channel takes no message from a bot."""
-
-    reason: str
-    is_refusal: bool  # otherwise the message is stored as interim, and its delivery fails
-
-
 class Draft(msgspec.Struct, frozen=True, gc=False):
     """A message to store, already validated by its sender's session."""
 

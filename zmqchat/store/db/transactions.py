@@ -8,6 +8,7 @@ from contextlib import AbstractContextManager
 
 import peewee
 
+from zmqchat.config.sections.data import Masking
 from zmqchat.errors import StartError
 from zmqchat.protocol.card_numbers import mask_card_numbers
 from zmqchat.store.db import following, migrate
@@ -30,7 +31,7 @@ class Transactions:
     """Begins write transactions on ``database``; ``erased_names`` recognises erased users.
 
     ``reader`` is used to read before a transaction without blocking writers. ``events`` queues
-    events for webhooks and e-mail, and can be omitted where no such events occur.
+    events for webhooks and e-mail; it has receivers only on a node.
     """
 
     def __init__(
@@ -40,20 +41,33 @@ class Transactions:
         clock: Clock,
         erased_names: ErasedNames,
         reader: Database | None = None,
-        events: Events | None = None,
     ) -> None:
         self.connections = connections
         self.database = connections.database
         self.reader = self.database if reader is None else reader
         self.node = ""  # the name of this node for the audit log, "" for a CLI command
-        self.masks_card_numbers = False  # the node sets this from its settings
+        self.masking: Masking | None = None  # None if a command has not read the settings
         self.erased_names = erased_names
-        self.events = events or Events(statements)
+        self.events = Events(statements)
         self.quiet_entries = QuietEntries()
         # The store sets this to `threads.find_open_time`.
         self.find_open_thread: Callable[[Database, str], int | None] = lambda _, __: None
         self._statements = statements
         self._clock = clock
+
+    @property
+    def masks_card_numbers(self) -> bool:
+        """Whether masking is on. Raises if that is unknown, so that no command can forget it."""
+        if self.masking is None:
+            raise RuntimeError(
+                "set transactions.masking before storing a person's text:"
+                " use merging.read_settings(transactions, config).config.masking"
+            )
+        return self.masking.card_numbers
+
+    def mask_log_detail(self, text: str) -> str:
+        """Mask a detail of the audit log or the read log, which commands write without settings."""
+        return text if self.masking is None else self.mask(text)
 
     def mask(self, text: str) -> str:
         """Return a person's text as it may be stored. Call this before shortening the text."""
@@ -101,11 +115,14 @@ OPERATOR = "operator"  # the audit log actor for CLI commands
 
 
 @contextlib.contextmanager
-def open_database(url: str, *, may_create: bool = False) -> Iterator[Transactions]:
+def open_database(
+    url: str, *, may_create: bool = False, masking: Masking | None = None
+) -> Iterator[Transactions]:
     """Open a database for the duration of the block.
 
     With ``may_create``, the database is first created or migrated, as at node startup. Database
-    errors, including those inside the block, are raised as a one-line `StartError`.
+    errors, including those inside the block, are raised as a one-line `StartError`. A person's text
+    can be stored only once ``masking`` is given, here or as `Transactions.masking`.
     """
     dialect = dialect_from_url(url)
     if may_create:
@@ -129,7 +146,9 @@ def open_database(url: str, *, may_create: bool = False) -> Iterator[Transaction
             statements = dialect.statements
             names = ErasedNames.load(database)
             connections = ConnectionPool(dialect, database)
-            yield Transactions(connections, statements, statements.now_ms, names)
+            transactions = Transactions(connections, statements, statements.now_ms, names)
+            transactions.masking = masking
+            yield transactions
     finally:
         with contextlib.suppress(peewee.PeeweeException, *dialect.errors):
             database.close()

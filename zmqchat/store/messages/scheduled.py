@@ -31,8 +31,8 @@ from zmqchat.store.db.records import Draft
 from zmqchat.store.db.rows import MessageRow
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import conversations, files
+from zmqchat.store.messages.drafts import has_same_content, reply_problem
 from zmqchat.store.models import ConversationTable, MessageTable, ScheduledMessageTable, fetch_rows
-from zmqchat.store.writer.drafts import has_same_content, reply_problem
 
 _author, _client_id = ScheduledMessageTable.author, ScheduledMessageTable.client_id
 _due_at, _is_held = ScheduledMessageTable.due_at, ScheduledMessageTable.is_held

@@ -16,9 +16,12 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Message, iso_time
-from zmqchat.store.cases.closing import ThanksFinder
+from zmqchat.store.cases.closing import find_thanks
+from zmqchat.store.channels.allowance import find_bot_obstacle, refuses_bots
+from zmqchat.store.channels.notices import find_receiver_problem
 from zmqchat.store.db.dialects.base import (
     Cursor,
+    Database,
     FileAttachment,
     HeadRow,
     NewMessageRow,
@@ -26,9 +29,9 @@ from zmqchat.store.db.dialects.base import (
 )
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.queue import Job, LoginJob, MessageJob, ReadMarkJob
-from zmqchat.store.db.records import BotObstacle, Draft, Login, Outcome, Stored
+from zmqchat.store.db.records import Draft, Login, Outcome, Stored
 from zmqchat.store.db.rows import FileRow
-from zmqchat.store.writer.drafts import (
+from zmqchat.store.messages.drafts import (
     build_message,
     build_row,
     has_same_content,
@@ -36,9 +39,9 @@ from zmqchat.store.writer.drafts import (
     may_attach,
     reply_problem,
 )
-from zmqchat.store.writer.heads import Heads, OpenThreadFinder
+from zmqchat.store.writer.heads import Heads
 from zmqchat.store.writer.logins import assign_epochs, lock_latest
-from zmqchat.store.writer.routing import Router
+from zmqchat.store.writer.rules import StoreRules
 
 JobResult = Outcome | Login | int | None
 DraftKey = tuple[str, str, str]  # conversation, author and client id: identifies a resent draft
@@ -49,36 +52,27 @@ class Batch:
 
     ``name_hash`` hashes a name to check whether it was erased. ``events``, if set, queues webhook
     and e-mail events. ``renumber`` assigns new ids to drafts whose ids are already in use.
-    ``router``, if set, selects the teams of new conversations. ``find_thanks``, if set, selects
-    the cases that stay closed or snoozed because the customer only said thanks.
-    ``find_bot_obstacle``, if set, returns why a customer's messenger takes no automatic message.
-    ``find_receiver_problem``, if set, returns why a notice cannot start a conversation.
+    The cursor that is passed to `write` must belong to ``database``.
     """
 
     def __init__(
         self,
         jobs: Sequence[Job],
+        database: Database,
+        rules: StoreRules,
         name_hash: Callable[[str], str],
         events: Events | None = None,
         renumber: Callable[[Sequence[MessageJob]], None] = lambda _: None,
-        router: Router | None = None,
-        find_thanks: ThanksFinder | None = None,
-        find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None,
-        find_open_thread: OpenThreadFinder | None = None,
-        find_receiver_problem: Callable[[str], str | None] | None = None,
     ) -> None:
         self.results: list[JobResult] = [None] * len(jobs)
         self.stored = 0
         self.duplicates = 0
         self.refused = 0
+        self._database = database
+        self._rules = rules
         self._name_hash = name_hash
         self._events = events
         self._renumber = renumber
-        self._router = router
-        self._find_thanks = find_thanks
-        self._find_bot_obstacle = find_bot_obstacle
-        self._find_open_thread = find_open_thread
-        self._find_receiver_problem = find_receiver_problem
         # Each job is paired with its index in ``results``.
         self._pending: list[tuple[int, MessageJob]] = []
         # Drafts with the same key as an earlier draft in this batch.
@@ -106,7 +100,7 @@ class Batch:
         self._process_logins(cursor, statements)
         if not (self._pending or self._marks):
             return
-        heads = Heads(cursor, statements, self._router, now_ms, self._find_open_thread)
+        heads = Heads(self._database, cursor, statements, self._rules.router, now_ms)
         customers = {job.draft.conversation for _, job in self._pending}
         heads.lock(customers.union([mark.conversation for _, mark in self._marks]))
         self._split_duplicates()
@@ -282,28 +276,30 @@ class Batch:
 
     def _refuse_misaddressed(self, heads: dict[str, HeadRow]) -> None:
         """Refuse notices that would create a conversation that no customer can open."""
-        if self._find_receiver_problem is None:
+        sites = self._rules.site_names
+        if sites is None:
             return
         for index, job in self._pending:
             draft = job.draft
             if not draft.is_interim or draft.agent is None or draft.conversation in heads:
                 continue
-            if problem := self._find_receiver_problem(draft.conversation):
+            if problem := find_receiver_problem(self._database, draft.conversation, sites):
                 self._refuse(index, draft, ErrorCode.NOT_FOUND, problem)
         self._drop_resolved()
 
     def _refuse_bots(self, cursor: Cursor, statements: Statements, now_ms: int) -> None:
         """Refuse bots' undeliverable answers, or make them interim: the customer keeps waiting."""
-        if self._find_bot_obstacle is None:
+        database, rules = self._database, self._rules
+        if not (rules.has_mailboxes or rules.messengers):
             return
         for index, job in self._pending:
             draft = job.draft
             if draft.by_desk and not draft.assigns_case:
-                obstacle = self._find_bot_obstacle(draft.conversation, now_ms)
+                obstacle = find_bot_obstacle(database, rules.messengers, draft.conversation, now_ms)
                 if obstacle is None or not statements.is_bot(cursor, draft.author):
                     continue
-                if obstacle.is_refusal:
-                    text = f"this customer's channel takes no message from a bot: {obstacle.reason}"
+                if refuses_bots(database, draft.conversation, rules.per_sender_channels):
+                    text = f"this customer's channel takes no message from a bot: {obstacle}"
                     self._refuse(index, draft, ErrorCode.FORBIDDEN, text)
                 else:
                     job.draft = msgspec.structs.replace(draft, is_interim=True)
@@ -332,9 +328,9 @@ class Batch:
     def _insert(self, cursor: Cursor, statements: Statements, heads: Heads, now_ms: int) -> None:
         """Store each pending draft as the next message of its conversation."""
         thanks_only: set[str] = set()
-        if self._find_thanks is not None:
+        if self._rules.keep_done_on_thanks:
             drafts = [job.draft for _, job in self._pending]
-            thanks_only = self._find_thanks(drafts, heads.by_customer)
+            thanks_only = find_thanks(self._database, drafts, heads.by_customer)
         create_time = iso_time(now_ms)
         rows: list[NewMessageRow] = []
         attachments: list[FileAttachment] = []

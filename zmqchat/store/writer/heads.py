@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import operator
 from collections import Counter
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection
 
 from msgspec.structs import replace
 
@@ -23,10 +23,12 @@ from zmqchat.store.cases.case_events import (
 )
 from zmqchat.store.cases.case_rules import decide, wants_person
 from zmqchat.store.cases.case_state import CaseState
+from zmqchat.store.channels.threads import find_open_time
 from zmqchat.store.db.dialects.base import (
     CASE_COLUMNS,
     SEQ_COLUMNS,
     Cursor,
+    Database,
     HeadRow,
     NewWait,
     OpeningMessage,
@@ -34,8 +36,6 @@ from zmqchat.store.db.dialects.base import (
 )
 from zmqchat.store.db.records import Draft, Side
 from zmqchat.store.writer.routing import MAX_ROUTED_MESSAGES, Router
-
-OpenThreadFinder = Callable[[str, Sequence[Draft]], int | None]  # see `threads.find_open_time`
 
 _EMAIL_PREFIX = f"{VISITOR_PREFIX}{EMAIL_CHANNEL}-"
 _MAX_OPENING = MAX_ROUTED_MESSAGES + 3  # leaves room for greetings, notices and away replies
@@ -51,15 +51,16 @@ class Heads:
 
     def __init__(
         self,
+        database: Database,
         cursor: Cursor,
         statements: Statements,
         router: Router | None,
         now_ms: int,
-        find_open_thread: OpenThreadFinder | None = None,
     ) -> None:
         self.by_customer: dict[str, HeadRow] = {}
         # For each changed case, its previous head; None if the conversation is new.
         self.previous_cases: dict[str, HeadRow | None] = {}
+        self._database = database
         self._cursor = cursor
         self._statements = statements
         self._router = router
@@ -67,7 +68,6 @@ class Heads:
         self._changed: dict[str, HeadRow] = {}
         self._auto_assign = router is not None and router.auto_assign
         self._ended_waits: dict[int, NewWait] = {}  # by conversation id
-        self._find_open_thread = find_open_thread
         self._mail_answers: dict[str, list[Draft]] = {}
         self._new_notices = Counter[str]()  # by customer; they are not in the database yet
         self._new_openings: dict[str, list[OpeningMessage]] = {}  # likewise
@@ -237,11 +237,11 @@ class Heads:
         """Return the time of the oldest mail that this batch's answers have not covered so far."""
         if draft.starts_thread:
             return head.waiting_since
-        if self._find_open_thread is None or draft.after_seq is not None:
+        if draft.after_seq is not None:
             return None
         answers = self._mail_answers.setdefault(head.customer, [])
         answers.append(draft)
-        return self._find_open_thread(head.customer, answers)
+        return find_open_time(self._database, head.customer, answers)
 
     def _is_bot(self, name: str | None) -> bool:
         return name is not None and self._statements.is_bot(self._cursor, name)

@@ -29,7 +29,6 @@ import peewee
 import prometheus_client
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.store.cases.closing import ThanksFinder
 from zmqchat.store.db import following
 from zmqchat.store.db.connection_pool import ConnectionPool
 from zmqchat.store.db.dialects.base import MAX_BACKOFF_S, Clock, Dialect, ErrorKind, retry_delays_s
@@ -37,11 +36,9 @@ from zmqchat.store.db.dialects.sqlite_watch import FileWatch
 from zmqchat.store.db.events import Events
 from zmqchat.store.db.ids import MessageIds
 from zmqchat.store.db.queue import Job, JobQueue, MessageJob, ReadMarkJob
-from zmqchat.store.db.records import BotObstacle
 from zmqchat.store.writer.batch import Batch, JobResult
-from zmqchat.store.writer.heads import OpenThreadFinder
 from zmqchat.store.writer.pacing import BUSY_JOBS, CommitPacer
-from zmqchat.store.writer.routing import Router
+from zmqchat.store.writer.rules import StoreRules
 
 log = logging.getLogger(__name__)
 
@@ -94,7 +91,6 @@ class Writer:
         *,
         clock: Clock,
         name_hash: Callable[[str], str],
-        events: Events | None,
         max_jobs: int,
         max_bytes: int,
     ) -> None:
@@ -107,12 +103,7 @@ class Writer:
         self._loop = loop
         self._clock = clock
         self._name_hash = name_hash
-        self.events = events
-        self.router: Router | None = None
-        self.find_open_thread: OpenThreadFinder | None = None
-        self.find_thanks: ThanksFinder | None = None
-        self.find_bot_obstacle: Callable[[str, int], BotObstacle | None] | None = None
-        self.find_receiver_problem: Callable[[str], str | None] | None = None
+        self._rules_and_events: tuple[StoreRules, Events | None] = (StoreRules(), None)
         self._now_ms = 0
         self._ids_lock = threading.Lock()
         self._queue = JobQueue(max_jobs, max_bytes)
@@ -124,6 +115,10 @@ class Writer:
         self._has_tried_commit = False  # for the current batch
         self._thread = threading.Thread(target=self._run, name="store-writer", daemon=True)
         self._thread.start()
+
+    def set_rules(self, rules: StoreRules, events: Events) -> None:
+        """Use these rules, and the event queue of their receivers, from the next batch on."""
+        self._rules_and_events = (rules, events if rules.receivers else None)
 
     def put(self, job: Job) -> bool:
         """Queue a job; return False if the queue is full.
@@ -264,17 +259,8 @@ class Writer:
         return _error_results(jobs, ErrorCode.BUSY, "the node is shutting down")
 
     def _make_batch(self, jobs: Sequence[Job]) -> Batch:
-        return Batch(
-            jobs,
-            self._name_hash,
-            self.events,
-            self._assign_ids,
-            self.router,
-            self.find_thanks,
-            self.find_bot_obstacle,
-            self.find_open_thread,
-            self.find_receiver_problem,
-        )
+        rules, events = self._rules_and_events
+        return Batch(jobs, self.database, rules, self._name_hash, events, self._assign_ids)
 
     def _attempt(self, jobs: Sequence[Job], *, is_retry: bool) -> list[JobResult]:
         batch = self._make_batch(jobs)

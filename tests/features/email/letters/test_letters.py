@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from tests.features.email.answers import shop as answering
 from tests.features.email.intake.shop import ANN, EVE, SALES, SUPPORT, TOM, open_shop
 from tests.features.email.reading.mails import GIF, file, multipart, part
+from tests.store.stores import change_rules
 from tests.support.client import DESK
 from tests.support.mail_servers.accounts import text_of
 from tests.web.one_node import one_node
@@ -39,6 +40,7 @@ from zmqchat.store.models import (
 from zmqchat.store.models.sent_copies import SentCopyTable
 from zmqchat.store.notifications import bell
 from zmqchat.store.outbound.event_queue import claim_all_answers
+from zmqchat.store.writer.routing import Router
 
 PDF = b"%PDF-1.4\nwool"
 MAIL = multipart("mixed", part("Is alpaca safe?"), file(PDF, "application/pdf", "alpaca.pdf"))
@@ -397,9 +399,9 @@ async def test_the_note_about_a_new_mail_has_the_team_of_its_delivery(tmp_path, 
     routing = Routing(visibility="teams", default_team="billing")
     async with open_shop(tmp_path, routing=routing) as shop:
         if cause != "erasure":  # a node applies the current routing
-            shop.store.set_routing([], Routing())
+            change_rules(shop.store, router=None)
         await write(shop, **NEW, deliverAt=shop.services.clock.now_ms() + 3_600_000)
-        shop.store.set_routing(shop.services.config.teams, routing)
+        change_rules(shop.store, router=Router(shop.services.config.teams, routing))
         if cause == "loss":
             await shop.store.write(lose_commits)
             await shop.services.chat.scheduled.recover()

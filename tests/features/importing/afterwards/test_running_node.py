@@ -15,7 +15,7 @@ from tests.features.persons.customers import PAULA, Customers
 from tests.features.privacy.copies import run_retention
 from tests.outbound.mailing import AFTER_MS, answers, mail_settings, mailer
 from tests.outbound.smtp_server import SmtpServer, text_of
-from tests.store.stores import draft, store_draft
+from tests.store.stores import change_rules, draft, store_draft
 from tests.support.accounts import ask, connected, data_of, error_of
 from tests.web.one_node import one_node
 from tests.web.teams import call, configure, request
@@ -79,7 +79,7 @@ async def test_old_history_is_found_counted_and_expires(tmp_path, db):
 async def test_desks_get_one_event_and_receivers_none(tmp_path):
     async with world(tmp_path) as here:
         store, chat = here.node.services.store, here.node.services.chat
-        store.set_receivers([Receiver("hook", frozenset(EventKind))])
+        change_rules(store, receivers=[Receiver("hook", frozenset(EventKind))])
         desk = await connected(here.url, here["anna"])
         await chat.imports.check()
         await store.write(move_in, *(history(f"c{n}", MAY_2015_MS, "Hello?") for n in range(20)))

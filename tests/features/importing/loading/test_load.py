@@ -21,6 +21,7 @@ from tests.features.importing.loading.histories import (
 )
 from tests.features.privacy.copies import erase, places
 from tests.store.stores import draft, opened, store_draft
+from zmqchat.config.sections.data import Masking
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.records import Account, ChannelAddress, File, SavedReply
 from zmqchat.features.importing.format.report import ImportCounts
@@ -42,7 +43,7 @@ REPLY = SavedReply(name="hello", texts={"en": "Hello"})
 
 
 def call(db, function, *args, **options):
-    with open_database(db.url) as transactions:
+    with open_database(db.url, masking=Masking()) as transactions:
         return function(transactions, *args, **options)
 
 

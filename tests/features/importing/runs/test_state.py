@@ -8,6 +8,7 @@ from msgspec.structs import replace
 from tests.features.privacy.copies import TEXT, erase, places, run_retention
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.config import Retention
+from zmqchat.config.sections.data import Masking
 from zmqchat.features.importing.runs import state
 from zmqchat.features.importing.runs.state import RunState
 from zmqchat.features.importing.sources.request import ImportRequest
@@ -18,7 +19,7 @@ REQUEST = ImportRequest("archive")
 
 @pytest.fixture
 def transactions(db):
-    with open_database(db.url) as opened_database:
+    with open_database(db.url, masking=Masking()) as opened_database:
         yield opened_database
 
 

@@ -147,8 +147,7 @@ class SteppedTalk(Talk):
         self.channel = MessengerChannel(context, pager, lambda name: name)
         self.channels = Channels(context, lambda *_: None, lambda: None)
         self.channels.add_kind(ChannelKind("pager", lambda: {CHANNEL: self.channel}, None))
-        self.channels.update()
-        store.set_receivers([self.channels.receiver])
+        self.channels.update([])
 
     async def step(self):
         """Make one attempt, if anything is queued."""

@@ -29,6 +29,7 @@ from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import conversation_lists
 from zmqchat.store.models import ErasureTable
 from zmqchat.store.writer.batch import Batch
+from zmqchat.store.writer.rules import StoreRules
 
 
 @pytest.fixture
@@ -73,7 +74,9 @@ async def test_concurrent_batches_do_not_deadlock(db: TempMysql) -> None:
         ]
         with database.connection_context(), database.atomic():
             cursor = RendezvousCursor(database.cursor(), meeting)
-            Batch(jobs, str).write(cursor, dialect.statements, 1, is_retry=False)
+            Batch(jobs, database, StoreRules(), str).write(
+                cursor, dialect.statements, 1, is_retry=False
+            )
 
     async with opened(db) as store:
         for name in ("a", "b"):
@@ -93,7 +96,7 @@ async def test_erasure_waits_for_running_batch(db: TempMysql) -> None:
         database = dialect.database(for_writing=True)
         with database.connection_context(), database.atomic():
             jobs: list[Job] = [MessageJob(draft("u1", "hi"), print, 0, message_id=2**40)]
-            batch = Batch(jobs, store.name_hash)
+            batch = Batch(jobs, database, StoreRules(), store.name_hash)
             batch.write(database.cursor(), dialect.statements, 1, is_retry=False)
             erasing_it = asyncio.ensure_future(asyncio.to_thread(_erase, db, "u1"))
             await asyncio.wait([erasing_it], timeout=0.2)

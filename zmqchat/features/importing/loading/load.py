@@ -59,7 +59,7 @@ def load(
     ``on_progress`` is called often, and never in a transaction. It may raise to stop the import.
     """
     report = ImportReport(dry_run=dry_run)
-    transactions.masks_card_numbers = config.masking.card_numbers
+    transactions.masking = config.masking
 
     def on_source_progress(done: int, total: int | None) -> None:
         if report.phase == "scanning":

@@ -80,9 +80,8 @@ def _describe(error: Exception) -> str:
 
 def _store_result(job: ImportJob, run: ImportRun) -> None:
     try:
-        with open_database(job.config.database) as transactions:
+        with open_database(job.config.database, masking=job.config.masking) as transactions:
             transactions.node = run.node
-            transactions.masks_card_numbers = job.config.masking.card_numbers
             state.finish(transactions, run, job.actor)
     except StartError as error:
         log.warning("cannot store the import's result, it will appear as interrupted: %s", error)

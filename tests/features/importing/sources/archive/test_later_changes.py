@@ -11,6 +11,7 @@ from tests.features.importing.sources.archive.archives import (
     write_archive,
 )
 from tests.features.privacy.copies import erase, places
+from zmqchat.config.sections.data import Masking
 from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
 from zmqchat.features.replies import queries as replies
@@ -80,7 +81,7 @@ def test_a_dry_run_counts_a_missing_file_like_the_import(db, tmp_path):
 
 
 def test_an_erased_address_stays_blocked_after_a_restore(db, tmp_path):
-    with open_database(db.url) as transactions:
+    with open_database(db.url, masking=Masking()) as transactions:
         backup.save(db.url, tmp_path / "backup")
         customer_profile.update(transactions, "visitor", {"proven": CustomerAttributes(ADDRESS)})
     erase(db, "visitor")
