@@ -24,6 +24,9 @@ def present(markup, plain="", **options):
         "<a href=https://a.example><span style=background:yellow>Stove</span></a>",
         "<font color=green size=1>Stove</font>",
         "<p style=color:red>Stove",
+        "Stove <font color=red>✗</font>",
+        "<table border=1><tr><td>Tent<td>1<tr><td style=color:red>Stove<td>2</table>",
+        "<table border=1><tr><td>Tent<td>1<tr><td bgcolor=#00B0F0>Stove<td>2</table>",
         f"{TEMPLATE}<h1 style=color:#ff0000>Sale</h1><font color=#ff0000>Stove</font>",
         "<table border=1><tr><td>Tent<td>1<tr bgcolor=yellow><td>Stove<td>2</table>",
     ],
@@ -41,6 +44,9 @@ def test_a_mark_is_drawn_or_reported(marked):
         ("External. <mark>Stove</mark>", "This is external. Stove"),
         ("Tent<p style=background:yellow>Stove", ""),
         ("Tent <span style=background:silver>Stove</span>", ""),
+        ("Tent <span style=background:black>Stove</span>", ""),
+        ("Tent <span style=background-color:rgb(217,217,217)>Stove</span>", ""),
+        ("Tent<p style=background:yellow;padding:2px>Stove", ""),
     ],
 )
 def test_marks_that_no_layout_has_are_reported(markup, plain):

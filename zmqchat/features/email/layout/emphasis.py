@@ -22,7 +22,12 @@ from zmqchat.features.email.text.vocabulary import SIGN_OFF
 _PHRASES = {"span", "font", "mark", "b", "strong", "i", "em", "u", "s", "ins", "del"}
 _LINES = {"p", "div", "li"}
 _BOX = re.compile(r"(?:padding|border)[\w-]*+:[^;1-9]*+[1-9]")  # a button, a badge or a banner
-_GREY_MARKER = re.compile(r"silver|(?:light|dark)?gr[ae]y|#c0c0c0|rgb\((153|192|204), ?\1, ?\1\)")
+# From black to #dfdfdf. Paler greys are the ground of pasted text.
+_GREY_MARKER = re.compile(
+    r"black|silver|(?:light|dark)?gr[ae]y|#([0-9a-d][0-9a-f]?)\1\1"
+    r"|rgb\((1?\d?\d|2[01]\d), ?\2, ?\2\)"
+)
+_PURE_YELLOW = re.compile(r"yellow|#ffff00|rgb\(255, ?255, ?0\)")
 _OUTLOOK_REPLY = re.compile(r"#1f497d|rgb\(31, ?73, ?125\)|navy|#000080")  # its default colours
 _GMAIL_QUOTE = re.compile(r"#500050|rgb\(80, ?0, ?80\)")
 _PURE_RED = re.compile(r"red|#ff0000|rgb\(255, ?0, ?0\)")  # what most people mark with
@@ -72,7 +77,9 @@ def _list_shaded(outline: Outline) -> Iterator[Emphasis]:
         counts = Counter(box.hue for box in boxes)
         for box in boxes:
             is_top = bool(rows[0]) and box.end <= rows[0][-1].end
-            is_design = box.hue == "blue" or (is_top and box.hue != "yellow")
+            is_design = (box.hue == "blue" and counts["blue"] > 1) or (
+                is_top and box.hue != "yellow"
+            )
             if box.hue and not (is_design or box.is_heading) and counts[box.hue] < len(boxes):
                 yield Emphasis("shaded", box.hue, text[box.start : box.end])
 
@@ -150,7 +157,8 @@ class _EmphasisReader:
     def _set_colour(self, scope: _Scope, colour: str) -> _Scope:
         if colour == "inherit":
             return scope
-        hue, is_edited = read_hue(colour), _is_edited(scope)
+        is_red_cell = scope.element.tag in ("td", "tr") and _PURE_RED.fullmatch(colour)
+        hue, is_edited = read_hue(colour), is_red_cell or _is_edited(scope)
         is_default = _OUTLOOK_REPLY.fullmatch(colour) or _GMAIL_QUOTE.fullmatch(colour)
         if scope.tables > 1 and not (is_edited or _PURE_RED.fullmatch(colour)):
             self._brand.add(colour)
@@ -163,7 +171,8 @@ def _set_background(scope: _Scope, background: str) -> _Scope:
     hue = "grey" if is_grey else read_hue(background)
     if not hue or (hue == scope.ground and hue != "yellow"):  # pasted text repeats its ground
         return scope
-    return scope._replace(ground=hue, highlight=hue if _is_edited(scope) else "")
+    is_yellow_line = scope.element.tag in _LINES and _PURE_YELLOW.fullmatch(background)
+    return scope._replace(ground=hue, highlight=hue if is_yellow_line or _is_edited(scope) else "")
 
 
 def _is_edited(scope: _Scope) -> bool:

@@ -20,6 +20,8 @@ from zmqchat.features.email.layout.records import (
 )
 from zmqchat.features.email.text.html import read_outline
 
+_SIGNS = "✓✔✗✘←→"  # that people add as marks
+
 
 def make_presentation(source: LayoutSource, clean: Callable[[str], str]) -> Presentation:
     """Make the layout, and compare it with the HTML. ``clean`` removes secrets from a text."""
@@ -65,4 +67,4 @@ def _read_drawn(source: LayoutSource, layout: Layout | None) -> dict[tuple[str, 
 
 
 def _to_letters(text: str) -> str:
-    return "".join(filter(str.isalnum, text.casefold()))
+    return "".join(char for char in text.casefold() if char.isalnum() or char in _SIGNS)
