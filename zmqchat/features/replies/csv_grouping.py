@@ -25,7 +25,7 @@ def apply_headings(edit: LibraryEdit, rows: list[CsvRow], warnings: list[str]) -
             if row.title:
                 warnings.append(f"line {row.line}: {row.title[:40]!r} is read as a section")
         else:
-            yield row if row.translations("section") else CsvRow(row.line, row.cells | section)
+            yield row if row.translations("section") else row._replace(cells=row.cells | section)
 
 
 def _has_titles_as_headings(edit: LibraryEdit, rows: list[CsvRow]) -> bool:

@@ -154,7 +154,7 @@ def _with_languages(row: CsvRow, default: str) -> CsvRow:
             detail = f"two columns have a {field} in {language}; add the language to both headings"
             raise Refused(ErrorCode.BAD_ARGUMENT, detail)
     renamed = {CsvColumn(one): CsvColumn(one, language) for one in TRANSLATED}
-    return CsvRow(row.line, {renamed.get(one, one): cell for one, cell in row.cells.items()})
+    return row._replace(cells={renamed.get(one, one): cell for one, cell in row.cells.items()})
 
 
 def _to_fields(

@@ -148,7 +148,9 @@ def open_since(case: CaseState) -> int | None:
 
 
 def answered(wait: Wait, answer: Answer) -> Wait:
-    return Wait(wait.since, answer.at, WaitEnd.ANSWERED, answer.author, answer.by_bot, wait.id)
+    return replace(
+        wait, ended_at=answer.at, reason=WaitEnd.ANSWERED, agent=answer.author, by_bot=answer.by_bot
+    )
 
 
 def answer_last(case: CaseState, answer: Answer, asked_at: int | None = None) -> CaseState:

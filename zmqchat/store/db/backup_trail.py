@@ -37,7 +37,7 @@ class BackupTrail(NamedTuple):
         return f"{self.epoch}:{self.number}:{'.'.join(self.marks)}"
 
     def with_mark(self, mark: str) -> BackupTrail:
-        return BackupTrail(self.epoch, self.number + 1, (mark, *self.marks)[:MAX_MARKS])
+        return self._replace(number=self.number + 1, marks=(mark, *self.marks)[:MAX_MARKS])
 
     def contradicts(self, earlier: BackupTrail) -> bool:
         """Return whether one database cannot have had both trails, which are of one epoch."""

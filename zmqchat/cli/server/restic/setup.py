@@ -6,6 +6,7 @@ import contextlib
 from collections.abc import Iterator
 
 import click
+from msgspec.structs import replace
 
 from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.server import backups
@@ -125,7 +126,7 @@ def use_target(layout: ServerLayout, target: BackupTarget | None) -> None:
         allow_folder(layout, target.folder if target else None)
     if target != current.offsite:
         (layout.backups / backups.OFFSITE_STAMP).unlink(missing_ok=True)
-    ResticSettings(current.recovery_key, target).write(layout)
+    replace(current, offsite=target).write(layout)
     with open_database(load_config(layout.config)) as transactions:
         update = backup_health.expect if target else backup_health.forget
         update(transactions, backup_health.OFFSITE)

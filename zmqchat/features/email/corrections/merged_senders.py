@@ -77,7 +77,7 @@ def repair_next(transactions: Transactions, progress: Progress) -> Progress | No
     settled_ms = transactions.now_ms() - OVERLAP_MS
     settled, customers = None, dict[str, None]()
     for at_ms, row_id, customer, has_tag in rows:
-        progress = Progress(progress.imported_at, at_ms, row_id)
+        progress = progress._replace(at_ms=at_ms, row_id=row_id)
         settled = progress if at_ms < settled_ms else settled
         if has_tag:
             customers[customer] = None
