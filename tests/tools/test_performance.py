@@ -23,18 +23,6 @@ def test_only_the_marked_paragraph_is_replaced():
     )
 
 
-def test_some_parts_replace_only_their_tables_and_name_their_commit():
-    result = summary([{"faults": {"count": 7, "messages": 77, "wrong": 0}}])
-    paragraphs = tables.format_some(result, "abc", {"cores": 2, "cpu": "Z80", "python": "3"})
-    before = tables.PAGES[0].read_text()
-    after = tables.replace_marked(before, paragraphs)
-    assert set(after.splitlines()) - set(before.splitlines()) == {
-        "*Faults per run*: commit abc, with Python 3, on 2 cores (Z80).",
-        "| 7 | 77 | 0 |",
-    }
-    assert "\nCommit " in after
-
-
 def test_the_command_writes_every_table_of_the_page():
     performance, installation = (page.read_text() for page in tables.PAGES)
     marked = [name for _, name in tables.MARKED.findall(performance + installation)]

@@ -6,7 +6,6 @@ import json
 import subprocess
 import sys
 import time
-from collections.abc import Sequence
 from pathlib import Path
 
 import click
@@ -22,35 +21,29 @@ from tests.tools.performance.parts import PARTS, Folders
 @click.command()
 @click.argument("folder", type=click.Path(file_okay=False, resolve_path=True, path_type=Path))
 @click.option("--write", is_flag=True, help="Also replace the tables in the manual.")
-@click.option("--only", type=click.Choice(list(PARTS)), multiple=True, help="A part; repeatable.")
-def main(folder: Path, write: bool, only: Sequence[str]) -> None:
+def main(folder: Path, write: bool) -> None:
     """Measure all figures of docs/operators/performance.md, and print its tables.
 
     Run it as root on an idle machine. It needs the programs of scripts/test --long and of
     scripts/bench --peers. FOLDER keeps the generated data and the figures of each finished part.
-    A repeated command measures only the missing parts, unless the package has changed. To repeat a
-    part, as after changing its tool, delete its JSON file.
+    After an interruption, a repeated command continues with the missing parts of the same commit.
     """
     if _git("status", "--porcelain", "zmqchat"):
         raise click.ClickException("zmqchat has uncommitted changes, but figures name a commit")
     commit = _git("rev-parse", "--short=8", "HEAD")
-    kept = folder / _git("rev-parse", "--short=8", "HEAD:zmqchat")
+    kept = folder / commit
     kept.mkdir(parents=True, exist_ok=True)
-    result = _measure(only or list(PARTS), kept)
-    format_tables = tables.format_some if only else tables.format_all
-    paragraphs = format_tables(result, commit, report.machine(kept))
-    if not paragraphs:
-        raise click.ClickException(f"these parts fill no whole table; their figures are in {kept}")
+    paragraphs = tables.format_all(_measure(kept), commit, report.machine(kept))
     print(*paragraphs.values(), sep="\n\n")
     if write:
         for page in tables.PAGES:
             page.write_text(tables.replace_marked(page.read_text(), paragraphs))
 
 
-def _measure(names: Sequence[str], kept: Path) -> report.Summary:
+def _measure(kept: Path) -> report.Summary:
     result: report.Summary = {}
     failures = []
-    for name in names:
+    for name in PARTS:
         try:
             result |= report.summary(_measure_once(name, kept))
         except Exception as error:  # noqa: BLE001 - the other parts are still worth measuring

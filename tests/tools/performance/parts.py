@@ -22,20 +22,14 @@ from tests.tools.bench.load import Figures
 from tests.tools.bench.report import Run
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
-from tests.tools.faults import promises
-from tests.tools.faults.databases import SqliteFile
-from tests.tools.faults.site import Site
-from tests.tools.growth import desk, queries
-from tests.tools.growth.stores import history_file, history_server
+from tests.tools.growth import queries
+from tests.tools.growth.stores import history_file
 from tests.tools.performance.tables import FAILOVERS
 from tests.tools.restarts import scenario
 
 RUNS = 3
 CONVERSATIONS = 200_000
-# The manual's text names these sizes.
-SETTINGS = Settings(
-    seconds=3, old_mails=10_000, mail_rounds=2, import_sizes=(50_000,), attachments_mb=100, nights=2
-)
+SETTINGS = Settings(seconds=3)
 
 
 class Folders(NamedTuple):
@@ -59,17 +53,9 @@ def speed(folders: Folders) -> list[Run]:
     return alternate(("steady", "windowed"), builds, SETTINGS, folders.scratch, RUNS)
 
 
-def node(folders: Folders) -> list[Run]:
+def connections(folders: Folders) -> list[Run]:
     settings = SETTINGS._replace(messages=5000, warm_up=1000)
-    return alternate(("idle", "connects", "webhook"), [CHECKOUT], settings, folders.scratch, RUNS)
-
-
-def large_jobs(folders: Folders) -> list[Run]:
-    return alternate(("mail", "import", "moving"), [CHECKOUT], SETTINGS, folders.scratch, RUNS)
-
-
-def backups(folders: Folders) -> list[Run]:
-    return alternate(("backups",), [CHECKOUT], SETTINGS, folders.scratch, RUNS)
+    return alternate(("connects",), [CHECKOUT], settings, folders.scratch, RUNS)
 
 
 def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
@@ -82,9 +68,7 @@ def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
 
 def searches(folders: Folders) -> list[Run]:
     store = history_file(folders.kept, CONVERSATIONS)
-    with history_server(store) as server:
-        urls = {"sqlite": f"sqlite:///{store}", "mariadb": server}
-        return [{name: _time_queries(url) for name, url in urls.items()} for _ in range(RUNS)]
+    return [{"sqlite": _time_queries(f"sqlite:///{store}")} for _ in range(RUNS)]
 
 
 def _time_queries(url: str) -> Figures:
@@ -95,14 +79,6 @@ def _time_queries(url: str) -> Figures:
         "slowest_ms": max(times_ms),
         "errors": sum(timing.count == queries.FAILED for timing in timings),
     }
-
-
-def desk_steps(folders: Folders) -> list[Run]:
-    store = history_file(folders.kept, CONVERSATIONS)
-    samples = asyncio.run(desk.measure(store, folders.scratch, RUNS))
-    names = ["_".join(key) for key in samples]
-    runs = zip(*samples.values(), strict=True)
-    return [{"desk": dict(zip(names, values, strict=True))} for values in runs]
 
 
 def presence(folders: Folders) -> list[Run]:
@@ -129,20 +105,6 @@ async def _kill_and_freeze(processes: ClusterProcesses) -> Figures:
     return figures
 
 
-def lost_frames(folders: Folders) -> list[Run]:
-    database = SqliteFile(folders.scratch, small_disk=False)
-    with Site(folders.scratch, database, nodes=2, lossy=True) as site:
-        return [_lose_frames(site) for _ in range(RUNS)]
-
-
-def _lose_frames(site: Site) -> Run:
-    run = {}
-    for what, measure, limit_s in promises.PROMISES:
-        seconds = asyncio.run(measure(site))
-        run[what] = {"seconds": seconds, "errors": int(seconds > limit_s)}
-    return run
-
-
 def faults(folders: Folders) -> list[Run]:
     return [{"faults": _inject(seed, folders.scratch)} for seed in range(1, RUNS + 1)]
 
@@ -162,16 +124,11 @@ def _inject(seed: int, folder: Path) -> Figures:
 
 PARTS: dict[str, Callable[[Folders], list[Run]]] = {
     "conversations": partial(cluster, ("sqlite", "teams")),
-    "further-loads": partial(cluster, ("next", "messages", "sparse", "views")),
+    "further-loads": partial(cluster, ("messages", "views")),
     "failovers": partial(cluster, FAILOVERS),
-    "surge": partial(cluster, ("surge",)),
     "speed": speed,
-    "node": node,
+    "connections": connections,
     "searches": searches,
-    "desk": desk_steps,
-    "large-jobs": large_jobs,
-    "backups": backups,
     "presence": presence,
-    "lost-frames": lost_frames,
     "faults": faults,
 }
