@@ -2,7 +2,7 @@
 
 import pytest
 
-from scripts.reference import limits
+from scripts.reference import commands, limits, metrics
 from scripts.reference.configuration import EXAMPLE, FILE, VALUES, text
 from tests.config.loading import load_text
 from zmqchat.config.formats import SHIFTS, ValueFormat
@@ -16,6 +16,14 @@ def test_file_is_up_to_date():
 
 def test_limits_are_up_to_date():
     assert limits.FILE.read_text() == limits.text(), "run scripts/limits"
+
+
+def test_commands_are_up_to_date():
+    assert commands.FILE.read_text() == commands.text(), "run scripts/commands"
+
+
+async def test_metrics_are_up_to_date():
+    assert metrics.FILE.read_text() == await metrics.text(), "run scripts/metrics"
 
 
 def test_example_loads(tmp_path):

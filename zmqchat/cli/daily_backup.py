@@ -28,7 +28,7 @@ LONGEST_RETRY_S = 900
 _DAY_S = 24 * 3600
 
 snapshot_option = click.option(
-    "--snapshot", metavar="ID", help="Use this backup instead of the newest sound one."
+    "--snapshot", metavar="ID", help="Use this backup instead of the newest intact one."
 )
 offsite_option = click.option("--offsite", is_flag=True, help="Read the off-site backups.")
 read_all_option = click.option(

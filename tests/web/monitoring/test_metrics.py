@@ -48,12 +48,12 @@ def rules() -> list[dict[str, Any]]:
 
 
 async def test_referenced_metrics_exist(tmp_path: Path) -> None:
-    """Checks the dashboard and the alerts; monitoring.md must list exactly the existing metrics."""
+    """Checks the dashboard and the alerts; metrics.md must list exactly the existing metrics."""
     known = await exposed(tmp_path)
     named = {name for expression in expressions() for name in NAME.findall(expression)}
     assert named
     assert named - known == set()
-    told = set(NAME.findall((DOCS / "operators/monitoring.md").read_text()))
+    told = set(NAME.findall((DOCS / "reference/metrics.md").read_text()))
     plain = {re.sub("_(bucket|sum|count)$", "", name) for name in known}
     assert told - plain == set()
     assert {name for name in plain - told if name.startswith("zmqchat")} == set()
