@@ -14,10 +14,10 @@ TABLES = {one.name: one for one in (*datasets.DATASETS, *DATA.datasets) if isins
 
 
 def test_every_field_is_documented():
-    manual = (Path(__file__).parents[3] / "docs/developers/archive-format.md").read_text()
+    manual = (Path(__file__).parents[3] / "docs/reference/archive.md").read_text()
     rows = dict(re.findall(r"^\| `([\w-]+)` \|(.*)", manual, re.MULTILINE))
     for name, dataset in TABLES.items():
-        assert name in rows, "add a row to docs/developers/archive-format.md"
+        assert name in rows, "add a row to docs/reference/archive.md"
         added = {"customer-details": {"unsubscribed"}, "waits": {"countedSince"}}.get(name, set())
         assert set(re.findall(r"`(\w+)`", rows[name])) == set(dataset.fields) | added, name
 

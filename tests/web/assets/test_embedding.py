@@ -15,6 +15,7 @@ from zmqchat.web.assets.bundle import PAGES_DIR
 
 ROOT = Path(__file__).parents[3]
 TEXT = (ROOT / "docs/developers/embed.md").read_text(encoding="utf-8")
+REFERENCE = (ROOT / "docs/reference/widget.md").read_text(encoding="utf-8")
 EXAMPLE = (ROOT / "docs/example-host.html").read_text(encoding="utf-8")
 WIDGET = (PAGES_DIR / "widget/widget.js").read_text(encoding="utf-8")
 SECRET = "s" * 64
@@ -59,10 +60,10 @@ def test_every_call_and_event_is_documented() -> None:
     """The tables match the script, and the examples use every event."""
     methods = WIDGET[WIDGET.index("const methods = {") :]
     calls = re.findall(r"^    (\w+)(?:\(.*\) \{|: \(\) =>)", methods, re.MULTILINE)
-    assert sorted(re.findall(r'^\| `zmqchat\("(\w+)"', TEXT, re.MULTILINE)) == sorted(calls)
+    assert sorted(re.findall(r'^\| `zmqchat\("(\w+)"', REFERENCE, re.MULTILINE)) == sorted(calls)
     events = sorted(set(re.findall(r'emit\("(\w+)"', WIDGET)))
-    assert sorted(re.findall(r"^\| `(\w+)` \| `\{", TEXT, re.MULTILINE)) == events
-    assert sorted(set(re.findall(r'zmqchat\("on", "(\w+)"', TEXT))) == events
+    assert sorted(re.findall(r"^\| `(\w+)` \| `\{", REFERENCE, re.MULTILINE)) == events
+    assert sorted(set(re.findall(r'zmqchat\("on", "(\w+)"', REFERENCE))) == events
     listed = re.search(r"for \(const event of \[(.*?)\]\)", EXAMPLE)
     assert listed is not None
     assert sorted(re.findall(r'"(\w+)"', listed[1])) == events
