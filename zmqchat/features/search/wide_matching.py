@@ -171,7 +171,10 @@ class WideMatching:
         return QueryPlan(scope._replace(hints=hints), join_terms(required), self._post_filter)
 
     def _post_filter(self, rows: Iterator[SourceRow]) -> Iterator[SourceRow]:
-        """Keep the rows whose text has all that their metadata lacks; stop at `MAX_CHECKED`."""
+        """Keep the rows whose text has all that their metadata lacks; stop at `MAX_CHECKED`.
+
+        A row without a time is no match: it marks where the next page continues.
+        """
         size, count = min(BATCH_ROWS, self._query.limit + 1), 0
         while batch := list(itertools.islice(rows, size)):
             names = sorted({row.position.conversation for row in batch})

@@ -1,4 +1,4 @@
-"""One pure function decides where a mail belongs; see docs/owners/mail-rules.md.
+"""One pure function decides where a mail belongs; see docs/reference/mail-rules.md.
 
 Anyone can type another person's address into the chat, or into ``From``. Neither may give them
 that person's mail, or a copy of the answers.

@@ -1,4 +1,4 @@
-"""Checks the sender of a mail, and decides where its answers go; see docs/owners/mail-rules.md."""
+"""Checks the sender of a mail, and decides where its answers go; see docs/reference/mail-rules.md."""
 
 from __future__ import annotations
 

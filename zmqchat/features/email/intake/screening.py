@@ -1,4 +1,4 @@
-"""Decides which mail is set aside; see docs/owners/mail-rules.md. In doubt, it comes in."""
+"""Decides which mail is set aside; see docs/reference/mail-rules.md. In doubt, it comes in."""
 
 from __future__ import annotations
 

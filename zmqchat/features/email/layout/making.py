@@ -38,7 +38,7 @@ from urllib.parse import unquote
 from zmqchat.features.email.layout import grids, pictures
 from zmqchat.features.email.layout.matching import (
     ABSENT,
-    STRIKE,
+    STRIKE_DELIMITER,
     Insertion,
     Matching,
     NoLayoutError,
@@ -141,7 +141,7 @@ class _Builder:
             self._hide(found.start(), found.start(1))
             self._hide(found.end(1), found.end())
         # Each remaining MARK ends the rule under a table's header.
-        if STRIKE.sub("", self._text).count(MARK) > len(self._layout.tables):
+        if STRIKE_DELIMITER.sub("", self._text).count(MARK) > len(self._layout.tables):
             raise NoLayoutError("a table is not in the HTML")
 
     def _add_run(self, run: Run) -> None:
@@ -155,7 +155,7 @@ class _Builder:
                 return
             if value == self._text[start:end]:
                 value = found
-        elif run.kind == "raised" and self._matching.is_inserted(start - 1, "^"):
+        elif run.kind == "raised" and self._matching.is_unmatched_sign(start - 1, "^"):
             self._hide(start - 1, start)
         elif run.kind in ("bold", "italic", "underlined"):
             self._hide_emphasis(start, end)
@@ -206,7 +206,7 @@ class _Builder:
         for line in _LINE.finditer(self._text, start, end):
             for offset in (line.start(), line.end() - 1):
                 is_bullet = self._text[offset + 1 : offset + 2] == " "
-                if self._matching.is_inserted(offset, "*") and not is_bullet:
+                if self._matching.is_unmatched_sign(offset, "*") and not is_bullet:
                     self._hide(offset, offset + 1)
 
     def _count_emphasis_signs(self, offset: int, step: int) -> int:
@@ -217,7 +217,7 @@ class _Builder:
         return count
 
     def _is_emphasis_sign(self, offset: int) -> bool:
-        return self._matching.is_inserted(offset, _EMPHASIS)
+        return self._matching.is_unmatched_sign(offset, _EMPHASIS)
 
     def _add_picture(self, image: Image, cell: Cell | None) -> None:
         """Add a picture at its placeholder, such as ``[cid:a]``, or else beside its text."""

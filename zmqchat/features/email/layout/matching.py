@@ -18,7 +18,7 @@ The body is mapped to the stored text line by line, and the HTML to the body cha
 [6, 7, 18, 19, -1, -1, -1]
 >>> matching.insertions  # "[cid:a]", after two characters of the HTML
 [Insertion(start=10, end=17, position=2)]
->>> matching.is_inserted(5, "*")  # single signs are only left unmatched
+>>> matching.is_unmatched_sign(5, "*")  # single signs are only left unmatched
 True
 """
 
@@ -35,7 +35,7 @@ from zmqchat.features.email.text.outline import Outline
 from zmqchat.protocol.formatted_text import MARK
 
 ABSENT = -1  # instead of an offset: the stored text lacks the character
-STRIKE = re.compile(f"{MARK}~~|~~{MARK}")
+STRIKE_DELIMITER = re.compile(f"{MARK}~~|~~{MARK}")
 RULE = rf"\|(?: --- \|){{1,100}}{MARK}"
 
 _LINE = re.compile(r"\S(?:.*\S)?")
@@ -43,7 +43,7 @@ _SPACE = re.compile(r"\s*")
 _BULLET = re.compile(rf"(?<![^\s>])(?:(?:{LABEL}|[a-zA-Z]{{2}})[.)]|[-*o•])(?=\s)")
 # What a converter writes for links, pictures and tables. A scan ends at the next opening sign.
 _INSERTION = re.compile(
-    rf"{STRIKE.pattern}|{RULE}|&(?:nbsp|lt|gt|amp|quot);"
+    rf"{STRIKE_DELIMITER.pattern}|{RULE}|&(?:nbsp|lt|gt|amp|quot);"
     r"|<\s?(?:https?://|mailto:|tel:)[^<>]++>|<[!-;=?-~]++>|<[^<>\n]{1,99}\.[a-zA-Z]{3,4}>"
     r"|\( ?(?:https?://|mailto:|tel:)(?:[^\s()]|\([^\s()]*\))+ ?\)|\(\+?[0-9-]{3,20}\)"
     r"|\[[^\[\]]*+\]"
@@ -81,7 +81,7 @@ class Matching:
         offsets = [offset for offset in self.offsets[start:end] if offset != ABSENT]
         return (offsets[0], offsets[-1] + 1) if offsets else None
 
-    def is_inserted(self, offset: int, signs: str) -> bool:
+    def is_unmatched_sign(self, offset: int, signs: str) -> bool:
         """Whether the text has one of these signs here, and the HTML does not."""
         is_inside = 0 <= offset < len(self.text)
         return is_inside and self.text[offset] in signs and not self.is_matched[offset]

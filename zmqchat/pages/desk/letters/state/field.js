@@ -4,7 +4,8 @@
  * `#selectLetter` has the order of precedence. The `Editor` does all DOM work.
  *
  * Only the agent chooses the recipient. If it changes in any other way, the field is released
- * (blurred), so that further keystrokes cannot reach the wrong person. For example:
+ * (blurred), so that further keystrokes cannot reach the wrong person. "Send and done" from one
+ * e-mail to the next counts as a choice. For example:
  *
  *   event                                  the field edits      focus
  *   the agent opens Ann's e-mail           an answer to Ann     yes
@@ -199,7 +200,7 @@ export class Field {
     if (!previous || isChosen) return;
     if (hasSwitched) this.#onLeft(editor, previous);
     if (this.#shown && hasRecipientChanged(previous, this.#shown)) {
-      this.#justSentId = ""; // the field only seems unused now
+      this.#justSentId = ""; // the agent may still be typing, so the blur is no sign of idleness
       editor.release();
     }
   }
