@@ -1,4 +1,4 @@
-"""Checks the sender of a mail, and decides where its answers go; see docs/reference/mail-rules.md."""
+"""Checks a mail's sender, and decides where its answers go; see docs/reference/mail-rules.md."""
 
 from __future__ import annotations
 
