@@ -103,7 +103,7 @@ def test_an_outage_does_not_choose_an_older_backup():
 
 
 def test_nothing_is_chosen_without_a_sound_database():
-    with pytest.raises(StartError, match="no backup has a sound database"):
+    with pytest.raises(StartError, match="no backup has an intact database"):
         choose_snapshot(with_tags("", "inconsistent"), None, lambda _: False)
 
 

@@ -109,7 +109,7 @@ def _find_sound(
         remaining = remaining[1:]
         if remaining:  # the skipped one may have been a restore, which had ended a fork
             remaining = _choose_history(remaining)
-    raise _refusal("no backup has a sound database", history)
+    raise _refusal("no backup has an intact database", history)
 
 
 def _refusal(cause: str, snapshots: Sequence[ResticSnapshot], joint: str = ";") -> StartError:

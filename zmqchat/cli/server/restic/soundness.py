@@ -25,7 +25,7 @@ def stage_if_sound(repository: ResticRepository, staging: Path, snapshot: Restic
         click.echo(f"warning: skipping {snapshot.id[:8]}: {problem}", err=True)
         shutil.rmtree(staging)
         return False
-    click.echo("its database is sound", err=True)
+    click.echo("its database is intact", err=True)
     if not repository.is_local:  # a local one has no objects; the restore looks into the bucket
         _warn_of_missing_files(repository, file)
     return True
