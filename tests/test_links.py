@@ -44,7 +44,7 @@ def test_references_in_source_and_examples():
     references = [
         (file, reference)
         for file in sorted({*files, *PAGES, ROOT / "nodes.yaml"})
-        if file.is_file() and file.suffix not in {".png", ".pyc"}
+        if file.is_file() and file.suffix not in {".gif", ".png", ".pyc"}
         for reference in REFERENCE.findall(file.read_text(encoding="utf-8", errors="replace"))
     ]
     assert len(references) > 50

@@ -9,11 +9,15 @@ import tempfile
 from pathlib import Path
 
 import click
-from playwright.sync_api import sync_playwright
+from playwright.sync_api import Browser, expect, sync_playwright
 
 from tests.support.isolation import locate
+from tests.support.processes import PATIENCE_S
+from tests.tools.screenshots.animations import ANIMATIONS
 from tests.tools.screenshots.pictures import PICTURES, capture
-from tests.tools.screenshots.studio import SCALE, open_studio
+from tests.tools.screenshots.recording import MAX_BYTES
+from tests.tools.screenshots.studio import ORIGIN, SCALE, open_studio
+from zmqchat.demo.shop.content import SITE
 
 FOLDER = Path(__file__).parents[3] / "docs/screenshots"
 TOOLS = {"pngquant": "pngquant", "fc-list": "fontconfig"}  # with their Debian packages
@@ -29,7 +33,7 @@ RENDERING = """<match target="font">
 
 
 @click.command()
-@click.argument("names", nargs=-1, type=click.Choice(list(PICTURES)))
+@click.argument("names", nargs=-1, type=click.Choice([*PICTURES, *ANIMATIONS]))
 @click.option("--folder", default=FOLDER, type=click.Path(path_type=Path), help="Output folder.")
 def main(names: tuple[str, ...], folder: Path) -> None:
     """Take the named pictures, or all of them, of the shop of `zmqchat demo`.
@@ -42,18 +46,45 @@ def main(names: tuple[str, ...], folder: Path) -> None:
     chromium = locate("chromium")
     if chromium is None:
         raise missing("Chromium", "chromium")
+    expect.set_options(timeout=PATIENCE_S * 1000)
     folder.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as scratch, sync_playwright() as playwright:
         env = {**os.environ, "FONTCONFIG_FILE": str(write_font_config(Path(scratch)))}
         args = [f"--force-device-scale-factor={SCALE}"]  # also for the widget's frame
         browser = playwright.chromium.launch(executable_path=chromium, args=args, env=env)
-        with browser, open_studio(browser, Path(scratch)) as studio:
-            for name in (name for name in PICTURES if name in names or not names):
-                path = folder / f"{name}.png"
-                path.write_bytes(compress(capture(PICTURES[name](studio))))
-                click.echo(f"{path}: {path.stat().st_size // 1000} kB")
-                for context in browser.contexts:
-                    context.close()
+        with browser:
+            if pictures := [name for name in PICTURES if name in names or not names]:
+                take_pictures(browser, pictures, folder)
+            for name in (name for name in ANIMATIONS if name in names or not names):
+                record_animation(browser, name, folder)
+
+
+def take_pictures(browser: Browser, names: list[str], folder: Path) -> None:
+    with tempfile.TemporaryDirectory() as scratch, open_studio(browser, Path(scratch)) as studio:
+        studio.change_settings(f"site/{SITE}", {"origins": [ORIGIN]})
+        for name in names:
+            save(folder / f"{name}.png", compress(capture(PICTURES[name](studio))))
+            close_pages(browser)
+
+
+def record_animation(browser: Browser, name: str, folder: Path) -> None:
+    """Record in a fresh shop, since the pictures change its settings."""
+    with tempfile.TemporaryDirectory() as scratch, open_studio(browser, Path(scratch)) as studio:
+        gif = ANIMATIONS[name](studio)
+        close_pages(browser)
+    if len(gif) > MAX_BYTES:
+        raise click.ClickException(f"{name} has {len(gif):,} bytes; the limit is {MAX_BYTES:,}")
+    save(folder / f"{name}.gif", gif)
+
+
+def close_pages(browser: Browser) -> None:
+    for context in browser.contexts:
+        context.close()
+
+
+def save(path: Path, content: bytes) -> None:
+    path.write_bytes(content)
+    click.echo(f"{path}: {len(content) // 1000} kB")
 
 
 def missing(what: str, package: str) -> click.ClickException:

@@ -18,7 +18,7 @@ from tests.support.processes import PATIENCE_S
 from zmqchat.cli.demo_cluster import Demo, running_demo
 from zmqchat.client import Client, SiteUser
 from zmqchat.demo.shop.api import ShopApi
-from zmqchat.demo.shop.content import ADMIN, DOMAIN, SITE, claims_of
+from zmqchat.demo.shop.content import ADMIN, DOMAIN, claims_of
 
 SCALE = 1.5
 ORIGIN = f"https://{DOMAIN}"
@@ -76,6 +76,12 @@ class Studio:
         page.frame_locator("zmqchat-widget iframe").locator(".message img").first.wait_for()
         return page
 
+    def failover(self, **device: Any) -> Page:
+        """Open the demo's page on which a node can be killed."""
+        page = self.blank(**device)
+        page.goto(f"{self._demo.website}/failover")
+        return page
+
     def send_message(self) -> None:
         self._thread.wait(self._other_customer.send("Hello"))
 
@@ -102,9 +108,7 @@ def open_studio(browser: Browser, folder: Path) -> Iterator[Studio]:
 
     with LoopThread("demo", PATIENCE_S) as thread:
         try:
-            studio = Studio(browser, thread, *thread.wait(start()))
-            studio.change_settings(f"site/{SITE}", {"origins": [ORIGIN]})
-            yield studio
+            yield Studio(browser, thread, *thread.wait(start()))
         finally:
             thread.wait(stack.aclose())
 
