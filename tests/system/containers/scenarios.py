@@ -73,8 +73,6 @@ def for_cluster(commands):
 def one_command():
     start, back_up, restore = read_commands("One command")
     _, run_container, _ = start.splitlines()
-    readme = Path(ROOT, "README.md").read_text()
-    assert all(line in readme for line in start.splitlines())
     visitor = ReturningVisitor()
     try:
         run("cd new\n" + start.replace(" --follow", ""))

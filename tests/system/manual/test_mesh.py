@@ -1,20 +1,16 @@
 """Follows the walk of docs/operators/mesh.md, with the page's files and commands on free ports."""
 
-import os
 import re
-import sys
-from pathlib import Path
 
 import pytest
 
-from tests.support.ports import free_ports
+from tests.support.manual import ACTIVATED, Manual
 from tests.support.processes import GUARD, PATIENCE_S, ROOT, Process, wait_until
 from zmqchat.cluster.online import LINGER_S
 
 pytestmark = pytest.mark.cluster
 
 PAGE = (ROOT / "docs/operators/mesh.md").read_text(encoding="utf-8")
-PORT = re.compile(r"(?<=127\.0\.0\.1:)\d+")
 
 
 class Terminal(Process):
@@ -24,12 +20,8 @@ class Terminal(Process):
         self._input = folder / f"{name}.input"
         self._input.touch()
         shell = f"tail -n +1 -f {self._input.name} | bash -e"
-        env = {
-            "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
-            "PYTHONUNBUFFERED": "1",
-        }
         argv = [*GUARD, name, "bash", "-c", shell]
-        super().__init__(folder / f"{name}.log", argv, env=env, cwd=folder)
+        super().__init__(folder / f"{name}.log", argv, env=ACTIVATED, cwd=folder)
 
     def enter(self, commands):
         with self._input.open("a") as file:
@@ -53,17 +45,15 @@ class Terminal(Process):
         wait_until(condition, what, state=lambda: self.output_tail, within_s=PATIENCE_S + LINGER_S)
 
 
-def read_blocks(*languages):
-    ports = {port: str(free_ports(1)[0]) for port in set(PORT.findall(PAGE))}
-    page = PORT.sub(lambda match: ports[match[0]], PAGE)
-    return [re.findall(rf"```{language}\n(.*?)```", page, re.DOTALL) for language in languages]
-
-
 def test_the_walk_loses_no_message(tmp_path):
-    (config,), (client,), commands = read_blocks("yaml", "python", "sh")
+    manual = Manual(tmp_path)
+    (config,) = manual.blocks("docs/operators/forwarder.md", "yaml")
+    (open_mode,), (client,), commands = (
+        manual.blocks("docs/operators/mesh.md", language) for language in ("yaml", "python", "sh")
+    )
     start_f1_and_n1, start_desk, start_n2, start_ann, *failures, stop = commands
     kill_f1, restart_f1, kill_n2, kill_ann = failures
-    (tmp_path / "nodes.yaml").write_text(config)
+    (tmp_path / "nodes.yaml").write_text(config + open_mode)
     (tmp_path / "client.py").write_text(client)
 
     with Terminal(tmp_path, "cluster") as cluster:
