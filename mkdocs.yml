@@ -83,6 +83,7 @@ nav:
       - docs/developers/questions.md
       - docs/developers/embed.md
       - docs/developers/wordpress.md
+      - docs/developers/websocket.md
       - docs/developers/javascript.md
       - docs/developers/rest-api.md
       - docs/developers/examples.md
@@ -101,6 +102,8 @@ nav:
       - docs/operators/deploy.md
       - docs/operators/containers.md
       - docs/operators/manual-install.md
+      - docs/operators/two-nodes.md
+      - docs/operators/forwarder.md
       - docs/operators/mesh.md
       - docs/operators/several-machines.md
       - docs/operators/three-machines.md
@@ -143,6 +146,19 @@ nav:
       - docs/reference/jobs.md
       - docs/reference/rest.md
       - docs/reference/protocol.md
+      - docs/reference/inbox-rules.md
+      - docs/reference/team-rules.md
+      - docs/reference/settings-rules.md
+      - docs/reference/mail-rules.md
+      - docs/reference/outgoing-mail.md
+      - docs/reference/messengers.md
+      - docs/reference/imports.md
+      - docs/reference/statistics.md
+      - docs/reference/server-rules.md
+      - docs/reference/metrics.md
+      - docs/reference/widget.md
+      - docs/reference/javascript.md
+      - docs/reference/archive.md
   - Project:
       - docs/untested.md
       - CHANGELOG.md
