@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { conversationFromPath, deskPath } from "../../zmqchat/pages/shell/address.js";
 import { truncate } from "../../zmqchat/pages/ui/dom.js";
+
+globalThis.location = new URL("https://chat.example/desk");
+const { conversationFromPath, deskPath } = await import("../../zmqchat/pages/shell/address.js");
 
 test("any name survives in an address, and a malformed address names no conversation", () => {
   const names = ["a/b?c#d", "100%", "小王"];
-  const paths = names.map((name) => new URL(deskPath(name), "https://chat.example").pathname);
+  const paths = names.map((name) => new URL(deskPath(name), location).pathname);
   const found = [...paths, deskPath(".."), "/desk/c/%E0"].map(conversationFromPath);
   assert.deepEqual(found, [...names, null, null]);
 });

@@ -87,20 +87,6 @@ def test_logo_url_is_encoded_once(page: Page) -> None:
     assert used.endswith('icon.svg?a%20b%20c%22%2520")')
 
 
-def test_truncation_does_not_split_emoji(page: Page) -> None:
-    """Length is counted in code points, as on the server."""
-    family, flag = "\U0001f468\u200d\U0001f469\u200d\U0001f467", "\U0001f1e9\U0001f1ea"
-    texts = ["abcdef", f"abc{family}", f"ab{flag}c", "abcd\U0001f600", "\U0001f600" * 4]
-    shown = page.evaluate(
-        """async (texts) => {
-            const { truncate } = await import("/pages/ui/dom.js");
-            return texts.map((text) => truncate(text, 4));
-        }""",
-        texts,
-    )
-    assert shown == ["abcd", "abc", f"ab{flag}", "abcd", "\U0001f600" * 4]
-
-
 INTERRUPTED = """() => {
     window.AudioContext = class {
         state = "interrupted";

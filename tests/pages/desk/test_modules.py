@@ -78,15 +78,3 @@ def test_language_of_a_saved_reply(page: Page, message: str, language: str, chos
         run(page, "desk/writing/reply-language.js", f"return m.chooseLanguage(...{arguments});")
         == chosen
     )
-
-
-def test_conversation_addresses(page: Page) -> None:
-    """Any name survives the round trip, and a malformed address names no conversation."""
-    names = ["a/b?c#d", "100%", "小王"]
-    shown = run(
-        page,
-        "shell/address.js",
-        f"""const paths = {names}.map((name) => new URL(m.deskPath(name), location).pathname);
-        return [...paths, m.deskPath(".."), "/desk/c/%E0"].map(m.conversationFromPath);""",
-    )
-    assert shown == [*names, None, None]
