@@ -124,7 +124,7 @@ def thread() -> Iterator[LoopThread]:
 def test_no_waiting_customer_is_missed(
     windows: Windows, staff: Staff, thread: LoopThread, nodes: int, count: int
 ) -> None:
-    """Every agent's "Waiting" list is exact at each step, and has only answered chats at the end."""
+    """Every agent's "Waiting" list is exact at each step, and all are answered at the end."""
     windows.expect_outage()
     desks = {}
     for node, name in enumerate(("Anna", "Ben", "Cleo")[:nodes]):
