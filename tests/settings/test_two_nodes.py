@@ -213,7 +213,9 @@ def test_every_setting_has_an_example():
     examples = {}
     for card, values in (*VISIBLE.items(), *BACKGROUND.items()):
         examples.setdefault(card.split("/")[0], set()).update(values)
-    assert examples == {section: set(editable_keys(section)) for section in all_sections()}
+    assert set(examples) == set(all_sections())
+    for section, keys in examples.items():
+        assert keys == set(editable_keys(section)), f"list {section}'s in VISIBLE or BACKGROUND"
 
 
 @pytest.mark.long

@@ -75,7 +75,7 @@ ColumnSpec = str | tuple[str, Callable[[Any], object]]
 
 
 class Dataset(NamedTuple):
-    """A table in the full export: a public format; see docs/developers/archive-format.md.
+    """A table in the full export: a public format; see docs/reference/archive.md.
 
     Columns are listed explicitly, so that a new secret cannot be exported by accident. A reference
     to a conversation is exported as the customer's name.

@@ -11,6 +11,75 @@ from zmqchat.features.installed import DATA
 from zmqchat.store.declarations import Dataset
 
 TABLES = {one.name: one for one in (*datasets.DATASETS, *DATA.datasets) if isinstance(one, Dataset)}
+# The columns that an archive leaves out, apart from row ids.
+OMITTED = {
+    "delivery-states": {"version"},
+    "channel-addresses": {
+        "created_at",
+        "last_received_at",
+        "sent_count",
+        "is_blocked",
+        "block_changed_at",
+    },
+    "messages": {"client_id", "audience"},
+    "scheduled-messages": {
+        "client_id",
+        "sender",
+        "agent",
+        "node",
+        "after_seq",
+        "written_at",
+        "hold_if_answered",
+        "letter",
+    },
+    "files": {"object", "secret"},
+    "entries": {"client_id", "added_reason", "by_program"},
+    "topics": {"entry"},
+    "conversations": {
+        "case_version",
+        "entries",
+        "waited_since",
+        "labels",
+        "is_topic_ended",
+        "snoozed_at",
+        "snoozed_until",
+        "reminder",
+        "woken_at",
+        "typed_at",
+        "person_asked_at",
+        "imported_seq",
+    },
+    "customer-details": {"changed_at"},
+    "accounts": {
+        "password_hash",
+        "password_version",
+        "link_hash",
+        "link_expires_at",
+        "away_at",
+        "changed_at",
+        "sso_issuer",
+        "sso_subject",
+    },
+    "pictures": {"uploader", "created_at"},
+    "reply-examples": {"version", "revision"},
+    "received-mails": {
+        "key",
+        "key_hash",
+        "expires_at",
+        "sender_hash",
+        "writer_hash",
+        "quota_bytes",
+    },
+    "sent-mails": {"reply_key"},
+    "labels": {"folded_name"},
+}
+
+
+def test_every_column_is_exported_or_omitted_on_purpose():
+    for name, dataset in TABLES.items():
+        exported = {spec if isinstance(spec, str) else spec[0] for spec in dataset.fields.values()}
+        omitted = set(dataset.table._meta.fields) - exported - {"id"}
+        assert omitted == OMITTED.get(name, set()), f"add it to the dataset {name}, or to OMITTED"
 
 
 def test_every_field_is_documented():

@@ -49,7 +49,8 @@ class StoredRecord(NamedTuple):
 
     @property
     def is_empty(self) -> bool:
-        return not (self.note or self.fields)
+        rest = self._replace(author=None, noted_at=None, fields_json="{}")
+        return not self.fields and rest == StoredRecord()
 
 
 def find_key(database: Database, customer: str) -> RecordKey:
