@@ -54,5 +54,7 @@ def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
     }
     for key, value in progress.items():
         # A backup by an old node can have these keys without the tables.
-        Setting.delete().where(Setting.key == key).execute()
-        Setting.create(key=key, value=value)
+        if Setting.select().where(Setting.key == key).exists():
+            Setting.update(value=value).where(Setting.key == key).execute()
+        else:
+            Setting.create(key=key, value=value)
