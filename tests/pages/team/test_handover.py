@@ -89,7 +89,9 @@ def test_a_handover_rings_once_and_queues_no_answered_conversation(windows, staf
     lea.request("/api/workload/share-out", {"assignee": ben.user, "scope": "open", "to": [priya]})
     expect(page.locator("#mine-count")).to_have_text("3")
     expect(page.locator("#bell-count")).to_have_text("1")
-    expect(names).to_have_text(["Cem"])
+    rows = page.locator("#waiting-panel .person")  # all three are still in the chat
+    expect(rows.filter(has_text="sent ·")).to_have_count(2)
+    expect(rows.filter(has_text="your turn").locator(".name")).to_have_text(["Cem"])
 
     page.locator("#bell").click()
     with page.expect_response("**/api/notifications/read"):
