@@ -51,6 +51,7 @@ def main(names: tuple[str, ...], folder: Path) -> None:
     with tempfile.TemporaryDirectory() as scratch, sync_playwright() as playwright:
         env = {**os.environ, "FONTCONFIG_FILE": str(write_font_config(Path(scratch)))}
         args = [f"--force-device-scale-factor={SCALE}"]  # also for the widget's frame
+        args.append("--autoplay-policy=no-user-gesture-required")  # as after the first click
         browser = playwright.chromium.launch(executable_path=chromium, args=args, env=env)
         with browser:
             if pictures := [name for name in PICTURES if name in names or not names]:
