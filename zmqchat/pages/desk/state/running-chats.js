@@ -1,5 +1,5 @@
 /**
- * The agent's running chats: their open cases whose customer is in the chat, whoever wrote last.
+ * The agent's running chats: their open cases whose customer is in the chat, answered or not.
  *
  * They stand at the top of "Waiting", but add to no count. A new one joins at the end, and no
  * message changes the order. The order survives a reload of the tab.
