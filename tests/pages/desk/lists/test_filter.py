@@ -90,13 +90,13 @@ def test_hidden_customers_are_reached_and_the_filter_stays(windows, start_cluste
     staff = start_cluster()
     store_mails(staff, 1)
     staff.peer(windows, staff.hire("Ben")).request("/api/labels", {"name": "Returns"})
-    desk = staff.desk(windows, staff.hire("Anna"))
+    anna = staff.hire("Anna")
+    desk = staff.desk(windows, anna)
     page = desk.page
     desk.filter_by("Label", "Returns")
     page.locator("#open-waiting").click()
     expect(page.locator("#case-done")).to_be_visible()
-    for name in ("Ada", "Bea"):
-        windows.peers.customer(staff.urls[0], name, "hi")
+    ada, _ = (windows.peers.customer(staff.urls[0], name, "hi") for name in ("Ada", "Bea"))
     expect(page.locator("#online-count")).to_have_text("2")
     for count, name in ((2, "Ada"), (1, "Bea")):
         page.get_by_role("button", name=f"{count} here now").click()
@@ -105,3 +105,7 @@ def test_hidden_customers_are_reached_and_the_filter_stays(windows, start_cluste
     expect(desk.selected).to_have_text("Ada")
     expect(page.locator("#filter-text")).to_have_text("Returns")
     expect(page.locator("#filter-hidden")).to_have_text("3 hidden")
+
+    staff.peer(windows, anna).request(f"/api/conversations/{ada.user}/case", {"act": "take"})
+    expect(page.locator("#waiting-panel")).to_contain_text("Ada")  # a running chat
+    expect(page.locator("#filter-hidden")).to_have_text("2 hidden")

@@ -279,7 +279,7 @@ export class Lists {
       };
       this.#lists[list].show(shown, { selected, footer, moreLabel, getGroup, isHeld: this.selection.isActive });
       setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? this.#formatTotal(list, filter, known, rows.length) : "");
-      if (list === "waiting") this.#showHidden(filter, known, unfiltered.waiting);
+      if (list === "waiting") this.#showHidden(filter, known, unfiltered.waiting, running);
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
     this.#toReveal = "";
@@ -377,8 +377,9 @@ export class Lists {
    * @param {ListFilter} filter
    * @param {string[]} known its rows in the roster
    * @param {string[]} unfiltered
+   * @param {string[]} running the running chats, which the filter does not hide
    */
-  #showHidden(filter, known, unfiltered) {
+  #showHidden(filter, known, unfiltered, running) {
     const isFiltered = this.#sources.inbox.isLoaded && isNarrowed({ tab: "waiting", filter });
     const isOpen = this.#currentList === "waiting";
     const inStrip = byId("filter-hidden", HTMLElement);
@@ -390,7 +391,9 @@ export class Lists {
     const listed = this.#countWaiting(filter, known);
     const atLeast = unfiltered.length - known.length;
     const isExact = total !== undefined && listed !== undefined;
-    const number = isExact ? formatCount(Math.max(atLeast, total - listed)) : `${formatCount(atLeast)}+`;
+    const unmatched = isExact ? Math.max(atLeast, total - listed) : atLeast;
+    const stillShown = running.filter((name) => unfiltered.includes(name) && !known.includes(name));
+    const number = `${formatCount(unmatched - stillShown.length)}${isExact ? "" : "+"}`;
     setText(inStrip, t("filter.hidden", { number }));
     setText(inTab, `/${formatCount(total ?? unfiltered.length)}${total === undefined ? "+" : ""}`);
   }
