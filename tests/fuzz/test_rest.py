@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import functools
 import http.client
 import json
 from pathlib import Path
@@ -12,9 +13,10 @@ from urllib.parse import quote, quote_from_bytes
 
 import msgspec
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
+from tests.fuzz.bodies import CUSTOMER, declared_bodies
 from tests.fuzz.hostile import (
     connection,
     json_values,
@@ -25,11 +27,12 @@ from tests.fuzz.hostile import (
     scaled_examples,
     texts,
 )
-from tests.support.accounts import address_for, ask, data_of
+from tests.support.accounts import Person, address_for, ask, data_of, visitor
 from tests.web.example_requests import sample_path
 from tests.web.one_node import GENEROUS
 from tests.web.world import World, vouched, world
 from zmqchat.features.installed import ROUTES
+from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import PARAMETER, Only, Operation
 
 METHODS = (
@@ -52,6 +55,13 @@ ARGUMENTS = sorted({"ticket", "x", *(name for _, name in DECLARED)})
 PATHS = [PARAMETER.sub("{}", route.path) for route in ROUTES]
 ANSWERED_IN_JSON = (*PATHS, "/x{}", "/api/{}")
 PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/mq/websocket/{}")
+# These get no XSRF token: they would end a sign-in, stop the node, or contact another host.
+UNSAFE = (
+    *("/api/sign-out", "/api/node/drain", "/api/cluster/drain"),
+    *("/api/import", "/api/messengers", "/api/push/subscribe", "/api/suggestions/model"),
+)
+STAFF_RIGHTS = (Right.AGENT, Right.LEAD, Right.ADMIN)
+POSTS = [one for one in ROUTES.operations if one.method == "POST" and one.path not in UNSAFE]
 
 
 class Request(NamedTuple):
@@ -130,15 +140,21 @@ def credentials(tokens: list[str]) -> st.SearchStrategy[tuple[str, str]]:
     )
 
 
-def requests(here: World, tokens: list[str]) -> st.SearchStrategy[Request]:
+def headers_of(person: Person, route: str) -> list[tuple[str, str]]:
+    """Return a person's credentials, with the XSRF token that a POST needs beside a cookie."""
+    xsrf = [("X-XSRF-Token", person.xsrf)] if person.xsrf and route not in UNSAFE else []
+    return [*person.headers.items(), *xsrf]
+
+
+def requests(here: World, tokens: list[str], route: str) -> st.SearchStrategy[Request]:
     """Draw syntactically valid HTTP requests, with and without credentials."""
-    person = st.sampled_from([list(one.headers.items()) for one in here.everybody.values()])
+    person = st.sampled_from([headers_of(one, route) for one in here.everybody.values()])
     odd = st.one_of(credentials(tokens), known_headers, st.tuples(header_names, header_values))
     headers = st.builds(list.__add__, person, st.lists(odd, max_size=2)) | st.lists(odd, max_size=4)
     return st.builds(
         _request,
         st.sampled_from(METHODS),
-        st.sampled_from(ANSWERED_IN_JSON + PAGES),
+        st.just(route),
         parts | st.just(here["ann"].user),
         queries,
         headers,
@@ -191,7 +207,9 @@ async def test_every_request_gets_a_well_formed_response(
 ) -> None:
     """No internal errors occur, and refusals are JSON with an error code."""
     async with world(tmp_path, {"limits": GENEROUS}) as here:
-        drawn = requests(here, await tokens_in(here))
+        tokens = await tokens_in(here)
+        routes = st.sampled_from(ANSWERED_IN_JSON + PAGES)
+        drawn = routes.flatmap(lambda route: requests(here, tokens, route))
 
         @scaled_examples(5)
         @given(drawn)
@@ -207,6 +225,49 @@ async def test_every_request_gets_a_well_formed_response(
                 assert isinstance(decoded["error"], str), decoded
 
         await run_in_thread(play)
+    assert logged_errors(caplog) == []
+
+
+def post_bodies(url: str, operation: Operation, caller: Person, customer: str) -> set[str]:
+    """Post declared and broken bodies; return the error codes, with "" for a success."""
+    path, headers = sample_path(operation, quoted(customer)), headers_of(caller, operation.path)
+    errors = set()
+
+    @scaled_examples(0.01 if operation.request is None else 0.1)
+    @given(declared_bodies(operation.request))
+    @example(b'{"name":"\xff"')
+    @example(b"[]")
+    def play(body: bytes) -> None:
+        body = body.replace(CUSTOMER.encode(), customer.encode())
+        status, _, response = send_request(url, _request("POST", path, "", "", headers, body).whole)
+        assert status < 500 or status == 503, (path, response)
+        assert b"invalid_xsrf" not in response, path
+        errors.add(json.loads(response)["error"] if status >= 400 else "")
+
+    play()
+    return errors
+
+
+@pytest.mark.long
+async def test_every_post_reaches_its_handler(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    """Each operation has its own customer, since some block or erase theirs."""
+    errors = {}
+    async with world(tmp_path, {"limits": GENEROUS}) as here:
+
+        def play(operation: Operation, customer: Person) -> None:
+            caller = customer if operation.only is Only.OWNER else here["root"]
+            errors[operation.path] = post_bodies(here.url, operation, caller, customer.user)
+
+        for operation in POSTS:
+            customer = await visitor(here.url)
+            data_of(await ask(f"{here.url}/api/messages", customer, {"msg": "a refund, please"}))
+            await run_in_thread(functools.partial(play, operation, customer))
+        data_of(await ask(f"{here.url}/api/me", here["root"]))  # still signed in
+    staff = {one.path: errors[one.path] for one in POSTS if one.right in STAFF_RIGHTS}
+    assert [path for path, codes in staff.items() if codes <= {"forbidden", "bad_json"}] == []
+    assert sum("" in codes for codes in staff.values()) > len(staff) / 3  # many need a service
     assert logged_errors(caplog) == []
 
 
@@ -234,7 +295,7 @@ async def test_every_declared_parameter_is_drawn(
             caller = here["ann" if operation.only is Only.OWNER else "root"]
             fields = {"q": words} if hasattr(operation.request, "q") else {}
             body = json.dumps(fields).encode() if operation.method == "POST" else b""
-            headers = [*caller.headers.items(), ("X-XSRF-Token", caller.xsrf)]
+            headers = headers_of(caller, operation.path)
             request = _request(operation.method, path, "", f"?{query}", headers, body)
             status, _, response = send_request(here.url, request.whole)
             assert status < 500 or status == 503, (path, query, response)
