@@ -87,7 +87,7 @@ def test_status_lists_problems_first(tmp_path: Path, run: Run) -> None:
         assert "forwarder f2 is not connected to n1, n2, n3" in text
         assert "n3 is configured differently from the other nodes: limits" in text
         assert "n2 is running a different version from the other nodes: 0.0.1" in text
-        assert re.search("^ n4 +SILENT ", answer.out, re.MULTILINE)
+        assert re.search("^ n4 +SILENT *$", answer.out, re.MULTILINE)
         drained = run("drain", "n4")
         assert drained.code == ERROR
         assert "would then stop as soon as it responds" in drained.err[-1]

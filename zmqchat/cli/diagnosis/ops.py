@@ -155,19 +155,13 @@ def _print_status(cluster: ClusterStatus) -> None:
 def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[str]:
     from zmqchat.web.monitoring.health_report import format_age
 
+    node = report.status
+    if node is None:  # it may be dead, so it has no uptime
+        return (report.name, "SILENT" if report.name in unresponsive else "?", *[""] * 9)
     uptime = "?"
     if report.since:
         started_at = datetime.datetime.fromisoformat(report.since).timestamp()
         uptime = format_age(time.time() - started_at)
-    node = report.status
-    if node is None:
-        return (
-            report.name,
-            "SILENT" if report.name in unresponsive else "?",
-            "",
-            uptime,
-            *[""] * 7,
-        )
     memory = "?" if node.memory_bytes is None else f"{node.memory_bytes / 2**20:.0f} MiB"
     peer_states = list(node.peer_health.values())  # each peer's health, as this node sees it
     return (
