@@ -40,6 +40,8 @@ def test_first_start_leads_to_a_chat_on_the_website(windows, start, tmp_path):
         page.get_by_label("Green").check()
         click(page, "Continue")
         expect(page.get_by_text("Waiting for the chat")).to_be_visible()
+        expect(page.get_by_text("zmqchat server setup")).to_be_hidden()
+        page.get_by_text("Show the commands").click()
         expect(page.get_by_text("zmqchat server setup")).to_be_visible()
         code = page.locator("pre", has_text="<script").inner_text()
         path = shop.put(f"<link rel=icon href=data:,><body>{code}")

@@ -32,13 +32,7 @@ export function makeLocalhostWarning() {
     t("code.prepare"),
     make("p", "", t("code.prepare_hint")),
     codeBlock(COPY_TO_SERVER),
+    codeBlock(INSTALL_ON_SERVER),
   );
-  return [
-    panel(
-      t("code.local_title"),
-      make("p", "", t("code.local")),
-      preparation,
-      codeBlock(INSTALL_ON_SERVER),
-    ),
-  ];
+  return [panel(t("code.local_title"), make("p", "", t("code.local")), preparation)];
 }

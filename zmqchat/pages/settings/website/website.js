@@ -33,8 +33,8 @@ export function makeWebsitePage() {
     t("code.title"),
     make("p", "", t("code.hint")),
     code,
-    ...makeLocalhostWarning(),
     row(copyButton(t("code.copy"), code, ""), makeDeveloperLink(code)),
+    ...makeLocalhostWarning(),
   );
   const more = advanced(makeIdentityCard(site), makeDeleteSiteRow(site));
   return { cards: [...makeSiteMenu(site), makeAddressCard(site), codeCard, more] };
