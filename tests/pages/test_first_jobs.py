@@ -56,6 +56,8 @@ def test_plain_clients_chat_with_the_example_cluster(tmp_path, windows):
             CustomerPage(page).say("Hello")
             answer_hello(desk, "<b>Hi</b>")
             expect(page.get_by_role("log")).to_have_text("You: Hello Support: <b>Hi</b>")
+            page.reload()
+            expect(page.get_by_role("log")).to_have_text("You: Hello Support: <b>Hi</b>")
         windows.expect_outage()
     expect(page.get_by_role("log")).to_contain_text("Closed with code")
 
