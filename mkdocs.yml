@@ -155,6 +155,8 @@ nav:
       - docs/reference/imports.md
       - docs/reference/statistics.md
       - docs/reference/server-rules.md
+      - docs/reference/backup-rules.md
+      - docs/reference/privacy-rules.md
       - docs/reference/metrics.md
       - docs/reference/widget.md
       - docs/reference/javascript.md
