@@ -17,14 +17,14 @@ from tests.support.cluster_processes import ClusterProcesses
 from tests.support.wheels import install_release
 from tests.tools.bench.alternation import alternate
 from tests.tools.bench.builds import CHECKOUT, Build
-from tests.tools.bench.cluster.scenarios import PEERS, ClusterBench, Plan
+from tests.tools.bench.cluster.scenarios import PEERS, ClusterBench
 from tests.tools.bench.load import Figures
 from tests.tools.bench.report import Run
 from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
 from tests.tools.growth import queries
 from tests.tools.growth.stores import history_file
-from tests.tools.performance.tables import FAILOVERS
+from tests.tools.performance.tables import FAILOVERS, PLAN
 from tests.tools.restarts import scenario
 
 RUNS = 3
@@ -59,7 +59,7 @@ def connections(folders: Folders) -> list[Run]:
 
 
 def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
-    plan = Plan(only=names, runs=RUNS)
+    plan = PLAN._replace(only=names, runs=RUNS)
     bench = ClusterBench(plan, [CHECKOUT], folders.scratch)
     for name in plan.only:
         bench.run(name)
@@ -123,7 +123,8 @@ def _inject(seed: int, folder: Path) -> Figures:
 
 
 PARTS: dict[str, Callable[[Folders], list[Run]]] = {
-    "conversations": partial(cluster, ("sqlite", "teams")),
+    "teams": partial(cluster, ("teams",)),
+    "one-node": partial(cluster, ("sqlite",)),
     "further-loads": partial(cluster, ("messages", "views")),
     "failovers": partial(cluster, FAILOVERS),
     "speed": speed,

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from tests.support.processes import ROOT
 from tests.tools.bench.cluster.comparison import STORM_TITLES, sizing_table
 from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.storms.run import StormPlan
 from tests.tools.bench.report import Summary
 
 PAGES = (ROOT / "docs/operators/performance.md", ROOT / "docs/operators/deploy.md")
@@ -27,7 +28,9 @@ def _row(title: str, scenarios: Sequence[str], figure: str, unit: str = "") -> S
     return title, *(f"{{{scenario}.{figure}}} {unit}".rstrip() for scenario in scenarios)
 
 
-_PLAN = Plan()
+# The simulated people need as much CPU time as the servers. With the benchmark's usual load, two
+# slow cores are saturated, and the figures then describe the simulation.
+PLAN = Plan(rate=0.5, storms=StormPlan(desks=50, widgets=200))
 _SIZES = ("one_node", "teams_small", "teams_large")
 _MESHES = ("direct", "forwarder")
 FAILOVERS = ("kill", "restart", "freeze")
@@ -43,7 +46,7 @@ TABLES: dict[str, Rows] = {
     "teams": (
         (
             "Installation",
-            f"{_PLAN.sqlite_agents} agents, one node, SQLite",
+            f"{PLAN.sqlite_agents} agents, one node, SQLite",
             "50 agents, four nodes, MariaDB",
             "500 agents, four nodes, MariaDB",
         ),
@@ -60,7 +63,7 @@ TABLES: dict[str, Rows] = {
     "costs": (
         ("Further load", "Cost for the nodes"),
         (
-            f"a message with typing and read marks, at {_PLAN.messages_per_s} per second",
+            f"a message with typing and read marks, at {PLAN.messages_per_s} per second",
             "{messages.cpu_ms_each} ms of CPU time",
         ),
         ("a page view of a signed-in customer", "{views.cpu_ms_each} ms of CPU time"),
@@ -96,7 +99,7 @@ def format_all(result: Summary, commit: str, machine: Mapping[str, object]) -> d
     return {
         "machine": f"Commit {_describe(commit, machine)}.",
         **{name: format_table(rows, result) for name, rows in TABLES.items()},
-        "sizing": "\n".join(sizing_table(result, _PLAN)),
+        "sizing": "\n".join(sizing_table(result, PLAN)),
     }
 
 
