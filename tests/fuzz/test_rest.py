@@ -59,9 +59,14 @@ PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/
 UNSAFE = (
     *("/api/sign-out", "/api/node/drain", "/api/cluster/drain"),
     *("/api/import", "/api/messengers", "/api/push/subscribe", "/api/suggestions/model"),
+    *(path for path in PATHS if path.endswith("/test")),
 )
 STAFF_RIGHTS = (Right.AGENT, Right.LEAD, Right.ADMIN)
-POSTS = [one for one in ROUTES.operations if one.method == "POST" and one.path not in UNSAFE]
+POSTS = [
+    one
+    for one in ROUTES.operations
+    if one.method == "POST" and PARAMETER.sub("{}", one.path) not in UNSAFE
+]
 
 
 class Request(NamedTuple):
