@@ -20,6 +20,12 @@ def events_with_key(client: Client, key: Key) -> list[Event]:
     return [event["data"] for event in client.events if event["key"] == key]
 
 
+def entries(desk: Client) -> list[tuple[str, str, str]]:
+    """The kind, author and text of each entry that a desk has received."""
+    found = (case["entry"] for case in events_with_key(desk, Key.CASE))
+    return [(entry["kind"], entry["author"], entry["msg"]) for entry in found if entry]
+
+
 async def wait_for_rate_event(client: Client, **expected: object) -> None:
     """Wait until the customer's last RATE event matches."""
     expected = {"mayRate": True, "rating": None, "msg": ""} | expected
@@ -39,8 +45,11 @@ async def test_customer_rates_a_done_conversation(tmp_path: Path) -> None:
         await wait_for_rate_event(phone)
         here.on_event(phone.session, Rate(Rating.BAD, "slow"))
         await wait_for_rate_event(phone, rating="bad", msg="slow")
-        entry = [case["entry"] for case in events_with_key(desk, Key.CASE) if case["entry"]][-1]
-        assert (entry["kind"], entry["author"], entry["msg"]) == ("bad", "u1", "slow")
+        await until(
+            "the rating at the desk",
+            lambda: entries(desk)[-1:] == [("bad", "u1", "slow")],
+            lambda: entries(desk),
+        )
         laptop = await there.enter("u1")
         await there.publish_session(laptop.session)
         await wait_for_rate_event(laptop, rating="bad", msg="slow")

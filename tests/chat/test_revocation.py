@@ -290,6 +290,7 @@ async def test_erased_agent_is_disconnected(tmp_path: Path) -> None:
         desk = await site.here.enter(DESK)
         await site.erase("Ann")
         await wait_closed(ann, CloseCode.BANNED)
+        await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         assert erased(desk) == [None]
 
 

@@ -191,8 +191,8 @@ async def test_lost_typing_frame_triggers_no_recovery(tmp_path: Path) -> None:
         here.typing.on_typing(customer.session, NOTHING)
         here.typing.on_typing(customer.session, TYPES)
         await here.say(customer, "two")
-        there.take_beat(here)
         await desk.shows(["one", "two"])
+        there.take_beat(here)  # an earlier beat could overtake the message, and open a gap
         assert [event["typing"] for event in typing_events(desk)] == [True]
         assert tracker.next_due == math.inf
         network.drop(1, 2, first(1))
