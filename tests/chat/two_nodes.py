@@ -171,11 +171,15 @@ class Node:
         return client
 
     async def say(self, client: Client, text: str, client_id: str | None = None) -> None:
-        """Send a message of a customer and wait until it is stored."""
+        """Send a message of a customer and wait until it is stored and published."""
         before = self.store.counts.stored + self.store.counts.duplicates
+        frames = self.bus.chat_oseq
         self.on_event(client.session, Send(text, client.session.user, DESK, client_id))
         counts = self.store.counts
         await until("stored", lambda: counts.stored + counts.duplicates > before, lambda: text)
+        # The writer's thread counts the message before the event loop learns of it.
+        await until("published", lambda: self.bus.chat_oseq > frames, lambda: text)
+        await asyncio.sleep(0)  # a link without a delay delivers in the next iteration
 
 
 @contextlib.asynccontextmanager
