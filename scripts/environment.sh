@@ -96,7 +96,7 @@ pip_install() {
 run_module() {
     case $1 in
     mkdocs) make_venv docs ;;
-    scripts.reference.*) make_venv ;;
+    scripts.reference) make_venv ;;
     *) make_venv dev ;;
     esac
     exec "$VENV/bin/python" -m "$@"

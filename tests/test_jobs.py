@@ -71,4 +71,4 @@ async def test_runs_of_one_job_never_overlap():
 
 
 async def test_the_reference_lists_the_registry():
-    assert reference.FILE.read_text() == await reference.text(), "run scripts/jobs"
+    assert reference.FILE.read_text() == await reference.text(), "run scripts/generate"

@@ -31,7 +31,7 @@ auth:
 """
 
 HEADER = f"""\
-<!-- Written by scripts/configuration from zmqchat/config/schema.py. -->
+<!-- Written by scripts/generate from zmqchat/config/schema.py. -->
 # Configuration
 
 One file, `nodes.yaml`, configures all nodes of a cluster. Only `nodes` is required:
@@ -247,7 +247,3 @@ def _value_row(value_format: ValueFormat) -> str:
     name, alternatives = VALUES[value_format]
     spellings = ", ".join(f"`{typed}` for `{stored}`" for typed, stored in alternatives.items())
     return f"| {name} | {_markdown(value_format.expected)} | {spellings} |\n"
-
-
-if __name__ == "__main__":
-    FILE.write_text(text())

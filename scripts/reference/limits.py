@@ -72,7 +72,7 @@ from zmqchat.web.server.client_stream import MAX_HEADER_LINES
 FILE = Path(__file__).parents[2] / "docs/reference/limits.md"
 
 HEADER = """\
-<!-- Written by scripts/limits from the constants in the source. -->
+<!-- Written by scripts/generate from the constants in the source. -->
 # Limits
 
 Input above a limit is rejected with an error, unless its row says otherwise. Limits with a key
@@ -352,7 +352,3 @@ def text() -> str:
         for title, rows in SECTIONS.items()
     )
     return "\n".join([HEADER, *tables])
-
-
-if __name__ == "__main__":
-    FILE.write_text(text())

@@ -10,20 +10,20 @@ from zmqchat.config.opening_hours import parse_shifts
 
 
 def test_file_is_up_to_date():
-    """Run scripts/configuration after changing the schema."""
-    assert FILE.read_text() == text(), "run scripts/configuration"
+    """Run scripts/generate after changing the schema."""
+    assert FILE.read_text() == text(), "run scripts/generate"
 
 
 def test_limits_are_up_to_date():
-    assert limits.FILE.read_text() == limits.text(), "run scripts/limits"
+    assert limits.FILE.read_text() == limits.text(), "run scripts/generate"
 
 
 def test_commands_are_up_to_date():
-    assert commands.FILE.read_text() == commands.text(), "run scripts/commands"
+    assert commands.FILE.read_text() == commands.text(), "run scripts/generate"
 
 
 async def test_metrics_are_up_to_date():
-    assert metrics.FILE.read_text() == await metrics.text(), "run scripts/metrics"
+    assert metrics.FILE.read_text() == await metrics.text(), "run scripts/generate"
 
 
 def test_example_loads(tmp_path):

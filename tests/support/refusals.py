@@ -16,7 +16,7 @@ def check_refusal(response: HTTPResponse) -> None:
     is_json = response.headers.get("Content-Type", "").startswith("application/json")
     if response.code >= 400 and is_json and response.headers.get("Server") == "zmqchat":
         assert is_declared(json.loads(response.body)), (
-            f"declare this refusal in web/openapi.py, and run scripts/openapi: {response.body!r}"
+            f"declare this refusal in web/openapi.py, and run scripts/generate: {response.body!r}"
         )
 
 

@@ -33,7 +33,7 @@ def find_operation(method, url):
 
 @pytest.mark.long
 def test_openapi_document_is_current_and_valid():
-    assert openapi.FILE.read_text() == openapi.text(), "run scripts/openapi"
+    assert openapi.FILE.read_text() == openapi.text(), "run scripts/generate"
     validate(json.loads(openapi.FILE.read_text()))
 
 
@@ -94,7 +94,7 @@ def test_schema_names_are_unique():
 
 
 def test_reference_page_is_current():
-    assert rest.FILE.read_text() == rest.text(), "run scripts/openapi"
+    assert rest.FILE.read_text() == rest.text(), "run scripts/generate"
 
 
 def test_every_declared_operation_is_routed():

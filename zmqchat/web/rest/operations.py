@@ -1,7 +1,7 @@
 """The `operation` decorator, which declares a REST operation on its handler method.
 
 The routing table, the access test, docs/openapi.json and docs/reference/rest.md are generated from
-these declarations. Run scripts/openapi after changing a declaration.
+these declarations. Run scripts/generate after changing a declaration.
 """
 
 from __future__ import annotations
