@@ -140,6 +140,10 @@ class Node:
         """Encode a frame with this node's origin, which it has not published."""
         return Codec("test", self._record.number, self._record.incarnation).encode_chat(frame)
 
+    def codec_of_copy(self) -> Codec:
+        """Return the codec of a node that was started from a copy of this one's disk."""
+        return Codec("test", self._record.number, self._record.incarnation + 1)
+
     def take_beat(self, other: Node) -> None:
         """Learn from the other's beat how many chat frames it has published."""
         record = other._record

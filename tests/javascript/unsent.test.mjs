@@ -51,3 +51,24 @@ test("discarding several messages sends none of them", async (context) => {
   await clientIds.map((clientId) => unsent.remove(clientId));
   assert.deepEqual(sent, ["one"]);
 });
+
+test("a message is repeated on an open socket until it is acknowledged", async (context) => {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  const wait = (seconds) => {
+    for (let second = 0; second < seconds; second++) context.mock.timers.tick(1000);
+  };
+  const sent = [];
+  const unsent = new UnsentMessages(
+    { put() {}, remove() {}, all: () => [] },
+    ({ data }) => sent.push(data.clientId) > 0,
+    () => {},
+  );
+  const clientId = unsent.add({ conversation: "ann", msg: "one", file: null });
+  wait(9);
+  assert.deepEqual(sent, [clientId]);
+  wait(9);
+  assert.deepEqual(sent, [clientId, clientId]);
+  await unsent.remove(clientId, 1);
+  wait(60);
+  assert.deepEqual(sent, [clientId, clientId]);
+});

@@ -57,3 +57,9 @@ async def start_conversation(here, who, team):
     file = data_of(response)["id"]
     await call(here, who, "/api/messages", {"msg": "hello", "file": file, "route": {"team": team}})
     return file
+
+
+async def write_to(here, who, team):
+    """Send "hello" to a team; return the conversation."""
+    await call(here, who, "/api/messages", {"msg": "hello", "route": {"team": team}})
+    return here[who].user

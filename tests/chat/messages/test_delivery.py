@@ -251,3 +251,14 @@ async def test_full_write_queue_is_reported_as_busy(
         assert refused.value.code is ErrorCode.BUSY
         assert refused.value.code.retryable
         assert refused.value.client_id == "c1"
+
+
+async def test_message_from_a_copy_of_a_peer_is_ignored(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, network):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        body = b'{"key":3,"data":{"msg":"from the copy"}}'
+        frame = ChatFrame(ChatKind.MESSAGE, Audience.ALL, "u1", 1, body)
+        network.inject(here.codec_of_copy().encode_chat(frame), 2)
+        await here.say(customer, "hello")
+        await until("a message", lambda: bool(desk.texts()), desk.texts)
+        assert desk.texts() == ["hello"]

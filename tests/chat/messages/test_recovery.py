@@ -6,8 +6,10 @@ import asyncio
 import contextlib
 import math
 import sqlite3
-from collections.abc import AsyncIterator
+import time
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -15,12 +17,13 @@ import pytest
 import zmqchat.chat.messages.recovery
 from tests.chat.two_nodes import Node, two_nodes
 from tests.support.client import DESK, until
-from tests.support.jobs import keep_running
-from tests.support.memory_bus import MemoryNetwork, first
+from tests.support.jobs import finish_woken_jobs, keep_running
+from tests.support.memory_bus import FrameClass, MemoryNetwork, first
 from zmqchat.errors import StoreUnavailable
-from zmqchat.store.messages import versions
+from zmqchat.store.messages import conversations, versions
 
 NEVER_S = 3600.0
+COMMIT_DELAY_S = 5
 
 
 @pytest.fixture
@@ -56,10 +59,12 @@ async def test_beat_reveals_a_lost_last_message(tmp_path: Path) -> None:
         customer, desk = await here.enter("u1"), await there.enter(DESK)
         await here.say(customer, "one")
         await desk.shows(["one"])
+        here.cluster.start()
+        await until("a heartbeat", lambda: there.cluster.active_peer_count == 1, str)
         await introduce(here, there)
-        network.drop(1, 2, first(1))
+        await finish_woken_jobs(SimpleNamespace(tasks=[there.recovery.recheck]))
+        network.cut(1, 2, [FrameClass.CHAT])
         await here.say(customer, "two")
-        there.take_beat(here)
         await desk.shows(["one", "two"])
 
 
@@ -260,3 +265,58 @@ async def test_former_agent_session_does_not_widen_the_recheck(
         there.recovery.recheck.run_soon()
         await until("a recheck", lambda: bool(asked), lambda: asked)
         assert await there.store.time_ms() - asked[0] < 60_000
+
+
+@contextlib.contextmanager
+def clock_ahead() -> Iterator[None]:
+    """A message stored after this block is dated before it, as if its commit had stalled."""
+    real_ns = time.time_ns
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(time, "time_ns", lambda: real_ns() + COMMIT_DELAY_S * 10**9)
+        yield
+
+
+async def test_agent_gets_a_late_commit_that_is_dated_before_the_session(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
+        customer = await here.enter("u1")
+        await here.say(customer, "in the history")
+        with clock_ahead():
+            desk = await there.enter(DESK)
+        await here.say(customer, "late")
+        await desk.shows(["late"])
+
+
+async def test_recheck_finds_a_late_commit_that_is_dated_before_the_last_one(
+    tmp_path: Path,
+) -> None:
+    async with two_nodes(tmp_path) as (here, there, network):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        network.cut(1, 2)
+        with clock_ahead():
+            await there.recovery.recheck.run_once()
+        await here.say(customer, "late")
+        with clock_ahead():
+            await there.recovery.recheck.run_once()
+        await desk.shows(["late"])
+
+
+async def test_failed_read_of_a_gap_is_repeated(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async with two_nodes(tmp_path) as (here, there, network):
+        customer, desk = await here.enter("u1"), await there.enter(DESK)
+        await here.say(customer, "one")
+        await desk.shows(["one"])
+        failures, read_range = [StoreUnavailable("away")], conversations.read_range
+
+        def fail_once(*args: Any) -> Any:
+            if failures:
+                raise failures.pop()
+            return read_range(*args)
+
+        monkeypatch.setattr(conversations, "read_range", fail_once)
+        network.drop(1, 2, first(1))
+        await here.say(customer, "two")
+        await here.say(customer, "three")
+        await desk.shows(["one", "two", "three"])
+        assert not failures

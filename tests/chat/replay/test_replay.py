@@ -5,14 +5,16 @@ import contextlib
 
 import pytest
 
-from tests.chat.replay.stage import ADVANCE
+from tests.chat.replay.stage import ADVANCE, POLLS
 from tests.support.accounts import address_for, connected, connected_at, visitor
-from tests.support.client import until
-from tests.web.teams import call, two_teams
+from tests.support.client import DESK, eventually, until
+from tests.web.teams import call, two_teams, write_to
 from zmqchat.chat.presence import desk_presence
 from zmqchat.chat.replay import changes, replay
 from zmqchat.chat.sessions import event_filter
 from zmqchat.errors import CloseCode, StoreUnavailable
+from zmqchat.features.installed import DATA
+from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import MAX_HELD_ROWS, Key
 from zmqchat.store.messages import owners
 
@@ -148,3 +150,70 @@ async def test_the_online_list(tmp_path, monkeypatch, user, names):
         monkeypatch.setattr(desk_presence, "MAX_SNAPSHOT_NAMES", len(names) - 1)
         assert await exchange(desk, Key.ONLINE) == {"list": None}
         await customer.close()
+
+
+async def test_the_checkpoint_waits_for_each_poll(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        await exchange(desk, Key.LISTS, rows=True, checkpoints=True)
+        jobs, now_ms = here.node.jobs, here.node.services.clock.now_ms
+
+        async def advance(without=None):
+            for name in (*POLLS, ADVANCE):
+                if name != without:
+                    await jobs.run(name)
+            return (await exchange(desk, Key.PING))["time"]
+
+        async def check(name):
+            async with next(task for task in jobs.tasks if task.name == name).paused():
+                stalled_ms = now_ms()
+                await until("a later time", lambda: now_ms() > stalled_ms + 5, now_ms)
+                assert await advance(without=name) <= stalled_ms, name
+            await eventually(advance, lambda time_ms: time_ms > stalled_ms)
+
+        for subject in (
+            "missed messages",
+            "edits",
+            "delivery states",
+            "revoked sessions",
+            "imports",
+        ):
+            await check(f"check for {subject}")
+
+
+def list_rows(desk):
+    return {
+        one["data"]["row"]["conversation"] for one in desk.of(Key.LISTS) if one["data"].get("row")
+    }
+
+
+async def test_a_late_commit_that_is_dated_before_the_checkpoint_is_replayed(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        await write_to(here, "ann", "sales")
+        assert (await resume(desk, age_ms=-5000))["complete"]
+        assert list_rows(desk) == {here["ann"].user}
+
+
+async def test_a_replay_has_nothing_of_another_team(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        ann, ben = await write_to(here, "ann", "sales"), await write_to(here, "ben", "support")
+        response = await resume(desk, holds={ben: [0, 0, 0]})
+        assert response["displayNames"] == {ann: "Ann"}
+        assert list_rows(desk) == {ann}
+        assert {one["key"] for one in desk.events if ben in str(one)} == {Key.HIDDEN}
+
+
+async def test_live_rows_have_nothing_of_another_team(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        await exchange(desk, Key.LISTS, rows=True)
+        ben, ann = await write_to(here, "ben", "support"), await write_to(here, "ann", "sales")
+        await until("her row", lambda: ann in list_rows(desk), lambda: desk.events)
+        assert ben not in str(desk.events)
+
+
+async def test_after_an_erasure_the_desk_must_reload(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        ann = await write_to(here, "ann", "sales")
+        assert (await resume(desk))["complete"]
+        await here.node.services.store.write(privacy.erase, DATA, ann, desk=DESK)
+        await here.node.jobs.run("check for revoked sessions")
+        assert not (await resume(desk))["complete"]

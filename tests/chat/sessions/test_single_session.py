@@ -157,3 +157,12 @@ async def test_concurrent_logins_leave_one_session(tmp_path: Path) -> None:
                 await wait_closed(client, CloseCode.LOGGED_IN_ELSEWHERE)
                 assert [event["key"] for event in client.events] == [4]
         assert newest.ended_with is None
+
+
+async def test_login_at_a_copy_of_a_peer_closes_no_session(tmp_path: Path) -> None:
+    async with single_sessions(tmp_path) as (here, there, network):
+        ann, bob = await log_in(here), await log_in(here, "Bob")
+        network.inject(there.codec_of_copy().encode_control(Takeover("Ann", 99, "other"), None), 1)
+        there.bus.publish_control(Takeover("Bob", 99, "other"))
+        await wait_closed(bob, CloseCode.LOGGED_IN_ELSEWHERE)
+        assert (ann.events, ann.ended_with) == ([], None)

@@ -336,3 +336,16 @@ async def test_desks_share_a_read_of_the_online_list_but_not_its_result(tmp_path
 
         assert [list(users) for users, _ in lists] == [["zoe"], ["max"], []]
         assert read.call_count == 1
+
+
+async def test_customer_gets_neither_notes_nor_the_teams_name_for_them(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        devices = [await shop.customer("zoe", "sales"), await shop.second.enter("zoe")]
+        desks = [await shop.agent("admin", node) for node in shop.nodes]
+        await shop.first.cases.note(ADMIN, "zoe", "internal", None)
+        shop.first.hints.publish_customer("zoe", "internal")
+        await until(
+            "both events", lambda: all(str(one.events).count("internal") == 2 for one in desks), str
+        )
+        await shop.settle()
+        assert {event["key"] for one in devices for event in one.events} == {Key.MESSAGE}

@@ -8,6 +8,7 @@ from tests.features.email.intake.shop import SALES, open_shop
 from tests.support.accounts import PASSWORD, Person, ask, bearer, cheap_hashes, data_of, error_of
 from tests.support.scoped_tokens import scoped
 from tests.web.admin_requests import ACCOUNTS, post
+from tests.web.teams import two_teams, write_to
 from tests.web.world import noted, signed, world
 from zmqchat.config.sections.teams import ReadLog
 from zmqchat.errors import StoreUnavailable
@@ -42,8 +43,9 @@ async def test_a_token_is_shown_once_and_expires(tmp_path, db):
         assert await listed(here, "root", "/api/me/tokens") == []
         assert await status(here, caller) == 200
         assert (await listed(here))[-1]["usedAt"] >= created["createdAt"]
-        db.run("UPDATE scoped_token SET expires_at = 1")
-        assert b"expired at 1970" in (await ask(f"{here.url}/api/me", caller)).body
+        db.run(f"UPDATE scoped_token SET expires_at = {created['createdAt'] - 60_000}")
+        expired = await ask(f"{here.url}/api/me", caller)
+        assert (expired.code, b"expired at" in expired.body) == (401, True)
         assert await revoke(here, "faq", created) == 404
         assert await revoke(here, "anna", created) == 200
         assert await revoke(here, "anna", created) == 404
@@ -193,3 +195,11 @@ async def test_the_team_has_only_bots_that_handle_cases(tmp_path):
         for path in ("/api/team", ACCOUNTS):
             names = {one["user"] for one in await listed(here, path=path)}
             assert programs.keys() - names == {"warehouse"}  # faq also has a token without scopes
+
+
+async def test_a_personal_token_sees_only_its_owners_teams(tmp_path):
+    async with two_teams(tmp_path) as here:
+        url = f"{here.url}/api/conversations/{await write_to(here, 'ann', 'sales')}/entries"
+        for owner, expected in (("anna", 200), ("sam", 404)):
+            caller = await scoped(here.node, "laptop", "read", "admin", user=owner)
+            assert (await ask(url, caller)).code == expected

@@ -264,3 +264,18 @@ async def test_offered_teams(tmp_path):
         assert data_of(await ask(f"{url}?site=club", guest)) == []  # one team is no choice
         assert_forbidden(await ask(f"{url}?site=club", guest, Origin=SHOP), "`site` is 'club'")
         assert error_of(await ask(f"{url}?language={'x' * 65}", guest)) == (400, "bad_argument")
+
+
+async def test_a_sites_page_reads_only_as_that_sites_customer(tmp_path):
+    async with with_sites(tmp_path) as here:
+        guest, stranger = await guest_of(here, "shop", SHOP), await guest_of(here, "club", CLUB)
+
+        async def read(customer, caller):
+            return await ask(
+                f"{here.url}/chatMsg/getHistoryChat/{customer.user}", caller, Origin=SHOP
+            )
+
+        assert (await read(guest, guest)).code == 200
+        assert_forbidden(await read(stranger, stranger), "belongs to 'club'")
+        assert_forbidden(await read(guest, here["faq"]), "staff and bots")
+        assert (await read(guest, here["root"])).code == 401  # a cookie is ignored

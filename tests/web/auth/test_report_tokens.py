@@ -148,3 +148,14 @@ async def test_no_response_has_a_customers_name_or_text(tmp_path):
                 assert response.code == 200, response.body
                 text = response.body.replace(b"\0", b"")  # one CSV format is UTF-16
                 assert MARKER.encode() not in text, (operation.path, query)
+
+
+async def test_it_counts_a_waiting_customer_but_cannot_name_them(tmp_path):
+    async with world(tmp_path) as here:
+        await add_marked_customer(here, "waiting")
+        report = bearer("weekly", await make_token(here))
+        figures = {one.path: data_of(await ask(here.url + one.path, report)) for one in FOR_REPORTS}
+        assert figures["/api/numbers"]["waiting"] == 1
+        assert MARKER not in str(figures)
+        for path in ("/api/conversations", "/api/ratings", "/api/numbers/conversations"):
+            assert (await ask(here.url + path, report)).code == 403, path

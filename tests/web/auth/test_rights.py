@@ -19,6 +19,7 @@ from tests.support.accounts import (
     data_of,
 )
 from tests.support.client import DESK, until
+from tests.support.jobs import finish_woken_jobs
 from tests.web.example_requests import (
     ADMINS,
     AGENTS,
@@ -32,6 +33,7 @@ from tests.web.example_requests import (
     sample_path,
 )
 from tests.web.one_node import GENEROUS, one_node
+from tests.web.teams import call, request, start_conversation, two_teams, write_to
 from tests.web.world import (
     close_code,
     error_to,
@@ -42,6 +44,7 @@ from zmqchat.config import Auth
 from zmqchat.features.installed import ROUTES
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.tokens import Purpose, Tokens
+from zmqchat.store.accounts import teams
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import Only
 
@@ -149,6 +152,95 @@ async def test_only_operators_see_readiness_details(tmp_path: Path) -> None:
         for who, sees in (("nobody", False), ("ann", False), ("anna", False), ("root", True)):
             data = data_of(await ask(f"{here.url}/readyz", here[who]))
             assert isinstance(data, dict) is sees
+
+
+async def list_readers(here, path, callers):
+    statuses = {who: (await request(here, who, path)).code for who in callers}
+    assert set(statuses.values()) <= {200, 401, 403, 404}, statuses
+    return {who for who, status in statuses.items() if status == 200}
+
+
+async def test_each_right_admits_only_its_roles(tmp_path):
+    ranks = ("nobody", "ann", "anna", "lea", "audrey", "root")
+    async with two_teams(tmp_path) as here:
+        for path, lowest in (
+            ("/api/conversations", "anna"),
+            ("/api/ratings", "lea"),
+            ("/api/read-log", "audrey"),
+            ("/api/tokens", "root"),
+        ):
+            assert await list_readers(here, path, ranks) == set(ranks[ranks.index(lowest) :]), path
+
+
+async def test_customers_read_only_their_own_history_and_no_notes(tmp_path):
+    async with world(tmp_path) as here:
+        await call(here, "ann", "/api/messages", {"msg": "hello"})
+        ann, staff = here["ann"].user, {"faq", "anna", "root"}
+        assert await list_readers(here, f"/chatMsg/getHistoryChat/{ann}", WHO) == {"ann", *staff}
+        for path in (f"/api/conversations/{ann}/entries", f"/api/customers/{ann}"):
+            assert await list_readers(here, path, WHO) == staff, path
+
+
+# -- teams --------------------------------------------------------------------------------------
+
+
+async def test_another_teams_conversation_looks_like_a_missing_one(tmp_path):
+    async with two_teams(tmp_path) as here:
+        ann = here["ann"].user
+        paths = [f"/api/conversations/{ann}{part}" for part in ("", "/entries", "/topics")]
+        paths += [f"/chatMsg/getHistoryChat/{ann}", f"/api/customers/{ann}"]
+        paths += ["/api/conversations", "/chatMsg/getUserList", "/api/search?q=hello"]
+        missing = {path: (await request(here, "sam", path)).body for path in paths}
+        file = await start_conversation(here, "ann", "sales")
+        for path, body in missing.items():
+            assert (await request(here, "sam", path)).body == body, path
+            assert (await request(here, "anna", path)).body != body, path
+        assert await list_readers(here, f"/api/files/{ann}/{file}", ("anna", "sam")) == {"anna"}
+
+
+async def test_an_assignee_from_another_team_reads_until_the_handover(tmp_path):
+    async with two_teams(tmp_path) as here:
+        path = f"/api/conversations/{await write_to(here, 'ann', 'sales')}"
+        for change, has_access in (({"to": "sam"}, True), ({"to": "anna", "seen": "sam"}, False)):
+            await call(here, "root", f"{path}/case", {"act": "give", **change})
+            assert (await request(here, "sam", path)).code == (200 if has_access else 404)
+            assert bool(await call(here, "sam", "/api/conversations")) == has_access
+
+
+async def test_a_removal_from_a_team_applies_before_the_node_is_notified(tmp_path):
+    async with two_teams(tmp_path) as here:
+        path = f"/api/conversations/{await write_to(here, 'ann', 'sales')}"
+        assert await list_readers(here, path, ("anna", "lea")) == {"anna", "lea"}
+        await finish_woken_jobs(here.node.jobs)
+        await here.node.services.store.write(teams.set_member, "sales", "anna", member=False)
+        assert await list_readers(here, path, ("anna", "lea")) == {"lea"}
+
+
+async def test_an_auditor_reads_the_notes_of_any_team_but_writes_none(tmp_path):
+    async with two_teams(tmp_path) as here:
+        path = f"/api/conversations/{await write_to(here, 'ann', 'sales')}/entries"
+        await call(here, "anna", path, {"msg": "a regular"})
+        assert (await request(here, "audrey", path, {"msg": "seen"})).code == 403
+        assert (await call(here, "audrey", path))[-1]["msg"] == "a regular"
+
+
+async def test_a_lead_gets_only_her_teams_statistics(tmp_path):
+    async with two_teams(tmp_path) as here:
+        await write_to(here, "ann", "sales")
+        await write_to(here, "ben", "support")
+        for who, waiting in (("lea", 1), ("audrey", 2)):
+            assert (await call(here, who, "/api/numbers"))["waiting"] == waiting
+        assert (await request(here, "lea", "/api/numbers?team=support")).code == 403
+
+
+async def test_a_mention_is_listed_only_while_its_conversation_is_visible(tmp_path):
+    async with two_teams(tmp_path) as here:
+        path = f"/api/conversations/{await write_to(here, 'ann', 'sales')}"
+        await call(here, "anna", f"{path}/entries", {"msg": "@lea @sam look"})
+        assert len(await call(here, "lea", "/api/notifications")) == 1
+        assert await call(here, "sam", "/api/notifications") == []
+        await call(here, "anna", f"{path}/case", {"act": "give", "team": "support"})
+        assert await call(here, "lea", "/api/notifications") == []
 
 
 # -- events -------------------------------------------------------------------------------------

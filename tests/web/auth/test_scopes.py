@@ -12,6 +12,7 @@ from tests.support.scoped_tokens import scoped
 from tests.support.shop import Shop
 from tests.web.example_requests import sample_path
 from tests.web.one_node import GENEROUS, one_node
+from tests.web.teams import call
 from tests.web.world import close_code, noted, world
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.config import Auth, Node
@@ -273,3 +274,37 @@ async def test_the_text_of_an_action_names_the_program(tmp_path, action):
             "program": ("anna (API: laptop)", "Refund\ufffd", True),
             "anna": ("anna", body["msg"], False),
         }
+
+
+async def test_a_repeated_note_returns_its_text_only_with_read(tmp_path):
+    async with world(tmp_path) as here:
+        await call(here, "carl", "/api/messages", {"msg": "Hello?"})
+        path = "/api/conversations/carl/entries"
+        await call(here, "anna", path, {"msg": MARKER, "clientId": "note"})
+        for scopes in (["draft"], ["draft", "read"]):
+            caller = await scoped(here.node, "laptop", *scopes, user="anna")
+            repeated = data_of(
+                await ask(here.url + path, caller, {"msg": "Hi", "clientId": "note"})
+            )
+            assert (MARKER in str(repeated)) == ("read" in scopes)
+
+
+async def test_reading_quoting_and_changing_an_address_need_read(tmp_path):
+    async with world(tmp_path) as here:
+        await call(here, "carl", "/api/messages", {"msg": MARKER})
+        sender = await scoped(here.node, "shop", *WRITING)
+        reader = await scoped(here.node, "shop", "send", "read")
+        for path, body in (
+            ("/chatMsg/getHistoryChat/carl", None),
+            ("/api/messages", {"receiver": "carl", "msg": "Hi", "replyTo": 1}),
+            ("/api/customers/carl", {"email": EVE}),
+        ):
+            statuses = [(await ask(here.url + path, one, body)).code for one in (sender, reader)]
+            assert statuses == [403, 200], path
+
+
+async def test_the_admin_scope_does_not_make_an_agent_an_admin(tmp_path):
+    async with world(tmp_path) as here:
+        for owner, expected in (("anna", 403), ("root", 200), (None, 200)):
+            caller = await scoped(here.node, "program", "admin", user=owner)
+            assert (await ask(f"{here.url}/api/team/accounts", caller)).code == expected, owner
