@@ -25,7 +25,7 @@ from tests.support.accounts import (
 from tests.support.client import DESK, V1, V1Client
 from tests.support.jobs import keep_running
 from tests.web.limits.fake_requests import request
-from tests.web.world import noted, world
+from tests.web.world import close_code, noted, world
 from zmqchat.config import SessionRules
 from zmqchat.errors import CloseCode
 from zmqchat.features.installed import DATA
@@ -341,3 +341,10 @@ async def test_sign_out_revokes_copied_cookies_and_renewal_tokens(tmp_path: Path
         await late.ended()
         assert late.close_code == 4500
         assert data_of(await ask(me, other))["user"] == "anna"
+
+
+async def test_disabled_customer_cannot_connect_with_an_earlier_ticket(tmp_path: Path) -> None:
+    async with world(tmp_path) as here:
+        address = await address_for(here.url, here["carl"])
+        await here.node.services.store.write(accounts.disable_user, "carl")
+        assert await close_code("carl", address) == CloseCode.BANNED

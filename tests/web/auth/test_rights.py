@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import json
 from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
+from tests.settings.admin import admin_node
 from tests.support.accounts import (
     ANONYMOUS,
     PASSWORD,
@@ -17,9 +20,17 @@ from tests.support.accounts import (
     bearer,
     connected,
     data_of,
+    sign_in,
 )
 from tests.support.client import DESK, until
 from tests.support.jobs import finish_woken_jobs
+from tests.support.team_shop import (
+    add_agent,
+    create_mail_token,
+    post_mail,
+    receive_mail,
+    team_settings,
+)
 from tests.web.example_requests import (
     ADMINS,
     AGENTS,
@@ -33,7 +44,7 @@ from tests.web.example_requests import (
     sample_path,
 )
 from tests.web.one_node import GENEROUS, one_node
-from tests.web.teams import call, request, start_conversation, two_teams, write_to
+from tests.web.teams import call, configure, request, start_conversation, two_teams, write_to
 from tests.web.world import (
     close_code,
     error_to,
@@ -241,6 +252,59 @@ async def test_a_mention_is_listed_only_while_its_conversation_is_visible(tmp_pa
         assert await call(here, "sam", "/api/notifications") == []
         await call(here, "anna", f"{path}/case", {"act": "give", "team": "support"})
         assert await call(here, "lea", "/api/notifications") == []
+
+
+async def test_a_link_does_not_reveal_another_teams_conversation(tmp_path):
+    async with two_teams(tmp_path) as here:
+        ann, ben = await write_to(here, "ann", "sales"), await write_to(here, "ben", "support")
+        path, link = f"/api/conversations/{ann}/person", {"act": "link", "conversation": ben}
+        assert (await request(here, "anna", path, link)).code == 404
+        await call(here, "root", path, link)
+        assert ben in str(await call(here, "root", path))
+        assert ben not in str(await call(here, "anna", path))
+
+
+async def test_statistics_name_agents_only_if_that_is_enabled(tmp_path):
+    async with world(tmp_path) as here:
+        await call(here, "carl", "/api/messages", {"msg": "hello"})
+        await call(here, "anna", "/api/messages", {"msg": "hi", "receiver": "carl"})
+        for is_on, status in ((True, 200), (False, 403)):
+            await configure(here, "desk/-", agent_statistics=is_on)
+            assert ("anna" in str(await call(here, "root", "/api/numbers"))) == is_on
+            assert (await request(here, "root", "/api/numbers?agent=anna")).code == status
+
+
+@contextlib.asynccontextmanager
+async def sales_mailbox(folder):
+    """Yield the shop and the mailbox's token. Anna is in sales, and Ben in repairs."""
+    async with team_settings() as settings:
+        settings["mailboxes"] = [replace(one, team="sales") for one in settings["mailboxes"]]
+        async with admin_node(folder, **settings) as shop:
+            for name, team in (("anna", "sales"), ("ben", "repairs")):
+                await add_agent(shop, name, team)
+                shop.people[name] = await sign_in(shop.url, name)
+            yield shop, await create_mail_token(shop)
+
+
+async def test_a_mailbox_and_its_set_aside_mail_stay_within_its_team(tmp_path):
+    async with sales_mailbox(tmp_path) as (shop, token):
+        head = "From: news@b.example\nTo: support@shop.example\nAuto-Submitted: auto-replied"
+        await post_mail(shop, token, f"{head}\nSubject: Holiday\n\nBack soon.\n")
+        for path, text in (("/api/mailboxes", "support@"), ("/api/set-aside", "Holiday")):
+            assert text in str(await shop.call(path, who="anna"))
+            assert text not in str(await shop.call(path, who="ben"))
+
+
+async def test_only_its_author_reads_a_draft_and_its_subject_needs_access(tmp_path):
+    async with sales_mailbox(tmp_path) as (shop, token):
+        zoe, path = await receive_mail(shop, token, "zoe@home.example"), "/api/drafts/first"
+        content = {"kind": "answer", "conversation": zoe, "subject": "Parcel", "msg": "Dear Zoe"}
+        await shop.call(path, {"version": "a.1", "content": content}, "anna")
+        assert "Parcel" in str(await shop.call(path, who="anna"))
+        assert (await shop.ask(path)).code == 404  # even for an admin
+        await shop.call(f"/api/conversations/{zoe}/case", {"act": "give", "team": "repairs"})
+        draft = str(await shop.call(path, who="anna"))
+        assert ("Dear Zoe" in draft, "Parcel" in draft) == (True, False)
 
 
 # -- events -------------------------------------------------------------------------------------

@@ -307,4 +307,4 @@ async def test_the_admin_scope_does_not_make_an_agent_an_admin(tmp_path):
     async with world(tmp_path) as here:
         for owner, expected in (("anna", 403), ("root", 200), (None, 200)):
             caller = await scoped(here.node, "program", "admin", user=owner)
-            assert (await ask(f"{here.url}/api/team/accounts", caller)).code == expected, owner
+            assert (await ask(f"{here.url}/api/settings", caller)).code == expected, owner
