@@ -148,6 +148,8 @@ async def test_each_buyer_gets_her_own_threads(tmp_path, db, monkeypatch):
 
         await market.upgrade()
 
+        (finding,) = await market.diagnose()
+        assert f"note or fields about {MARKET}" in finding
         assert await market.list_of(tag("ann")) == {ann, pegs}
         assert await market.list_of(tag("bob")) == {bob}
         export = await market.export(bob)
@@ -198,6 +200,8 @@ async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc, second, a
         assert (await market.answer(mixed[0])).recipients == [answered]
         (finding,) = await market.diagnose()
         assert all(name in finding for name in mixed)
+        preview = await market.call(f"/api/customers/nobody/erasure?email={MARKET}")
+        assert (preview["proven"], preview["unproven"]) == ([], sorted([ann, *mixed]))
         await market.erase(ann)
         assert not await asyncio.to_thread(places, db, "Mill Road", "Dear ann", tag("ann"))
         for text in ("collect it from ann", "Dear gus"):
@@ -205,13 +209,14 @@ async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc, second, a
 
 
 @ONLY_SQLITE
-async def test_a_person_with_one_tag_keeps_her_note_and_name(tmp_path, db):
+async def test_a_person_with_one_tag_keeps_her_note_name_and_block(tmp_path, db):
     async with open_market(tmp_path, db) as market:
         names = [
             await market.write("shop", one, one, "kim@home.example") for one in ("Tent", "Bag")
         ]
         await market.call(f"/api/customers/{names[0]}/note", {"text": "Refund agreed"})
         await market.call(f"/api/customers/{names[0]}", {"displayName": "Kim Ashby", "edit": True})
+        await market.call(f"/api/conversations/{names[0]}/case", {"act": "block"})
 
         await market.upgrade()
 
@@ -219,6 +224,25 @@ async def test_a_person_with_one_tag_keeps_her_note_and_name(tmp_path, db):
         record = json.dumps(await market.call(f"/api/customers/{names[1]}?record=1"))
         assert "Refund agreed" in record
         assert "Kim Ashby" in await market.export(names[1])
+        assert await market.write("shop", "Me again.", "Pegs", "kim@home.example") is None
+        assert await market.diagnose() == []
+
+
+async def test_the_shared_address_owns_no_buyer_before_the_job_has_run(tmp_path, db):
+    async with open_market(tmp_path, db) as market:
+        ann = await market.write("ann", "Send it to 4 Mill Road.")
+        mixed = await market.write("gus", "Is it green?", Message_ID="<gus@x>")
+        assert await market.write("eli", "Or red?", "Re: Tent", In_Reply_To="<gus@x>") == mixed
+        path = f"/api/customers/nobody/erasure?email={MARKET}"
+        assert (await market.shop.call(path))["proven"] == []
+        bob = await market.write("bob", "Is it waterproof?")
+        await market.upgrade(runs_job=False)
+
+        await market.erase("nobody", email=MARKET)
+
+        assert (await market.call(path))["unproven"] == sorted([ann, mixed, bob])
+        for name, text in ((ann, "Mill Road"), (mixed, "Or red"), (bob, "waterproof")):
+            assert text in await market.export(name)
 
 
 @ONLY_SQLITE

@@ -263,6 +263,9 @@ def erase(
         address = "" if email is None else ownership.parse_address(email)
         if address:
             names = _add_proven(transactions, names, address)
+        elif not verify:
+            tagged = ownership.find_tagged(transactions.database, names)
+            _report_unproven(transactions, tagged, tagged)
         if name and name not in names:
             _report_name_problem(transactions, config, name)
         if not (names or yes or address in ownership.scan_addresses(transactions.database)):
@@ -324,12 +327,25 @@ def _add_proven(transactions: Transactions, names: list[str], address: str) -> l
     found = ownership.find(transactions.database, names, address)
     for name in found.proven:
         click.echo(f"included: {name}: owns the address", err=True)
-    for name in found.unproven:
-        click.echo(f"not included: {name}: not proven to be the same person", err=True)
-    if found.unproven:
-        click.echo("check those conversations, and erase the person's with --user NAME", err=True)
+    _report_unproven(transactions, found.unproven, found.tagged)
     stored = [name for name in names if any(privacy.count_remaining(transactions, name).values())]
     return stored + found.proven
+
+
+def _report_unproven(transactions: Transactions, names: list[str], tagged: list[str]) -> None:
+    from zmqchat.protocol.names import one_line
+    from zmqchat.store.channels import contacts
+
+    headings = contacts.read_headings(transactions.database, tagged)
+    for name in names:
+        tag = f" ({headings[name].contact or 'several writers'})" if name in headings else ""
+        line = f"not included: {name}: not proven to be the same person{tag}"
+        click.echo(one_line(line), err=True)
+    if tagged:
+        warning = "addresses with a +tag may be other people, such as the buyers of a marketplace"
+        click.echo(warning, err=True)
+    if names:
+        click.echo("check those conversations, and erase the person's with --user NAME", err=True)
 
 
 def _report_remaining(transactions: Transactions, person: Person) -> int:

@@ -190,4 +190,4 @@ async def test_the_address_expires_with_the_record(db):
         db.run("UPDATE customer_record SET changed_at = 1")
         for name in names:
             expire(db, name)
-        assert await shop.store.read(ownership.find, [], PAULA) == ([], [])
+        assert await shop.store.read(ownership.find, [], PAULA) == ([], [], [])

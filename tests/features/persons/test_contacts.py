@@ -8,7 +8,7 @@ from tests.store.stores import TempSqlite, draft, store_draft
 from zmqchat.features.email.answers import imported
 from zmqchat.features.installed import DATA
 from zmqchat.features.persons import links, overview
-from zmqchat.features.privacy import privacy
+from zmqchat.features.privacy import ownership, privacy
 from zmqchat.features.search import customers as search
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
@@ -20,6 +20,7 @@ from zmqchat.store.messages import customer_edits
 from zmqchat.store.outbound import event_queue
 
 ANNA, FORM = ("anna", "Anna"), "form@site.example"
+TAGGED = "paula+shop@example.com"
 
 
 def names_in(db, table, where="1 = 1"):
@@ -74,6 +75,42 @@ async def test_a_thread_via_another_sender_changes_only_itself(db):
         assert not await shop.store.read(contacts.is_blocked, PAULA)
         names = await shop.store.read(accounts.display_names, [own, *await shop.threads(1)])
         assert set(names.values()) == {"P. Sample"}
+
+
+async def test_a_thread_that_only_adds_a_tag_blocks_its_contact(db):
+    async with customers(db) as shop:
+        [named] = await shop.threads(1, TAGGED, via=FORM)
+        assert await act(shop, named, Block) == {named}
+        assert not await shop.store.read(contacts.is_blocked, TAGGED)
+        own = await shop.threads(5, TAGGED, via=PAULA)
+        await shop.store.write(accounts.disable_user, own[0])  # alone, as release 0.9 did
+        assert await shop.store.read(contacts.is_blocked, TAGGED)
+        await act(shop, own[4], Unblock)
+        assert not await shop.store.read(contacts.is_blocked, TAGGED)
+        assert await act(shop, own[0], Block) >= set(own)
+        assert not await shop.store.read(contacts.is_blocked, PAULA)
+        new = addresses.Contact("email", "mailbox-shop", TAGGED, thread="new", via=PAULA)
+        name = await shop.in_transaction(addresses.get_or_create, new)
+        assert (await shop.store.read(accounts.get, name)).disabled
+
+
+async def test_an_address_lists_its_tags_but_does_not_own_them(db):
+    async with customers(db) as shop:
+        [own], [tagged, _] = await shop.threads(1), await shop.threads(2, TAGGED, via=PAULA)
+        for address, via in (
+            ("paula+named@example.com", FORM),
+            ("paula+shop@other.example.com", PAULA),
+            ("paula.b@example.com", PAULA),
+            ("", PAULA),
+        ):
+            await shop.threads(1, address, via=via)
+        assert await shop.store.read(ownership.find, [], PAULA) == ([own], [tagged], [tagged])
+        assert await shop.store.read(ownership.find, [tagged], PAULA) == ([own], [], [])
+        assert await shop.store.read(ownership.find, [], TAGGED) == ([tagged], [], [])
+        await shop.index()
+        found = [one.email for one in await shop.store.read(search.find, PAULA)]
+        assert found[0] == PAULA
+        assert TAGGED in found
 
 
 @pytest.mark.parametrize("address", [PAULA, ""], ids=["no threads", "no address"])

@@ -70,7 +70,7 @@ def preview(
     if not address:
         size = _measure(database, [name])
         return ErasurePreview(size.messages, size.files) if size.conversations == 1 else size
-    proven, unproven = ownership.find(database, [name], address)
+    proven, unproven, _ = ownership.find(database, [name], address)
     has_chat = ConversationTable.select().where(ConversationTable.customer == name).exists(database)
     size = _measure(database, [name, *proven] if has_chat else proven)
     problem = ownership.find_name_problem(database, name, sites)
@@ -134,6 +134,7 @@ class CustomerRequests:
         """Erase an account, if it exists, and all that an address owns."""
         store = self._services.store
         problem = await store.read(ownership.find_name_problem, name, store.site_names)
+        await merged_senders.repair_on_node(store)  # or a buyer would own a shared address
         found = await store.exports.read(ownership.find, [name], address)
         is_done = await self.erase(name, admin, address, found.proven)
         if is_done:  # data may have been added since the erasure began

@@ -7,6 +7,7 @@ from typing import Literal
 
 import msgspec
 
+from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.privacy import customer_requests, ownership
 from zmqchat.features.privacy.customer_requests import (
     CustomerRequests,
@@ -85,6 +86,8 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         email = self.get_query_argument("email", None)
         address = "" if email is None else ownership.parse_address(email)
         store = self.services.store
+        if address:
+            await merged_senders.repair_on_node(store)  # its job may not have run yet
         preview = store.exports.read(customer_requests.preview, name, address, store.site_names)
         self.respond(await self.while_connected(preview))
 
@@ -106,7 +109,7 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
 
         With `email`, so are that address's e-mails, and the chats that have verified it. `user`
         then need not exist. `unproven` lists the conversations that stay, because they are only
-        linked, or have the address without proof.
+        linked, or have the address without proof or with a `+tag`. They may be other people's.
 
         The address's scheduled e-mails, drafts and set-aside mail are erased even if it has no
         conversation. `userProblem` is null, or says why `user` cannot be a customer's name.

@@ -6,6 +6,8 @@ import re
 from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
+from peewee import fn
+
 from zmqchat.errors import InvalidField
 from zmqchat.features.email.intake.lookup import list_owned
 from zmqchat.features.email.letters.records import decode
@@ -15,11 +17,18 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import contacts, notices
+from zmqchat.store.channels.address_tags import adds_tag
 from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.erased_names import ErasedNames
+from zmqchat.store.db.erased_names import PSEUDONYM_PREFIX, ErasedNames
 from zmqchat.store.messages import conversations, customer_profile
-from zmqchat.store.models import CustomerDetailsTable, ReadLogTable, ScheduledMessageTable
+from zmqchat.store.models import (
+    CustomerDetailsTable,
+    ReadLogTable,
+    ScheduledMessageTable,
+    fetch_rows,
+)
+from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.models.customer_records import CustomerRecordTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable, SenderRuleTable
 from zmqchat.store.models.letters import LetterTable
@@ -32,7 +41,8 @@ class Ownership(NamedTuple):
     """A person's further conversations. One thread stands for all threads of its address."""
 
     proven: list[str]
-    unproven: list[str]  # they are only linked, or have the address without proof
+    unproven: list[str]  # they are only linked, or have the address without proof or with a tag
+    tagged: list[str]  # those of `unproven` that have it with a tag
 
 
 def parse_address(email: str) -> str:
@@ -56,7 +66,38 @@ def find(database: Database, names: list[str], address: str) -> Ownership:
             unproven.add(name)
     for name in (*names, *proven):
         unproven.update(graph.find_members(database, name))
-    return Ownership(proven, sorted(unproven - included))
+    tagged = {
+        next((name for name in threads if name in unproven), threads[0])
+        for threads in _list_tagged(database, address)
+    }
+    return Ownership(proven, sorted((unproven | tagged) - included), sorted(tagged - included))
+
+
+def find_tagged(database: Database, names: list[str]) -> list[str]:
+    """Return `Ownership.tagged` for the addresses that these accounts own."""
+    included = {one for name in names for one in contacts.list_all(database, name)}
+    owned = {address for name in names for address in list_owned(database, name)}
+    tagged = {threads[0] for address in owned for threads in _list_tagged(database, address)}
+    return sorted(tagged - included)
+
+
+def _list_tagged(database: Database, address: str) -> list[list[str]]:
+    """List the conversations that came from an address with a ``+tag``, grouped by contact."""
+    table, mail = ChannelAddressTable, IncomingMailTable
+    # A direct reply clears `via`. An erasure replaces it, and a repeat must still list these.
+    is_sender = table.via.in_([address, ""]) | table.via.startswith(PSEUDONYM_PREFIX)
+    query = table.select(table.id, table.customer, table.address, table.thread)
+    query = query.where(is_sender, contacts.IS_EMAIL)
+    rows = fetch_rows(database, query.where(adds_tag(table.address, address)))
+    # A thread with several tags has no contact. LENGTH avoids the index of all such threads.
+    written_in = mail.select(mail.customer).where(
+        adds_tag(mail.address, address), mail.seq.is_null(False)
+    )
+    mixed = query.where(table.customer.in_(written_in), fn.LENGTH(table.address) == 0)
+    groups: dict[str, list[str]] = {}
+    for _, name, contact, thread in sorted(rows + fetch_rows(database, mixed)):
+        groups.setdefault(contact if contact and thread else name, []).append(name)
+    return list(groups.values())
 
 
 def is_customer(database: Database, name: str) -> bool:

@@ -97,6 +97,7 @@ class ConversationSearchHandler(CancellingHandler):
         as text. The first page begins with up to four customers whom `q` names, marked `byName`.
         Names also match in their usual spellings, such as `mueller` and `obrien`. If `q` is the
         whole value of a customer's field, of at least four characters, the match has that `field`.
+        An address also finds the threads that came from it with a `+tag` in `Reply-To`.
         `complete` is also false while the stored fields are being indexed.
         """
         # It is in the URL, because nodes that don't know it refuse unknown fields of the body.
@@ -172,7 +173,8 @@ class SearchHandler(CancellingHandler):
         the newest 200 messages of at most ten customers are searched.
 
         `subjects` and `contacts` have the subject and the address of each e-mail conversation. An
-        address with threads appears once in `customers`, with its newest thread.
+        address with threads appears once in `customers`, with its newest thread. Those that only
+        add a `+tag` to the address in `q` follow the other matches of names and addresses.
         """
         before = self.get_query_argument("before", None)
         request = SearchRequest(

@@ -13,6 +13,7 @@ from zmqchat.features.search.scope import Scope, all_of, any_of, has_row, read_i
 from zmqchat.features.search.word_index import MAX_CHAR, WordSource
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.search_text import fold
+from zmqchat.store.channels.address_tags import adds_tag
 from zmqchat.store.channels.contacts import IS_EMAIL
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.messages import customer_profile
@@ -58,8 +59,11 @@ def by_account_prefix(database: Database, scope: Scope, prefix: str) -> Scope:
     return scope.narrow(database, has_prefix & ~has_row(named), [candidates])
 
 
-def by_address(database: Database, scope: Scope, address: str) -> Scope:
-    """``address`` is in lower case, and may be ``@domain``. A thread has only its own address."""
+def by_address(database: Database, scope: Scope, address: str, *, with_tags: bool) -> Scope:
+    """``address`` is in lower case, and may be ``@domain``. A thread has only its own address.
+
+    ``with_tags`` adds the threads that came from it with a ``+tag`` in ``Reply-To``.
+    """
     is_contact = _is_address(ChannelAddressTable.address, address) & IS_EMAIL
     is_thread = has_row(OWN_CHANNEL.where(ChannelAddressTable.thread != ""))
     in_details = has_row(_OWN_DETAILS.where(_details_have(address))) & ~is_thread
@@ -68,6 +72,11 @@ def by_address(database: Database, scope: Scope, address: str) -> Scope:
         _select_by_word(EMAIL_SOURCE, CustomerDetailsTable.customer, word, word + MAX_CHAR),
         select_by_channel(is_contact),
     ]
+    if with_tags and not address.startswith("@"):
+        table = ChannelAddressTable
+        is_tagged = adds_tag(table.address, address) & (table.via == address)
+        candidates.append(select_by_channel(is_tagged))
+        is_contact |= is_tagged
     return scope.narrow(database, has_row(OWN_CHANNEL.where(is_contact)) | in_details, candidates)
 
 

@@ -75,7 +75,7 @@ def _word_starts(chunk: str) -> Iterator[int]:
 def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[FoundCustomer]:
     """Find customers who match the query ``q`` and have a conversation, most recent first.
 
-    An account with exactly this name comes before the others.
+    An account with exactly this name comes first, and addresses that only add a tag come last.
     """
     prefixes = list_prefixes(q)
     if not prefixes:
@@ -86,6 +86,8 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
         (EMAIL_SOURCE, CustomerDetailsTable.customer),
     ):
         names.update(_by_words(database, source, customer, prefixes, viewer))
+    tagged = set(_by_tag(database, prefixes, viewer)) - names
+    names |= tagged
     query = ConversationTable.select(ConversationTable.customer, CustomerDetailsTable.details_json)
     same_customer = CustomerDetailsTable.customer == ConversationTable.customer
     query = query.join(CustomerDetailsTable, peewee.JOIN.LEFT_OUTER, on=same_customer)
@@ -93,7 +95,7 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
     found: dict[str, FoundCustomer] = {}
     is_named = ConversationTable.customer == q.strip()
     query = query.order_by(is_named.desc(), ConversationTable.updated_at.desc())
-    for name, details in fetch_rows(database, query):
+    for name, details in sorted(fetch_rows(database, query), key=lambda row: row[0] in tagged):
         if (key := contacts.find_address(database, name) or f"\n{name}") not in found:
             # The latest thread may have another display name, or not be indexed yet.
             shown = name if name == q.strip() else contacts.find_latest(database, name, viewer)
@@ -102,6 +104,16 @@ def find(database: Database, q: str, viewer: Viewer = UNRESTRICTED) -> list[Foun
             break
     by_name = {one.user: one for one in (*found.values(), *_by_subject(database, q, viewer))}
     return list(by_name.values())[:MAX_RESULTS]
+
+
+def _by_tag(database: Database, prefixes: list[str], viewer: Viewer) -> list[str]:
+    """Find the threads of ``desk+17@supplier.example`` by ``desk@supplier.example``."""
+    address = next((one for one in prefixes if "@" in one), None)
+    if address is None:
+        return []
+    local, _, domain = address.rpartition("@")
+    words = [f"{local}+", domain, *(one for one in prefixes if one != address)]
+    return _by_words(database, NAME_SOURCE, UserTable.name, words, viewer)
 
 
 def _by_subject(database: Database, q: str, viewer: Viewer) -> list[FoundCustomer]:

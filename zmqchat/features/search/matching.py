@@ -69,10 +69,17 @@ class DefaultMatching:
 
 
 def narrow_to_query(
-    database: Database, visible: Scope, query: ConversationQuery, address: str
+    database: Database,
+    visible: Scope,
+    query: ConversationQuery,
+    address: str,
+    *,
+    with_tags: bool = False,
 ) -> Scope:
     """Apply everything except the words."""
     scope = Scope((*visible.conditions, *query.list_conditions()), query.since, query.until)
     if query.conversation is not None:
         scope = customer_scopes.by_account(database, scope, query.conversation)
-    return customer_scopes.by_address(database, scope, address) if address else scope
+    if address:
+        scope = customer_scopes.by_address(database, scope, address, with_tags=with_tags)
+    return scope

@@ -61,7 +61,7 @@ class WideMatching:
         visible: Scope,
     ) -> None:
         address, terms = parse_query(query.q)
-        scope = narrow_to_query(database, visible, query, address)
+        scope = narrow_to_query(database, visible, query, address, with_tags=True)
         if address or query.filters:
             scope = scope.resolve(database)
         if address and scope.is_empty and not _has_owner(database, visible, address):
@@ -193,7 +193,8 @@ class WideMatching:
 
 def _has_owner(database: Database, visible: Scope, address: str) -> bool:
     """Whether a visible conversation has the address. Filters must not change a query's meaning."""
-    return not customer_scopes.by_address(database, visible, address).resolve(database).is_empty
+    owned = customer_scopes.by_address(database, visible, address, with_tags=True)
+    return not owned.resolve(database).is_empty
 
 
 def _selectivity(term: SearchTerm) -> tuple[bool, int]:

@@ -53,7 +53,7 @@ def share(transactions: Transactions, customer: str) -> None:
 def _find_address(database: Database, customer: str, *, is_block: bool) -> str:
     """Return "" if only this conversation changes. Any thread can end the contact's block."""
     address = contacts.find_address(database, customer)
-    if not contacts.read_heading(database, customer).is_indirect:
+    if contacts.read_heading(database, customer).can_block_contact:
         return address
     return address if not is_block and contacts.is_blocked(database, address) else ""
 

@@ -5,7 +5,8 @@ of them when they change, and to each new thread. Any few rows therefore describ
 
 An address without threads groups nothing: its conversations, one per mailbox, stay independent.
 Neither does the empty address. A thread that came *via* another sender only names the address, so
-it follows the contact and never changes it.
+it follows the contact and never changes it. The exception is a block, if the address only adds a
+``+tag`` to that sender's.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from peewee import fn
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import VISITOR_PREFIX, get_customer_channel
 from zmqchat.store.accounts import accounts
+from zmqchat.store.channels.address_tags import list_untagged
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -46,6 +48,10 @@ class ThreadHeading(NamedTuple):
     @property
     def is_indirect(self) -> bool:
         return bool(self.via and self.thread)
+
+    @property
+    def can_block_contact(self) -> bool:
+        return not self.is_indirect or self.via in list_untagged(self.contact)
 
 
 NO_HEADING = ThreadHeading()
@@ -147,7 +153,24 @@ def list_samples(database: Database, address: str) -> list[str]:
 
 def is_blocked(database: Database, address: str) -> bool:
     names = list_samples(database, address)
-    return bool(names and _select_disabled(database, names))
+    return bool(names and _select_disabled(database, names)) or _is_tag_blocked(database, address)
+
+
+def _is_tag_blocked(database: Database, address: str) -> bool:
+    """A few samples are not enough, since release 0.9 blocked such threads one at a time."""
+    return any(
+        blocked_ms is not None
+        for via in list_untagged(address)
+        for (blocked_ms,) in _select_block_times(database, address, via)
+    )
+
+
+@PreparedQuery
+def _select_block_times(address: str, via: str) -> Any:
+    table = ChannelAddressTable
+    query = table.select(UserTable.disabled_at).join(UserTable, on=UserTable.name == table.customer)
+    query = query.where(table.address == address, table.via == via)
+    return query.order_by(_ID.desc()).limit(RECENT)
 
 
 @PreparedQuery
@@ -173,11 +196,10 @@ def inherit(transactions: Transactions, now_ms: int, customer: str) -> None:
     """Give a conversation's new account what belongs to its contact, in an open transaction."""
     database, table = transactions.database, ChannelAddressTable
     address = find_address(database, customer)
-    if not (others := [name for name in list_samples(database, address) if name != customer]):
-        return
-    if _select_disabled(database, others):
+    others = [name for name in list_samples(database, address) if name != customer]
+    if (others and _select_disabled(database, others)) or _is_tag_blocked(database, address):
         accounts.change(database, now_ms, customer, disabled_at=now_ms)
-    if _select_verified(database, others):
+    if others and _select_verified(database, others):
         is_direct = (table.customer == customer) & (table.via == "")
         table.update(is_verified=True).where(is_direct).execute(database)
     edited = (customer_profile.find_with_edits(database, name)[1].name for name in others)

@@ -18,6 +18,7 @@ from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import Erasure
 from zmqchat.store.models import ErasureTable, fetch_rows
 
+PSEUDONYM_PREFIX = "erased-"
 PSEUDONYM_CHARS = 8  # how much of the hash appears in a pseudonym
 _SILENT = "-"  # replaces the first digit of a hash
 
@@ -44,7 +45,7 @@ class ErasedNames:
 
     def pseudonym(self, name: str) -> str:
         """Return the pseudonym of an erased person, for rows that must remain."""
-        return f"erased-{self.hash_name(name)[:PSEUDONYM_CHARS]}"
+        return PSEUDONYM_PREFIX + self.hash_name(name)[:PSEUDONYM_CHARS]
 
     def is_erased(self, database: Database, name: str) -> bool:
         return bool(_select_erasure(database, self.hash_name(name)))

@@ -8,6 +8,7 @@ from collections.abc import Iterable
 from zmqchat.config import MailboxConfig
 from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.protocol.customer_profile import clean_email, is_email
+from zmqchat.store.channels.address_tags import list_untagged
 from zmqchat.web.rest.services import Services
 
 # Providers whose domain a shop shares with strangers.
@@ -28,16 +29,6 @@ def to_stored(address: str) -> str:
     """Spell an address, which may be encoded for SMTP, as a parsed `Mail` does."""
     plain = address.replace('"', "").lower()
     return clean_email(plain) if is_email(plain) else plain
-
-
-def list_untagged(address: str) -> list[str]:
-    """List the addresses to which this one adds a tag.
-
-    >>> list_untagged("help+eu+17@desk.example")
-    ['help@desk.example', 'help+eu@desk.example']
-    """
-    local, _, domain = address.rpartition("@")
-    return [f"{local[:index]}@{domain}" for index, char in enumerate(local) if char == "+"]
 
 
 class OwnAddresses:

@@ -16,9 +16,10 @@ from typing import Any, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
+from peewee import fn
 
 from zmqchat.features.email.answers import sent_mails
-from zmqchat.features.email.answers.own_addresses import can_send_to, list_untagged
+from zmqchat.features.email.answers.own_addresses import can_send_to
 from zmqchat.features.email.intake import queries, traces
 from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.email.reading.mail import MailAddress
@@ -28,7 +29,9 @@ from zmqchat.protocol.names import clean_name
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import addresses, contacts, routes
+from zmqchat.store.channels.address_tags import adds_tag, list_untagged
 from zmqchat.store.channels.addresses import ChannelAddress
+from zmqchat.store.database import Store
 from zmqchat.store.db import key_values
 from zmqchat.store.db.bulk import SCAN_ROWS, paced, scan
 from zmqchat.store.db.dialects.base import Database
@@ -62,6 +65,12 @@ def repair_all(transactions: Transactions) -> None:
     progress: Progress | None = read_progress(transactions.reader)
     while progress:
         progress = repair_next(transactions, progress)
+
+
+async def repair_on_node(store: Store) -> None:
+    progress: Progress | None = await store.read(read_progress)
+    while progress:
+        progress = await store.write(repair_next, progress)
 
 
 def read_progress(database: Database) -> Progress:
@@ -193,11 +202,7 @@ def _move(transactions: Transactions, now_ms: int, known: ChannelAddress, owner:
 def _has_other_writers(database: Database, shared: str, tagged: str) -> bool:
     """Whether a shared address has more than this one tag, in repaired threads or in others."""
     table, route = ChannelAddressTable, ReplyRouteTable
-    is_mixed = (table.address == "") & (table.via == shared)
-    repaired = (
-        _select_tagged(shared).where(table.address != tagged),
-        table.select().where(is_mixed),
-    )
+    repaired = (_select_tagged(shared).where(table.address != tagged), _select_mixed(shared))
     others = route.select(route.id).join(table, on=table.customer == route.customer)
     has_same_tag = route.route.contains(f"{_TAG_KEY}{msgspec.json.encode(tagged).decode()}")
     others = others.where(table.address == shared, route.route.contains(_TAG_KEY), ~has_same_tag)
@@ -206,9 +211,13 @@ def _has_other_writers(database: Database, shared: str, tagged: str) -> bool:
 
 def _select_tagged(shared: str) -> Any:
     """Select the threads whose contacts are tags of an address, and write through it."""
-    table, local = ChannelAddressTable, shared.rpartition("@")[0]
-    has_tag = (table.address > f"{local}+") & (table.address < f"{local},")  # uses the index
-    return table.select(table.customer).where(has_tag, table.via == shared)
+    table = ChannelAddressTable
+    return table.select(table.address).where(adds_tag(table.address, shared), table.via == shared)
+
+
+def _select_mixed(shared: str) -> Any:
+    table = ChannelAddressTable
+    return table.select(table.id).where(table.address == "", table.via == shared)
 
 
 def _doubt_links(database: Database, customer: str) -> None:
@@ -283,7 +292,30 @@ def list_blocked(database: Database) -> dict[str, list[str]]:
             found.setdefault(via, []).append(customer)
         elif address and not via and _select_tagged(address).exists(database):
             found.setdefault(address, []).append(customer)
-    return found
+    return {
+        shared: names for shared, names in found.items() if not _is_one_contact(database, shared)
+    }
+
+
+def _is_one_contact(database: Database, shared: str) -> bool:
+    """Whether all threads from an address have the same tag."""
+    tagged = _select_tagged(shared).limit(1).scalar(database)
+    if not tagged or contacts.select_customers(shared).exists(database):
+        return False
+    return not _has_other_writers(database, shared, tagged)
+
+
+def list_hidden_records(database: Database) -> list[str]:
+    """List the shared addresses that have a note or fields, but no conversation to show them."""
+    table, known = CustomerRecordTable, ChannelAddressTable
+    own = known.select(known.id).where(known.address == table.address, contacts.IS_EMAIL)
+    has_content = (table.note != "") | (table.fields_json != "{}")
+    query = table.select(table.address).where(table.customer == "", has_content, ~fn.EXISTS(own))
+    return [
+        address
+        for (address,) in fetch_rows(database, query.order_by(table.address))
+        if _select_tagged(address).exists(database) or _select_mixed(address).exists(database)
+    ]
 
 
 def list_mixed(database: Database) -> list[str]:

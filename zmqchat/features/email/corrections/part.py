@@ -16,10 +16,7 @@ def _tasks(services: Services) -> list[PeriodicTask]:
 
     async def repair() -> None:
         nonlocal has_run
-        store = services.store
-        progress: merged_senders.Progress | None = await store.read(merged_senders.read_progress)
-        while progress:
-            progress = await store.write(merged_senders.repair_next, progress)
+        await merged_senders.repair_on_node(services.store)
         has_run = True
 
     task = PeriodicTask(

@@ -7,11 +7,12 @@ from typing import NamedTuple
 
 from zmqchat.config.first_message import FirstMessage
 from zmqchat.config.sections.mailboxes import MailboxConfig
-from zmqchat.features.email.answers.own_addresses import OwnAddresses, can_send_to, list_untagged
+from zmqchat.features.email.answers.own_addresses import OwnAddresses, can_send_to
 from zmqchat.features.email.intake import rules
 from zmqchat.features.email.intake.sender_rules import SenderAction
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailKind
 from zmqchat.features.email.reading.relays import is_no_reply, is_role, is_website
+from zmqchat.store.channels.address_tags import list_untagged
 
 
 class Arrival(NamedTuple):
