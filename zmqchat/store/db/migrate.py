@@ -40,6 +40,7 @@ _TABLE_FROM = {
     56: "schema_addition_4",
     60: "schema_addition_5",
     64: "schema_addition_7",
+    65: "schema_addition_8",
 }
 TABLES = tuple(_TABLE_FROM.values())
 # Listed as a migration in the first table, this mark stops every release. Old ones print it.
