@@ -14,12 +14,12 @@ PARAMETERS = {
     "mailbox": "trade",
     "id": "draft-answer",
 }
-DAYS = "from=2026-12-20&to=2027-01-02"  # when the stores were written
+DAYS = "from=2026-12-20&to=2027-01-03"  # when the stores were written
 PERIODS = [DAYS, f"{DAYS}&counting=team"]
 FIGURES = ("conversations", "target", "unanswered", "wait")
 QUERIES = {
     "/api/conversations": [f"list={name}" for name in ("waiting", "snoozed", "mine", "all")],
-    "/api/customers/{user}": ["", "record=1"],
+    "/api/customers/{user}": ["", "record=1", "record=1&allAccounts=1"],
     "/api/letter-defaults": ["mailbox=trade"],
     "/api/notifications": ["", "grouped=1"],
     "/api/numbers": [DAYS],

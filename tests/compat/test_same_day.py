@@ -108,6 +108,10 @@ async def handle_mail(day):
     headers = ("In-Reply-To: <lou@x>", "Cc: lou@home.example")
     await day.receive_mail("max", "And in blue?", *headers, subject="Re: Hi")
 
+    html = "<p>I ordered three kites, and <mark>the green one</mark> is torn."
+    await day.receive_mail("oda", html, "Content-Type: text/html", "Reply-To: oda+7@home.example")
+    await day.post("crm", "/api/customers/oda", fields={"Number": "C-90210"})
+
     await day.receive_mail("jon", "We have moved.")  # the last text to be indexed
     await day.act("anna", "jon", "done", noAnswerNeeded=True)
 
@@ -134,6 +138,11 @@ async def test_every_change_and_read_gives_the_same_values(tmp_path):
         )
         await day.post("crm", "/api/conversation-search", q="parcel", filters=["status:open"])
         await day.post("crm", "/api/conversation-search?matching=wide", q="dov parcel")
+        wide = "/api/conversation-search?matching=wide"
+        await eventually(
+            lambda: day.ask("crm", wide, {"q": "C-90210"}), lambda got: got["data"]["matches"]
+        )
+        await day.post("crm", wide, q="C-90210")
         reads = {
             path: await day.ask("root", path) for path in sorted(released_reads(day.customers))
         }

@@ -27,6 +27,7 @@ from tests.compat.releases import (
     V0_6,
     V0_7,
     V0_8,
+    V0_9,
     unpack,
 )
 from tests.compat.write_stores import OBJECTS, UPGRADED_FROM, fill, restore, restore_bucket
@@ -34,9 +35,11 @@ from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.backup import backup
 from zmqchat.features.customer_records import queries as records
+from zmqchat.features.email.intake.records import Envelope
 from zmqchat.features.email.layout.records import Layout
 from zmqchat.features.installed import DATA
 from zmqchat.features.replies import queries as replies
+from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.service import Search
 from zmqchat.protocol.client_events import Recipients, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes, Visit
@@ -49,11 +52,13 @@ from zmqchat.store.accounts import (
     scoped_tokens,
 )
 from zmqchat.store.cases import case_entries, cases, references, wait_marks
+from zmqchat.store.channels import addresses
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.migrate import has_moved_files_mark, migrate
 from zmqchat.store.db.transactions import open_database
+from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import (
     conversations,
@@ -104,6 +109,14 @@ CUSTOMERS[V0_8] = [
     "kay@home.example",
     "tom@home.example",
     *["orders@market.example"] * 2,
+]
+CUSTOMERS[V0_9] = [
+    *(name for name in CUSTOMERS[V0_8] if name != "orders@market.example"),
+    "orders+ann@market.example",
+    "orders+bob@market.example",
+    "Cyd",
+    "gil@home.example",
+    "joy@home.example",
 ]
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
@@ -335,6 +348,22 @@ async def test_layouts_pointers_ratings_and_notices_of_0_8_are_readable(old: Old
         assert scheduled._from_row(row).draft.start_done
 
 
+@pytest.mark.parametrize("old", [V0_9], indirect=True)
+async def test_buyers_envelopes_and_indexed_fields_of_0_9_are_readable(old: Old) -> None:
+    async with store_of(old) as store:
+        for buyer in ("ann", "bob", "cyd"):
+            assert len(await store.read(addresses.find_all, f"orders+{buyer}@market.example")) == 1
+        names = {one.display_name: one.name for one in await store.read(accounts.read)}
+        for value, customer in (("C-90210", names["gil@home.example"]), ("gold", "mia")):
+            query = ConversationQuery(q=value)
+            page = await Search(store).conversations(query, UNRESTRICTED, is_wide=True)
+            assert customer in [one.conversation for one in page.matches]
+    stored = (row["envelope"] for row in old.after["incoming_mail"])
+    mails = {one.subject: one for one in map(msgspec.json.Decoder(Envelope).decode, stored)}
+    assert mails["Fwd: Parcel"].customer_forward
+    assert (mails["Torn"].marks, mails["Torn"].omitted_pictures) == ("in_layout", 1)
+
+
 @pytest.mark.long
 async def test_the_last_release_works_with_newer_tables(
     make_db: Callable[[Path], TempDatabase], tmp_path: Path, garage
@@ -360,6 +389,7 @@ async def test_the_last_release_works_with_newer_tables(
         (V0_6, "features.backup", ["shipping"]),
         (V0_7, "features.backup", ["shipping"]),
         (V0_8, "features.backup", ["shipping"]),
+        (V0_9, "features.backup", ["shipping"]),
     ],
 )
 def test_a_released_backup_is_restored(

@@ -9,4 +9,5 @@ RELEASES = (
     "ad0efe93",
     "1b357052",
     "f86e7c2b",
+    "31dbc0ca",
 )
