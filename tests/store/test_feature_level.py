@@ -18,3 +18,8 @@ async def test_nodes_below_a_level_are_listed(tmp_path, monkeypatch):
         assert await store.read(nodes.list_outdated, 4) == ["of-0.3", "older"]
     finally:
         await store.close()
+
+
+def test_this_release_has_a_level_of_its_own():
+    """The next release needs it to tell this one from the previous one."""
+    assert nodes.FEATURE_LEVEL > nodes.PREVIOUS_LEVEL
