@@ -13,7 +13,6 @@ import pytest
 from tests.compat.releases import RELEASES, V0_2, V0_3, released, run
 from tests.support.processes import ROOT
 from zmqchat import config
-from zmqchat.config.printing import shared_hashes
 
 pytestmark = pytest.mark.programs("git")
 
@@ -76,28 +75,6 @@ def _logger_names(source: Path) -> Iterator[str]:
         module = ".".join(file.relative_to(source).with_suffix("").parts).removesuffix(".__init__")
         for name in re.findall(r'getLogger\(\s*(?:__name__|"([\w.]+)")', file.read_text("utf-8")):
             yield name or module
-
-
-@pytest.mark.parametrize("routing", [{"auto_assign": True}, {"max_open": 5}, {"max_open": 2}])
-def test_configuration_hashes_equal_those_of_the_last_release(
-    last_release: Path, tmp_path: Path, routing
-) -> None:
-    """If this fails, add the new key to `_NEW_KEYS` in config/printing.py."""
-    # Upgrade from 0.8: its `doctor` compares hashes across versions.
-    sections = {
-        "nodes": [{"name": "n1", "http": "127.0.0.1:0"}],
-        "auth": {"sites": [{"name": "shop", "origins": ["https://shop.example"]}]},
-        "teams": [{"id": "sales", "name": "Sales"}],
-        "mailboxes": [{"id": "support", "address": "support@shop.example"}],
-        "messengers": [{"id": "shop", "kind": "telegram"}],
-        "routing": routing,
-        "desk": {"ask_label": True},
-    }
-    (file := tmp_path / "nodes.yaml").write_text(json.dumps(sections))
-    script = "import json, sys; from zmqchat.config import load, printing"
-    script += "; print(json.dumps(printing.shared_hashes(load(sys.argv[1], {}))))"
-    old = json.loads(run(last_release, "-c", script, str(file)))
-    assert shared_hashes(config.load(file, {})) == old
 
 
 def _operations(api: Schema) -> Iterator[tuple[str, Schema]]:

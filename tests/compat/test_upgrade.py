@@ -6,6 +6,8 @@ import asyncio
 import contextlib
 import itertools
 import re
+import subprocess
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -21,6 +23,7 @@ from tests.support.accounts import (
 )
 from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.processes import ROOT, ZMQCHAT, wait_until
 from tests.system.conversations import read, write
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS
@@ -120,3 +123,20 @@ async def test_people_stay_signed_in(tmp_path: Path, last_release: Path) -> None
             clients = [await connected(asked, await visitor(given)) for _ in range(4)]
             for client in clients:  # for either node
                 await client.close()
+
+
+def test_status_and_doctor_report_only_the_version(tmp_path: Path, last_release: Path) -> None:
+    """The releases may hash the same configuration differently."""
+    outputs: list[str] = []
+    with ClusterProcesses(tmp_path, nodes=2, own_argv=by_release(last_release, {"n2"})) as cluster:
+
+        def names_version(source: Path, command: str) -> bool:
+            """On a busy machine, a node may not respond in time."""
+            argv = (*ZMQCHAT, command, f"--config={cluster.config_file}")
+            done = subprocess.run(argv, cwd=source, capture_output=True, text=True)
+            outputs.append(output := done.stdout + done.stderr)
+            assert not re.search("different configuration|configured differently", output)
+            return "is running a different version" in output
+
+        for source, command in itertools.product((last_release, ROOT), ("status", "doctor")):
+            wait_until(partial(names_version, source, command), "the version", state=outputs.pop)

@@ -16,18 +16,6 @@ from zmqchat.config.key_specs import KeySpec, section_keys
 from zmqchat.config.schema import Config
 from zmqchat.config.secrets import fingerprint
 from zmqchat.config.sections import group_chats
-from zmqchat.config.sections.alerts import Alerts
-from zmqchat.config.sections.auth import Auth
-from zmqchat.config.sections.data import Files
-from zmqchat.config.sections.desk import DeskConfig
-from zmqchat.config.sections.limits import Limits
-from zmqchat.config.sections.mailboxes import MailboxConfig
-from zmqchat.config.sections.messengers import MessengerConfig
-from zmqchat.config.sections.outbound import Mail, Webhook
-from zmqchat.config.sections.sites import Site
-from zmqchat.config.sections.support import Support
-from zmqchat.config.sections.teams import Routing, TeamConfig
-from zmqchat.protocol.file_types import NEW_FILE_TYPES
 
 _WIDTH = 96  # maximum comment width, in columns
 _DEFAULTS_HEADER = """\
@@ -40,7 +28,7 @@ _STARTER_HEADER = """\
 # To allow a mail server on this computer or in a private network, remove the next line's "# ":
 # mail: {internal: true}"""
 _STARTER_KEYS = ("nodes", "database")
-_FIXED_LANGUAGES = {"en": "", "zh": ""}  # programs and older nodes expect both in every greeting
+_FIXED_LANGUAGES = {"en": "", "zh": ""}  # programs expect both in every greeting
 
 
 def as_yaml(config: Config) -> str:
@@ -81,7 +69,7 @@ def as_json(config: Config) -> str:
 
 
 def _with_released_keys(sections: dict[str, Any]) -> dict[str, Any]:
-    """Name the sections as programs and older nodes expect."""
+    """Name the sections as programs expect."""
     return {
         group_chats.OLD_KEY if name == group_chats.KEY else name: section
         for name, section in sections.items()
@@ -116,58 +104,6 @@ _PER_NODE_SECTIONS = frozenset(
     | {"suggestions"}  # a small machine can do without the model
     | {"messenger_urls"}  # each machine may have its own relay
 )
-# Upgrade from 0.8: its `doctor` compares hashes across versions, so the keys that 0.2 did not have
-# are hashed only when they are set.
-_NEW_KEYS: dict[type, set[str]] = {
-    Config: {
-        "retention",
-        "teams",
-        "routing",
-        "read_log",
-        "group_chats",
-        "alerts",
-        "desk",
-        "texts",
-        "sso",
-        "masking",
-        "mailboxes",
-        "messengers",
-        "assist",
-        "orders",
-    },
-    Auth: {"require_second_factor", "passkey_domain"},
-    Site: {
-        "language",
-        "chat_language",
-        "away_message",
-        "questions",
-        "contact",
-        "privacy_url",
-        "question_articles",
-        "offer_articles",
-    },
-    Support: {"show_agents"},
-    TeamConfig: {"words", "senders"},
-    Webhook: {"paused", "teams"},
-    Mail: {"name", "colour", "internal", "oauth_url", "graph_url"},
-    MailboxConfig: {
-        "conversation_per",
-        "aliases",
-        "away_reply",
-        "signature",
-        "sent_folder",
-        "ask_for_rating",
-    },
-    MessengerConfig: {"away_reply"},
-    Routing: {"max_chats", "max_others", "shared_limit"},
-    Limits: {"sender_bytes_per_week", "file_limit_in_channels", "mail_file_bytes"},
-    Files: {"other_types", "store", "store_region", "store_internal", "move_after_days"},
-    Alerts: {"problems", "internal_heartbeat"},
-    DeskConfig: {"targets"},
-}
-# Upgrade from 0.8: its hash of the default `files` section. It is hard-coded because adding a file
-# type changes the default.
-_DEFAULT_FILES_HASH = "e7123912"
 
 
 def shared_hashes(config: Config) -> dict[str, str]:
@@ -176,34 +112,12 @@ def shared_hashes(config: Config) -> dict[str, str]:
     Only hashes of the same version are comparable. They are also part of a desk's checkpoint, so a
     desk that moves to a node with other hashes reloads its data instead of replaying events.
     """
-    # Upgrade from 0.8: every special case here, and `_FIXED_LANGUAGES` in a hash, imitates its
-    # hashes. Without them, hash each redacted section as it is, except for its file paths.
-    # Released nodes hash a file that sets such a limit to its default like one that omits it.
-    routing = msgspec.structs.replace(config.routing, shared_limit=False)
-    limits = msgspec.structs.replace(config.limits, file_limit_in_channels=False)
-    if limits.mail_file_bytes == limits.file_bytes:
-        limits = msgspec.structs.replace(limits, mail_file_bytes=None)
-    files = config.files
-    if files.other_types is False and set(files.types) == set(Files().types):
-        files = msgspec.structs.replace(files, other_types=None)
-    released = msgspec.structs.replace(config, routing=routing, limits=limits, files=files)
-    shared = _normalize_for_hash(_redact(released))
-    # Released nodes hash "auto" like the default of 0.2.
-    if config.sessions.agent == "auto":
-        shared["sessions"]["agent"] = "one"
-    for site in shared["auth"]["sites"]:
-        if site["look"]["position"] == "auto":
-            site["look"]["position"] = "right"
-    hashes = {
+    shared = _normalize_for_hash(_redact(config))
+    return {
         name: hashlib.sha256(msgspec.json.encode(section, order="sorted")).hexdigest()[:8]
         for name, section in _with_released_keys(shared).items()
         if name not in _PER_NODE_SECTIONS
     }
-    # For released nodes, a list of all the types that 0.3 knew is the default.
-    old_types = [one for one in Files().types if one not in NEW_FILE_TYPES]
-    if files in (Files(), Files(old_types)):
-        hashes["files"] = _DEFAULT_FILES_HASH
-    return hashes
 
 
 def _normalize_for_hash(value: Any) -> Any:
@@ -212,10 +126,9 @@ def _normalize_for_hash(value: Any) -> Any:
             name: _normalize_for_hash(getattr(value, name))
             for name, key in section_keys(type(value)).items()
             if key.value_format is not FILE
-            if name not in _NEW_KEYS.get(type(value), ()) or getattr(value, name) != key.default
         }
-    if isinstance(value, dict):
-        return _FIXED_LANGUAGES | value
+    if isinstance(value, float) and value.is_integer():  # a default is 20, but a file gives 20.0
+        return int(value)
     return [_normalize_for_hash(item) for item in value] if isinstance(value, list) else value
 
 

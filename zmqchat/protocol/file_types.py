@@ -101,10 +101,6 @@ PROGRAM_NAME = re.compile(
     r"|sc[frt]|scpt|sh|url|vb[es]?|vhdx?|ws[cfh]|xll)$",
     re.IGNORECASE,
 )
-# Added after release 0.3. The hash of a configuration depends on this list.
-NEW_FILE_TYPES = frozenset(
-    {"audio/wav", "audio/amr", "audio/webm", "video/mp4", "video/quicktime", "video/webm"}
-)
 _MIME_ALIASES = {
     "image/jpg": "image/jpeg",
     "image/pjpeg": "image/jpeg",

@@ -91,7 +91,7 @@ class Heartbeat(msgspec.Struct, frozen=True, array_like=True):
     hash: Count = 0  # hash of the session log at that version
     relays: Annotated[list[RelayedHeartbeat], msgspec.Meta(max_length=MAX_RELAYS)] = []
     has_database: bool = False  # whether its database server has just responded; 0.4 omits it
-    has_customer_hints: bool = False  # whether CUSTOMER is a `ChatKind.HINT`; 0.8 omits it
+    has_customer_hints: bool = False  # Upgrade from 0.9: unless set, it takes us for 0.8
 
 
 class SessionEntry(msgspec.Struct, frozen=True, array_like=True):

@@ -7,7 +7,6 @@ from tests.support.client import until
 from zmqchat.chat.presence import hint_log
 from zmqchat.chat.presence.hint_log import KEPT_MS, Hint, HintLog
 from zmqchat.protocol.client_events import Key
-from zmqchat.protocol.mesh_frames import Heartbeat, NodeState
 
 PEER = 2
 
@@ -50,13 +49,9 @@ def test_the_log_is_bounded(monkeypatch):
     assert log.list_since(0) == []
 
 
-# Upgrade from 0.8: it would give a numbered CUSTOMER event only to desks.
-@pytest.mark.parametrize("is_new", [True, False])
-async def test_a_changed_customer_is_numbered_unless_a_peer_is_old(tmp_path, is_new):
+async def test_a_changed_customer_is_numbered(tmp_path):
     async with two_nodes(tmp_path) as (here, there, _):
         program = await there.enter("bot", agent=True)
-        heartbeat = Heartbeat(500, 1, 0, 0, NodeState.UP, 0, has_customer_hints=is_new)
-        here.hints.on_heartbeat(there.header, heartbeat)
         here.hints.publish_customer("ann", "Ann")
         await until("CUSTOMER", lambda: Key.CUSTOMER in (e["key"] for e in program.events), str)
-        assert here.bus.chat_oseq == int(is_new)
+        assert here.bus.chat_oseq == 1

@@ -62,3 +62,13 @@ def test_node_with_another_secret_is_reported() -> None:
     assert [one.text for one in find_problems(nodes)] == [
         "n3 has another ZMQCHAT_SECRET than n1, n2, and refuses their visitors"
     ]
+
+
+def test_configurations_are_compared_within_one_version() -> None:
+    reports = {"n1": "1a", "n2": "1a", "n3": "2b", "n4": "2b", "n5": "2c"}
+    nodes = {
+        name: msgspec.structs.replace(HEALTHY, version=report[0], config={"limits": report[1]})
+        for name, report in reports.items()
+    }
+    found = {one.subject: one.kind for one in find_problems(nodes)}
+    assert found == {"n1": "version", "n2": "version", "n5": "config"}

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from tests.support.recordings import LOCATION, MOV, WEBM, wav
 from zmqchat.errors import Refused
-from zmqchat.protocol.file_types import FILE_TYPES, NEW_FILE_TYPES
+from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.web.uploads.incoming_file import IncomingFile
 from zmqchat.web.uploads.mp4 import Mp4Filter
 
@@ -62,7 +62,7 @@ def test_the_tracks_decide_between_sound_and_video():
 
 
 def test_a_list_without_videos_refuses_them_under_any_label():
-    allowed = FILE_TYPES.keys() - NEW_FILE_TYPES
+    allowed = {mime for mime in FILE_TYPES if not mime.startswith("video/")}
     assert upload(mp4(b"soun"), "video/mp4", "a.mp4", allowed)[0] == "audio/mp4"
     for mime in ("video/mp4", "audio/mp4"):
         with pytest.raises(Refused, match=r"video/mp4 is not allowed by files\.types"):

@@ -12,13 +12,12 @@ from collections.abc import Callable, Sequence
 import msgspec
 
 from zmqchat.chat.presence.hint_log import Hint, HintLog
-from zmqchat.chat.presence.typing_status import TypingRelay
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.cluster.members import Transition
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.client_frames import encode_customer, encode_drafts, encode_lists, text_frame
-from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Header, Heartbeat
+from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Header
 from zmqchat.protocol.server_events import DraftAuthor
 
 
@@ -31,22 +30,15 @@ class _Event(msgspec.Struct):
 class HintRelay:
     """Publishes, delivers and logs hints."""
 
-    def __init__(self, hub: Hub, bus: Bus, typing: TypingRelay, now_ms: Callable[[], int]) -> None:
+    def __init__(self, hub: Hub, bus: Bus, now_ms: Callable[[], int]) -> None:
         self.log = HintLog(now_ms())
         self._hub = hub
         self._bus = bus
         self._now_ms = now_ms
-        # Upgrade from 0.8: these peers send and expect CUSTOMER in typing frames.
-        self._old_peers: set[int] = set()
-        self._typing = typing
 
     def publish_customer(self, customer: str, display_name: str) -> None:
         """Notify agents that the name or details of a customer have changed."""
-        body = encode_customer(customer, display_name)
-        if self._old_peers:
-            self._typing.send(None, customer, Audience.DESK, body)
-        else:
-            self._publish(customer, body)
+        self._publish(customer, encode_customer(customer, display_name))
 
     def publish_drafts(self, conversation: str, drafts: list[DraftAuthor]) -> None:
         self._publish(conversation, encode_drafts(conversation, drafts))
@@ -80,27 +72,14 @@ class HintRelay:
     def on_loss(self) -> None:
         self.log.on_loss(self._now_ms())
 
-    def on_heartbeat(self, header: Header, heartbeat: Heartbeat) -> None:
+    def on_heartbeat(self, header: Header) -> None:
         self.log.on_heartbeat(header.node, header.incarnation, self._now_ms())
-        if self._old_peers:
-            self.on_loss()
-        if heartbeat.has_customer_hints:
-            self._old_peers.discard(header.node)
-        else:
-            self._old_peers.add(header.node)
 
     def on_ended(self, node: int) -> None:
         self.log.on_ended(node, self._now_ms())
-        self._forget_release(node)
 
     def on_member_event(self, transition: Transition, node: int) -> None:
         if transition is Transition.LEFT:
             self.on_ended(node)
         elif transition is Transition.FORGOTTEN:
             self.log.forget(node, self._now_ms())
-            self._forget_release(node)
-
-    def _forget_release(self, node: int) -> None:
-        if node in self._old_peers:
-            self._old_peers.remove(node)
-            self.on_loss()

@@ -282,11 +282,10 @@ def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
     if not nodes:
         return
     version = _most_common(status.version for status in nodes.values())
-    sections = sorted({section for status in nodes.values() for section in status.config})
-    expected = {
-        key: _most_common(status.config.get(key, "") for status in nodes.values())
-        for key in sections
-    }
+    # Another version may hash the same configuration differently.
+    configs = [status.config for status in nodes.values() if status.version == version]
+    sections = sorted({section for config in configs for section in config})
+    expected = {key: _most_common(config.get(key, "") for config in configs) for key in sections}
     for name, status in nodes.items():
         if status.version != version:
             yield ClusterProblem.create(

@@ -5,8 +5,8 @@ shared address, and kept the tag only in the reply route. All buyers were thus o
 
 A thread with one writer moves to the tagged address. A *mixed* thread, with several, is no single
 person's: it loses its contact, and each mail in it becomes its writer's, like a reply from a person
-in copy. This is no migration, since such threads also arrive from nodes of 0.8 during an
-upgrade, and from its archives.
+in copy. This is no migration, since such threads also arrive from the archives of 0.8, and
+after a rollback to it.
 """
 
 from __future__ import annotations

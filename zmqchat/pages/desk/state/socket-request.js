@@ -19,7 +19,7 @@ export class SocketRequest {
     this.#send = send;
   }
 
-  /** The page has connected to a node that knows this request. */
+  /** The page has connected. */
   open() {
     this.#isUsable = true;
   }
