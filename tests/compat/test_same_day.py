@@ -110,7 +110,7 @@ async def handle_mail(day):
 
     html = "<p>I ordered three kites, and <mark>the green one</mark> is torn."
     await day.receive_mail("oda", html, "Content-Type: text/html", "Reply-To: oda+7@home.example")
-    await day.post("crm", "/api/customers/oda", fields={"Number": "C-90210"})
+    await day.post("crm", "/api/customers/lou", fields={"Number": "C-90210"})
 
     await day.receive_mail("jon", "We have moved.")  # the last text to be indexed
     await day.act("anna", "jon", "done", noAnswerNeeded=True)
