@@ -29,6 +29,7 @@ from zmqchat.service_account import rights_for
 
 if TYPE_CHECKING:
     from zmqchat.features.backup.access import CarriedAccess
+    from zmqchat.features.backup.gaps import CarryOverGap
     from zmqchat.features.backup.inconsistencies import BackupProblem
     from zmqchat.features.backup.manifest import Manifest
 
@@ -190,10 +191,10 @@ def restore_file(
     from zmqchat.features.backup.verification import inspect_backup
     from zmqchat.features.installed import DATA
 
-    summary = ""
+    summary = location = ""
 
     def approve(copy: Path) -> list[str]:
-        nonlocal summary
+        nonlocal summary, location
         with Progress() as progress:
             manifest, problems, warnings = inspect_backup(copy, progress, name=path)
         _warn_without_wal(path, manifest)
@@ -214,7 +215,7 @@ def restore_file(
 
     with Progress() as progress:
         desk = config.support.account
-        erasures, access = restore_backup(
+        erasures, access, gaps = restore_backup(
             config.database,
             DATA,
             path,
@@ -226,12 +227,23 @@ def restore_file(
     click.echo(summary)
     if erasures:
         click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
+    _report_gaps(location, gaps)
     _report_access(access)
     click.echo(
         "e-mail, messengers, webhooks and automatic deletion are paused"
         " until you run zmqchat confirm-restore"
     )
     return SUCCESS
+
+
+def _report_gaps(location: str, gaps: list[CarryOverGap]) -> None:
+    if gaps:
+        _warn(
+            f"the replaced database {location} was damaged;"
+            " its erasures and sign-outs were readable, and remain in effect"
+        )
+    for gap in gaps:
+        _warn(f"could not read all of {gap.value}")
 
 
 def _report_access(access: CarriedAccess) -> None:
@@ -266,24 +278,27 @@ def _require_accepted(path: Path, problems: list[BackupProblem], accept: Collect
 
 def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> str:
     """Ask before messages are replaced; return the location of the database."""
+    from zmqchat.features.backup.damage import suppress_damage
     from zmqchat.store.db.dialects import dialect_from_url
     from zmqchat.store.db.migrate import HalfRestoredError, inspect_database
 
     dialect = dialect_from_url(config.database)
+    count: int | None = None
     try:
-        migrate_database(config)
+        with suppress_damage():  # the restore decides whether it can continue
+            migrate_database(config)
+            count = inspect_database(config.database).rows["messages"]
     except HalfRestoredError:  # the operator has already given up its messages
         click.echo("note: an earlier restore was interrupted; starting it again", err=True)
         return dialect.location
-    current = inspect_database(config.database)
-    contents = format_count(current.rows["messages"], "message")
+    state = "is damaged" if count is None else f"has {format_count(count, 'message')}"
     question = (
         f"The backup has {format_count(manifest.message_count, 'message')}."
-        f" Permanently replace {current.database}, which has {contents}?"
+        f" Permanently replace {dialect.location}, which {state}?"
     )
-    if current.rows["messages"] and not confirm_action(question, yes=yes):
+    if count != 0 and not confirm_action(question, yes=yes):
         raise click.exceptions.Exit(ERROR)
-    return current.database
+    return dialect.location
 
 
 @click.command()

@@ -9,8 +9,12 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Collection, Iterable, Iterator, Mapping
 
+from msgspec import DecodeError
 from msgspec.structs import replace
 
+from zmqchat.features.backup.gaps import CarryOverGap, read_gaps
+from zmqchat.features.backup.revocations import find_erase_key
+from zmqchat.features.backup.salvage import read_rows, require_readable
 from zmqchat.features.backup.table_copy import Row, RowReader, stream_rows
 from zmqchat.features.email.mailboxes import tokens as mailbox_tokens
 from zmqchat.protocol.client_events import Role
@@ -21,7 +25,14 @@ from zmqchat.store.db.erased_names import ErasedNames
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.messages import customer_profile
-from zmqchat.store.models import ConversationTable, CustomerDetailsTable, UserTable, fetch_rows
+from zmqchat.store.models import (
+    ConversationTable,
+    CustomerDetailsTable,
+    SettingTable,
+    UserTable,
+    fetch_rows,
+)
+from zmqchat.store.models.accounts import ScopedTokenTable
 
 _AUDIT_DETAIL = "repeated by a restore"
 
@@ -40,36 +51,57 @@ class CarriedAccess:
 
 
 def read_disabled(replaced: Database) -> Iterator[Row]:
-    query = UserTable.select(UserTable.name, UserTable.disabled_at)
     is_disabled = UserTable.disabled_at > 0  # see `AUDITOR_DISABLED_AT`
-    return _hash_names(replaced, stream_rows(replaced, query.where(is_disabled)))
+    rows = read_rows(replaced, UserTable.name, UserTable.disabled_at, where=is_disabled)
+    return _hash_names(replaced, rows)
 
 
 def read_password_versions(replaced: Database) -> Iterator[Row]:
-    query = UserTable.select(UserTable.name, UserTable.password_version)
-    return _hash_names(replaced, stream_rows(replaced, query.where(UserTable.password_version > 0)))
+    version = UserTable.password_version
+    return _hash_names(replaced, read_rows(replaced, UserTable.name, version, where=version > 0))
+
+
+def read_bot_versions(replaced: Database) -> Iterable[Row]:
+    require_readable(replaced, UserTable.name)
+    return bots.read_used_versions(replaced).items()
 
 
 def read_revoked_mail_links(replaced: Database) -> Iterator[Row]:
     """Single links are among the keys of `channels.read_keys_of_deleted_messages`."""
+    return _hash_names(replaced, (row for row in _read_mail_link_times(replaced) if row[1]))
+
+
+def _read_mail_link_times(replaced: Database) -> Iterator[Row]:
     table = CustomerDetailsTable
-    query = table.select(table.customer, table.edits).where(table.edits.is_null(False))
-    times = (
-        (customer, customer_profile.decode(None, edits)[1].links_revoked_at)
-        for customer, edits in stream_rows(replaced, query)
-    )
-    return _hash_names(replaced, (row for row in times if row[1]))
+    damage: DecodeError | None = None
+    rows = read_rows(replaced, table.customer, table.edits, where=table.edits.is_null(False))
+    for customer, edits in rows:
+        try:
+            yield customer, customer_profile.decode(None, edits)[1].links_revoked_at
+        except DecodeError as error:
+            damage = error
+    if damage is not None:
+        raise damage
 
 
-def read_valid_tokens(replaced: Database) -> Iterator[Row]:
-    yield from ((token.id,) for token in api_tokens.list_all(replaced))
+def read_scoped_tokens(replaced: Database) -> Iterator[Row]:
+    require_readable(replaced, ScopedTokenTable.key)
+    require_readable(replaced, UserTable.name)
+    return ((token.id,) for token in scoped_tokens.read(replaced))
+
+
+def read_setting_tokens(replaced: Database) -> Iterator[Row]:
+    require_readable(replaced, SettingTable.value)
+    yield from ((token.id,) for token in api_tokens.list_for_reports(replaced))
     yield from ((hashed,) for hashed in mailbox_tokens.read_hashes(replaced).values())
-    links = UserTable.select(UserTable.link_hash).where(UserTable.link_hash.is_null(False))
-    yield from stream_rows(replaced, links)
+
+
+def read_one_time_links(replaced: Database) -> Iterator[Row]:
+    return read_rows(replaced, UserTable.link_hash, where=UserTable.link_hash.is_null(False))
 
 
 def _hash_names(database: Database, rows: Iterable[Row]) -> Iterator[Row]:
-    names = ErasedNames.read(database)
+    names = ErasedNames(find_erase_key(database))
     return ((names.hash_name(name), value) for name, value in rows)
 
 
@@ -78,18 +110,22 @@ def _hash_names(database: Database, rows: Iterable[Row]) -> Iterator[Row]:
 
 def reapply(transactions: Transactions, read: RowReader) -> CarriedAccess:
     valid = {key for (key,) in read("valid_tokens")}
+    gaps = read_gaps(read)  # only a complete list proves that a token is missing from it
     disabled, versions, mail_links = _resolve_names(
         transactions, read("disabled"), read("password_versions"), read("revoked_mail_links")
     )
     with transactions.write() as now_ms:
         changes = _AccessChanges(transactions, now_ms)
-        changes.revoke_links(valid)
-        changes.revoke_mailbox_tokens(valid)
+        if CarryOverGap.ONE_TIME_LINKS not in gaps:
+            changes.revoke_links(valid)
+        if CarryOverGap.SETTING_TOKENS not in gaps:
+            changes.revoke_mailbox_tokens(valid)
         changes.revoke_mail_links(mail_links)
         bots.skip_versions(transactions.database, dict(read("bot_versions")))
     for token in api_tokens.list_all(transactions.database):
+        gap = CarryOverGap.SCOPED_TOKENS if token.user else CarryOverGap.SETTING_TOKENS
         # A bot's token without scopes is also unlisted while the bot is only disabled.
-        if token.scopes is not None and token.id not in valid:
+        if token.scopes is not None and token.id not in valid and gap not in gaps:
             api_tokens.revoke(transactions, token)
             owner = f" of {token.user!r}" if token.user else " for reports"
             changes.result.revoked.append(f"the token {token.name!r}{owner}")

@@ -13,28 +13,34 @@ and nothing is purged, until an admin confirms the restore; see `restore_hold`.
 from __future__ import annotations
 
 import contextlib
-import functools
 import secrets
 import sqlite3
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
 from pathlib import Path
 
 from zmqchat import __version__
 from zmqchat.errors import StartError
 from zmqchat.features.backup import carryover
 from zmqchat.features.backup.channels import claim_queued_answers
+from zmqchat.features.backup.damage import (
+    ERASURES_UNREADABLE,
+    ROWS_STUCK,
+    stop_if_damaged,
+    suppress_damage,
+)
 from zmqchat.features.backup.inconsistencies import repair
 from zmqchat.features.backup.manifest import Manifest, checksum, read_manifest, write_manifest
 from zmqchat.features.backup.server_restore import ServerRestore
 from zmqchat.features.backup.server_snapshot import copy_from_server, prepare_base
 from zmqchat.features.backup.source_file import working_copy
+from zmqchat.features.backup.table_copy import RowReader
 from zmqchat.features.backup.verification import inspect_backup
 from zmqchat.file_access import describe_os_error
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.service_account import find_controlling_account, rights_for
 from zmqchat.store.db import audit_log, backup_identity, key_values
 from zmqchat.store.db.dialects import dialect_from_url
-from zmqchat.store.db.dialects.base import Database, Dialect
+from zmqchat.store.db.dialects.base import Database, Dialect, as_start_error
 from zmqchat.store.db.dialects.sqlite import SqliteDialect, copy_file
 from zmqchat.store.db.dialects.sqlite_rights import connect
 from zmqchat.store.db.migrate import is_half_restored, migrate
@@ -146,8 +152,8 @@ def restore(
     the working copy, and either raises or returns the kinds of inconsistency to repair. For a
     database server, that copy is made in ``temp_folder``; by default, in ``TMPDIR``.
 
-    Raises `StartError` if the database is in use. Apart from migrations, the database is left
-    unchanged until the copy is ready.
+    Raises `StartError` if the database is in use, or too damaged. Apart from migrations, it is
+    left unchanged until the copy is ready.
     """
     dialect = dialect_from_url(url)
     parent = temp_folder
@@ -160,16 +166,18 @@ def restore(
     try:
         with working_copy(file, parent) as copy, contextlib.ExitStack() as stack:
             manifest, detail = _prepare_copy(copy, approve(copy))
-            migrate(dialect, for_restore=True)
-            target = stack.enter_context(dialect.exclusive())
+            target = _lock_replaced(dialect, stack)
             staged = SqliteDialect(str(copy))
             migrate(staged)
-            with open_database(f"sqlite:///{staged.path}") as transactions:
+            with (
+                _open_carry_over(dialect, target) as read,
+                open_database(f"sqlite:///{staged.path}") as transactions,
+            ):
                 _renew_epoch(transactions)
                 restore_hold.begin(transactions)
                 refill_state.clear(transactions)  # the backup may have been made during one
                 backup_identity.mark_chosen(transactions)
-                carried = _carry_over(transactions, manifest, target, data, desk)
+                carried = carryover.apply(transactions, manifest, read, data, desk)
                 claim_queued_answers(transactions)
                 entry = AuditEntry("restore", OPERATOR, detail=detail)
                 audit_log.record(transactions, entry)
@@ -192,12 +200,23 @@ def _prepare_copy(copy: Path, accepted: Collection[str]) -> tuple[Manifest, str]
     return manifest, manifest.description + losses
 
 
-def _carry_over(
-    transactions: Transactions, manifest: Manifest, target: Database, data: FeatureData, desk: str
-) -> carryover.CarriedOver:
-    with target.connection_context():
-        read = carryover.read_saved if is_half_restored(target) else carryover.read_current
-        return carryover.apply(transactions, manifest, functools.partial(read, target), data, desk)
+def _lock_replaced(dialect: Dialect, stack: contextlib.ExitStack) -> Database:
+    if isinstance(dialect, SqliteDialect):
+        with suppress_damage():  # the whole file is replaced, and its readers report their gaps
+            migrate(dialect, for_restore=True)
+    else:
+        with stop_if_damaged(dialect, ROWS_STUCK):
+            migrate(dialect, for_restore=True)
+    with stop_if_damaged(dialect, ERASURES_UNREADABLE):
+        return stack.enter_context(dialect.exclusive())
+
+
+@contextlib.contextmanager
+def _open_carry_over(dialect: Dialect, target: Database) -> Iterator[RowReader]:
+    replaced = carryover.ReplacedDatabase(dialect, target)
+    with as_start_error(dialect), target.connection_context():
+        is_saved = not isinstance(dialect, SqliteDialect) and is_half_restored(target)
+        yield replaced.read_saved if is_saved else replaced.read_current
 
 
 def _replace_database(
@@ -207,7 +226,11 @@ def _replace_database(
         copy_file(staged.path, dialect.path)
         return
     source = staged.database(for_writing=False)
-    with source.connection_context(), target.connection_context():
+    with (
+        source.connection_context(),
+        target.connection_context(),
+        stop_if_damaged(dialect, ROWS_STUCK),
+    ):
         ServerRestore(source, dialect, target, report).run()
 
 

@@ -21,7 +21,10 @@ from zmqchat.features.backup import (
     moved_files,
     revocations,
 )
+from zmqchat.features.backup.damage import ERASURES_UNREADABLE, find_damage, stop_if_damaged
+from zmqchat.features.backup.gaps import GAPS_KIND, CarryOverGap, read_gaps
 from zmqchat.features.backup.manifest import Manifest
+from zmqchat.features.backup.salvage import require_readable
 from zmqchat.features.backup.table_copy import (
     BATCH_ROWS,
     Row,
@@ -29,12 +32,12 @@ from zmqchat.features.backup.table_copy import (
     read_used_ids,
     reserve_ids,
 )
-from zmqchat.store.accounts import bots
 from zmqchat.store.db import backup_health, health
-from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.dialects.base import Database, Dialect, as_start_error
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.models import ConversationTable, fetch_rows
+from zmqchat.store.models.health import ServiceHealthTable
 
 _CREATE_TABLE = """
     CREATE TABLE restore_carryover (
@@ -53,48 +56,93 @@ class CarriedOver(NamedTuple):
 
     erasures: int
     access: access.CarriedAccess
+    gaps: list[CarryOverGap]
 
 
 def _read_monitored_backups(replaced: Database) -> Iterable[Row]:
+    require_readable(replaced, ServiceHealthTable.kind)
     monitored = {service for service, _ in health.read(replaced)}
     return sorted(monitored & {backup_health.LOCAL, backup_health.OFFSITE})
 
 
-_READERS: dict[str, Callable[[Database], Iterable[Row]]] = {
-    "monitored_backups": _read_monitored_backups,
-    "used_ids": lambda replaced: read_used_ids(replaced).items(),
-    "erase_key": revocations.read_erase_key,
-    "erasures": revocations.read_erasures,
-    "sign_outs": revocations.read_sign_outs,
-    "deleted_keys": channels.read_keys_of_deleted_messages,
-    "erased_addresses": imports.read_erased_addresses,
-    "ended_drafts": letters.read_ended_drafts,
-    "objects": moved_files.read_known_objects,
-    "audit_entries": history.read_entries,
-    "backups": history.read_backups,
-    "disabled": access.read_disabled,
-    "password_versions": access.read_password_versions,
-    "bot_versions": lambda replaced: bots.read_used_versions(replaced).items(),
-    "revoked_mail_links": access.read_revoked_mail_links,
-    "valid_tokens": access.read_valid_tokens,
+def _read_used_ids(replaced: Database) -> Iterator[Row]:
+    used = read_used_ids(replaced)
+    valid = [(table, number) for table, number in used.items() if isinstance(number, int)]
+    yield from valid
+    if len(valid) < len(used):
+        raise ValueError("a counter is overwritten")
+
+
+_Reader = Callable[[Database], Iterable[Row]]
+
+# A restore stops if one of these is damaged. The texts name what is lost.
+_REQUIRED: dict[str, tuple[_Reader, str]] = {
+    "erase_key": (revocations.read_erase_key, "the key to its erasures"),
+    "erasures": (revocations.read_erasures, "its erasures"),
+    "sign_outs": (revocations.read_sign_outs, "its sign-outs"),
+}
+_OPTIONAL: dict[str, dict[CarryOverGap, _Reader]] = {
+    "monitored_backups": {CarryOverGap.MONITORED_BACKUPS: _read_monitored_backups},
+    "used_ids": {CarryOverGap.USED_IDS: _read_used_ids},
+    "deleted_keys": {CarryOverGap.DELETED_MESSAGES: channels.read_keys_of_deleted_messages},
+    "erased_addresses": {CarryOverGap.ERASED_ADDRESSES: imports.read_erased_addresses},
+    "ended_drafts": {CarryOverGap.DRAFTS: letters.read_ended_drafts},
+    "objects": {CarryOverGap.OBJECTS: moved_files.read_known_objects},
+    "audit_entries": {CarryOverGap.AUDIT_LOG: history.read_entries},
+    "backups": {CarryOverGap.AUDIT_LOG: history.read_backups},
+    "disabled": {CarryOverGap.ACCOUNTS: access.read_disabled},
+    "password_versions": {CarryOverGap.ACCOUNTS: access.read_password_versions},
+    "bot_versions": {CarryOverGap.ACCOUNTS: access.read_bot_versions},
+    "revoked_mail_links": {CarryOverGap.MAIL_LINKS: access.read_revoked_mail_links},
+    "valid_tokens": {
+        CarryOverGap.SCOPED_TOKENS: access.read_scoped_tokens,
+        CarryOverGap.SETTING_TOKENS: access.read_setting_tokens,
+        CarryOverGap.ONE_TIME_LINKS: access.read_one_time_links,
+    },
 }
 
 
-def read_current(replaced: Database, kind: str) -> Iterable[Row]:
-    return _READERS[kind](replaced)
+class ReplacedDatabase:
+    """Reads the carry-over. Its errors name this database, not the working copy of the backup."""
+
+    def __init__(self, dialect: Dialect, database: Database) -> None:
+        self._dialect = dialect
+        self._database = database
+        self._gaps: set[CarryOverGap] = set()
+
+    def read_current(self, kind: str) -> Iterator[Row]:
+        with as_start_error(self._dialect):
+            if kind == GAPS_KIND:
+                yield from sorted((gap.name,) for gap in self._gaps)
+            elif kind in _REQUIRED:
+                read, subject = _REQUIRED[kind]
+                with stop_if_damaged(self._dialect, f"{subject} cannot be read"):
+                    yield from read(self._database)
+            else:
+                yield from self._read_optional(kind)
+
+    def _read_optional(self, kind: str) -> Iterator[Row]:
+        for gap, read in _OPTIONAL[kind].items():
+            try:
+                yield from read(self._database)
+            except Exception as error:
+                if not find_damage(error):
+                    raise
+                self._gaps.add(gap)
+
+    def read_saved(self, kind: str) -> Iterator[Row]:
+        number = 0
+        with as_start_error(self._dialect), stop_if_damaged(self._dialect, ERASURES_UNREADABLE):
+            while batch := self._database.execute_sql(_SELECT, (kind, number)).fetchone():
+                yield from map(tuple, msgspec.json.decode(batch[0]))
+                number += 1
 
 
-def read_saved(server: Database, kind: str) -> Iterator[Row]:
-    number = 0
-    while batch := server.execute_sql(_SELECT, (kind, number)).fetchone():
-        yield from map(tuple, msgspec.json.decode(batch[0]))
-        number += 1
-
-
-def save(server: Database) -> None:
+def save(dialect: Dialect, server: Database) -> None:
     server.execute_sql(_CREATE_TABLE)
-    for kind, read in _READERS.items():
-        for number, rows in enumerate(peewee.chunked(read(server), BATCH_ROWS)):
+    replaced = ReplacedDatabase(dialect, server)
+    for kind in (*_REQUIRED, *_OPTIONAL, GAPS_KIND):
+        for number, rows in enumerate(peewee.chunked(replaced.read_current(kind), BATCH_ROWS)):
             with server.atomic():
                 server.execute_sql(_INSERT, (kind, number, msgspec.json.encode(rows)))
 
@@ -119,7 +167,7 @@ def apply(
     letters.end_drafts(transactions, read("ended_drafts"))
     moved_files.add_known_objects(transactions, read("objects"))
     carried = access.CarriedAccess(doubt) if doubt else access.reapply(transactions, read)
-    return CarriedOver(erased, carried)
+    return CarriedOver(erased, carried, read_gaps(read))
 
 
 def _reset_backup_health(transactions: Transactions, monitored: Iterable[Row]) -> None:

@@ -8,7 +8,8 @@ from collections.abc import Iterable, Iterator
 
 from msgspec.json import decode
 
-from zmqchat.features.backup.table_copy import Row, stream_rows
+from zmqchat.features.backup.salvage import read_rows
+from zmqchat.features.backup.table_copy import Row
 from zmqchat.store.channels import receipts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -25,6 +26,7 @@ def read_keys_of_deleted_messages(replaced: Database) -> Iterator[Row]:
     """These must count as received, since channels are read from the backup's position.
 
     So must messages that their customer has changed, which would return with their original text.
+    Damage among the present messages yields no key: one that is taken for deleted would be lost.
     """
     # A temporary database: the keys may not fit into memory, and those of mails have no index.
     with contextlib.closing(sqlite3.connect("")) as scratch:
@@ -32,18 +34,17 @@ def read_keys_of_deleted_messages(replaced: Database) -> Iterator[Row]:
         scratch.executemany(
             "INSERT OR IGNORE INTO present VALUES (?)", _read_present_keys(replaced)
         )
-        for row in stream_rows(replaced, ChannelKeyTable.select(ChannelKeyTable.key_hash)):
+        for row in read_rows(replaced, ChannelKeyTable.key_hash):
             if not scratch.execute("SELECT 1 FROM present WHERE hash = ?", row).fetchone():
                 yield row
 
 
 def _read_present_keys(database: Database) -> Iterator[Row]:
-    yield from stream_rows(database, IncomingMailTable.select(IncomingMailTable.key_hash))
+    yield from read_rows(database, IncomingMailTable.key_hash)
     table = MessengerMessageTable
-    yield from stream_rows(database, table.select(table.key_hash).where(table.changed_at == 0))
+    yield from read_rows(database, table.key_hash, where=table.changed_at == 0)
     # These updates are waiting for a download, and so have no message yet.
-    backlog = MessengerBacklogTable.select(MessengerBacklogTable.content)
-    for (content,) in stream_rows(database, backlog):
+    for (content,) in read_rows(database, MessengerBacklogTable.content):
         yield (decode(content)["key"],)
 
 

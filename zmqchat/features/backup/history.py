@@ -8,8 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from zmqchat.features.backup.gaps import CarryOverGap, read_gaps
 from zmqchat.features.backup.manifest import Manifest
-from zmqchat.features.backup.table_copy import Row, RowReader, stream_rows
+from zmqchat.features.backup.salvage import read_rows
+from zmqchat.features.backup.table_copy import Row, RowReader
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import AuditTable, fetch_rows
@@ -21,14 +23,12 @@ _ENTRY = (AuditTable.id, AuditTable.at, AuditTable.action)
 def read_entries(replaced: Database) -> Iterator[Row]:
     """All of them, since the repeat of an interrupted restore may use another backup."""
     yield (0, 0, "")  # distinguishes an empty log from a carry-over of release 0.8
-    yield from stream_rows(replaced, AuditTable.select(*_ENTRY))
+    yield from read_rows(replaced, *_ENTRY)
 
 
 def read_backups(replaced: Database) -> Iterator[Row]:
     """Yield the descriptions of the backups that were made of the database."""
-    return stream_rows(
-        replaced, AuditTable.select(AuditTable.detail).where(AuditTable.action == "backup")
-    )
+    return read_rows(replaced, AuditTable.detail, where=AuditTable.action == "backup")
 
 
 def find_doubt(copy: Database, manifest: Manifest, read: RowReader) -> str | None:
@@ -42,6 +42,8 @@ def find_doubt(copy: Database, manifest: Manifest, read: RowReader) -> str | Non
         return "the interrupted restore was begun by an earlier release"
     if (manifest.description,) in read("backups") or _continues_log(copy, read):
         return None
+    if CarryOverGap.AUDIT_LOG in read_gaps(read):
+        return "the replaced database's audit log is damaged"
     return "the replaced database's audit log does not show that it is newer than the backup"
 
 

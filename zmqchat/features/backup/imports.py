@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from zmqchat.features.backup.table_copy import Row, stream_rows
+from zmqchat.features.backup.salvage import read_rows
+from zmqchat.features.backup.table_copy import Row
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models.imports import ERASED_ADDRESS_ORIGIN, ImportKeyTable
@@ -12,8 +13,8 @@ from zmqchat.store.models.imports import ERASED_ADDRESS_ORIGIN, ImportKeyTable
 
 def read_erased_addresses(replaced: Database) -> Iterator[Row]:
     table = ImportKeyTable
-    query = table.select(table.key_hash, table.number).where(table.origin == ERASED_ADDRESS_ORIGIN)
-    return stream_rows(replaced, query)
+    is_erased = table.origin == ERASED_ADDRESS_ORIGIN
+    return read_rows(replaced, table.key_hash, table.number, where=is_erased)
 
 
 def add_erased_addresses(transactions: Transactions, rows: Iterable[Row]) -> None:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Iterable, Iterator
 
-from zmqchat.features.backup.table_copy import Row, stream_rows
+from zmqchat.features.backup.salvage import read_rows
+from zmqchat.features.backup.table_copy import Row
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import fetch_rows
@@ -14,10 +15,8 @@ from zmqchat.store.models.letters import LetterTable
 
 def read_ended_drafts(replaced: Database) -> Iterator[Row]:
     table = LetterTable
-    query = table.select(
-        table.author, table.client_id, table.state, table.version, table.updated_at
-    )
-    for author, client_id, *ending in stream_rows(replaced, query.where(table.content.is_null())):
+    columns = (table.author, table.client_id, table.state, table.version, table.updated_at)
+    for author, client_id, *ending in read_rows(replaced, *columns, where=table.content.is_null()):
         yield (_hash_letter(author, client_id), *ending)
 
 

@@ -12,8 +12,9 @@ import peewee
 from zmqchat.config import Config
 from zmqchat.errors import StartError
 from zmqchat.features.backup.manifest import clear_manifest, list_tables
+from zmqchat.features.backup.salvage import read_rows
 from zmqchat.features.backup.source_file import open_read_only
-from zmqchat.features.backup.table_copy import BATCH_ROWS, Row, stream_rows
+from zmqchat.features.backup.table_copy import BATCH_ROWS, Row
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.dialects.sqlite_rights import connect
 from zmqchat.store.db.migrate import MOVED_FILES
@@ -90,7 +91,7 @@ def read_content(backup: sqlite3.Connection, file: MovedFile) -> Iterator[bytes]
 
 
 def read_known_objects(replaced: Database) -> Iterable[Row]:
-    return stream_rows(replaced, FileObjectTable.select(*_OBJECT_COLUMNS))
+    return read_rows(replaced, *_OBJECT_COLUMNS)
 
 
 def add_known_objects(transactions: Transactions, rows: Iterable[Row]) -> None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
-from zmqchat.features.backup.table_copy import Row, stream_rows
+from zmqchat.features.backup.salvage import read_checked_rows, read_rows
+from zmqchat.features.backup.table_copy import Row
 from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db import key_values
@@ -12,20 +13,34 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.erased_names import ErasedNames, to_silent
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData
-from zmqchat.store.models import ErasureTable, SignOutTable, columns_with_names, tables
+from zmqchat.store.models import (
+    ErasureTable,
+    SettingTable,
+    SignOutTable,
+    columns_with_names,
+    tables,
+)
+
+
+def find_erase_key(replaced: Database) -> bytes:
+    is_key = SettingTable.key == key_values.ERASE_KEY
+    (key,) = next(read_rows(replaced, SettingTable.value, where=is_key), ("",))
+    return bytes.fromhex(key)
 
 
 def read_erase_key(replaced: Database) -> Iterator[Row]:
-    yield (key_values.get(replaced, key_values.ERASE_KEY) or "",)
+    key = find_erase_key(replaced)
+    if not key and any(read_erasures(replaced)):
+        raise ValueError("the key is missing")
+    yield (key.hex(),)
 
 
 def read_erasures(replaced: Database) -> Iterator[Row]:
-    query = ErasureTable.select(ErasureTable.name_hash, ErasureTable.erased_at)
-    return stream_rows(replaced, query)
+    return read_checked_rows(replaced, ErasureTable.name_hash, ErasureTable.erased_at)
 
 
 def read_sign_outs(replaced: Database) -> Iterator[Row]:
-    return stream_rows(replaced, SignOutTable.select(SignOutTable.sign_in, SignOutTable.at))
+    return read_checked_rows(replaced, SignOutTable.sign_in, SignOutTable.at)
 
 
 def reapply_erasures(

@@ -26,6 +26,7 @@ import peewee
 
 from zmqchat.errors import StartError
 from zmqchat.features.backup import carryover, table_copy
+from zmqchat.features.backup.damage import ROWS_STUCK, DamagedDatabaseError, find_damage
 from zmqchat.store.db import key_values, migrate, write_counters
 from zmqchat.store.db.dialects.base import Database, Dialect, error_text
 from zmqchat.store.db.transactions import ProgressCallback
@@ -67,7 +68,8 @@ class ServerRestore:
             if self._may_fit() and self._try_one_transaction():
                 return
             self._require_room_for_a_step()
-            carryover.save(self._target)
+            table_copy.scan_tables(self._target)  # no step can be rolled back
+            carryover.save(self._dialect, self._target)
             self._mark()
         self._replace_in_steps()
         carryover.delete_saved(self._target)
@@ -118,6 +120,9 @@ class ServerRestore:
             with target.atomic():
                 migrate.mark_restored(target)
         except errors as error:
+            if damage := find_damage(error):
+                state = "the database is half restored"
+                raise DamagedDatabaseError(self._dialect, ROWS_STUCK, damage, state) from error
             cause = self._dialect.explain(error)
             raise StartError(f"{cause}; {migrate.HalfRestoredError(self._dialect)}") from error
 

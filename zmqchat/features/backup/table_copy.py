@@ -165,6 +165,13 @@ def measure_batches(database: Database) -> Iterator[int]:
         yield from (size for _, size in _plan_batches(database, model, BATCH_BYTES))
 
 
+def scan_tables(database: Database) -> None:
+    """Read every table, so that a damaged one raises its error."""
+    for model in tables():
+        for _ in _plan_batches(database, model, BATCH_BYTES):
+            pass
+
+
 def _read_batches(
     database: Database, model: type[Table], report: ProgressCallback, max_bytes: int = BATCH_BYTES
 ) -> Iterator[tuple[list[int], list[Row]]]:

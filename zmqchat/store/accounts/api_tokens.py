@@ -82,14 +82,17 @@ def make_claims(token: ApiToken) -> UserToken:
 
 def list_all(database: Database) -> list[ApiToken]:
     """List the tokens of all kinds, by name."""
-    reports = [_from_report(*pair) for pair in report_tokens.read_ids(database).items()]
     unscoped = [
         _from_bot(account)
         for account in accounts.list_agents(database)
         if account.role is Role.BOT and bots.has_unscoped_token(database, account)
     ]
-    tokens = reports + unscoped + scoped_tokens.read(database)
+    tokens = list_for_reports(database) + unscoped + scoped_tokens.read(database)
     return sorted(tokens, key=lambda token: token.name.casefold())
+
+
+def list_for_reports(database: Database) -> list[ApiToken]:
+    return [_from_report(*pair) for pair in report_tokens.read_ids(database).items()]
 
 
 def _from_report(name: str, report_id: str) -> ApiToken:

@@ -28,7 +28,7 @@ _PAUSED = (
     " E-mail, messengers, webhooks and off-site backups are paused.\n"
     "Unless this is a trial, check the chat, and then run: sudo zmqchat confirm-restore"
 )
-_SQLITE_ADVICE = " If the database file is damaged, move it and its -wal file away first."
+_NOT_RESTORED = "The database was not restored, and the chat is not running."
 _SERVER_ADVICE = (
     ' If the database server is new, see "Replace the first machine" in'
     ' docs/operators/several-machines.md, or "Restore a backup" in three-machines.md.'
@@ -109,13 +109,15 @@ class ServerRecovery:
         return manifest.message_count
 
     def _restore_database(self) -> None:
+        from zmqchat.features.backup.damage import DamagedDatabaseError
+
         advice = (
-            "The database was not restored, and the chat is not running. Correct this, and run the"
-            " command again; if you edit the configuration, add --keep-config."
+            f"{_NOT_RESTORED} Correct this, and run the command again;"
+            " if you edit the configuration, add --keep-config."
         )
         try:
             config = load_config(self._layout.config)
-            advice += _SQLITE_ADVICE if sqlite_path(config.database) else _SERVER_ADVICE
+            advice += "" if sqlite_path(config.database) else _SERVER_ADVICE
             if config.database != self._layout.load_config().database:
                 raise StartError("a ZMQCHAT_ variable of this shell names another database")
             # TMPDIR may be in memory, as on Debian 13.
@@ -127,6 +129,8 @@ class ServerRecovery:
                 temp_folder=self._staging,
                 will_fill_bucket=self._has_offsite(),
             )
+        except DamagedDatabaseError as error:
+            raise StartError(f"{error}\n{_NOT_RESTORED}") from error
         except ZmqchatError as error:
             raise StartError(f"{error}\n{advice}") from error
         self._file.unlink()
