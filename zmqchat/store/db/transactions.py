@@ -88,7 +88,7 @@ class Transactions:
         """Like `write`, but wait for other serialized transactions. Messages are not blocked.
 
         Use this to read rows and then change them, or to enforce a limit on their number. It also
-        excludes `exclusive` transactions, which release 0.3 uses for the same changes.
+        excludes `exclusive` transactions.
         """
         return self._transaction(self._statements.lock_serialized)
 

@@ -132,8 +132,7 @@ class Heads:
             if head.customer_read_seq == last_seq:
                 head.customer_read_seq = last_seq + 1
             if is_thanks:
-                # Incrementing the case version refreshes the desk pages. It also stops
-                # `cases.mark_waiting` from queueing the customer, which 0.3 runs at every start.
+                # Incrementing the case version refreshes the desk pages.
                 self._change_case(head)
             self._apply(head, CustomerWrote(is_thanks or is_interim, self._auto_assign))
             if draft.wants_person:

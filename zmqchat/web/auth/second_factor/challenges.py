@@ -285,7 +285,6 @@ class SecondFactors:
 def _encrypted_secret(setup_challenge: UserToken) -> str:
     """Return the secret of the authenticator app that is being set up.
 
-    A challenge has no display name, so the secret travels in that claim. Nodes of 0.3 read it
-    there.
+    A challenge has no display name, so the secret travels in that claim.
     """
     return setup_challenge.name
