@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 from typing import Any
 
@@ -15,12 +16,17 @@ TYPICAL_TEXTS = (CUSTOMER, "anna", "en", "1", "ann@home.example")
 TIMES = ("2024-02-29T12:00:00Z", "0001-01-01T00:00:00+23:59", "9999-12-31T23:59:59-23:59")
 
 
+@functools.cache
 def declared_bodies(kind: Any) -> st.SearchStrategy[bytes]:
     """Draw bodies for an operation's ``request`` type. Most of them can be decoded."""
     if kind in (None, bytes):
         return st.binary(max_size=100)
+    return declared_json(kind).map(lambda value: json.dumps(value).encode())
+
+
+def declared_json(kind: Any) -> st.SearchStrategy[Any]:
     schema = msgspec.json.schema(kind)
-    return _values(schema, schema.get("$defs", {})).map(lambda value: json.dumps(value).encode())
+    return _values(schema, schema.get("$defs", {}))
 
 
 def _values(schema: dict[str, Any], definitions: dict[str, Any]) -> st.SearchStrategy[Any]:
@@ -41,6 +47,8 @@ def _values(schema: dict[str, Any], definitions: dict[str, Any]) -> st.SearchStr
         case {"type": "object"}:
             values = nested(schema.get("additionalProperties", {}))
             return st.dictionaries(nested({"type": "string"}), values, max_size=2)
+        case {"prefixItems": items}:
+            return st.tuples(*map(nested, items))
         case {"type": "array"}:
             least = schema.get("minItems", 0)
             return st.lists(nested(schema.get("items") or {}), min_size=least, max_size=least + 2)

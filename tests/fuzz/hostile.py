@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import logging
 import socket
+import uuid
 from collections.abc import Callable, Iterator
 from typing import Any
 from urllib.parse import urlsplit
@@ -14,7 +15,9 @@ import hypothesis
 import pytest
 from hypothesis import strategies as st
 
+from tests.support.client import V1Client, until
 from tests.support.processes import PATIENCE_S
+from zmqchat.protocol.client_events import Key
 
 any_text = st.text(st.characters(exclude_categories=[]), max_size=40)  # with lone surrogates
 odd_texts = st.sampled_from(
@@ -52,7 +55,7 @@ json_values: st.SearchStrategy[Any] = st.recursive(
 def scaled_examples(factor: float = 1.0) -> Callable[[Callable[..., None]], Callable[..., None]]:
     """Multiply the profile's number of examples by a factor.
 
-    For a longer run: ``pytest tests/fuzz --hypothesis-profile fuzz --timeout 0``.
+    For a longer run: ``pytest tests/fuzz --all --hypothesis-profile fuzz --timeout 0``.
     """
     examples = max(1, int(hypothesis.settings().max_examples * factor))
     return hypothesis.settings(
@@ -87,6 +90,20 @@ def read_all(connected: socket.socket) -> bytes:
         while piece := connected.recv(65536):
             pieces.append(piece)
     return b"".join(pieces)
+
+
+async def keep_chatting(bystander: V1Client) -> None:
+    """Send a message, and wait until it is stored and delivered once."""
+    client_id = uuid.uuid4().hex
+    await bystander.say("still here", client_id=client_id)
+
+    def own_ids() -> list[str]:
+        messages = [event["data"] for event in bystander.of(Key.MESSAGE)]
+        return [one["clientId"] for one in messages if one["sender"] == bystander.user]
+
+    await bystander.wait_for(Key.ACK)
+    await until("the message returns", lambda: own_ids() == [client_id], own_ids)
+    bystander.events.clear()
 
 
 async def run_in_thread(play: Callable[[], None]) -> None:

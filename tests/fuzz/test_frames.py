@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import base64
+import contextlib
 import json
 import logging
 import os
 import socket
-from collections.abc import Iterator
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -16,22 +17,28 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from tests.fuzz.events import KINDS, any_event, events_of, with_checkpoint
 from tests.fuzz.hostile import (
     connection,
     json_values,
+    keep_chatting,
     logged_errors,
     numbers,
     run_in_thread,
     scaled_examples,
     texts,
 )
-from tests.support.client import DESK, V1Client
+from tests.fuzz.reach import Reach, simplest
+from tests.support.accounts import ANONYMOUS, ask
+from tests.support.client import DESK, V1, Event, V1Client, socket_address, until
 from tests.web.one_node import GENEROUS, one_node
 from tests.web.raw_sockets import frame
+from zmqchat.chat.replay import replay
 from zmqchat.errors import ErrorCode
 from zmqchat.protocol.client_events import Key
 
 USERS = ("u1", DESK)
+QUERIES = ("?batch=1", "?batch=1", "", "?standby=1")  # a desk, a program, another staff page
 END = "the end"  # sent last, if the connection is still open
 
 fields = st.sampled_from(
@@ -42,26 +49,8 @@ fields = st.sampled_from(
 )
 values = st.sampled_from([*USERS, True, False, None]) | numbers | texts | json_values
 datas = st.dictionaries(fields, values, max_size=6) | json_values
-one_of_two = st.sampled_from([*USERS, "u2"])
-marks = numbers | st.sampled_from([True, None, "1"])
-# Almost valid events, with at most one error each.
-proper = st.one_of(
-    st.fixed_dictionaries(
-        {"msg": texts, "sender": one_of_two, "receiver": one_of_two}, optional={"clientId": texts}
-    ).map(lambda data: (Key.MESSAGE, data)),
-    st.fixed_dictionaries({"conversation": one_of_two, "seq": marks}).map(
-        lambda data: (Key.READ, data)
-    ),
-    st.fixed_dictionaries({"conversation": one_of_two, "after": marks}).map(
-        lambda data: (Key.RESUME, data)
-    ),
-    st.fixed_dictionaries({"since": marks}).map(lambda data: (Key.RESUME, data)),
-    st.fixed_dictionaries(
-        {"typing": st.booleans()}, optional={"conversation": texts | one_of_two, "viewing": marks}
-    ).map(lambda data: (Key.TYPING, data)),
-)
 events = st.one_of(
-    proper.map(lambda event: {"key": event[0], "data": event[1]}),
+    st.sampled_from(USERS).flatmap(any_event),
     st.builds(lambda key, data: {"key": key, "data": data}, st.sampled_from(Key), datas),
     st.dictionaries(fields, values, max_size=7),
     json_values,
@@ -146,6 +135,12 @@ def received(sock: socket.socket) -> Iterator[tuple[int, bytes]]:
             yield head[0] & 0x0F, payload
 
 
+def check_event(event: Event) -> None:
+    if event["key"] == Key.ERROR:
+        assert event["data"]["code"] in set(ErrorCode)
+        assert event["data"]["code"] not in {"internal", "not_stored"}, event
+
+
 def outcome(sock: socket.socket) -> None:
     """Read until the reply to the final ping, or until the connection closes."""
     try:
@@ -156,10 +151,7 @@ def outcome(sock: socket.socket) -> None:
             if (opcode, payload) == (0xA, END.encode()):
                 return
             if opcode == 0x1:
-                event = json.loads(payload)
-                if event["key"] == Key.ERROR:
-                    assert event["data"]["code"] in set(ErrorCode)
-                    assert event["data"]["code"] not in {"internal", "not_stored"}, event
+                check_event(json.loads(payload))
     except ConnectionResetError:
         pass  # closed before it read all our data
 
@@ -173,15 +165,8 @@ async def test_arbitrary_frames_get_a_reply_or_a_close(
     async with one_node(tmp_path, limits=GENEROUS) as node:
         url, loop = node.record.url, asyncio.get_running_loop()
         bystander = await V1Client("u2").start(url)
-        said = 0
 
-        async def go_on() -> None:
-            nonlocal said
-            said += 1
-            await bystander.say("still here", client_id=f"c{said}")
-            await bystander.wait_for(Key.ACK, said)
-
-        @scaled_examples()
+        @scaled_examples(0.7)
         @given(st.sampled_from(USERS), st.lists(pieces, min_size=1, max_size=5))
         def play(user: str, sent: list[bytes]) -> None:
             with connection(url) as sock:
@@ -189,10 +174,71 @@ async def test_arbitrary_frames_get_a_reply_or_a_close(
                 sock.sendall(b"".join(sent) + frame(END.encode(), 0x9))
                 sock.shutdown(socket.SHUT_WR)
                 outcome(sock)
-            asyncio.run_coroutine_threadsafe(go_on(), loop).result()
+            asyncio.run_coroutine_threadsafe(keep_chatting(bystander), loop).result()
 
         await run_in_thread(play)
-        messages = [event["data"]["msg"] for event in bystander.of(Key.MESSAGE)]
-        assert messages.count("still here") == said
+        await bystander.close()
+    assert logged_errors(caplog) == []
+
+
+async def send_events(client: V1Client, sent: list[Event]) -> None:
+    """Send events, and wait until the node has read them."""
+    [welcome] = await client.wait_for(Key.WELCOME)
+    for event in sent:
+        await client.send(with_checkpoint(event, welcome["data"].get("checkpoint")))
+    await client.send({"key": -1})
+
+    def codes() -> list[str]:
+        return [error["data"]["code"] for error in client.of(Key.ERROR)]
+
+    await until("the last event is refused", lambda: ErrorCode.UNKNOWN_KEY in codes(), codes)
+
+
+@pytest.mark.long
+async def test_every_type_of_event_reaches_its_handler(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(replay, "GATHER_S", 0.0)
+    async with one_node(tmp_path, limits=GENEROUS) as node:
+        url, loop, chat = node.record.url, asyncio.get_running_loop(), node.services.chat
+        bystander, reach = await V1Client("u2").start(url), Reach()
+        reach.watch_table(chat._handlers)
+
+        @contextlib.asynccontextmanager
+        async def session(user: str, query: str, sent: list[Event]) -> AsyncIterator[V1Client]:
+            async with contextlib.AsyncExitStack() as stack:
+                client = V1Client(user)
+                await client.open(socket_address(url, user) + query, V1)
+                stack.push_async_callback(client.close)
+                await send_events(client, sent)
+                yield client
+            for event in client.events:
+                check_event(event)
+
+        async def visit(user: str, query: str, sent: list[Event]) -> None:
+            if any(event["key"] == Key.RATE for event in sent):  # only a done case can be rated
+                await ask(f"{url}/api/conversations/u1/case", ANONYMOUS, {"act": "done"})
+            async with session(user, query, sent):
+                await keep_chatting(bystander)
+
+        @scaled_examples(0.5)
+        @given(st.sampled_from(USERS), st.sampled_from(QUERIES), st.data())
+        def play(user: str, query: str, data: st.DataObject) -> None:
+            sent = data.draw(st.lists(any_event(user), min_size=1, max_size=8))
+            asyncio.run_coroutine_threadsafe(visit(user, query, sent), loop).result()
+
+        await visit("u1", "", [simplest(events_of(kind, "u1")) for kind in KINDS])
+        sent = [simplest(events_of(kind, DESK)) for kind in KINDS]
+        async with session(DESK, QUERIES[0], sent) as desk:
+            await until(
+                "the replay completes",
+                lambda: any(
+                    "missed" in one["data"] and one["data"]["complete"]
+                    for one in desk.of(Key.RESUME)
+                ),
+                lambda: desk.events,
+            )
+        assert set(reach) == set(KINDS)
+        await run_in_thread(play)
         await bystander.close()
     assert logged_errors(caplog) == []

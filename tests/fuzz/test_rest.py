@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import functools
 import http.client
 import json
 from pathlib import Path
@@ -17,6 +16,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from tests.fuzz.bodies import CUSTOMER, declared_bodies
+from tests.fuzz.callers import Target, all_callers
 from tests.fuzz.hostile import (
     connection,
     json_values,
@@ -27,12 +27,14 @@ from tests.fuzz.hostile import (
     scaled_examples,
     texts,
 )
-from tests.support.accounts import Person, address_for, ask, data_of, visitor
+from tests.fuzz.reach import simplest
+from tests.support.accounts import Person, address_for, ask, data_of
 from tests.web.example_requests import sample_path
 from tests.web.one_node import GENEROUS
 from tests.web.world import World, vouched, world
 from zmqchat.features.installed import ROUTES
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import PARAMETER, Only, Operation
 
 METHODS = (
@@ -55,12 +57,13 @@ ARGUMENTS = sorted({"ticket", "x", *(name for _, name in DECLARED)})
 PATHS = [PARAMETER.sub("{}", route.path) for route in ROUTES]
 ANSWERED_IN_JSON = (*PATHS, "/x{}", "/api/{}")
 PAGES = ("/", "/desk", "/sign-in", "/pages/{}", "/websocket/mq/chat/{}", "/test/mq/websocket/{}")
-# These get no XSRF token: they would end a sign-in, stop the node, or contact another host.
+# These get no random input: they would end a sign-in, stop the node, or contact another host.
 UNSAFE = (
     *("/api/sign-out", "/api/node/drain", "/api/cluster/drain"),
     *("/api/import", "/api/messengers", "/api/push/subscribe", "/api/suggestions/model"),
     *(path for path in PATHS if path.endswith("/test")),
 )
+FIRST_BODIES = {"postTakeMail": b'{"always":true}'}  # it does not decode the simplest body
 STAFF_RIGHTS = (Right.AGENT, Right.LEAD, Right.ADMIN)
 POSTS = [
     one
@@ -145,7 +148,7 @@ def credentials(tokens: list[str]) -> st.SearchStrategy[tuple[str, str]]:
     )
 
 
-def headers_of(person: Person, route: str) -> list[tuple[str, str]]:
+def headers_of(person: Person, route: str = "") -> list[tuple[str, str]]:
     """Return a person's credentials, with the XSRF token that a POST needs beside a cookie."""
     xsrf = [("X-XSRF-Token", person.xsrf)] if person.xsrf and route not in UNSAFE else []
     return [*person.headers.items(), *xsrf]
@@ -233,9 +236,20 @@ async def test_every_request_gets_a_well_formed_response(
     assert logged_errors(caplog) == []
 
 
-def post_bodies(url: str, operation: Operation, caller: Person, customer: str) -> set[str]:
+def send_body(url: str, operation: Operation, target: Target, body: bytes) -> str:
+    """Return the error code, or "" for a success."""
+    path, caller, customer = target
+    headers = [*headers_of(caller), ("Content-Type", operation.consumes or "application/json")]
+    body = body.replace(CUSTOMER.encode(), customer.encode())
+    request = _request(operation.method, path, "", "", headers, body)
+    status, _, response = send_request(url, request.whole)
+    assert status < 500 or status == 503, (path, response)
+    assert b"invalid_xsrf" not in response, path
+    return json.loads(response)["error"] if status >= 400 else ""
+
+
+def post_bodies(url: str, operation: Operation, target: Target) -> set[str]:
     """Post declared and broken bodies; return the error codes, with "" for a success."""
-    path, headers = sample_path(operation, quoted(customer)), headers_of(caller, operation.path)
     errors = set()
 
     @scaled_examples(0.01 if operation.request is None else 0.1)
@@ -243,32 +257,64 @@ def post_bodies(url: str, operation: Operation, caller: Person, customer: str) -
     @example(b'{"name":"\xff"')
     @example(b"[]")
     def play(body: bytes) -> None:
-        body = body.replace(CUSTOMER.encode(), customer.encode())
-        status, _, response = send_request(url, _request("POST", path, "", "", headers, body).whole)
-        assert status < 500 or status == 503, (path, response)
-        assert b"invalid_xsrf" not in response, path
-        errors.add(json.loads(response)["error"] if status >= 400 else "")
+        errors.add(send_body(url, operation, target, body))
 
     play()
     return errors
 
 
+def watch_handlers(monkeypatch: pytest.MonkeyPatch) -> tuple[set[str], set[str]]:
+    """Collect the operations whose method was called, and those whose body was decoded."""
+    called, decoded, parse_body = set(), set(), ApiHandler.parse_body
+
+    def watching(operation: Operation, method):
+        def call(handler, *arguments):
+            called.add(operation.id)
+            return method(handler, *arguments)
+
+        return call
+
+    def parse(handler, kind):
+        body = parse_body(handler, kind)
+        decoded.add(handler._operation.id)
+        return body
+
+    monkeypatch.setattr(ApiHandler, "parse_body", parse)
+    for route in ROUTES:
+        for one in route.operations:
+            name = one.method.lower()
+            monkeypatch.setattr(route.handler, name, watching(one, getattr(route.handler, name)))
+    return called, decoded
+
+
+def send_simplest(url: str, operation: Operation, target: Target) -> None:
+    """An unsafe operation gets a body that it refuses, or finds no service to contact."""
+    body = b"[]" if operation.method == "POST" else b""
+    if operation in POSTS:
+        body = FIRST_BODIES.get(operation.id) or simplest(declared_bodies(operation.request))
+    send_body(url, operation, target, body)
+
+
 @pytest.mark.long
-async def test_every_post_reaches_its_handler(
-    tmp_path: Path, caplog: pytest.LogCaptureFixture
+async def test_every_operation_reaches_its_handler(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Each operation has its own customer, since some block or erase theirs."""
     errors = {}
-    async with world(tmp_path, {"limits": GENEROUS}) as here:
+    async with all_callers(tmp_path) as callers:
+        here = callers.here
+        targets = {one.id: await callers.find_target(one) for one in ROUTES.operations}
+        called, decoded = watch_handlers(monkeypatch)
 
-        def play(operation: Operation, customer: Person) -> None:
-            caller = customer if operation.only is Only.OWNER else here["root"]
-            errors[operation.path] = post_bodies(here.url, operation, caller, customer.user)
+        def play() -> None:
+            # The unsafe operations come before any POST can have configured a service.
+            for one in sorted(ROUTES.operations, key=lambda one: one in POSTS):
+                send_simplest(here.url, one, targets[one.id])
+            assert called == set(targets)
+            assert {one.id for one in POSTS if one.request not in (None, bytes)} - decoded == set()
+            for one in POSTS:
+                errors[one.path] = post_bodies(here.url, one, targets[one.id])
 
-        for operation in POSTS:
-            customer = await visitor(here.url)
-            data_of(await ask(f"{here.url}/api/messages", customer, {"msg": "a refund, please"}))
-            await run_in_thread(functools.partial(play, operation, customer))
+        await run_in_thread(play)
         data_of(await ask(f"{here.url}/api/me", here["root"]))  # still signed in
     staff = {one.path: errors[one.path] for one in POSTS if one.right in STAFF_RIGHTS}
     assert [path for path, codes in staff.items() if codes <= {"forbidden", "bad_json"}] == []
