@@ -38,6 +38,7 @@ async def test_no_way_of_sending_ends_the_wait(tmp_path, db):
                     "Later", to="carl", client_id="n", interim=True, delay=3600
                 )
                 assert receipt.interim is True
+            await here.node.jobs.run("deliver scheduled messages")  # deletes the released row
             assert [one.interim for one in await bot.scheduled()] == [True]
         assert await shop.store.read(scheduled_lists.list_answers, "carl") == []
         db.run("UPDATE scheduled_message SET due_at = 1")
