@@ -1,0 +1,84 @@
+/**
+ * Decides where a connection goes next.
+ *
+ * Sockets are *blocked* once three in a row have failed although their node would accept them.
+ *
+ * @typedef {Pick<import("./chat-api.js").ChatApi, "getSocketAddress">} Api
+ */
+
+import { isAccepting } from "./rest.js";
+
+const BLOCKED_AFTER = 3;
+
+export class NodeChoice {
+  #user;
+  #api;
+  #nodes;
+  #failedUpgradeCount = 0; // consecutive ones that no outage or limit explains
+
+  /**
+   * @param {string} user
+   * @param {Api} api
+   * @param {import("./nodes.js").NodeList} nodes
+   */
+  constructor(user, api, nodes) {
+    this.#user = user;
+    this.#api = api;
+    this.#nodes = nodes;
+  }
+
+  get isBlocked() {
+    return this.#failedUpgradeCount >= BLOCKED_AFTER;
+  }
+
+  unblock() {
+    this.#failedUpgradeCount = 0;
+  }
+
+  /** After one lost request, one failed socket is enough to poll again. */
+  onPollingFailed() {
+    this.#failedUpgradeCount = BLOCKED_AFTER - 1;
+  }
+
+  lookUp() {
+    return this.#api.getSocketAddress(this.#user);
+  }
+
+  /** @param {string[]} urls the live nodes */
+  onOnline(urls) {
+    this.#nodes.promote(urls);
+  }
+
+  /**
+   * @param {string} address
+   * @param {string} url the node that the draining one suggests
+   */
+  onDrain(address, url) {
+    this.#nodes.markFailed(httpOrigin(address));
+    this.#nodes.promote([url]);
+  }
+
+  /** @param {string} address of a socket that got no pong */
+  onSilent(address) {
+    this.#nodes.markFailed(httpOrigin(address));
+  }
+
+  /**
+   * Whether an outage or a limit explains a failed handshake. Browsers hide the cause, so ask its
+   * node. One failure is routine when a node dies, and asking that node would delay the failover.
+   * @param {string} address
+   */
+  async isExplained(address) {
+    return this.#failedUpgradeCount > 0 && !(await isAccepting(httpOrigin(address)));
+  }
+
+  /** @param {boolean} isExplained */
+  onUpgradeFailed(isExplained) {
+    this.#failedUpgradeCount = isExplained ? 0 : this.#failedUpgradeCount + 1;
+  }
+}
+
+/** @param {string} address ws:// or wss:// */
+function httpOrigin(address) {
+  return new URL(address.replace(/^ws/, "http")).origin;
+}
