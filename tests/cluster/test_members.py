@@ -6,6 +6,7 @@ from zmqchat.cluster.members import (
     CONFIRM_AFTER_S,
     FORGET_AFTER_S,
     ISOLATION_GRACE_S,
+    JUST_LOST_S,
     PROBES,
     REFUSED_TIMEOUT_S,
     Health,
@@ -331,3 +332,39 @@ def test_small_cluster_never_assumes_isolation() -> None:
     members.on_tick(3.0)
     members.on_tick(D)
     assert {health(members, 1), health(members, 2)} == {Health.DOWN}
+
+
+def test_only_a_heard_incarnation_that_is_suspected_is_lost() -> None:
+    members = cluster(1)
+    members.on_tick(2.9)
+    assert not members.has_just_lost(1, 100, 2.9)
+    members.on_tick(3.0)
+    assert members.has_just_lost(1, 100, 3.0)
+    assert not members.has_just_lost(1, 101, 3.0)
+    assert not members.has_just_lost(2, 100, 3.0)
+    members.on_heartbeat(1, 100, beat(2), 3.1)
+    assert not members.has_just_lost(1, 100, 3.1)
+
+
+def test_a_lasting_cut_of_the_mesh_is_no_verdict() -> None:
+    members = cluster(1)
+    members.on_link(1, 1.5, up=False)
+    assert members.has_just_lost(1, 100, 1.5)
+    assert not members.has_just_lost(1, 100, JUST_LOST_S)
+
+
+def test_no_peer_is_lost_because_the_forwarder_is_down_or_has_just_returned() -> None:
+    members = cluster(1)
+    members.on_disconnected(1.0)
+    assert not members.has_just_lost(1, 100, 9.0)
+    members.on_reconnected(10.0)
+    members.on_tick(11.0)
+    assert not members.has_just_lost(1, 100, 11.0)
+    assert members.has_just_lost(1, 100, 13.0)
+
+
+def test_a_thawed_node_does_not_blame_its_peer() -> None:
+    members = cluster(1)
+    members.pause(9.0, 12.0, 10.0)
+    members.on_link(1, 10.0, up=False)
+    assert not members.has_just_lost(1, 100, 10.5)

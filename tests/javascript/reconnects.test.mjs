@@ -176,9 +176,9 @@ test("only a pong with a time is passed on", async () => {
 });
 
 for (const [name, options, expected] of [
-  ["an open chat", {}, [30, 12]],
-  ["a chat with a longer interval", { pingIntervalMs: 60_000 }, [5, 2]],
-  ["a chat on a slow network", { handshakeMs: 3000 }, [12, 12]],
+  ["an open chat", {}, [61, 12]],
+  ["a chat with a longer interval", { pingIntervalMs: 60_000 }, [11, 2]],
+  ["a chat on a slow network", { handshakeMs: 3000 }, [61, 12]],
   ["a closed widget", CLOSED, [12, 12]],
   ["a hidden tab", { tab: "hidden" }, [6, 6]],
 ]) {
@@ -193,9 +193,9 @@ for (const [name, options, expected] of [
   });
 }
 
-test("a writer leaves a frozen node within 8 s, and stays on a busy one", async () => {
+test("a writer leaves a frozen node within 7 s, and stays on a busy one", async () => {
   for (const [pongMs, seconds, state] of [
-    [1e9, 8, "waiting"],
+    [1e9, 7, "waiting"],
     [5900, 30, undefined],
   ]) {
     const page = await connect(PINGING);

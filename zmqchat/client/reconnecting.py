@@ -44,6 +44,7 @@ class Reconnector:
         self._last_error: Exception = Unreachable("no node is reachable")
         self._failures = 0  # consecutive failures
         self._ticket_retries = 0
+        self._is_pinned = False  # whether the next address must be that of the responding node
         self._session: asyncio.Future[NodeSession] = loop.create_future()  # current session
         self.connection_task = loop.create_task(self._stay_connected())
         self.connection_task.add_done_callback(self._on_stopped)
@@ -84,7 +85,10 @@ class Reconnector:
             try:
                 if not self.rest.user:
                     await self.rest.log_in()
-                address = await self.rest.socket_address()
+                address = await self.rest.socket_address(is_pinned=self._is_pinned)
+                # Until a WELCOME, alternate: the less loaded node may be out of this client's
+                # reach, and the responding one may be full.
+                self._is_pinned = not self._is_pinned
                 try:
                     await self._connect_once(address)
                 except Unreachable:
@@ -151,6 +155,7 @@ class Reconnector:
         if isinstance(event, Welcome):
             self.welcome, self._login_proof = event, event.continue_
             self._ticket_retries = 0
+            self._is_pinned = False
             self.rest.nodes.update(event.nodes)
             self.rest.renew(event.renewal)
             self._backfill.on_connected(event)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import secrets
 from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
 from ssl import SSLContext
@@ -119,10 +120,19 @@ class Rest:
         if renewal is not None and isinstance(self._login, Account):
             self.token = renewal
 
-    async def socket_address(self) -> str:
-        """Return a WebSocket address with a ticket, a short-lived credential for connecting."""
+    async def socket_address(self, *, is_pinned: bool = False) -> str:
+        """Return a WebSocket address with a ticket, a short-lived credential for connecting.
+
+        A pinned address leads to the node that has responded.
+        """
         path = f"/chatMsg/getWebSocketAddress/{quote(self.user, safe='')}"
-        return (await self.request(path, _ADDRESS_DECODER)).data
+
+        def try_node(url: str) -> Awaitable[RestResponse[str]]:
+            # A balancer sends equal values to one node, so each attempt has its own.
+            query = f"?via={secrets.randbelow(10**9)}" if is_pinned else ""
+            return self._request_signed_in(url, path + query, _ADDRESS_DECODER, None)
+
+        return (await self._with_failover(try_node)).data
 
     async def history(self, conversation: str, **bounds: int) -> RestResponse[list[Message]]:
         """Return the newest messages, or those before or after a seq, oldest first."""
@@ -137,18 +147,21 @@ class Rest:
         Raises `Refused` if the request is rejected, or `Unreachable` if every node fails.
         """
         target = f"{path}?{urlencode(query)}" if query else path
+        return await self._with_failover(
+            lambda url: self._request_signed_in(url, target, decoder, body)
+        )
 
-        async def try_node(url: str) -> T:
-            try:
-                return await self._request(url, target, decoder, body, self.token)
-            except Refused as error:
-                if error.code is not ErrorCode.UNAUTHENTICATED:
-                    raise
-            # Log in again: a bearer token expires after hours, and a cookie works on one node only.
-            await self._log_in(url)
+    async def _request_signed_in(
+        self, url: str, target: str, decoder: Decoder[T], body: object
+    ) -> T:
+        try:
             return await self._request(url, target, decoder, body, self.token)
-
-        return await self._with_failover(try_node)
+        except Refused as error:
+            if error.code is not ErrorCode.UNAUTHENTICATED:
+                raise
+        # Log in again: a bearer token expires after hours, and a cookie works on one node only.
+        await self._log_in(url)
+        return await self._request(url, target, decoder, body, self.token)
 
     async def _with_failover(self, request: Callable[[str], Awaitable[T]]) -> T:
         failure = Unreachable("no node address is known")

@@ -76,6 +76,7 @@ class Cluster:
     ) -> None:
         self._loop = asyncio.get_running_loop()
         self._bus = bus
+        self._has_database_server = store.is_server
         self._engine = Engine(
             own.number,
             own.incarnation,
@@ -143,6 +144,17 @@ class Cluster:
         has_agents = audience is not Audience.CUSTOMER and engine.peer_logs.has_agents()
         has_customer = audience is not Audience.DESK and conversation in engine.online.users
         return has_agents or has_customer
+
+    @property
+    def accepts_clients(self) -> bool:
+        return self._engine.state is NodeState.UP
+
+    @property
+    def can_judge(self) -> bool:
+        """Whether this node is healthy enough to give a verdict on a client's socket."""
+        engine = self._engine
+        has_database = engine.has_database or not self._has_database_server
+        return self.accepts_clients and has_database and not engine.members.is_disconnected
 
     def pick_less_loaded(self) -> NodeRecord:
         return self.peers.pick_less_loaded(len(self._engine.own_log))

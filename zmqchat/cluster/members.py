@@ -24,6 +24,9 @@ MIN_DOWN_S = 5.0  # lower bound for the timeout D
 DOWN_INTERVALS = 3.5
 SUSPECT_FRACTION = 0.6  # fraction of D without a heartbeat before a node is suspect
 FORGET_AFTER_S = 600.0
+# A client that still has a socket to a peer after this silence shows that only the mesh is cut.
+# A page follows one verdict in 30 s, so with less than that, none moves back and forth.
+JUST_LOST_S = 20.0
 PROBES = 3  # number of probes sent to a suspect
 PROBE_INTERVAL_S = 0.5
 REPORTERS = 3  # number of other nodes needed to confirm a suspicion
@@ -141,6 +144,17 @@ class Members:
             member.health is not Health.ALIVE or node in self._broken_links
             for node, member in self._members.items()
         )
+
+    def has_just_lost(self, node: int, incarnation: int, now: float) -> bool:
+        """Whether an incarnation has recently fallen silent, and no outage of ours explains it."""
+        member = self._members.get(node)
+        if member is None or member.incarnation != incarnation or member.health is Health.ALIVE:
+            return False
+        if self._is_disconnected or now < self._grace_until:
+            return False
+        silent_s = now - member.last_seen_at  # starts again when a forwarder returns
+        is_overdue = silent_s >= SUSPECT_FRACTION * member.down_after_s
+        return (is_overdue or node in self._broken_links) and silent_s < JUST_LOST_S
 
     @property
     def next_due(self) -> float:

@@ -187,6 +187,13 @@ class Peers:
         peers = ((r.name, self._members.get(r.number)) for r in self._records.values() if r.http)
         return {name: "unheard" if peer is None else peer.health.value for name, peer in peers}
 
+    def has_just_lost(self, name: str, incarnation: int) -> bool:
+        return any(
+            self._members.has_just_lost(record.number, incarnation, self._now())
+            for record in self._records.values()
+            if record.name == name
+        )
+
     def live_records(self) -> list[NodeRecord]:
         """Return the records of all nodes that have not left, including this one."""
         others = [record for record in self._records.values() if record.http]

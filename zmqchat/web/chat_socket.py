@@ -225,7 +225,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             display_name=session.identity.display_name,
             role=session.identity.role,
             renewal=self._services.access.authenticator.renewal_token(session.identity),
-            ping_interval_ms=PAGE_PING_MS,
+            ping_interval_ms=self._ping_interval_ms(session),
             database_epoch=self._services.database_epoch,
             time=self._services.clock.now_ms(),
             desk_here=self._services.chat.desk_status.is_here(session),
@@ -241,6 +241,11 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
             welcome.checkpoint = self._services.chat.checkpoints.get(session)
         return welcome_frame(welcome)
 
+    def _ping_interval_ms(self, session: Session) -> int:
+        """An active page pings ten times per interval, which must not use up a low event limit."""
+        limits = self._limiter.limits.agent if session.is_agent else self._limiter.limits.customer
+        return PAGE_PING_MS if limits.messages_per_s >= 2 else 2 * PAGE_PING_MS
+
     # Receiving.
 
     def on_data(self) -> None:
@@ -252,6 +257,7 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         session, allowance = self._session, self._allowance
         if session is None or allowance is None:
             return
+        session.received_count += 1
         if not allowance.take(len(payload)):
             self._reject_event(session, allowance, payload)
             return

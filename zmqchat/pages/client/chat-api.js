@@ -7,10 +7,12 @@
  * @typedef {import("./credentials.js").Credentials} Credentials
  * @typedef {import("./rest.js").RestRequest} RestRequest
  * @typedef {import("./rest.js").Auth} Auth
+ * @typedef {{lost?: boolean | null, address: string}} Verdict null is none; an old node omits it
  */
 
 import { pauseAfterTimeout } from "./backoff.js";
 import { download, filesPath, upload } from "./files.js";
+import { randomVia } from "./nodes.js";
 import { RefusalDetector } from "./refusal-detector.js";
 import {
   BadGateway,
@@ -27,6 +29,7 @@ import {
 
 const HISTORY_PAGE_SIZE = 100;
 const CONTENT_TOO_LARGE = 413;
+const VERDICT_TIMEOUT_MS = 20_000; // its own, so that a hung question lengthens no other timeout
 
 export class ChatApi {
   wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
@@ -46,12 +49,43 @@ export class ChatApi {
 
   /**
    * @param {string} user
+   * @param {boolean} [isPinned] whether it must be the node that responds
    * @returns {Promise<string>} address of a WebSocket on a live node
    */
-  async getSocketAddress(user) {
-    const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
-    const { data: address } = await this.request({ path, isUrgent: true });
+  async getSocketAddress(user, isPinned = false) {
+    const { data } = await this.withCredentials((node, auth) => {
+      const query = { via: isPinned ? randomVia() : undefined }; // a retry may reach another node
+      return sendOnce(node, { path: addressPath(user), query }, auth);
+    });
+    return this.#withBatches(data);
+  }
+
+  /**
+   * Ask one node whether a socket is lost.
+   * @param {string} user
+   * @param {{session: string, sent: number}} socket its session, and how many events it has sent
+   * @param {import("./nodes.js").Route} route
+   * @param {AbortSignal} signal
+   * @returns {Promise<Verdict>}
+   */
+  async getVerdict(user, socket, { origin, via }, signal) {
+    const auth = this.credentials.authFor(origin);
+    if (auth === null) throw new Unreachable(`${origin}: no credentials`);
+    const query = { via, ...socket };
+    const request = { path: addressPath(user), query, signal, timeoutMs: VERDICT_TIMEOUT_MS };
+    const { lost, data } = await sendOnce(origin, request, auth);
+    return { lost, address: this.#withBatches(data) };
+  }
+
+  /** @param {string} address */
+  #withBatches(address) {
     return this.wantsBatches ? `${address}${address.includes("?") ? "&" : "?"}batch=1` : address;
+  }
+
+  /** @type {typeof sendOnce} */
+  #send(node, request, auth) {
+    const query = { via: this.#nodes.getVia(node), ...request.query };
+    return sendOnce(node, { ...request, query }, auth);
   }
 
   /**
@@ -176,7 +210,7 @@ export class ChatApi {
     return this.withCredentials(async (node, auth) => {
       if (slowNodes.delete(node)) await pauseAfterTimeout(pauses++, request.signal);
       try {
-        return await sendOnce(node, request, auth);
+        return await this.#send(node, request, auth);
       } catch (error) {
         if (mayWait && error instanceof TimedOut) slowNodes.add(node);
         throw error;
@@ -192,7 +226,7 @@ export class ChatApi {
     const failure = new AbortController();
     return this.withCredentials(async (node, auth) => {
       try {
-        return await sendOnce(node, request, auth);
+        return await this.#send(node, request, auth);
       } catch (error) {
         if (error instanceof Unreachable) {
           failure.abort();
@@ -266,6 +300,11 @@ export class ChatApi {
     const isRejected = error instanceof Refused && error.code === "unauthenticated";
     return isRejected && this.credentials.fallBackToCookie(node);
   }
+}
+
+/** @param {string} user */
+export function addressPath(user) {
+  return `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
 }
 
 /** @param {string} conversation */

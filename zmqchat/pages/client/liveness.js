@@ -2,11 +2,13 @@
  * Decides whether a socket is alive. A machine that loses power closes no socket, so only a ping
  * finds out.
  *
- *   state    event                 next state
- *   off      WELCOME               alive
- *   alive    a pause, a wake-up    pinged
- *   pinged   any frame             alive
- *   pinged   the timeout           off, and `onTimeout`
+ *   state          event                   next state
+ *   off            WELCOME                 alive
+ *   alive          a pause, or a wake-up   pinged
+ *   pinged         the pong is late        doubted, and `onDoubt`; the socket stays
+ *   these two      any frame               alive
+ *   these two      the timeout             `onTimeout`
+ *   any            the socket is dropped   off
  */
 
 import { isTabVisible } from "./wake.js";
@@ -14,6 +16,7 @@ import { isTabVisible } from "./wake.js";
 const ACTIVE_MS = 60_000; // a chat is active for this long after a message
 // A balancer needs up to 6 s to notice a frozen node, and would send an earlier reconnect there.
 const ACTIVE_TIMEOUT_MS = 6000;
+const LATE_MS = 1000; // or two round trips
 
 export class Liveness {
   #options;
@@ -22,6 +25,11 @@ export class Liveness {
   #since = 0; // when the state began
   /** @type {number | undefined} */
   #timer;
+  /** @type {number | undefined} */
+  #lateTimer;
+  /** @type {AbortController | undefined} set while "pinged" is doubted */
+  #doubt;
+  #roundTripMs = 0; // a recent peak, so that a node that is often slow is seldom doubted
   #pingIntervalMs = 0;
   #timeoutMs = 0;
   #messageTime = -Infinity;
@@ -30,6 +38,7 @@ export class Liveness {
    * @param {object} options
    * @param {() => boolean} options.isWanted whether a person may be following the chat
    * @param {() => void} options.ping
+   * @param {(lateMs: number, signal: AbortSignal) => void} options.onDoubt the signal ends it
    * @param {() => void} options.onTimeout
    */
   constructor(options) {
@@ -55,7 +64,9 @@ export class Liveness {
   }
 
   onFrame() {
-    if (this.#state === "pinged") this.#enter("alive");
+    if (this.#state !== "pinged") return;
+    this.#roundTripMs = Math.max(performance.now() - this.#since, this.#roundTripMs * 0.75);
+    this.#enter("alive");
   }
 
   /** Call when a chat message was sent or received. */
@@ -72,6 +83,9 @@ export class Liveness {
   /** @param {"off" | "alive" | "pinged"} state */
   #enter(state) {
     clearTimeout(this.#timer);
+    clearTimeout(this.#lateTimer);
+    this.#doubt?.abort();
+    this.#doubt = undefined;
     this.#state = state;
     this.#since = performance.now();
     if (state === "alive") this.#schedulePing();
@@ -80,7 +94,7 @@ export class Liveness {
 
   #schedulePing() {
     const usualRate = isTabVisible() ? 2 : 1;
-    const pauseMs = this.#pingIntervalMs / (this.#isActive ? 5 : usualRate);
+    const pauseMs = this.#pingIntervalMs / (this.#isActive ? 10 : usualRate);
     const delayMs = Math.max(0, this.#since + pauseMs - performance.now());
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#enter("pinged"), delayMs);
@@ -89,6 +103,15 @@ export class Liveness {
   #ping() {
     const timeoutMs = Math.max(this.#timeoutMs, this.#isActive ? ACTIVE_TIMEOUT_MS : 0);
     this.#timer = setTimeout(this.#options.onTimeout, timeoutMs);
+    const lateMs = Math.max(LATE_MS, 2 * this.#roundTripMs);
+    this.#lateTimer = setTimeout(() => this.#onLate(lateMs), lateMs);
     this.#options.ping();
+  }
+
+  /** @param {number} lateMs */
+  #onLate(lateMs) {
+    if (!this.#options.isWanted()) return;
+    this.#doubt = new AbortController();
+    this.#options.onDoubt(lateMs, this.#doubt.signal);
   }
 }

@@ -1,12 +1,22 @@
 /**
- * Decides where a connection goes next.
+ * Decides where a connection goes next. An ordinary lookup names a lightly loaded node, which this
+ * client may be unable to reach. A *pinned* one names the node that responds to it.
+ *
+ *   after                               the next lookup is
+ *   a WELCOME                           ordinary
+ *   a DRAIN                             ordinary, at the suggested node
+ *   a failed handshake, or no pong      pinned, at another node if one is known
+ *   a lookup that timed out             pinned
+ *   a pinned node that is full or down  ordinary
+ *   a verdict                           none: the question was a pinned lookup (verdicts.js)
  *
  * Sockets are *blocked* once three in a row have failed although their node would accept them.
  *
- * @typedef {Pick<import("./chat-api.js").ChatApi, "getSocketAddress">} Api
+ * @typedef {import("./chat-api.js").ChatApi} ChatApi
+ * @typedef {Pick<ChatApi, "getSocketAddress"> & Partial<Pick<ChatApi, "getVerdict">>} Api
  */
 
-import { isAccepting } from "./rest.js";
+import { isAccepting, TimedOut } from "./rest.js";
 
 const BLOCKED_AFTER = 3;
 
@@ -14,6 +24,7 @@ export class NodeChoice {
   #user;
   #api;
   #nodes;
+  #isPinned = false;
   #failedUpgradeCount = 0; // consecutive ones that no outage or limit explains
 
   /**
@@ -41,7 +52,19 @@ export class NodeChoice {
   }
 
   lookUp() {
-    return this.#api.getSocketAddress(this.#user);
+    return this.#api.getSocketAddress(this.#user, this.#isPinned);
+  }
+
+  /** @param {unknown} error */
+  onLookupFailed(error) {
+    this.#isPinned ||= error instanceof TimedOut;
+    this.unblock();
+  }
+
+  /** @param {string} address of the socket that was welcomed */
+  onWelcome(address) {
+    this.#isPinned = false;
+    this.#nodes.keepVia(httpOrigin(address), new URL(address).searchParams.get("via"));
   }
 
   /** @param {string[]} urls the live nodes */
@@ -60,6 +83,7 @@ export class NodeChoice {
 
   /** @param {string} address of a socket that got no pong */
   onSilent(address) {
+    this.#isPinned = true;
     this.#nodes.markFailed(httpOrigin(address));
   }
 
@@ -72,8 +96,13 @@ export class NodeChoice {
     return this.#failedUpgradeCount > 0 && !(await isAccepting(httpOrigin(address)));
   }
 
-  /** @param {boolean} isExplained */
-  onUpgradeFailed(isExplained) {
+  /**
+   * @param {string} address
+   * @param {boolean} isExplained
+   */
+  onUpgradeFailed(address, isExplained) {
+    this.#isPinned = !(this.#isPinned && isExplained);
+    this.#nodes.markFailed(httpOrigin(address));
     this.#failedUpgradeCount = isExplained ? 0 : this.#failedUpgradeCount + 1;
   }
 }

@@ -10,10 +10,11 @@
 
 import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
+import { addressPath } from "../client/chat-api.js";
 import { Connection } from "../client/connection.js";
 import { checkOnWake } from "../client/wake.js";
 import { hideShortGaps } from "../net/quiet-gaps.js";
-import { NodeList } from "../client/nodes.js";
+import { NodeList, randomVia } from "../client/nodes.js";
 import { CLOSE_KINDS, KEY } from "../client/protocol.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { startLinkedBell } from "./bell.js";
@@ -131,9 +132,9 @@ function startAgentControls({ user }) {
 }
 
 /** @param {string} user */
-async function getSocketAddress(user) {
-  const path = `/chatMsg/getWebSocketAddress/${encodeURIComponent(user)}`;
-  const address = new URL((await requestOwnNode({ path })).data);
+async function getSocketAddress(user, isPinned = false) {
+  const query = { via: isPinned ? randomVia() : undefined };
+  const address = new URL((await requestOwnNode({ path: addressPath(user), query })).data);
   address.searchParams.set("batch", "1");
   address.searchParams.set("standby", "1");
   return address.href;

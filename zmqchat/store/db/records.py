@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import re
 from typing import Any, NamedTuple
 
 import msgspec
@@ -171,6 +172,16 @@ class NodeRecord(msgspec.Struct, frozen=True):
     def session_name(self, number: int) -> str:
         """Return a session name that is unique across all nodes and restarts."""
         return f"{self.name}-{self.incarnation:x}-{number}"
+
+
+def parse_session_name(session: str) -> tuple[str, int] | None:
+    """Return the name and incarnation of a session's node, or None if it is no session name.
+
+    >>> parse_session_name("eu-1-ff-7"), parse_session_name("n1")
+    (('eu-1', 255), None)
+    """
+    match = re.fullmatch(r"(.{1,255})-([0-9a-f]{1,16})-[0-9]{1,19}", session)
+    return (match[1], int(match[2], 16)) if match else None
 
 
 class AccountRecord(msgspec.Struct, frozen=True):

@@ -1,11 +1,9 @@
-"""REST calls for the WebSocket URL, the history and the user list.
+"""REST calls for the history and the user list.
 
 Their paths are those of the original application that zmqchat replaces.
 """
 
 from __future__ import annotations
-
-from urllib.parse import quote
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import MAX_NUMBER, Message, Number
@@ -14,37 +12,11 @@ from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.messages import conversations
 from zmqchat.web.auth.rights import Right
-from zmqchat.web.rest.handler import ApiHandler, check_user_name
+from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, bounded_int, operation
 
 HISTORY_DEFAULT, HISTORY_MAX = 200, 500
 USERS_MAX = 10_000
-
-
-class WebSocketAddressHandler(ApiHandler):
-    """Directs a client to a lightly loaded node, or to its load balancer."""
-
-    defers_account_check = True
-
-    @operation(
-        "/chatMsg/getWebSocketAddress/{user}",
-        Right.SIGNED_IN,
-        "Get the WebSocket URL to connect to",
-        only=Only.OWNER,
-        response=str,
-        for_sites=True,
-        urgency=Urgency.CHAT,
-    )
-    async def get(self, user: str) -> None:
-        name = check_user_name(user)
-        services = self.services
-        services.access.origins.check_host(self.request)
-        node = services.cluster.pick_less_loaded()
-        only_node = None if services.cluster.peers.is_shared(node.url) else node
-        query = services.access.authenticator.websocket_query(self.caller, name, only_node)
-        (url,) = services.access.origins.urls_for(self.request, [node.url])
-        address = url.replace("http", "ws", 1).rstrip("/")
-        self.respond(f"{address}/websocket/mq/chat/{quote(name, safe='')}{query}")
 
 
 class HistoryHandler(ApiHandler):

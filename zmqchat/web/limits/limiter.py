@@ -31,6 +31,8 @@ class Limiter:
         self.sockets = ConnectionLimiter(context, max_connections)
         self.events = EventLimiter(context)
         self.requests = RequestLimiter(context)
+        # Questions about a silent socket must not use up what the reconnect needs.
+        self.questions = RequestLimiter(context)
         self.sign_ins = SignInLimiter(context)
         self.page_views = PageViewLimiter(now())
 

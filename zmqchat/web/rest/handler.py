@@ -37,6 +37,7 @@ from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.authentication import AccountRefused
 from zmqchat.web.auth.origins import ListedOrigin
 from zmqchat.web.auth.rights import Right, apply_scopes, check_right
+from zmqchat.web.limits.requests import RequestLimiter
 from zmqchat.web.rest.operations import Operation
 from zmqchat.web.rest.redaction import without_texts
 from zmqchat.web.rest.services import Services
@@ -170,13 +171,17 @@ class ApiHandler(ReadHandler):
         if self.skips_rate_limit():
             await self._check_right()
             return
-        limiter = self.services.limiter
+        limiter = self.request_limiter
         try:
-            limiter.requests.check_request(self.request)
+            limiter.check_request(self.request)
             await self._check_right()
         finally:
             if not self._is_agent:
-                await limiter.requests.throttle(self.request)
+                await limiter.throttle(self.request)
+
+    @property
+    def request_limiter(self) -> RequestLimiter:
+        return self.services.limiter.requests
 
     def skips_rate_limit(self) -> bool:
         """Whether the caller is exempt from the limit on requests per address."""

@@ -67,7 +67,10 @@ export class CustomerChat {
     this.#connection = new Connection({
       user,
       nodes,
-      api: { getSocketAddress: () => this.#getSocketAddress() },
+      api: {
+        getSocketAddress: (_, isPinned) => this.#getSocketAddress(isPinned),
+        getVerdict: this.api.getVerdict.bind(this.api),
+      },
       pollingApi: this.api,
       onEvent: ({ key, data }) => this.#handlers[key]?.(data),
       onState: (state) => this.#onState(state),
@@ -174,9 +177,9 @@ export class CustomerChat {
     },
   };
 
-  async #getSocketAddress() {
+  async #getSocketAddress(isPinned = false) {
     try {
-      return await this.api.getSocketAddress(this.user);
+      return await this.api.getSocketAddress(this.user, isPinned);
     } catch (error) {
       // The connection does not report why it waits. While it polls, a failed lookup is no error.
       if (this.#facts.status !== "online") this.#update({ error: toClientError(error) });
