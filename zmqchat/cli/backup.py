@@ -15,7 +15,9 @@ import click
 from zmqchat.cli.common import (
     ERROR,
     SUCCESS,
+    config_option,
     confirm_action,
+    load_config,
     migrate_database,
     open_database,
     with_config,
@@ -162,16 +164,17 @@ def _warn(text: str) -> None:
 
 
 @click.command()
-@with_config
+@config_option
 @_path_argument
 @click.option("--yes", is_flag=True, help="Replace existing messages without asking.")
 @accept_option
-def restore(config: Config, path: Path, yes: bool, accept: tuple[str, ...]) -> int:
+def restore(file: Path | None, path: Path, yes: bool, accept: tuple[str, ...]) -> int:
     """Replace the database with the backup FILE.
 
     All nodes must be stopped. FILE may also be a plain SQLite database, with or without its -wal
     file. FILE is never changed.
     """
+    config = load_config(file, may_be_new=True)  # a damaged database may have been moved away
     return restore_file(config, path, yes=yes, accept=accept)
 
 

@@ -316,3 +316,12 @@ def test_a_damaged_table_on_a_server_stops_the_restore(run, server_type, tmp_pat
         server.run(f"DROP DATABASE {db.name}")
         server.run(f"CREATE DATABASE {db.name}")
         assert restore(run, db).code == SUCCESS
+
+
+def test_moving_the_database_away_also_works_without_a_configuration_file(run, chat, monkeypatch):
+    monkeypatch.setenv("ZMQCHAT_DATABASE", chat.url)
+    Path("nodes.yaml").unlink(missing_ok=True)
+    chat.path.rename("damaged")
+    result = run("restore", "saved")
+    assert result.code == SUCCESS, result.err
+    assert chat.run("SELECT 1 FROM message")
