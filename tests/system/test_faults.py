@@ -1,4 +1,4 @@
-"""A short run of every fault; `scripts/faults` does longer runs."""
+"""A short run of the faults; `scripts/faults` does longer runs."""
 
 from __future__ import annotations
 
@@ -9,6 +9,11 @@ from pathlib import Path
 import pytest
 
 from tests.support.processes import PATIENCE_S, Process
+from tests.system.fault_runs import SEED
+from tests.tools.faults import silent_host
+from tests.tools.faults.databases import SqliteFile
+from tests.tools.faults.run import Plan, Run
+from tests.tools.faults.site import Site
 from tests.tools.faults.wires import private_network
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
@@ -27,3 +32,18 @@ def test_nothing_is_lost_whatever_breaks(tmp_path: Path) -> None:
     assert results["good"]
     assert len(results["faults"]) >= 5
     assert results["acknowledged"] > 500
+
+
+async def test_presence_is_timed_after_a_silent_host(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The silence is shortened, so this tests the tool and not the mesh's connection timeout."""
+    monkeypatch.setattr(silent_host, "SILENT_S", (0.5, 0.5))
+    plan = Plan(SEED, seconds=0, customers=2, faults=[silent_host.SILENT_HOST])
+    with Site(tmp_path, SqliteFile(tmp_path, small_disk=False), nodes=2, forwarders=1) as site:
+        outcome = await Run(site, plan).outcome()
+    assert 0 < (outcome.history.presence_after_s or 0) < silent_host.GIVE_UP_S
+    outcome.history.presence_after_s = silent_host.PRESENCE_WITHIN_S
+    assert outcome.good
+    outcome.history.presence_after_s += 1
+    assert not outcome.good

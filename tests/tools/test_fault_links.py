@@ -199,3 +199,12 @@ def test_a_cut_ends_a_connection_that_is_being_accepted(iterations):
         link = network.link(f"127.0.0.1:{server.getsockname()[1]}")
         with network.wait(connect_and_cut(link)) as client, suppress(ConnectionResetError):
             assert client.recv(1) == b""
+
+
+def test_silenced_link_ignores_connections_until_it_returns() -> None:
+    with linked() as (link, server):
+        with link.silenced(), pytest.raises(TimeoutError):
+            socket.create_connection((link.host, link.port), SILENCE_S).close()
+        with connected(link, server) as (client, accepted):
+            client.sendall(b"x")
+            assert accepted.recv(1) == b"x"

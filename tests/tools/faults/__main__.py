@@ -26,10 +26,12 @@ from tests.tools.faults.mail.faults import MAIL_FAULTS
 from tests.tools.faults.mail.run import MailPlan, run_mail
 from tests.tools.faults.report import as_data, show
 from tests.tools.faults.run import Plan, Run
+from tests.tools.faults.silent_host import SILENT_HOST
 from tests.tools.faults.site import Site
 
 SEEDS = 1_000_000
 SHOWN_VIOLATIONS = 30
+SILENT_HOST_MINUTES = 2  # shorter runs have this fault only on request
 DATABASES: dict[str, Callable[[Path], Database]] = {
     "sqlite": SqliteFile,
     "mariadb": lambda folder: ServerDatabase(folder, MariaServer),
@@ -53,6 +55,14 @@ def parse_faults(
         if name not in known:
             raise click.BadParameter(f"{name!r}; expected any of {', '.join(known)}")
     return names
+
+
+def fit_to_duration(faults: Sequence[str], minutes: float, console: Console) -> Sequence[str]:
+    source = click.get_current_context().get_parameter_source("only")
+    if minutes >= SILENT_HOST_MINUTES or source is ParameterSource.COMMANDLINE:
+        return faults
+    console.print(f"skipped: {SILENT_HOST}, it needs --only or --minutes {SILENT_HOST_MINUTES}")
+    return [name for name in faults if name != SILENT_HOST]
 
 
 def run(
@@ -161,6 +171,9 @@ def main(
     Otherwise the run exits with 1. Faults that the machine or the database does not support are
     skipped; pull-wire, full-disk and --mails need root.
 
+    Runs of two minutes or more begin with silent-host, which adds about 75 s. Presence must be
+    right within 10 s of the host's return.
+
     With --mails, customers write through a local Dovecot and Postfix. Some mails have files, lack
     or share a Message-ID, or arrive twice; visitors switch between chat and e-mail; some answers
     bounce or are undone. Every text and file must be in the right conversation, once and in the
@@ -192,7 +205,8 @@ def main(
             )
             figures = run_with_mail(place, Path(folder), mail_plan, console)
         else:
-            plan = Plan(seed, minutes * 60, every, clients, burst, only)
+            faults = fit_to_duration(only, minutes, console)
+            plan = Plan(seed, minutes * 60, every, clients, burst, faults)
             figures = run(place, Path(folder), plan, nodes, forwarders, console)
     if file is not None:
         file.write_text(json.dumps(figures, indent=2) + "\n")

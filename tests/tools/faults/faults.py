@@ -15,6 +15,7 @@ from tests.tools.faults.cut_off import CUT_OFF_FAULTS
 from tests.tools.faults.held_locks import LOCK_FAULTS
 from tests.tools.faults.links import Way
 from tests.tools.faults.scene import DATABASE, MESH, Fault, Scene, cut, frozen
+from tests.tools.faults.silent_host import SILENT_HOST, silent_host
 from tests.tools.faults.site import INWARD, OUTWARD, Site
 
 PADDING = "and more " * 4000  # 36 kB, to use up the free pages of the database quickly
@@ -271,6 +272,7 @@ FAULTS: dict[str, Fault] = {
     "black-hole": black_hole,
     "pull-wire": pull_wire,
     "no-mesh": no_mesh,
+    SILENT_HOST: silent_host,
     "burst": burst,
     "drop-pages": drop_pages,
     "lock-database": lock_database,

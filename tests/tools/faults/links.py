@@ -3,7 +3,7 @@
 A link can be cut (connections close, new ones are refused) or held in one or both directions
 (connections stay open, and data waits until the link is healed). A link to a ZeroMQ socket can also
 drop single frames sent to the connecting side. Any link can delay or lose a single request or its
-response, or refuse a request.
+response, or refuse a request. A silenced link ignores new connections.
 
 The proxies run in a separate thread and event loop, so that they work while the main thread waits
 for processes to start. All methods are thread-safe and blocking.
@@ -15,6 +15,7 @@ import asyncio
 import collections
 import contextlib
 import enum
+import socket
 from collections.abc import Callable, Coroutine, Iterator
 from typing import Any, NamedTuple, TypeVar, cast
 
@@ -102,6 +103,20 @@ class Link:
     def cut(self) -> None:
         """End all connections and refuse new ones."""
         self._network.wait(self.shut())
+
+    @contextlib.contextmanager
+    def silenced(self) -> Iterator[None]:
+        """End all connections and ignore new ones, like a host that is switched off."""
+        self.cut()
+        address = (self.host, self.port)
+        try:
+            # One connection fills the accept queue, and Linux then drops all further attempts.
+            with socket.create_server(address, backlog=0), socket.socket() as filler:
+                filler.setblocking(False)
+                filler.connect_ex(address)
+                yield
+        finally:
+            self.heal()
 
     def redirect(self, port: int) -> None:
         """Lead new connections to another port; open ones stay."""

@@ -11,6 +11,7 @@ from rich.table import Table
 
 from tests.tools.faults.held_locks import RECOVERY_S
 from tests.tools.faults.run import QUIET_S, Broken, Outcome
+from tests.tools.faults.silent_host import PRESENCE_WITHIN_S
 
 SHOWN = 5  # examples per kind of violation
 
@@ -38,6 +39,7 @@ def as_data(outcome: Outcome) -> dict[str, Any]:
         "ack_after_s": _spread(waits),
         "shown_after_ack_s": _spread(delays),
         "held_up_by_frozen_node_s": _spread(sorted(history.held_up_s) or [0.0]),
+        "presence_right_after_s": history.presence_after_s,
         "caught_up_after_s": outcome.caught_up_s,
         "good": outcome.good,
     }
@@ -103,6 +105,8 @@ def complaints(outcome: Outcome) -> Iterable[str]:
     """Describe the violations, with a few examples of each kind."""
     if outcome.caught_up_s is None:
         yield f"messages were still missing {QUIET_S:g} s after the last repair"
+    if outcome.is_presence_late:
+        yield f"presence was still wrong {PRESENCE_WITHIN_S:g} s after a silent host had returned"
     for seconds in outcome.history.held_up_s:
         if seconds > RECOVERY_S:
             yield f"a frozen node blocked the others for {seconds:.0f} s or more"

@@ -18,6 +18,7 @@ from tests.tools.faults.held_locks import RECOVERY_S
 from tests.tools.faults.history import History
 from tests.tools.faults.people import Customer, Desk, Person
 from tests.tools.faults.scene import Scene
+from tests.tools.faults.silent_host import PRESENCE_WITHIN_S, SILENT_HOST
 from tests.tools.faults.site import Site, Taken
 
 READY_S = 30.0  # timeout for all clients to connect
@@ -57,10 +58,15 @@ class Outcome(NamedTuple):
     began: float
 
     @property
+    def is_presence_late(self) -> bool:
+        return (self.history.presence_after_s or 0) > PRESENCE_WITHIN_S
+
+    @property
     def good(self) -> bool:
         """Whether every promise was kept."""
         is_held_up = max(self.history.held_up_s, default=0) > RECOVERY_S
-        return self.verdict.clean and self.caught_up_s is not None and not is_held_up
+        is_late = self.caught_up_s is None or is_held_up or self.is_presence_late
+        return self.verdict.clean and not is_late
 
 
 class Warnings(logging.Handler):
@@ -125,7 +131,7 @@ class Run:
         return Outcome(self._plan, self.history, verdict, self._broken, caught_up_s, began)
 
     async def _inject_faults(self, faults: asyncio.TaskGroup) -> None:
-        """Start faults until the time is up."""
+        """Start faults until the time is up. A silent host comes before that time, and alone."""
         scene = Scene(
             self._site,
             self.history,
@@ -133,17 +139,20 @@ class Run:
             self._plan.burst,
             random.Random(f"faults {self._plan.seed}"),
         )
+        if SILENT_HOST in self._plan.faults:
+            await self._inject_fault(scene, [SILENT_HOST])
+        names = [name for name in self._plan.faults if name != SILENT_HOST]
         loop = asyncio.get_running_loop()
         over = loop.time() + self._plan.seconds
-        while loop.time() < over:
-            faults.create_task(self._inject_fault(scene))
+        while names and loop.time() < over:
+            faults.create_task(self._inject_fault(scene, names))
             await asyncio.sleep(min(self._plan.every_s, max(0.0, over - loop.time())))
 
-    async def _inject_fault(self, scene: Scene) -> None:
+    async def _inject_fault(self, scene: Scene, names: Sequence[str]) -> None:
         """Inject one fault; choose another if its targets are claimed."""
         now = asyncio.get_running_loop().time
         for _ in range(TRIES):
-            name = scene.rng.choice(list(self._plan.faults))
+            name = scene.rng.choice(names)
             began = now()
             try:
                 victim = await FAULTS[name](scene)
