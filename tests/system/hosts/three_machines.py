@@ -40,6 +40,8 @@ listen chat
     http-request set-header X-Forwarded-For %[src]
     http-request set-header X-Forwarded-Proto https
     balance roundrobin
+    stick-table type integer size 100k expire 10m
+    stick on url_param(via)
     option redispatch 1
     retry-on conn-failure empty-response 503
     http-request disable-l7-retry unless METH_GET
