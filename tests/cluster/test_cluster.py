@@ -187,3 +187,14 @@ async def test_leaving_node_is_removed_at_once_and_stays_silent(tmp_path: Path) 
     assert first.bus.counts.sent == sent
     assert second.cluster.active_peer_count == 0
     await close(first, second)
+
+
+async def test_node_that_has_never_heard_a_registered_peer_is_partitioned(tmp_path):
+    node = Node(2, _in_memory()(2), tmp_path)
+    try:
+        assert not node.cluster.is_partitioned
+        await node.store.register("n1", http="h:2", url="http://h:2", mesh="")
+        await node.cluster.peers.refresh()
+        assert node.cluster.is_partitioned
+    finally:
+        await close(node)

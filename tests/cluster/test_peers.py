@@ -216,3 +216,19 @@ async def test_node_that_has_lost_only_the_mesh_is_not_forgotten(tmp_path):
             one.now += 60
             await one.peers.refresh()
         assert await one.http_of(one.other.number) == ""
+
+
+async def test_unheard_peer_counts_until_it_is_heard_or_unregistered(tmp_path):
+    async with open_registry(tmp_path) as one:
+        reported_at = []
+        one.peers.on_unheard = lambda: reported_at.append(one.now)
+        for now, has_unheard in ((0, True), (FORGET_AFTER_S - 1, True), (FORGET_AFTER_S, False)):
+            one.now = now
+            await one.peers.refresh()
+            await one.peers.refresh()
+            assert one.peers.has_unheard is has_unheard
+        await Registry(one.store, one.other, one.own).peers.refresh()  # it lacks only the mesh
+        await one.peers.refresh()
+        assert reported_at == [0, FORGET_AFTER_S]
+        one.hear(NodeState.UP, 1)
+        assert not one.peers.has_unheard

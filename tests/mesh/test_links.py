@@ -21,7 +21,8 @@ from tests.mesh.strangers import (
 )
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
-from zmqchat.mesh import links
+from tests.support.silent_port import silent_port
+from zmqchat.mesh import closed_port, links
 from zmqchat.mesh.bus import BusCounts
 from zmqchat.mesh.host_names import HostResolver
 from zmqchat.mesh.links import Links, LinkState
@@ -281,3 +282,43 @@ async def test_a_link_of_a_frozen_peer_is_lost_but_not_refused(listener: Listene
         await listener.changes_to(LinkState.UP, LinkState.LOST)
         await asyncio.sleep(1.0)  # several attempts
         assert LinkState.REFUSED not in listener.changes
+
+
+async def test_silent_host_is_tried_again_and_is_not_refused(listener, monkeypatch):
+    results = []
+
+    async def record_result(endpoint):
+        results.append(await closed_port.is_port_closed(endpoint))
+        return results[-1]
+
+    monkeypatch.setattr(links, "is_port_closed", record_result)
+    with raw_socket(zmq.XPUB) as first:
+        endpoint = bind_anywhere(first)
+        listener.start(endpoint)
+        await listener.changes_to(LinkState.UP)
+    with silent_port(int(endpoint.rpartition(":")[2])):
+        await until("an attempt to time out", lambda: bool(results), lambda: listener.changes)
+        assert listener.changes == [LinkState.UP, LinkState.LOST]
+    await listener.changes_to(LinkState.UP, LinkState.LOST, LinkState.REFUSED)  # it has booted
+    with raw_socket(zmq.XPUB) as second:
+        second.bind(endpoint)
+        await listener.hears(second, b"m/back")
+
+
+async def test_port_check_ends_when_the_link_is_up_again(listener, monkeypatch):
+    """A late refusal would be taken for the end of the next process."""
+    checks = []
+
+    async def never_answer(_endpoint):
+        checks.append(asyncio.current_task())
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr(links, "is_port_closed", never_answer)
+    with raw_socket(zmq.XPUB) as first:
+        endpoint = bind_anywhere(first)
+        listener.start(endpoint)
+        await listener.changes_to(LinkState.UP)
+    await until("a check", lambda: bool(checks), lambda: listener.changes)
+    with raw_socket(zmq.XPUB) as second:
+        second.bind(endpoint)
+        await until("its end", checks[0].cancelled, lambda: listener.changes)

@@ -131,7 +131,8 @@ class Cluster:
 
     @property
     def is_partitioned(self) -> bool:
-        return self._engine.members.is_partitioned
+        """Whether the frames of a node that may be running do not arrive."""
+        return self._engine.members.is_partitioned or self.peers.has_unheard
 
     def may_have_remote_recipients(self, conversation: str, audience: Audience) -> bool:
         """Whether any recipient in ``audience`` may be connected to another node.

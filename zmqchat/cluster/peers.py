@@ -70,6 +70,7 @@ class Peers:
         self._url_counts: collections.Counter[str] = collections.Counter()
         self.replaced_by: NodeRecord | None = None
         self.replaced = asyncio.Event()
+        self.on_unheard: Callable[[], None] = lambda: None  # a read has made `has_unheard` true
         # (node number, incarnation) -> when to unregister the unresponsive node, and its record
         self._forget_at: dict[tuple[int, int], tuple[float, nodes.UnlistedNode | None]] = {}
         self._renew_at = now() + REFRESH_S  # never during startup
@@ -85,7 +86,10 @@ class Peers:
         }
         self.admission.on_table({one.number: one.incarnation for one in records.values()}, read_at)
         own = records.pop(self.own.number, None)
+        had_unheard = self.has_unheard
         self._records = records
+        if self.has_unheard and not had_unheard:
+            self.on_unheard()
         for record in records.values():
             if not record.http:
                 self._members.forget(record.number, record.incarnation)
@@ -175,6 +179,11 @@ class Peers:
     def running(self) -> list[int]:
         """The numbers of the peers that have not recorded their stop."""
         return [record.number for record in self._records.values() if record.http]
+
+    @property
+    def has_unheard(self) -> bool:
+        """Whether a registered peer is unknown to the mesh. A dead one is unregistered in time."""
+        return any(self._members.get(node) is None for node in self.running)
 
     def node_name(self, number: int) -> str:
         if number == self.own.number:

@@ -5,7 +5,7 @@ closes the connection permanently, and ignores further connect() calls for the s
 monitor emits these events (observed with 4.3.5):
 
 ====================================  ==========================================================
-port closed                           CONNECT_DELAYED, CLOSED, CONNECT_RETRIED, repeatedly
+port closed, or host silent           CONNECT_DELAYED, CLOSED, CONNECT_RETRIED, repeatedly
 connected                             CONNECT_DELAYED, CONNECTED, HANDSHAKE_SUCCEEDED
 peer gone, or heartbeat timeout       DISCONNECTED, CONNECT_RETRIED
 peer accepts and sends nothing,       HANDSHAKE_FAILED_NO_DETAIL, DISCONNECTED, CONNECT_RETRIED
@@ -24,8 +24,8 @@ connected but silent link is left alone: libzmq's heartbeats detect dead connect
 `cluster.members` decides whether the node is alive.
 
 A CONNECT_RETRIED with no preceding DISCONNECTED indicates a failed connect(). If the link was up
-earlier, the connection must have been refused, because the kernel still accepts connections for a
-frozen process, and connecting to an unreachable host fails only after a long timeout.
+earlier, `is_port_closed` looks for the reason. Only a closed port shows that the process has ended:
+it may still run on a host that does not answer.
 
 A DISCONNECTED on a link that is not up indicates a failed handshake. During a key rotation the peer
 may be using the other mesh key; `ServerKeys` decides when to try it.
@@ -48,6 +48,7 @@ import zmq
 
 from zmqchat.log import RateLimitedLog
 from zmqchat.mesh.bus import BusCounts
+from zmqchat.mesh.closed_port import is_port_closed
 from zmqchat.mesh.host_names import HostResolver, is_ipv6
 from zmqchat.mesh.keys import NO_KEYS, Keys, ServerKeys
 from zmqchat.mesh.receiving import SocketReader
@@ -110,6 +111,7 @@ class Links:
         self._resolved: dict[str, str] = {}  # resolved endpoint -> unresolved endpoint
         self._states: dict[str, LinkState] = {}  # omits links that have never been up
         self._watchdogs: dict[str, asyncio.TimerHandle] = {}
+        self._port_checks: dict[str, asyncio.Task[None]] = {}
         self._broken: set[str] = set()  # links abandoned by libzmq and not yet reconnected
         self._last_lost: str | None = None  # set if the previous event was a DISCONNECTED
 
@@ -145,6 +147,8 @@ class Links:
         """Call this before the socket is closed."""
         for timer in self._watchdogs.values():
             timer.cancel()
+        for check in self._port_checks.values():
+            check.cancel()
         self._event_monitor.close()
 
     def _connect(self, endpoint: str) -> None:
@@ -165,6 +169,7 @@ class Links:
 
     def _forget(self, endpoint: str) -> None:
         self._cancel_watchdog(endpoint)
+        self._cancel_port_check(endpoint)
         self._broken.discard(endpoint)
         self._states.pop(endpoint, None)
         self._server_keys.forget(endpoint)
@@ -183,7 +188,21 @@ class Links:
         if event == zmq.Event.HANDSHAKE_SUCCEEDED:
             self._on_up(endpoint)
         elif just_lost != endpoint:
+            self._on_connect_failed(endpoint)
+
+    def _on_connect_failed(self, endpoint: str) -> None:
+        if self._states.get(endpoint) is LinkState.LOST and endpoint not in self._port_checks:
+            self._port_checks[endpoint] = asyncio.create_task(self._check_port(endpoint))
+
+    async def _check_port(self, endpoint: str) -> None:
+        is_closed = await is_port_closed(endpoint)
+        del self._port_checks[endpoint]
+        if is_closed:
             self._set_state(endpoint, LinkState.REFUSED, self._resolved[endpoint])
+
+    def _cancel_port_check(self, endpoint: str) -> None:
+        if (check := self._port_checks.pop(endpoint, None)) is not None:
+            check.cancel()
 
     def _on_lost(self, endpoint: str) -> None:
         if self._states.get(endpoint) is not LinkState.UP and self._server_keys.record_failure(
@@ -195,6 +214,7 @@ class Links:
         self._set_state(endpoint, LinkState.LOST, self._resolved[endpoint])
 
     def _on_up(self, endpoint: str) -> None:
+        self._cancel_port_check(endpoint)
         self._server_keys.record_success(endpoint)
         if endpoint in self._broken:
             self._broken.remove(endpoint)

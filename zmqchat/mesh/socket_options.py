@@ -11,6 +11,8 @@ Reasons for the options:
   stall for HIGH_WATER_FRAMES: https://github.com/zeromq/libzmq/issues/3937
 - Reconnect intervals differ between sockets, so that not all nodes reconnect to a restarted peer at
   the same time. libzmq adds no jitter when RECONNECT_IVL_MAX is set.
+- CONNECT_TIMEOUT: without it, the kernel's attempts to reach a silent host are up to 64 s apart.
+  With it, they are at most 2 s apart. A slower link could not finish its handshake anyway.
 - HANDSHAKE_IVL is the timeout for a peer that accepts the connection but stays silent; the default
   is 30 s.
 - BACKLOG is the number of connections that may wait to be accepted: with the default of 100, a
@@ -46,6 +48,7 @@ _BIND_ATTEMPTS = 100
 _COMMON_OPTIONS = {
     zmq.MAXMSGSIZE: 2 * MAX_FRAME_BYTES,
     zmq.RECONNECT_IVL_MAX: 1000,
+    zmq.CONNECT_TIMEOUT: 2000,
     zmq.HANDSHAKE_IVL: 1500,
     zmq.BACKLOG: 1024,
     zmq.HEARTBEAT_IVL: 500,
