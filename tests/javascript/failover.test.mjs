@@ -77,6 +77,7 @@ class Scene {
 
   #route({ host, searchParams }) {
     if (!this.isShared) return host;
+    if (this.balance) return this.balance();
     const via = searchParams.get("via");
     return via ? ["n1", "n2"][via % 2] : this.world.pick(["n1", "n2"]);
   }
@@ -167,6 +168,19 @@ test("without a verdict the timeout applies, and the retry finds a responding no
     assert.ok((await scene.losePower(Infinity)) > 5900);
     assert.ok(scene.questions.length <= 12);
     assert.equal(scene.sockets.length, 2);
+  }
+});
+
+test("behind a balancer that ignores via, a verdict is no slower than the timeout", async () => {
+  for (const seed of SEEDS) {
+    const scene = await Scene.chatting({ seed });
+    const noticedAt = scene.world.now + 6000;
+    let last = scene.node;
+    scene.balance = () => {
+      last = otherThan(scene.world.now < noticedAt ? last : scene.silent);
+      return last;
+    };
+    assert.ok((await scene.losePower()) < 8000, `seed ${seed}`);
   }
 });
 

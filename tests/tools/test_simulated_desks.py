@@ -91,7 +91,8 @@ def count(sent):
         query = parse_qs(url.query)
         path = re.sub(r"v-[\w-]+|agent\d+|[0-9a-f]{32}", "ID", url.path)
         wanted = ["only"] if "only" in query else query.get("list", [])
-        kinds[" ".join((method, path, *wanted))] += 1
+        if "session" not in query:  # a question about a late pong, like the pings
+            kinds[" ".join((method, path, *wanted))] += 1
     del kinds[f"EVENT {Key.PING}"]
     return kinds
 

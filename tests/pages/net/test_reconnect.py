@@ -14,7 +14,7 @@ import pytest
 from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
 from tests.support.browser.pages import ADDRESSES, Windows, pin
-from tests.support.browser.traffic import SOCKETS, wait_for
+from tests.support.browser.traffic import intercept_sockets, wait_for
 from tests.support.client import DESK
 from tests.support.cluster_processes import NO_LIMITS, ClusterProcesses
 from tests.support.processes import PATIENCE_S
@@ -59,9 +59,7 @@ def test_a_lost_acknowledgement_duplicates_no_message(windows: Windows, urls: li
         page.on_message(to_server)
         server.on_message(to_page)
 
-    customer = windows.customer(
-        urls[0], prepare=lambda page: page.route_web_socket(SOCKETS, connect)
-    )
+    customer = windows.customer(urls[0], prepare=lambda page: intercept_sockets(page, connect))
     customer.enter("Otto")
     customer.say("only once")
     customer.sees("only once")
@@ -97,7 +95,7 @@ def test_page_leaves_a_silent_node(windows: Windows, urls: list[str]) -> None:
 
     def prepare(page: Page) -> None:
         page.clock.install()
-        page.route_web_socket(SOCKETS, connect)
+        intercept_sockets(page, connect)
 
     customer = windows.named_customer(urls[0], "Paula", node=urls[0], prepare=prepare)
     customer.is_connected("n1")
@@ -122,7 +120,7 @@ def test_the_queue_position_outlasts_a_short_gap(windows: Windows, urls: list[st
         now = time.time()
         page.clock.install(time=now - PATIENCE_S)
         page.clock.pause_at(now)
-        page.route_web_socket(SOCKETS, connect)
+        intercept_sockets(page, connect)
 
     customer = windows.named_customer(urls[0], "Quinn", node=urls[0], prepare=prepare)
     customer.is_connected("n1")
@@ -144,9 +142,7 @@ def test_page_says_while_its_node_cannot_store(windows: Windows, urls: list[str]
         socket.connect_to_server()
         connections.append(socket)
 
-    customer = windows.customer(
-        urls[0], prepare=lambda page: page.route_web_socket(SOCKETS, connect)
-    )
+    customer = windows.customer(urls[0], prepare=lambda page: intercept_sockets(page, connect))
     customer.enter("Stella")
     expect(customer.status).to_have_text("Connected")
     for available, text in ((False, "Server problem; messages are delayed"), (True, "Connected")):
@@ -175,9 +171,7 @@ def test_the_close_code_decides_whether_to_reconnect(windows: Windows, urls: lis
         connections.append(socket)
         socket.close(code=code)
 
-    customer = windows.customer(
-        urls[0], prepare=lambda page: page.route_web_socket(SOCKETS, connect)
-    )
+    customer = windows.customer(urls[0], prepare=lambda page: intercept_sockets(page, connect))
     again = customer.page.get_by_role("button", name="Connect again")
     customer.enter("Quirin")
     expect(customer.status).to_have_text("Disconnected: the server does not accept this name")

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
 from tests.support.browser.pages import Windows
-from tests.support.browser.traffic import SOCKETS, wait_for
+from tests.support.browser.traffic import intercept_sockets, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -32,7 +32,7 @@ def test_the_desk_opened_or_chosen_last_has_the_session(windows: Windows, urls: 
             socket.on_close(lambda _code, _reason: None)  # the node does not see the close
 
     def prepare(page: Page) -> None:
-        page.route_web_socket(SOCKETS, connect)
+        intercept_sockets(page, connect)
 
     customer = windows.peers.customer(urls[0], "Vera")
     first = windows.desk(urls[0], node=urls[0], prepare=prepare)

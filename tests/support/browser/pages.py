@@ -378,14 +378,16 @@ class Windows:
             self.complaints.append(self.console[-1])
 
 
-ADDRESSES = "**/chatMsg/getWebSocketAddress/**"
+# On a busy machine, a pong can be late in any test. The question about it is no lookup.
+QUESTIONS = re.compile(r"/getWebSocketAddress/.*[?&]session=")
+ADDRESSES = re.compile(r"/chatMsg/getWebSocketAddress/(?!.*[?&]session=)")
 
 
 def pin(page: Page, node: str) -> None:
     """Answer the page's address requests with this node, until `unpin`."""
 
     def answer(route: Route) -> None:
-        user = route.request.url.rsplit("/", 1)[1]
+        user = route.request.url.partition("?")[0].rsplit("/", 1)[1]
         address = node.replace("http", "ws", 1) + f"/websocket/mq/chat/{user}"
         route.fulfill(json={"code": 1, "msg": "ok", "data": address})
 

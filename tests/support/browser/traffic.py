@@ -9,7 +9,7 @@ from typing import Any
 
 from playwright.sync_api import Page, Request, Route, WebSocketRoute
 
-from tests.support.browser.pages import ChatPage
+from tests.support.browser.pages import QUESTIONS, ChatPage
 from tests.support.client import DESK
 from tests.support.processes import PATIENCE_S
 from zmqchat.protocol.client_events import Key
@@ -63,6 +63,19 @@ def all_except(*keys: int) -> Callable[[Wire, Event], bool]:
     return lambda _wire, event: event["key"] not in {*keys, Key.LISTS}
 
 
+NO_VERDICTS = f"""{{
+    const send = window.fetch, questions = new RegExp({json.dumps(QUESTIONS.pattern)});
+    window.fetch = (url, options) =>
+        questions.test(url) ? Promise.reject(new TypeError("no answer")) : send(url, options);
+}}"""
+
+
+def intercept_sockets(page: Page, connect: Callable[[WebSocketRoute], None]) -> None:
+    """Frames then pass only while the test calls Playwright, so a node would report them lost."""
+    page.add_init_script(NO_VERDICTS)
+    page.route_web_socket(SOCKETS, connect)
+
+
 class Traffic:
     """All connections of a page, in order; ``lets_out`` and ``lets_in`` say which events pass."""
 
@@ -78,7 +91,7 @@ class Traffic:
 
     def prepare(self, page: Page) -> None:
         """Watch a page that is about to be loaded."""
-        page.route_web_socket(SOCKETS, lambda route: self.wires.append(Wire(route, self)))
+        intercept_sockets(page, lambda route: self.wires.append(Wire(route, self)))
 
     def sent(self, key: int) -> list[Event]:
         """The data of all events with this key that the page has sent, on any connection."""
@@ -113,7 +126,8 @@ class RequestLog:
         return [request.headers.get("authorization") for request in self._of(part)]
 
     def _note(self, request: Request) -> None:
-        self._requests.append(request)
+        if not QUESTIONS.search(request.url):
+            self._requests.append(request)
 
     def _of(self, part: str) -> list[Request]:
         return [request for request in self._requests if part in request.url]

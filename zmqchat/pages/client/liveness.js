@@ -52,6 +52,7 @@ export class Liveness {
   start(pingIntervalMs, timeoutMs) {
     this.#pingIntervalMs = pingIntervalMs;
     this.#timeoutMs = timeoutMs;
+    this.#roundTripMs = 0;
     this.#enter("alive");
   }
 
@@ -65,7 +66,7 @@ export class Liveness {
 
   onFrame() {
     if (this.#state !== "pinged") return;
-    this.#roundTripMs = Math.max(performance.now() - this.#since, this.#roundTripMs * 0.75);
+    this.#roundTripMs = Math.max(performance.now() - this.#since, this.#roundTripMs / 2);
     this.#enter("alive");
   }
 

@@ -64,7 +64,7 @@ export class NodeChoice {
   /** @param {string} address of the socket that was welcomed */
   onWelcome(address) {
     this.#isPinned = false;
-    this.#nodes.keepVia(httpOrigin(address), new URL(address).searchParams.get("via"));
+    this.#nodes.keepVia(httpOrigin(address), readVia(address));
   }
 
   /** @param {string[]} urls the live nodes */
@@ -93,7 +93,9 @@ export class NodeChoice {
    * @param {string} address
    */
   async isExplained(address) {
-    return this.#failedUpgradeCount > 0 && !(await isAccepting(httpOrigin(address)));
+    return (
+      this.#failedUpgradeCount > 0 && !(await isAccepting(httpOrigin(address), readVia(address)))
+    );
   }
 
   /**
@@ -110,4 +112,9 @@ export class NodeChoice {
 /** @param {string} address ws:// or wss:// */
 function httpOrigin(address) {
   return new URL(address.replace(/^ws/, "http")).origin;
+}
+
+/** @param {string} address */
+function readVia(address) {
+  return new URL(address).searchParams.get("via") ?? undefined;
 }

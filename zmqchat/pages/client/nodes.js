@@ -45,7 +45,7 @@ export class NodeList {
   /**
    * After a failover behind a balancer, let requests follow the socket to its node for a while.
    * @param {string} origin
-   * @param {string | null} via
+   * @param {string} [via]
    */
   keepVia(origin, via) {
     this.#kept = via ? { origin, via, until: performance.now() + VIA_MS } : null;

@@ -198,10 +198,11 @@ export function readJson(response) {
 /**
  * Return whether a node responds, and would accept this client's WebSocket.
  * @param {string} node the node's origin
+ * @param {string} [via] selects the node behind a balancer
  */
-export async function isAccepting(node) {
+export async function isAccepting(node, via) {
   try {
-    await sendOnce(node, { path: "/api/socket-check" }, NO_AUTH);
+    await sendOnce(node, { path: "/api/socket-check", query: { via } }, NO_AUTH);
     return true;
   } catch (error) {
     rethrowUnexpected(error);
