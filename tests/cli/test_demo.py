@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -59,6 +60,25 @@ def test_two_signals_during_the_start_leave_nothing(tmp_path, name):
         demo.expect("Stopping .*")
         demo.send(signal.Signals[name])
         assert demo.wait() == 0
+
+
+@pytest.mark.long
+@pytest.mark.cluster
+@pytest.mark.parametrize(("name", "code"), [("SIGHUP", 0), ("SIGKILL", -signal.SIGKILL)])
+def test_a_frozen_node_ends_with_the_demo(tmp_path, name, code):
+    home = tmp_path / "home"
+    with demo_process(tmp_path, "env", "--default-signal", *PROGRAM) as demo:
+        website = demo.expect(LINK)[1]
+        with requests.Session() as browser:
+            browser.trust_env = False
+            url = f"{website}/failover/nodes/n1/freeze"
+            browser.post(url, headers={"Origin": website}, timeout=PATIENCE_S).raise_for_status()
+        demo.expect("n1 was frozen .*")
+        demo.send(signal.Signals[name])
+        assert demo.wait() == code
+        wait_until(lambda: not processes_in(home), "no process", state=lambda: processes_in(home))
+        if code:  # a killed demo cannot delete its data
+            shutil.rmtree(next(home.glob("zmqchat-demo-*")))
 
 
 async def test_the_mail_sink_accepts_mail_whose_text_looks_like_commands():

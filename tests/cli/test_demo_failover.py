@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import asyncio
 import re
+import sys
+from subprocess import PIPE
 
 import pytest
 from aiohttp import ClientSession
 
-from tests.support.processes import PATIENCE_S
+from tests.support.linux import require_linux
+from tests.support.processes import PATIENCE_S, thread_states
 from zmqchat.cli.demo_cluster import running_demo
+from zmqchat.demo.failover import freezing
 from zmqchat.demo.failover.traffic import Arrival, Tally, tally
 from zmqchat.demo.shop.api import ShopApi
 from zmqchat.demo.shop.content import ADMIN
@@ -44,6 +48,7 @@ class Visitor:
 @pytest.mark.long
 @pytest.mark.cluster
 async def test_only_the_page_kills_a_node_and_never_the_last_one(tmp_path):
+    require_linux()
     lines = []
     async with running_demo(tmp_path, lines.append) as demo, ClientSession() as session:
         visitor = Visitor(demo, session)
@@ -52,14 +57,15 @@ async def test_only_the_page_kills_a_node_and_never_the_last_one(tmp_path):
         assert await visitor.read_frame_policy(f"{demo.chat}/desk") == demo.website
         assert await visitor.read_frame_policy(f"{demo.website}/failover") == "'none'"
 
-        for action in ("n1/kill", "n1/restart"):
+        for action in ("n1/kill", "n1/restart", "n1/freeze", "n1/thaw"):
             assert (await visitor.press(action, headers={}))[0] == 403
             for origin in ("null", "http://other.example", demo.chat, f"{demo.website}0"):
                 assert (await visitor.press(action, headers={"Origin": origin}))[0] == 403
             assert (await visitor.press(action, method="GET"))[0] == 405
         for action in ("n3/kill", "N1/kill", "1/kill", "n3/restart", "n1/stop"):
             assert (await visitor.press(action))[0] == 404
-        assert await visitor.press("n1/restart") == (409, "n1 is running already.")
+        assert await visitor.press("n1/restart") == (409, "n1 is running, not killed.")
+        assert await visitor.press("n1/thaw") == (409, "n1 is running, not frozen.")
         assert await visitor.read_state() == ({"n1": "running", "n2": "running"}, None)
 
         answers = await asyncio.gather(visitor.press("n1/kill"), visitor.press("n2/kill"))
@@ -75,6 +81,7 @@ async def test_only_the_page_kills_a_node_and_never_the_last_one(tmp_path):
 
         last = f"{survivor} is the last running node."
         assert await visitor.press(f"{survivor}/kill") == (409, last)
+        assert await visitor.press(f"{survivor}/freeze") == (409, last)
         assert await visitor.press(f"{killed}/kill") == (409, f"{killed} is not running.")
         answers = await asyncio.gather(*(visitor.press(f"{killed}/restart") for _ in range(2)))
         assert sorted(status for status, _ in answers) == [202, 409]
@@ -91,6 +98,34 @@ async def test_only_the_page_kills_a_node_and_never_the_last_one(tmp_path):
         assert states == {"n1": "killed", "n2": "running"}
         assert outage["problem"].startswith("No test messages were sent: ")
         assert outage["messages"] is None
+
+
+WRITER = """
+import sqlite3, sys
+database = sqlite3.connect(sys.argv[1])
+database.execute("PRAGMA journal_mode = WAL")
+for statement in sys.stdin:
+    database.execute(statement)
+    print(flush=True)
+"""
+
+
+async def test_a_process_is_not_frozen_while_it_locks_the_database(tmp_path, monkeypatch):
+    require_linux()
+    monkeypatch.setattr(freezing, "_LOCK_TIMEOUT_S", 0)
+    monkeypatch.setattr(freezing, "_PAUSE_S", 0)
+    database = tmp_path / "chat.db"
+    argv = (sys.executable, "-c", WRITER, database)
+    writer = await asyncio.create_subprocess_exec(*argv, stdin=PIPE, stdout=PIPE)
+    try:
+        for statement, is_frozen in ((b"BEGIN IMMEDIATE\n", False), (b"COMMIT\n", True)):
+            writer.stdin.write(statement)
+            assert await asyncio.wait_for(writer.stdout.readline(), PATIENCE_S)
+            assert await freezing.freeze_process(writer.pid, database) == is_frozen
+            assert (thread_states(writer.pid) == "T") == is_frozen
+    finally:
+        writer.kill()
+        await writer.communicate()
 
 
 @pytest.mark.parametrize(

@@ -28,7 +28,7 @@ def terminal():
     os.close(keyboard)
 
 
-def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windows):
+def test_killing_or_freezing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windows):
     keyboard, device = terminal
     program = str(install_release(tmp_path) / "zmqchat")
     in_terminal = ("env", "--default-signal", "sh", "-c", 'exec "$@" <"$0"', device)
@@ -90,5 +90,18 @@ def test_killing_the_node_of_the_desk_loses_no_message(tmp_path, terminal, windo
         )
         os.write(keyboard, b"\n")
         demo.expect(f"{other} is back.")
+
+        page.get_by_role("button", name=f"Freeze {node}").click()
+        demo.expect(f"{node} was frozen .*")
+        desk.say("Are you still there?")
+        expect(desk.status).to_have_attribute("data-node", other)
+        demo.expect(f"{other} took over .* 10 of 10 test messages arrived.\nPress Enter to thaw .*")
+        expect(page.locator("#headline")).to_have_text(f"{node} was frozen, and {other} took over.")
+        expect(page.locator(f"#{node} li")).to_have_text(["Alex's chat", "Anna's desk"])
+        expect(page.locator("#desk-node")).to_have_text(f"on {other}")
+        os.write(keyboard, b"\n")
+        expect(page.locator("#headline")).to_contain_text(f"{node} is running again.")
+        page.get_by_role("button", name=f"Freeze {other}").click()
+        demo.expect(f"{other} was frozen .*")
         demo.send(signal.SIGINT)
         assert demo.wait() == 0

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import random
+import signal
 import socket
 import sys
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping
@@ -19,7 +21,8 @@ from zmqchat.cli.supervisor import Child, Program, Timeouts, describe_exit
 from zmqchat.cli.up import build_stages
 from zmqchat.client import Account, SiteUser
 from zmqchat.demo.customers import SCRIPTS
-from zmqchat.demo.failover.control import CUSTOMER, Failover
+from zmqchat.demo.failover.control import CUSTOMER, ActionRefusedError, Failover
+from zmqchat.demo.failover.freezing import freeze_process
 from zmqchat.demo.failover.routes import PATH, failover_routes
 from zmqchat.demo.mail_sink import serve_mail
 from zmqchat.demo.relay import NodeState, Relay
@@ -30,7 +33,11 @@ from zmqchat.errors import StartError
 
 LOOPBACK = "127.0.0.1"
 _PORTS = range(20_000, 32_768)  # outgoing connections could take a higher port from a killed node
-_TIMEOUTS = Timeouts(stop_s=10)  # a stopping node first waits 3 s for its load balancer
+_DATABASE = "zmqchat.db"
+_TIMEOUTS = Timeouts(
+    heartbeat_s=math.inf,  # a frozen node stays so until the user thaws it
+    stop_s=10,  # a stopping node first waits 3 s for its load balancer
+)
 
 
 class Demo(NamedTuple):
@@ -77,15 +84,19 @@ async def running_demo(folder: Path, report: Callable[[str], None]) -> AsyncIter
 
 
 class _Node(Child):
-    """A supervised node that can be kept dead."""
+    """A supervised node that can be kept dead or frozen."""
 
-    def __init__(self, program: Program, port: int, report: Callable[[str], None]) -> None:
+    def __init__(
+        self, program: Program, port: int, database: Path, report: Callable[[str], None]
+    ) -> None:
         def write_line(name: str, line: str) -> None:
             if not line.startswith(f"{name} ready: "):
                 report(f"{name} | {line}")
 
         self.address = (LOOPBACK, port)
         self.ready = asyncio.Event()
+        self._database = database
+        self._is_frozen = False
         self._exit_codes: asyncio.Queue[int] = asyncio.Queue()
         self._may_restart = asyncio.Event()
         self._may_restart.set()
@@ -95,6 +106,8 @@ class _Node(Child):
     def state(self) -> NodeState:
         if not self._may_restart.is_set():
             return "killed"
+        if self._is_frozen:
+            return "frozen"
         return "running" if self.ready.is_set() else "starting"
 
     async def keep_dead(self) -> str:
@@ -102,12 +115,24 @@ class _Node(Child):
         self.kill()
         return describe_exit(await self._exit_codes.get())
 
+    async def freeze(self) -> None:
+        if self._process is None or not await freeze_process(self._process.pid, self._database):
+            raise ActionRefusedError("The database stayed locked, or the node has crashed.")
+        self._is_frozen = self.ready.is_set()
+
+    def thaw(self) -> None:
+        self._is_frozen = False
+        if self._process is not None:
+            with contextlib.suppress(ProcessLookupError):
+                self._process.send_signal(signal.SIGCONT)
+
     async def restart(self) -> None:
         self._may_restart.set()
         await self.ready.wait()
 
     async def wait_for_restart(self, code: int, delay_s: float) -> None:
         self.ready.clear()
+        self._is_frozen = False
         if self._may_restart.is_set():
             await super().wait_for_restart(code, delay_s)
         else:
@@ -130,7 +155,7 @@ class DemoCluster:
         ]
         keys = {
             "cluster": "demo",
-            "database": "sqlite:///zmqchat.db",
+            "database": f"sqlite:///{_DATABASE}",
             "auth": {"mode": "accounts"},
             "mesh": {"topology": "direct"},
             "log": {"level": "error"},
@@ -138,14 +163,21 @@ class DemoCluster:
         }
         self._file.write_text(yaml.safe_dump({**extra_keys, **keys}))
         _, programs = build_stages(config.load(self._file), self._file, insecure=False)
-        self.nodes = [_Node(program, http_ports[program.name], report) for program in programs]
+        self.nodes = [
+            _Node(program, http_ports[program.name], folder / _DATABASE, report)
+            for program in programs
+        ]
 
     @contextlib.asynccontextmanager
     async def running(self) -> AsyncIterator[None]:
         """Start the nodes without waiting for them. A failed start cancels the block."""
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(_supervise(node)) for node in self.nodes]
-            yield
+            try:
+                yield
+            finally:
+                for node in self.nodes:
+                    node.thaw()  # a frozen process does not handle SIGTERM
             for task in tasks:
                 task.cancel()
 

@@ -24,6 +24,10 @@ from zmqchat.errors import ZmqchatError
 
 _STDIN = 0
 _OFFER = "Press Enter to kill the node that the desk uses, and see the chat continue."
+_RECOVERY_OFFERS = {
+    "killed": "Press Enter to restart the killed node.",
+    "frozen": "Press Enter to thaw the frozen node.",
+}
 
 
 def run() -> None:
@@ -96,7 +100,7 @@ async def _play(script: customers.Script, demo: Demo, has_written: asyncio.Event
 
 
 async def _run_terminal(failover: Failover, website: str) -> None:
-    """Print the links, and kill or restart a node at each Enter. Return without a terminal."""
+    """Print the links, and kill or recover a node at each Enter. Return without a terminal."""
     _print("Ready. No e-mail leaves this machine. Ctrl-C stops the demo and deletes its data.")
     links = (
         f"\nThe shop and its chat: {website}/shop"
@@ -109,16 +113,18 @@ async def _run_terminal(failover: Failover, website: str) -> None:
     signal.signal(signal.SIGTTIN, signal.SIG_IGN)  # reading must not suspend a background job
     while True:
         await failover.idle.wait()
-        killed = failover.killed_node
-        prompt = "Press Enter to restart the killed node." if killed else f"{_OFFER}\n{links}"
+        failed = failover.failed_node
+        prompt = _RECOVERY_OFFERS[failed.state] if failed else f"{_OFFER}\n{links}"
         await _prompt(prompt, failover)
         if not failover.idle.is_set():
             continue
         if not _read_line():
             return  # the end of the input
         try:
-            if killed:
-                failover.restart(killed)
+            if failed and failed.state == "frozen":
+                failover.thaw(failed)
+            elif failed:
+                failover.restart(failed)
             else:
                 failover.kill(failover.desk_node)
         except ActionRefusedError as error:

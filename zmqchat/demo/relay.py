@@ -22,7 +22,7 @@ _UPGRADE_HEADER = re.compile(rb"\r\nUpgrade: *websocket", re.IGNORECASE)
 _FRAME_POLICY = re.compile(rb"(\r\nContent-Security-Policy:[^\r]*frame-ancestors)(?: 'none')?")
 _EXTENDED_LENGTH_BYTES = {126: 2, 127: 8}  # RFC 6455, section 5.2
 
-NodeState = Literal["starting", "running", "killed"]
+NodeState = Literal["starting", "running", "killed", "frozen"]
 
 
 class Backend(Protocol):

@@ -21,7 +21,7 @@ def failover(studio: Studio) -> bytes:
     desk, widget = DeskPage(page.frame_locator("#desk")), Widget(page.frame_locator("#shop"))
     desk.selected.get_by_text(CUSTOMER).wait_for()
     widget.box.wait_for()
-    kill = page.locator(".node", has_text="Anna's desk").get_by_role("button")
+    kill = page.locator(".node", has_text="Anna's desk").get_by_role("button", name="Kill")
     kill.wait_for()
     capture(page)  # waits until the page stands still
 

@@ -1,1 +1,1 @@
-"""The demo's first page: kills and restarts a node, and measures the failover."""
+"""The demo's first page: kills or freezes a node, and measures the failover."""

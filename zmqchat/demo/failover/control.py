@@ -1,14 +1,15 @@
-"""Kills and restarts nodes for the page and the terminal, one action at a time."""
+"""Kills, freezes and recovers nodes for the page and the terminal, one action at a time."""
 
 from __future__ import annotations
 
 import asyncio
 import collections
 import contextlib
+import sys
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from typing import Protocol
+from typing import Literal, Protocol
 
 from zmqchat.client import Client
 from zmqchat.client.logins import Login
@@ -22,6 +23,8 @@ _RETRIES = 20
 _RECONNECT_TIMEOUT_S = 30  # a closed tab never reconnects
 _POLL_S = 0.05
 
+Fault = Literal["killed", "frozen"]
+
 
 class Node(Backend, Protocol):
     """One of the demo's own node processes."""
@@ -31,6 +34,11 @@ class Node(Backend, Protocol):
 
     async def restart(self) -> None: ...
 
+    async def freeze(self) -> None:
+        """Stop the process with its sockets open, or raise `ActionRefusedError`."""
+
+    def thaw(self) -> None: ...
+
 
 class ActionRefusedError(Exception):
     """The action is not possible now; the text says why."""
@@ -38,13 +46,14 @@ class ActionRefusedError(Exception):
 
 @dataclass
 class Outage:
-    """The measurements of one kill. Times are in seconds."""
+    """The measurements of one kill or freeze. Times are in seconds."""
 
-    killed: str
+    node: str
+    fault: Fault
     survivor: str
-    peers: Sequence[Peer] = ()  # connected to the killed node
+    peers: Sequence[Peer] = ()  # the node's screens, or its scripts if it had no screen
     moved: int = 0  # how many of them have reconnected
-    takeover_s: float | None = None  # from the kill until the last of them was welcomed again
+    takeover_s: float | None = None  # from the fault until the last of them was welcomed again
     messages: Tally | None = None
     problem: str = ""  # why no test messages were sent
     restart_s: float | None = None
@@ -98,8 +107,8 @@ class Failover:
             await customer.send(_QUESTION)
 
     @property
-    def killed_node(self) -> Node | None:
-        return next((node for node in self.nodes.values() if node.state == "killed"), None)
+    def failed_node(self) -> Node | None:
+        return next((one for one in self.nodes.values() if one.state in ("killed", "frozen")), None)
 
     @property
     def desk_node(self) -> Node:
@@ -109,23 +118,40 @@ class Failover:
 
     def kill(self, node: Node) -> None:
         """Start to kill a node, or raise `ActionRefusedError`."""
-        self._check_idle()
-        self._check_kill(node)
-        self.outage = outage = Outage(node.name, self._other(node).name)
-        self._start(lambda: self._measure_kill(node, outage))
+        self._start_outage(node, "killed")
+
+    def freeze(self, node: Node) -> None:
+        """Start to freeze a node, or raise `ActionRefusedError`."""
+        if sys.platform != "linux":  # elsewhere, it would outlive a killed demo
+            raise ActionRefusedError("Freezing a node needs Linux.")
+        self._start_outage(node, "frozen")
 
     def restart(self, node: Node) -> None:
         """Start to restart a killed node, or raise `ActionRefusedError`."""
-        self._check_idle()
-        if node.state != "killed":
-            raise ActionRefusedError(f"{node.name} is {node.state} already.")
+        self._check_recovery(node, "killed")
         self._start(lambda: self._restart(node))
+
+    def thaw(self, node: Node) -> None:
+        """Start to thaw a frozen node, or raise `ActionRefusedError`."""
+        self._check_recovery(node, "frozen")
+        self._start(lambda: self._thaw(node))
+
+    def _start_outage(self, node: Node, fault: Fault) -> None:
+        self._check_idle()
+        self._check_both_running(node)
+        self.outage = outage = Outage(node.name, fault, self._other(node).name)
+        self._start(lambda: self._measure(node, outage))
+
+    def _check_recovery(self, node: Node, fault: Fault) -> None:
+        self._check_idle()
+        if node.state != fault:
+            raise ActionRefusedError(f"{node.name} is {node.state}, not {fault}.")
 
     def _check_idle(self) -> None:
         if not self.idle.is_set():
             raise ActionRefusedError("The previous action has not finished.")
 
-    def _check_kill(self, node: Node) -> None:
+    def _check_both_running(self, node: Node) -> None:
         if node.state != "running":
             raise ActionRefusedError(f"{node.name} is not running.")
         if self._other(node).state != "running":
@@ -145,45 +171,51 @@ class Failover:
             await action()
             self.idle.set()
 
-    async def _measure_kill(self, node: Node, outage: Outage) -> None:
+    async def _measure(self, node: Node, outage: Outage) -> None:
+        # A script that only listens would not notice a frozen node before its next ping.
+        receiving = self._other(node) if outage.fault == "frozen" else node
         async with contextlib.AsyncExitStack() as stack:
             clients = []
             try:
-                with self.relay.preferring(node):
-                    for login in (self._customer, self._agent):
+                for login, preferred in ((self._customer, node), (self._agent, receiving)):
+                    with self.relay.preferring(preferred):
                         connection = Client.connect([self._chat], login, retries=_RETRIES)
                         clients.append(await stack.enter_async_context(connection))
             except ZmqchatError as error:  # a blocked customer or a changed password, for example
                 outage.problem = f"No test messages were sent: {error}"
-                await self._kill(node, outage)
+                await self._fail(node, outage)
             else:
-                outage.messages = await Traffic(*clients).run(lambda: self._kill(node, outage))
+                outage.messages = await Traffic(*clients).run(lambda: self._fail(node, outage))
         self._report(outage.describe())
 
-    async def _kill(self, node: Node, outage: Outage) -> None:
-        try:
-            self._check_kill(node)  # a node may have crashed since the request
-        except ActionRefusedError as error:
-            outage.problem = f"No node was killed: {error}"
-            return
+    async def _fail(self, node: Node, outage: Outage) -> None:
         peers = [session.peer for session in self.relay.sessions if session.node == node.name]
-        outage.peers = peers
-        killed_at = time.monotonic()
-        ending = await node.keep_dead()
+        outage.peers = peers = [peer for peer in peers if peer.kind != "script"] or peers
+        failed_at = time.monotonic()
+        try:
+            self._check_both_running(node)  # a node may have crashed since the request
+            if outage.fault == "frozen":
+                await node.freeze()
+                ending = "was frozen by SIGSTOP"
+            else:
+                ending = await node.keep_dead()
+        except ActionRefusedError as error:
+            outage.peers, outage.problem = (), f"No node was {outage.fault}: {error}"
+            return
         self._report(f"{node.name} {ending}. Keep writing: {outage.survivor} takes over.")
-        while outage.moved < len(peers) and time.monotonic() < killed_at + _RECONNECT_TIMEOUT_S:
+        while outage.moved < len(peers) and time.monotonic() < failed_at + _RECONNECT_TIMEOUT_S:
             await asyncio.sleep(_POLL_S)
-            times = self._list_reconnects(peers, killed_at)
+            times = self._list_reconnects(peers, failed_at)
             outage.moved, outage.takeover_s = len(times), max(times, default=None)
 
-    def _list_reconnects(self, peers: Sequence[Peer], killed_at: float) -> list[float]:
+    def _list_reconnects(self, peers: Sequence[Peer], failed_at: float) -> list[float]:
         """Return the seconds after which each of ``peers`` had a new session, if it has one."""
         missing = collections.Counter((peer.user, peer.kind) for peer in peers)
         times = []
         for peer, _, since in self.relay.sessions:
-            if since > killed_at and missing[peer.user, peer.kind]:
+            if since > failed_at and missing[peer.user, peer.kind]:
                 missing[peer.user, peer.kind] -= 1
-                times.append(since - killed_at)
+                times.append(since - failed_at)
         return times
 
     async def _restart(self, node: Node) -> None:
@@ -192,4 +224,8 @@ class Failover:
         await node.restart()
         if self.outage:
             self.outage.restart_s = time.monotonic() - started
+        self._report(f"{node.name} is back.")
+
+    async def _thaw(self, node: Node) -> None:
+        node.thaw()
         self._report(f"{node.name} is back.")

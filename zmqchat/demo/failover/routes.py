@@ -20,6 +20,12 @@ def failover_routes(
     failover: Failover, origin: str, make_token: Callable[[], str]
 ) -> list[web.RouteDef]:
     """Only pages of ``origin`` can press a button. ``make_token`` identifies the chat's user."""
+    actions = {
+        "kill": failover.kill,
+        "restart": failover.restart,
+        "freeze": failover.freeze,
+        "thaw": failover.thaw,
+    }
 
     async def show_state(_request: web.Request) -> web.Response:
         return web.json_response(_describe(failover), headers=_NO_STORE)
@@ -33,9 +39,8 @@ def failover_routes(
         node = failover.nodes.get(request.match_info["node"])
         if node is None:
             raise web.HTTPNotFound(text=f"Expected one of the nodes {', '.join(failover.nodes)}.")
-        act = failover.kill if request.match_info["action"] == "kill" else failover.restart
         try:
-            act(node)
+            actions[request.match_info["action"]](node)
         except ActionRefusedError as error:
             raise web.HTTPConflict(text=str(error)) from None
         return web.Response(status=202)
@@ -45,7 +50,7 @@ def failover_routes(
         web.get(PATH + r"/{name:page\.css|page\.js}", _show_file),
         web.get(PATH + "/state", show_state),
         web.get(PATH + "/token", issue_token),
-        web.post(PATH + "/nodes/{node}/{action:kill|restart}", press),
+        web.post(PATH + "/nodes/{node}/{action:kill|restart|freeze|thaw}", press),
     ]
 
 

@@ -15,7 +15,7 @@ from zmqchat.client import Client, Message
 from zmqchat.errors import ZmqchatError
 
 _MESSAGES = 10
-_SENT_BEFORE_KILL = 3
+_SENT_BEFORE_FAULT = 3
 _INTERVAL_S = 0.2
 _TIMEOUT_S = 60  # a message that takes longer counts as missing
 
@@ -64,8 +64,8 @@ class Traffic:
         self._received_seq = 0
         self._progress = asyncio.Event()
 
-    async def run(self, kill: Callable[[], Coroutine[None, None, None]]) -> Tally:
-        """Send at a steady rate, and call ``kill`` while a message is under way."""
+    async def run(self, fail: Callable[[], Coroutine[None, None, None]]) -> Tally:
+        """Send at a steady rate, and call ``fail`` while a message is under way."""
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(_TIMEOUT_S), asyncio.TaskGroup() as tasks:
                 receiver = tasks.create_task(self._receive())
@@ -73,8 +73,8 @@ class Traffic:
                 for number in range(1, _MESSAGES + 1):
                     text = f"Test message {number} of {_MESSAGES}"
                     sends.append(tasks.create_task(self._send(text)))
-                    if number == _SENT_BEFORE_KILL:
-                        tasks.create_task(kill())
+                    if number == _SENT_BEFORE_FAULT:
+                        tasks.create_task(fail())
                     await asyncio.sleep(_INTERVAL_S)
                 await asyncio.wait(sends)
                 await self._wait_for_arrivals()

@@ -3,11 +3,22 @@
 const POLL_MS = 200;
 const STOPPED = "The demo does not respond. Has it stopped?";
 const INVITATION =
-  "Write in the chat below, answer at the desk, and press Kill. That ends the node's process " +
-  "without warning, while one script sends test messages through it and another counts them.";
+  "Write in the chat below, answer at the desk, and press a button. Kill ends the node's " +
+  "process without warning. Freeze makes it silent, like a machine that loses power. " +
+  "A script sends test messages through it.";
+const FREEZE_NOTE = "Scripts wait for a timeout, as does a screen hit twice in 30 s.";
+// The two buttons of a node in each state. The pressed one stays, and so keeps the focus.
+const BUTTONS = {
+  running: ["Kill", "Freeze"],
+  starting: ["Restart", ""],
+  killed: ["Restart", ""],
+  frozen: ["", "Thaw"],
+};
 
 const byId = (id) => document.getElementById(id);
 const seconds = (value) => `${value.toFixed(2)} s`;
+const hasFailed = (state) => state === "killed" || state === "frozen";
+const countScripts = (count) => `${count} ${count === 1 ? "script" : "scripts"}`;
 
 /** Screen readers announce each write, so skip an unchanged text. */
 function setText(element, text) {
@@ -29,39 +40,52 @@ async function press(name, button) {
 
 function addCard(name) {
   const card = byId("node").content.firstElementChild.cloneNode(true);
-  const button = card.querySelector("button");
   card.id = name;
   setText(card.querySelector("h2"), `Node ${name}`);
-  button.addEventListener("click", () => press(name, button));
+  for (const button of card.querySelectorAll("button"))
+    button.addEventListener("click", () => press(name, button));
   return byId("nodes").appendChild(card);
 }
 
-function makeChip({ name, kind }) {
-  const chip = document.createElement("li");
-  chip.className = kind;
-  chip.textContent = `${name.split(" ")[0]}'s ${kind}`;
-  chip.title = name;
-  return chip;
+function listScreens(peers) {
+  const screens = peers.filter(({ kind }) => kind !== "script");
+  return [...new Set(screens.map(({ name, kind }) => `${name.split(" ")[0]}'s ${kind}`))].sort();
+}
+
+function makeChip(textContent, className = "") {
+  return Object.assign(document.createElement("li"), { textContent, className });
+}
+
+function makeChips(peers) {
+  const chips = listScreens(peers).map((text) => makeChip(text));
+  const scripts = peers.filter(({ kind }) => kind === "script").length;
+  if (scripts)
+    chips.push(makeChip(`${chips.length ? "+ " : ""}${countScripts(scripts)}`, "script"));
+  return chips;
 }
 
 function showNode({ name, state, peers }, { nodes, busy, outage }) {
   const card = byId(name) ?? addCard(name);
-  const button = card.querySelector("button");
   const isLast = state === "running" && nodes.some((node) => node.state !== "running");
   card.dataset.state = state;
   setText(card.querySelector(".state"), state);
-  button.dataset.action = state === "running" ? "kill" : "restart";
-  button.setAttribute("aria-disabled", busy || isLast || state === "starting");
-  button.title = isLast ? "The last running node cannot be killed." : "";
-  setText(button, `${state === "running" ? "Kill" : "Restart"} ${name}`);
-  const listed = state === "killed" ? outage.peers : peers;
-  const browsersFirst = [...listed].sort((a, b) => (a.kind === "script") - (b.kind === "script"));
-  card.querySelector("ul").ariaLabel = state === "killed" ? "Was serving" : "Connected";
-  card.querySelector("ul").replaceChildren(...browsersFirst.map(makeChip));
+  card.classList.toggle("failed", hasFailed(state));
+  card.querySelectorAll("button").forEach((button, index) => {
+    const label = BUTTONS[state][index];
+    button.hidden = !label;
+    button.dataset.action = label.toLowerCase();
+    button.setAttribute("aria-disabled", busy || isLast || state === "starting");
+    button.title = isLast ? "The last node must keep running." : "";
+    setText(button, `${label} ${name}`);
+  });
+  card.querySelector("ul").ariaLabel = hasFailed(state) ? "Was serving" : "Connected";
+  card.querySelector("ul").replaceChildren(...makeChips(hasFailed(state) ? outage.peers : peers));
 }
 
 function showLocation(kind, nodes) {
-  const used = nodes.filter(({ peers }) => peers.some((peer) => peer.kind === kind));
+  const used = nodes.filter(
+    ({ state, peers }) => !hasFailed(state) && peers.some((peer) => peer.kind === kind),
+  );
   const names = used.map(({ name }) => name).join(" and ");
   setText(byId(`${kind}-node`), names ? `on ${names}` : "not connected");
 }
@@ -73,35 +97,37 @@ function showFigure(id, text, isComplete) {
 
 function showFigures({ peers, moved, takeover_s: takeover, messages }) {
   const connections = peers.length;
-  const count = moved === connections ? `all ${moved}` : `${moved} of ${connections}`;
-  setText(byId("takeover-label"), `to move ${count} connections`);
+  const screens = listScreens(peers);
+  const all =
+    screens.length > 1 ? `${connections} screens` : (screens[0] ?? countScripts(connections));
+  const isPartial = moved > 0 && moved < connections;
+  setText(byId("takeover-label"), `to move ${isPartial ? `${moved} of ${connections}` : all}`);
   showFigure("takeover", takeover === null ? "–" : seconds(takeover), moved === connections);
   const { sent, arrived, slowest_s: slowest } = messages ?? {};
   showFigure("arrived", sent ? `${arrived} of ${sent}` : "–", sent && arrived === sent);
   showFigure("slowest", arrived ? seconds(slowest) : "–", arrived);
 }
 
-function describeHeadline(
-  { killed, survivor, moved, messages, problem, restart_s: restart },
-  nodes,
-) {
+function describeHeadline({ outage, nodes, busy }) {
+  const { node, fault, survivor, moved, restart_s: restart } = outage;
   if (moved && restart !== null)
-    return `${survivor} took over. ${killed} restarted in ${seconds(restart)}.`;
-  if (moved) return `${killed} was killed, and ${survivor} took over.`;
-  const isDead = nodes.some(({ state }) => state !== "running");
-  if (isDead) return `${killed} was killed.`;
-  return messages || problem || restart !== null
-    ? "Both nodes are running."
-    : `Killing ${killed} …`;
+    return `${survivor} took over. ${node} restarted in ${seconds(restart)}.`;
+  if (nodes.some(({ state }) => state !== "running"))
+    return moved ? `${node} was ${fault}, and ${survivor} took over.` : `${node} was ${fault}.`;
+  if (moved) return `${survivor} took over. ${node} is running again.`;
+  if (!busy) return "Both nodes are running.";
+  return `${fault === "frozen" ? "Freezing" : "Killing"} ${node} …`;
 }
 
-function describeMessages({ problem, messages, survivor, restart_s: restart }) {
+function describeMessages({ fault, problem, messages, survivor }, nodes) {
   if (problem) return problem;
   if (!messages) return "Sending test messages, and counting those that arrive …";
   const { sent, arrived, duplicates, in_order: inOrder } = messages;
   if (arrived === sent && !duplicates && inOrder) {
-    const next = restart === null ? "Keep writing: no reload is needed." : `Now kill ${survivor}.`;
-    return `None was lost, duplicated or reordered. ${next}`;
+    const isBack = nodes.every(({ state }) => state === "running");
+    const next = isBack ? `Now try ${survivor}.` : "Keep writing: no reload is needed.";
+    const note = fault === "frozen" ? FREEZE_NOTE : "";
+    return `None was lost, duplicated or reordered. ${next} ${note}`;
   }
   const order = inOrder ? "correct" : "wrong";
   return `Missing: ${sent - arrived}. Duplicated: ${duplicates}. Order: ${order}.`;
@@ -113,8 +139,8 @@ function show(state) {
   for (const kind of ["chat", "desk"]) showLocation(kind, nodes);
   byId("figures").hidden = !outage?.peers.length;
   if (outage) showFigures(outage);
-  setText(byId("headline"), outage ? describeHeadline(outage, nodes) : "What if a server crashes?");
-  setText(byId("explanation"), outage ? describeMessages(outage) : INVITATION);
+  setText(byId("headline"), outage ? describeHeadline(state) : "What if a server crashes?");
+  setText(byId("explanation"), outage ? describeMessages(outage, nodes) : INVITATION);
 }
 
 let shown = ""; // the state on the screen, as JSON
