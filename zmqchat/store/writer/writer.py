@@ -64,7 +64,7 @@ class StoreCounts:
         self.not_stored = 0  # the subset of ``refused`` that was caused by a database error
         self.batches = 0
         self.retries = 0  # batch retries
-        self.write_error: str | None = None  # why the current batch is being retried
+        self.write_error: str | None = None  # why the current batch fails; makes the node unready
         self.commit_seconds = prometheus_client.Histogram(
             "zmqchat_commit_seconds",
             "Time from taking a batch of writes to its commit, including retries.",
@@ -242,7 +242,9 @@ class Writer:
                     log.warning(
                         "cannot write to database %s, will retry: %s", self._dialect.location, cause
                     )
-                self.counts.write_error = f"writes are failing, retrying: {cause}"
+                is_lasting = time.monotonic() - started >= self._dialect.contention_limit_s(error)
+                if kind is ErrorKind.TRANSIENT and is_lasting:
+                    self.counts.write_error = f"writes are failing, retrying: {cause}"
             else:
                 if failures[ErrorKind.TRANSIENT]:
                     outage_s = time.monotonic() - started

@@ -397,6 +397,9 @@ class Dialect(Protocol):
     def error_kind(self, error: Exception) -> ErrorKind:
         """Classify an error raised while writing a batch."""
 
+    def contention_limit_s(self, error: Exception) -> float:
+        """How long other nodes' writes can cause this error on a healthy database, or 0."""
+
     def is_disconnect(self, error: Exception) -> bool:
         """Whether an error means that the connection is lost, and a new one may work."""
 

@@ -26,7 +26,13 @@ from zmqchat.store.db.dialects.base import (
     Statements,
     error_text,
 )
-from zmqchat.store.db.dialects.mysql_connections import ERRORS, ServerDatabase, error_code
+from zmqchat.store.db.dialects.mysql_connections import (
+    ERRORS,
+    LOCK_EXPIRY_S,
+    LOCK_TIMEOUT_S,
+    ServerDatabase,
+    error_code,
+)
 from zmqchat.store.db.dialects.mysql_sql import MysqlSearch, MysqlStatements
 
 log = logging.getLogger(__name__)
@@ -100,11 +106,12 @@ _TRANSIENT_CODES = (
     }
 )
 _DUPLICATE_KEY_CODES = frozenset({1062, 1586})
+_LOCK_CODES = frozenset({1020, 1205, 1213, 1305, 3101, 3572})  # locks and conflicts
 # Ordinary results of concurrent work. Other errors may last as long as their connection does.
 _CONTENTION_CODES = (
     _DUPLICATE_KEY_CODES
     | _TIMEOUT_CODES
-    | {1020, 1205, 1213, 1305, 3101, 3572}  # locks and conflicts
+    | _LOCK_CODES
     | {1040, 1203, 1226}  # a further connection was refused
 )
 _ACCESS_DENIED = 1045
@@ -272,6 +279,10 @@ class MysqlDialect:
         if code in _DUPLICATE_KEY_CODES:
             return ErrorKind.DUPLICATE_KEY
         return ErrorKind.TRANSIENT if code in _TRANSIENT_CODES else ErrorKind.PERMANENT
+
+    def contention_limit_s(self, error: Exception) -> float:
+        """Even the locks of a dead node have expired after this time."""
+        return LOCK_EXPIRY_S + LOCK_TIMEOUT_S if error_code(error) in _LOCK_CODES else 0
 
     def is_disconnect(self, error: Exception) -> bool:
         return error_code(error) in _DISCONNECT_CODES

@@ -344,6 +344,10 @@ class SqliteDialect:
             return ErrorKind.TRANSIENT
         return ErrorKind.PERMANENT
 
+    def contention_limit_s(self, error: Exception) -> float:  # noqa: ARG002 - the protocol's signature
+        """Return 0: SQLite's lock covers the whole file, and never expires."""
+        return 0
+
     def is_disconnect(self, error: Exception) -> bool:
         """Treat a read-only file as a lost connection, since reopening it may make it writable."""
         return (_error_code(error) or 0) & 0xFF == sqlite3.SQLITE_READONLY
