@@ -16,7 +16,9 @@ def case(team=None, assignee=None, **history):
 
 def decided(queue, counts, at_s=0, *, away=(), gone=(), **settings):
     loads = {agent: AgentLoad(count) for agent, count in counts.items()}
-    staffing = Staffing(loads, lambda team: MEMBERS.get(team, set()), away, dict.fromkeys(gone, 0))
+    staffing = Staffing(
+        loads, lambda team: MEMBERS.get(team, set()), away, dict.fromkeys(gone, 15_000)
+    )
     routing = Routing(max_open=3, reaction_s=60, **settings)
     return [f"{to} {reason}" for _, to, reason in decide(queue, staffing, routing, at_s * 1000)]
 

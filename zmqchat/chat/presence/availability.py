@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import Callable, Sequence, Set
+from collections.abc import Callable, Mapping, Sequence, Set
 
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.protocol.client_frames import team_frame
@@ -53,6 +53,7 @@ class AgentAvailability:
         self._grace_deadlines: dict[str, float] = {}  # agent who left -> end of grace period
         self._last_team_frame = b""
         self.on_change: Callable[[], object] = lambda: None
+        self.on_connections_change: Callable[[], object] = lambda: None
         self._timer: asyncio.TimerHandle | None = None
         self._send_timer: asyncio.TimerHandle | None = None
         self.recheck.run_soon()
@@ -82,6 +83,14 @@ class AgentAvailability:
         self._update()
         if self._status_loaded != self._connected:
             self.recheck.run_soon()
+        self.on_connections_change()
+
+    def reserve(self, remaining_s: Mapping[str, float]) -> None:
+        """Continue the grace periods of agents who left before this node started."""
+        now = self._loop.time()
+        deadlines = {user: now + seconds for user, seconds in remaining_s.items()}
+        self._grace_deadlines = deadlines | self._grace_deadlines
+        self._update()
 
     async def load_first_agents(self) -> None:
         """Wait for the status of agents who have just connected, if no other one is present."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from zmqchat.features.assignment import api
+from zmqchat.features.assignment.grace import GraceRecorder
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.features.assignment.queue_position import QueuePositions
 from zmqchat.features.record import Feature
@@ -13,6 +14,7 @@ from zmqchat.web.rest.services import Services
 def _components(services: Services) -> list[object]:
     settings, store, chat = services.settings, services.store, services.chat
     return [
+        GraceRecorder(settings, store, chat.hub, chat.availability, chat.cluster),
         Assigner(settings, store, chat.cases, chat.availability, chat.queue),
         QueuePositions(settings, chat.queue, chat.hub, services.clock.now_ms),
     ]
@@ -27,5 +29,8 @@ FEATURE = Feature(
     routes={"Workload": [api]},
     components=_components,
     timed_jobs=_timed_jobs,
-    tasks=lambda services: [services.component(QueuePositions).recheck],
+    tasks=lambda services: [
+        services.component(QueuePositions).recheck,
+        services.component(GraceRecorder).recheck,
+    ],
 )

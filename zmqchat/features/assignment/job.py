@@ -10,7 +10,8 @@ from zmqchat.chat.cases import Cases
 from zmqchat.chat.presence.availability import AgentAvailability
 from zmqchat.chat.queue import WaitingQueue
 from zmqchat.chat.sessions.permissions import Identity
-from zmqchat.features.assignment import open_work, queries
+from zmqchat.features.assignment import grace, open_work, queries
+from zmqchat.features.assignment.absences import Absences
 from zmqchat.features.assignment.candidates import AssignmentCandidates
 from zmqchat.features.assignment.capacity import AgentLoad
 from zmqchat.features.assignment.former_agents import FormerAgents
@@ -48,7 +49,7 @@ class Assigner:
         self._candidates = AssignmentCandidates()
         self._former_agents = FormerAgents(store.clock)
         self._pending_assignments: list[Assignment] = []
-        self._disconnected_at_ms: dict[str, int] = {}  # only for agents who have waiting cases
+        self._absences = Absences()
         self._assigned_at_ms: dict[str, int] = {}  # for round-robin among equally busy agents
 
     async def distribute(
@@ -132,30 +133,26 @@ class Assigner:
         """Plan the next batch of assignments, and return whether there is anything to do."""
         routing = self._settings.config.routing
         if not routing.auto_assign:
-            self._disconnected_at_ms = {}
+            self._absences = Absences()
             return False
         context = self._queue.context(await self._store.time_ms())
         queue = await self._store.read(self._candidates.read, context)
-        away = self._track_absences(context.now_ms)
+        away, gone = self._list_assignees("away"), self._list_assignees("gone")
+        self._absences.track(self._candidates.assignees, gone, context.now_ms)
         if not queue:
             return False
         loads, members = await self._read_loads(context.here), self._settings.teams.members
-        staffing = Staffing(loads, members, away, self._disconnected_at_ms)
+        stored = await grace.read_deadlines(self._store, gone & {case.assignee for case in queue})
+        staffing = Staffing(loads, members, away, self._absences.deadlines(stored))
         decisions = decide(queue, staffing, routing, context.now_ms)
         self._pending_assignments = list(itertools.islice(decisions, MAX_ASSIGNMENTS_PER_STEP))
         postponed = itertools.islice(decisions, MAX_POSTPONED)
         self._candidates.keep(decision.case.conversation for decision in postponed)
         return bool(self._pending_assignments)
 
-    def _track_absences(self, now_ms: int) -> set[str]:
-        """Record when assignees disconnected, and return those who are away."""
-        assignees, get_presence = self._candidates.assignees, self._availability.get_presence
-        self._disconnected_at_ms = {
-            agent: self._disconnected_at_ms.get(agent, now_ms)
-            for agent in assignees
-            if get_presence(agent) == "gone"
-        }
-        return {agent for agent in assignees if get_presence(agent) == "away"}
+    def _list_assignees(self, presence: str) -> set[str]:
+        get_presence = self._availability.get_presence
+        return {agent for agent in self._candidates.assignees if get_presence(agent) == presence}
 
     async def _read_loads(
         self, here: Set[str], agents: Set[str] | None = None

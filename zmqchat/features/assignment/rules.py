@@ -26,8 +26,6 @@ from zmqchat.features.assignment.queries import Assignment, WaitingCase
 from zmqchat.protocol.cases import AssignmentReason
 from zmqchat.store.cases.case_rules import is_typing
 
-RECONNECT_GRACE_MS = 15_000  # disconnected agents keep their waiting cases for this long
-
 
 class Staffing(NamedTuple):
     """A snapshot of the agents."""
@@ -37,7 +35,7 @@ class Staffing(NamedTuple):
     # Returns a team's members, or an empty set if any agent may get the team's cases.
     members: Callable[[str | None], Set[str]]
     away: Set[str]
-    disconnected_at_ms: Mapping[str, int]
+    return_by_ms: Mapping[str, int]  # disconnected agents keep their waiting cases until then
 
 
 def decide(
@@ -148,8 +146,8 @@ def _reason_to_assign(
     if case.is_held:
         return None
     respond_by = max(case.version, case.typed_at or 0) + response_timeout_ms
-    if (disconnected_at := staffing.disconnected_at_ms.get(case.assignee)) is not None:
-        deadline = min(disconnected_at + RECONNECT_GRACE_MS, respond_by)
+    if (return_by := staffing.return_by_ms.get(case.assignee)) is not None:
+        deadline = min(return_by, respond_by)
         return AssignmentReason.AGENT_LEFT if now_ms >= deadline else None
     if now_ms < respond_by:
         return None

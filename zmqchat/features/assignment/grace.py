@@ -1,0 +1,132 @@
+"""Stores until when each agent keeps their waiting chats without a connection.
+
+A node renews this deadline for the agents connected to it, and shortens it when one leaves. A node
+that fails or drains does not shorten it, so its agents have longer to return. Since only a
+connection renews it, neither a restart nor a new holder of the lease extends it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Set
+
+from zmqchat.chat.presence.availability import AgentAvailability
+from zmqchat.chat.sessions.hub import Hub
+from zmqchat.cluster.cluster import Cluster
+from zmqchat.protocol.mesh_frames import NodeState
+from zmqchat.settings.live import LiveSettings
+from zmqchat.store.accounts import absence
+from zmqchat.store.database import Store
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.models import SettingTable
+from zmqchat.tasks import PeriodicTask
+
+OUTAGE_GRACE_MS = 60_000
+LEAVE_GRACE_MS = 20_000
+RENEW_AFTER_MS = 10_000
+FORGET_AFTER_MS = 3_600_000
+CHECK_INTERVAL_S = 2.0
+MIN_INTERVAL_S = 0.25  # desks that connect together share a write
+_PREFIX = "keeps_chats "
+
+
+class GraceRecorder:
+    """Stores the deadlines of this node's agents while automatic assignment is on."""
+
+    def __init__(
+        self,
+        settings: LiveSettings,
+        store: Store,
+        hub: Hub,
+        availability: AgentAvailability,
+        cluster: Cluster,
+    ) -> None:
+        self.recheck = PeriodicTask(
+            "store which agents are connected",
+            self._record,
+            lambda: CHECK_INTERVAL_S,
+            min_s=MIN_INTERVAL_S,
+            is_needed=lambda: settings.config.routing.auto_assign,
+        )
+        self._settings = settings
+        self._store = store
+        self._hub = hub
+        self._availability = availability
+        self._cluster = cluster
+        self._agents: Set[str] = frozenset()
+        self._pause_ms = range(0)  # a range, so that a backward clock jump ends the pause
+        self._has_restored = False
+        availability.on_connections_change = self.recheck.run_soon
+        settings.on_change(self.recheck.run_soon)
+        self.recheck.run_soon()
+
+    async def _record(self) -> None:
+        if not self._has_restored:
+            await self._restore_reservations()
+            self._has_restored = True
+        store, agents = self._store, {session.user for session in self._hub.agents}
+        if not agents and not self._agents:
+            return
+        if self._cluster.is_cut_off or self._cluster.state is not NodeState.UP:
+            self._agents &= agents  # the others did not choose to leave
+        left = self._agents - agents
+        now_ms = await store.time_ms()
+        is_due = now_ms not in self._pause_ms
+        renewed = agents if is_due else agents - self._agents
+        if renewed or left:
+            await store.write(_save, _keys(store, renewed), _keys(store, left))
+        self._agents = agents
+        if is_due:
+            self._pause_ms = range(now_ms, now_ms + RENEW_AFTER_MS)
+
+    async def _restore_reservations(self) -> None:
+        """Keep the chats of agents who are not back yet out of their colleagues' lists."""
+        store, teams = self._store, self._settings.teams
+        absent = await store.read(absence.list_absent)
+        active = {name for name, account in teams.staff.items() if account.active}
+        deadlines = await read_deadlines(store, active - absent.keys() - teams.auditors)
+        now_ms = await store.time_ms()
+        self._availability.reserve({one: (at - now_ms) / 1000 for one, at in deadlines.items()})
+
+
+async def read_deadlines(store: Store, agents: Collection[str]) -> dict[str, int]:
+    """Return the deadlines of those agents who have one."""
+    if not agents:
+        return {}
+    stored = await store.read(_read_all)
+    latest_ms = await store.time_ms() + OUTAGE_GRACE_MS  # any later one predates a clock change
+    return {
+        agent: stored[key]
+        for key, agent in _keys(store, agents).items()
+        if key in stored and stored[key] <= latest_ms
+    }
+
+
+def _keys(store: Store, agents: Collection[str]) -> dict[str, str]:
+    """Map keys to agents. The table must not contain names."""
+    return {_PREFIX + store.name_hash(agent)[:32]: agent for agent in agents}
+
+
+def _read_all(database: Database) -> dict[str, int]:
+    return {key: int(value) for key, value in key_values.with_prefix(database, _PREFIX).items()}
+
+
+def _save(transactions: Transactions, connected: Collection[str], left: Collection[str]) -> None:
+    database, table = transactions.database, SettingTable
+    with transactions.write() as now_ms:
+        stored = _read_all(database)
+        renewed_ms, shortened_ms = now_ms + OUTAGE_GRACE_MS, now_ms + LEAVE_GRACE_MS
+        for keys in batched(sorted(key for key in connected if key not in stored)):
+            rows = [{"key": key, "value": str(renewed_ms)} for key in keys]
+            table.insert_many(rows).on_conflict_ignore().execute(database)
+        shortened = [key for key in left if stored.get(key, 0) > shortened_ms]
+        for changed, deadline_ms in ((connected, renewed_ms), (shortened, shortened_ms)):
+            for keys in batched(sorted(changed)):
+                table.update(value=str(deadline_ms)).where(table.key.in_(keys)).execute(database)
+        for key, deadline_ms in stored.items():
+            if deadline_ms < now_ms - FORGET_AFTER_MS:
+                table.delete().where(table.key == key, table.value == str(deadline_ms)).execute(
+                    database
+                )
