@@ -28,6 +28,7 @@ class GappedDesk extends Desk {
       setTimeout: (run, ms = 0) => (ms < TIMEOUTS_FROM_MS ? setTimeout(run, ms / 10) : 0),
     }));
     for (const name of MODULES) Object.assign(this.#page, await this.use(name));
+    this.#page.api.getVerdict = undefined; // a node would report the withheld pings as lost
     const { gapReplayed, listsResynced } = this.#page;
     let outcome = "reloaded";
     gapReplayed.subscribe(({ missed }) => {
