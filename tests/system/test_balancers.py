@@ -5,19 +5,28 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import itertools
 import json
+import random
 import re
 import subprocess
-from http.client import HTTPMessage, HTTPSConnection
+from http.client import HTTPConnection, HTTPMessage, HTTPSConnection
 from typing import NamedTuple
 
 import pytest
 
 from tests.support.accounts import PASSWORD
-from tests.support.balancers import BALANCERS, DEPLOY, BalancedCluster, require_program
+from tests.support.balancers import (
+    BALANCERS,
+    CADDY_GLOBALS,
+    DEPLOY,
+    BalancedCluster,
+    require_program,
+)
 from tests.support.browser.staff import Staff
 from tests.support.client import DESK, until
-from tests.support.processes import PATIENCE_S, wait_until
+from tests.support.ports import free_ports
+from tests.support.processes import PATIENCE_S, Process, wait_until
 from zmqchat.client import Account, Client, Message, Visitor
 from zmqchat.config import Limits
 from zmqchat.features.email.mailboxes.posted_mail import MAX_POSTED_BYTES
@@ -27,6 +36,7 @@ from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, Role
 pytestmark = pytest.mark.cluster
 
 OPERATOR, CUSTOMER = "127.0.0.5", "127.0.0.6"
+VIAS = random.Random(1).sample(range(10**9), 10)
 MAILBOX = {"id": "support", "address": "support@shop.example", "provider": "forwarding"}
 
 
@@ -150,9 +160,28 @@ def test_cookies_are_secure(cluster):
     assert "; Secure" in sign_in(cluster, "Cy").headers["Set-Cookie"]
 
 
-@pytest.mark.parametrize("path", ["/metrics", "/metrics?a", "/readyz"])
+@pytest.mark.parametrize("path", ["/metrics", "/metrics?a", "/metrics?via=1", "/readyz"])
 def test_monitoring_is_denied_even_to_operators(cluster, path):
     assert send(cluster, path, source=OPERATOR).status == 403
+
+
+def find_node(cluster, query):
+    """A node's status names only its peers."""
+    peers = send(cluster, f"/api/node?{query}", source=OPERATOR).data["hears"]
+    (name,) = set(cluster.nodes) - set(peers)
+    return name
+
+
+def test_equal_values_of_via_reach_the_same_node(cluster):
+    reached, values = set(), itertools.count(10**8, 1_234_567)
+
+    def reaches_all():
+        reached.add(find_node(cluster, f"via={next(values) % 10**9}"))
+        return reached == set(cluster.nodes)
+
+    wait_until(reaches_all, "each node", state=lambda: reached)
+    for via in VIAS:
+        assert find_node(cluster, f"via={via}") == find_node(cluster, f"a=b&via={via}&c=d")
 
 
 def test_requests_avoid_a_dead_node(cluster):
@@ -161,8 +190,11 @@ def test_requests_avoid_a_dead_node(cluster):
     def statuses(path, body=None):
         return {send(cluster, path, body).status for _ in cluster.nodes}
 
+    paths = [f"/livez?via={via}" for via in VIAS]
+    assert {send(cluster, path).status for path in paths} == {200}
     cluster.kill("n1")
     assert statuses("/") == {200}
+    assert {send(cluster, path).status for path in paths} == {200}
     post = functools.partial(statuses, "/api/identity", {"displayName": "Ann"})
     wait_until(lambda: post() == {200}, "the health check", state=post, every_s=0.2)
     cluster.start("n1")
@@ -175,5 +207,24 @@ def test_caddy_keeps_enough_idle_connections(name, tmp_path):
     argv = (require_program("caddy"), "adapt", "--adapter", "caddyfile", "--config", DEPLOY / name)
     env = {"HOME": str(tmp_path), "CHAT_DOMAIN": "chat.example.com"}
     adapted = subprocess.run(argv, env=env, capture_output=True, text=True, check=True).stdout
-    (count,) = re.findall(r'"max_idle_conns_per_host":(\d+)', adapted)
-    assert int(count) >= 32
+    counts = re.findall(r'"max_idle_conns_per_host":(\d+)', adapted)
+    assert min(map(int, counts)) >= 32
+
+
+@pytest.mark.parametrize("name", ["Caddyfile", "Caddyfile.compose"])
+def test_caddy_retries_via_on_another_node_before_a_health_check(name, tmp_path):
+    """A hash alone would choose the dead node again. Caddy itself plays the live one."""
+    front, live, dead = (f"127.0.0.1:{port}" for port in free_ports(3))
+    text = re.sub(r"\thealth_.*", "", (DEPLOY / name).read_text())
+    text = re.sub(r"dynamic a [^}]+}", "to {$CHAT_NODES}", text)
+    text = re.sub(r"{\$CHAT_DOMAIN.*", f"http://{front} {{\nbind 127.0.0.1", text)
+    file = tmp_path / name
+    file.write_text(f"{CADDY_GLOBALS}{text}http://{live} {{\nbind 127.0.0.1\nrespond 204\n}}\n")
+    argv = (require_program("caddy"), "run", "--adapter", "caddyfile", "--config", str(file))
+    env = dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), str(tmp_path))
+    with Process(tmp_path / "log", argv, env=env | {"CHAT_NODES": f"{live} {dead}"}) as caddy:
+        caddy.expect(".*serving initial configuration.*")
+        for via in VIAS:
+            with contextlib.closing(HTTPConnection(front, timeout=PATIENCE_S)) as connection:
+                connection.request("GET", f"/?via={via}")
+                assert connection.getresponse().status == 204
