@@ -12,6 +12,8 @@ from typing import NamedTuple
 
 from tests.support.processes import ROOT
 
+_CADDYFILE = "docs/deploy/Caddyfile"
+
 
 class Build(NamedTuple):
     """A Python, and the folder with its ``zmqchat`` package unless that is installed."""
@@ -34,7 +36,18 @@ class Build(NamedTuple):
             raise ValueError(f"expected a virtual environment or a commit, got {text!r}")
         with zipfile.ZipFile(io.BytesIO(archive.stdout)) as files:
             files.extractall(folder / text)
+        shown = subprocess.run(
+            ("git", "show", f"{text}:{_CADDYFILE}"), cwd=ROOT, capture_output=True
+        )
+        if not shown.returncode:  # early releases have none
+            (file := folder / text / _CADDYFILE).parent.mkdir(parents=True, exist_ok=True)
+            file.write_bytes(shown.stdout)
         return cls(text, source=str(folder / text), is_release=True)
+
+    def read_caddyfile(self) -> str:
+        """The build's own Caddyfile, or this checkout's if it has none, as an installed package."""
+        own = Path(self.source or ROOT) / _CADDYFILE
+        return (own if own.exists() else ROOT / _CADDYFILE).read_text()
 
     def label(self, scenario: str) -> str:
         """The name of this build's results for a scenario."""

@@ -1,4 +1,4 @@
-"""The nodes of a storm, and Caddy with the shipped Caddyfile, without TLS."""
+"""The nodes of a storm, and Caddy with their build's Caddyfile, without TLS."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from tornado.httpclient import AsyncHTTPClient, HTTPClientError
 
 from tests.support.accounts import ask
-from tests.support.balancers import CADDY_GLOBALS, DEPLOY, find_program
+from tests.support.balancers import CADDY_GLOBALS, find_program
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.database_clusters import HOST
 from tests.support.databases import die_with_parent_prefix
@@ -85,11 +85,12 @@ class StormNodes(ClusterProcesses):
 class CaddyProxy(Resource):
     """Serves ``url``. Its admin endpoint is a private Unix socket."""
 
-    def __init__(self, url: str, nodes: StormNodes) -> None:
+    def __init__(self, url: str, nodes: StormNodes, caddyfile: str) -> None:
         if not (program := find_program("caddy")):
             raise BenchError("Caddy is missing; scripts/test --long installs it")
         self._program = program
         self._url = url
+        self._site = caddyfile
         self._file = nodes.folder / "Caddyfile"
         self._env = dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), str(nodes.folder))
         self._env["CHAT_NODES"] = " ".join(map(nodes.address, nodes.nodes))
@@ -102,7 +103,7 @@ class CaddyProxy(Resource):
     def held(self) -> Iterator[None]:
         with tempfile.TemporaryDirectory(dir="/tmp") as short:  # a socket's path is limited
             text = CADDY_GLOBALS.replace("admin off", f"admin unix/{short}/admin")
-            site, name = (DEPLOY / "Caddyfile").read_text(), "{$CHAT_DOMAIN:chat.example.com} {"
+            site, name = self._site, "{$CHAT_DOMAIN:chat.example.com} {"
             assert name in site
             self._file.write_text(text + site.replace(name, f"{self._url} {{\nbind {HOST}"))
             command = (*die_with_parent_prefix(), *self._command("run"))

@@ -115,7 +115,9 @@ class StormStage(contextlib.AsyncExitStack):
         self.enter_context(self.nodes)
         self._url = keys.get("url", self.nodes.url_of["n1"])
         if self.shape.nodes > 1:
-            self.proxy = self.enter_context(CaddyProxy(self._url, self.nodes))
+            self.proxy = self.enter_context(
+                CaddyProxy(self._url, self.nodes, self.build.read_caddyfile())
+            )
             self._pids["proxy"].append(self.proxy.pid)
 
     def _create_database(self, folder: Path) -> str:
