@@ -82,9 +82,10 @@ class _TableScan:
         return rows
 
     def _try_fetch(self, first_id: int, count: int) -> list[Row] | None:
+        rows = None
         with suppress_damage():
-            return self._fetch(first_id, count)
-        return None
+            rows = self._fetch(first_id, count)
+        return rows
 
     def _salvage(self, first_id: int | None) -> Iterator[Row]:
         count = 1

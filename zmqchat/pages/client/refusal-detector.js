@@ -46,7 +46,7 @@ export class RefusalDetector {
     } catch (error) {
       if (!(error instanceof Unreachable) || signal?.aborted) throw error;
       if (error instanceof ProxyRefused && !error.isAmbiguous) throw error.toRefusal();
-      const responses = await Promise.all([...suspectNodes].map(isAccepting));
+      const responses = await Promise.all([...suspectNodes].map((node) => isAccepting(node)));
       if (!responses.includes(true)) throw error;
       streak.count += 1;
       if (streak.count >= MIN_FAILURES && Date.now() - streak.since >= MIN_DURATION_MS) {
