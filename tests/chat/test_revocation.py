@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import functools
+import time
 from collections.abc import AsyncIterator, Callable
 from pathlib import Path
 from typing import Any
@@ -259,6 +260,23 @@ async def test_erasure_of_an_unknown_name_makes_agents_reload(tmp_path: Path) ->
         await site.erase("u1")
         await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         assert erased(desk) == [None]
+
+
+async def test_erasure_of_a_forgotten_conversation_reaches_every_desk(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("zmqchat.chat.messages.feeds.FORGET_AFTER_S", 0.0)
+    async with running_site(tmp_path) as site:
+        desks = [await node.enter(DESK) for node in (site.here, site.there)]
+        customer = await site.here.enter("u1")
+        await site.here.say(customer, "one")
+        customer.leave()
+        real_ns = time.time_ns
+        monkeypatch.setattr(time, "time_ns", lambda: real_ns() + 11 * 10**9)
+        for node in (site.here, site.there):
+            await node.recovery.recheck.run_once()
+        await site.erase("u1")
+        await until("ERASED", lambda: [erased(desk) for desk in desks] == [[None], [None]], str)
 
 
 async def test_customer_never_appears_disabled_during_erasure(

@@ -10,7 +10,7 @@ possible once the case is done.
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 
 import msgspec
 
@@ -56,8 +56,6 @@ from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.tasks import Tasks
 
-MAX_SENT_VERSIONS = 10_000  # cache size; after an eviction, agents may receive a case twice
-
 
 def _name_with_token(agent: Identity) -> str:
     """Return an author's name that shows the program in the thread, the bell and transcripts."""
@@ -101,7 +99,8 @@ class Cases:
         self.deadlines = CaseDeadlines(store, self._tasks, self._push_to_agents)
         # The customers whose ratings are being stored, each with the next rating to store, if any.
         self._pending_ratings: dict[str, tuple[Session, Rate] | None] = {}
-        self._sent_versions: dict[str, int] = {}  # conversation -> last version sent to agents
+        # The last version sent to agents, until `recovery` forgets it with the conversation's feed.
+        self._sent_versions: dict[str, int] = {}
 
     async def act(self, agent: Identity, conversation: str, action: Action) -> tuple[Case, Entry]:
         """Apply an agent's action; raise `Refused` if another agent changed the case first.
@@ -193,6 +192,13 @@ class Cases:
         if any(not session.is_agent for session in self._hub.sessions_by_user(frame.conversation)):
             self._notify_customer(frame)
 
+    @property
+    def sent_versions(self) -> Mapping[str, int]:
+        return self._sent_versions
+
+    def forget(self, conversation: str) -> None:
+        self._sent_versions.pop(conversation, None)
+
     def is_behind(self, conversation: str, version: int) -> bool:
         """Whether local agents have yet to receive this version of a case."""
         return bool(self._hub.agents) and version > self._sent_versions.get(conversation, 0)
@@ -207,8 +213,6 @@ class Cases:
     def _notify_agents(self, conversation: str, version: int, body: bytes) -> None:
         if not self.is_behind(conversation, version):
             return
-        if len(self._sent_versions) >= MAX_SENT_VERSIONS:
-            self._sent_versions.clear()
         self._sent_versions[conversation] = version
         self.deadlines.add(conversation, body)
 

@@ -9,6 +9,8 @@ number in that conversation.
   message stored after the first agent connected to this node.
 - `reorder` decides which message is next. `gaps` reads a message from the store if it does not
   arrive within the reorder window.
+- An idle feed is *forgotten*, and the start of new feeds moves past its last message. So in a
+  conversation without a feed, exactly the messages since that start are still to be delivered.
 """
 
 from __future__ import annotations
@@ -19,6 +21,8 @@ import logging
 import random
 from collections.abc import Callable, Iterable, Sequence
 
+import msgspec
+
 from zmqchat.chat.messages.gaps import MAX_CONCURRENT_READS, GapReader
 from zmqchat.chat.messages.reorder import REORDER_WINDOW_S, Gap, ReorderBuffers
 from zmqchat.chat.messages.trace import DELIVERED, Step, Trace
@@ -27,6 +31,7 @@ from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.cases import Status
+from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.mesh_frames import ChatFrame
 from zmqchat.protocol.names import name_problem
 from zmqchat.store.database import Store
@@ -38,6 +43,8 @@ from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
 
+FORGET_AFTER_S = 3600.0  # without a change; `recovery` waits at least for its look-back
+
 
 class Feeds:
     """Delivers messages in order, and reads missing ones from the store."""
@@ -47,13 +54,14 @@ class Feeds:
     ) -> None:
         self.recovered_count = 0  # number of missed messages recovered from the store
         self.on_recovered: Callable[[], None] = lambda: None
+        self.forgotten_before_ms = 0  # later than every change of a forgotten conversation
         self._store = store
         self._hub = hub
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
         self._erased_hashes: set[str] = set()  # name hashes of erased users
         self._buffers: ReorderBuffers[bytes] = ReorderBuffers()
-        self._agents_since_ms = 0  # when the first agent connected, by the store's clock
+        self._agents_since_ms = 0  # where the agents' new feeds start, by the store's clock
         self._read_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
         self._gap_reader = GapReader(store, self._read_slots, cluster, rng)
         self._timer: asyncio.TimerHandle | None = None
@@ -81,7 +89,7 @@ class Feeds:
     def delivery_start_ms(self, now_ms: int) -> int:
         """Return the time from which to deliver messages if a conversation has no feed yet.
 
-        This is when the first agent connected, or the current time if no agent is connected.
+        This is the current time if no agent is connected.
         """
         return self._agents_since_ms if self._hub.agents else now_ms
 
@@ -170,6 +178,43 @@ class Feeds:
         await self._tasks.cancel()
         await self.heads.stop()
 
+    # Forgetting idle feeds.
+
+    @property
+    def forget_after_s(self) -> float:
+        return FORGET_AFTER_S
+
+    def has_customer(self, conversation: str) -> bool:
+        return bool(self._hub.sessions_by_user(conversation))
+
+    def forget_if_settled(self, state: ConversationVersion) -> bool:
+        """Forget a feed that has delivered exactly the stored messages; else return False.
+
+        All conversations that changed no later than this one must have passed `reconcile`.
+        """
+        conversation, buffers = state.conversation, self._buffers
+        if self.has_customer(conversation) or conversation in self._start_tasks:
+            return False
+        if conversation in buffers and not buffers.is_settled(conversation, state.last_seq):
+            return False
+        buffers.forget(conversation)
+        self.forgotten_before_ms = max(self.forgotten_before_ms, state.updated_at_ms + 1)
+        self._agents_since_ms = max(self._agents_since_ms, self.forgotten_before_ms)
+        return True
+
+    def on_polled(self, settled_ms: int) -> None:
+        """If the database's clock was set back, new messages must not pass for forgotten ones."""
+        self.forgotten_before_ms = min(self.forgotten_before_ms, settled_ms)
+
+    def _may_be_forgotten(self, frame: ChatFrame) -> bool:
+        if not self.forgotten_before_ms:
+            return False
+        try:
+            create_time = msgspec.json.decode(frame.body)["data"]["createTime"]
+            return bool(create_time < iso_time(self.forgotten_before_ms))
+        except (ValueError, KeyError, TypeError, RecursionError, msgspec.DecodeError):
+            return True  # the database decides
+
     # Messages.
 
     def on_message(self, frame: ChatFrame, event: bytes) -> None:
@@ -235,17 +280,19 @@ class Feeds:
         """Start a feed with a message; return False if the message must be ignored.
 
         A message that is published again after a client's retry may be old, so it does not
-        determine the start of the feed.
+        determine the start of the feed. Nor does a frame that was delayed for so long that its
+        message may have been recovered, delivered and forgotten.
         """
         conversation = frame.conversation
+        is_new = not frame.republished and not self._may_be_forgotten(frame)
         if conversation not in self._buffers:
             if name_problem(conversation) is not None or self._is_erased(conversation):
                 return False
-            if frame.seq == 1 and not frame.republished:
+            if frame.seq == 1 and is_new:
                 self._buffers.start(conversation, 0, self._now())
                 return True
         self._follow(conversation)
-        if not frame.republished:
+        if is_new:
             lowest = self._lowest_received_seq.get(conversation, frame.seq)
             self._lowest_received_seq[conversation] = min(lowest, frame.seq)
         return True
@@ -254,13 +301,13 @@ class Feeds:
         self._buffers.expect(conversation)
         task = self._start_tasks.get(conversation)
         if task is None:
-            task = self._tasks.spawn(self._find_start(conversation))
+            # Decide now: the start may move on, and an agent who connects later loads the history.
+            before_ms = self._agents_since_ms if self._hub.agents else None
+            task = self._tasks.spawn(self._find_start(conversation, before_ms))
             self._start_tasks[conversation] = task
         return task
 
-    async def _find_start(self, conversation: str) -> None:
-        # Check for agents before reading. An agent who connects during the read loads the history.
-        before_ms = self._agents_since_ms if self._hub.agents else None
+    async def _find_start(self, conversation: str, before_ms: int | None) -> None:
         try:
             head = await read_with_retry(lambda: self._read_head(conversation, before_ms))
         finally:

@@ -12,6 +12,9 @@ previous recheck. It runs:
 - every `QUICK_RECHECK_S` while a node is unreachable, or while rechecks find missing messages.
 
 `feeds` then waits briefly for the missing messages, and reads those that do not arrive.
+
+Some rechecks end with a *sweep*, which forgets idle conversations: their feeds, and which of their
+cases and rows were sent. Only a successful recheck proves that no older message is still owed.
 """
 
 from __future__ import annotations
@@ -22,6 +25,7 @@ import random
 from collections.abc import Sequence
 
 from zmqchat.chat.cases import Cases
+from zmqchat.chat.lists.rows import RowSender
 from zmqchat.chat.messages.feeds import Feeds
 from zmqchat.chat.messages.frame_tracker import FrameTracker
 from zmqchat.cluster.cluster import Cluster
@@ -39,13 +43,20 @@ BATCH_ROWS = 1000
 CONVERSATIONS_PER_RECHECK = 50  # more if a rotation would take over `RECHECKS_PER_ROTATION`
 MAX_CONVERSATIONS_PER_RECHECK = 500
 RECHECKS_PER_ROTATION = 12
+SWEEPS_PER_IDLE_TIME = 4
 
 
 class Recovery:
     """Checks the database for messages and case versions that this node has not seen."""
 
     def __init__(
-        self, store: Store, feeds: Feeds, cases: Cases, cluster: Cluster, rng: random.Random
+        self,
+        store: Store,
+        feeds: Feeds,
+        cases: Cases,
+        rows: RowSender,
+        cluster: Cluster,
+        rng: random.Random,
     ) -> None:
         self.tracker = FrameTracker()
         self.recheck_count = 0
@@ -53,10 +64,12 @@ class Recovery:
         self._store = store
         self._feeds = feeds
         self._cases = cases
+        self._rows = rows
         self._cluster = cluster
         self._rng = rng
         self._now = asyncio.get_running_loop().time
         self._checked_ms: int | None = None  # database time up to which changes have been checked
+        self._swept_at = self._now()
         self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
         self._follow_up_timer: asyncio.TimerHandle | None = None
@@ -102,10 +115,15 @@ class Recovery:
             return
         self.recheck_count += 1
         now_ms = await self._store.time_ms()
+        self._feeds.on_polled(now_ms - LOOK_BACK_MS)
         checked_ms = self._checked_ms or self._feeds.delivery_start_ms(now_ms)
         await self._recheck_since(min(now_ms, checked_ms) - LOOK_BACK_MS)
         await self._recheck_next_batch()
         self._checked_ms = now_ms
+        idle_s = self._feeds.forget_after_s
+        if self._now() - self._swept_at >= idle_s / SWEEPS_PER_IDLE_TIME:
+            await self._sweep(now_ms - max(round(idle_s * 1000), LOOK_BACK_MS))
+            self._swept_at = self._now()
 
     async def _recheck_since(self, since_ms: int) -> None:
         limit = BATCH_ROWS
@@ -129,10 +147,39 @@ class Recovery:
 
     async def _reconcile(self, states: Sequence[ConversationVersion]) -> None:
         self._feeds.reconcile(states)
-        behind = [
-            state.conversation
-            for state in states
-            if self._cases.is_behind(state.conversation, state.case_version)
-        ]
+        behind = [state.conversation for state in states if self._is_case_owed(state)]
         if behind:
             self._cases.reconcile(await self._store.read(conversations.get_states, behind))
+
+    def _is_case_owed(self, state: ConversationVersion) -> bool:
+        name = state.conversation
+        if not self._cases.is_behind(name, state.case_version):
+            return False
+        is_recent = state.updated_at_ms >= self._feeds.forgotten_before_ms
+        return is_recent or name in self._cases.sent_versions  # forgotten is not "never sent"
+
+    # Sweeps.
+
+    async def _sweep(self, before_ms: int) -> None:
+        known = set(self._feeds.conversations()).union(self._cases.sent_versions)
+        names = [name for name in known if not self._feeds.has_customer(name)]
+        for start in range(0, len(names), BATCH_ROWS):
+            batch = names[start : start + BATCH_ROWS]
+            states = await self._store.read(versions.read, batch)
+            await self._reconcile(states)
+            self._forget_idle(batch, states, before_ms)
+
+    def _forget_idle(
+        self, names: list[str], states: Sequence[ConversationVersion], before_ms: int
+    ) -> None:
+        for state in states:
+            has_changed = self._cases.sent_versions.get(state.conversation, 0) > state.case_version
+            if state.updated_at_ms < before_ms and not has_changed:
+                self._forget_if_settled(state)
+        for name in set(names) - {one.conversation for one in states}:  # erased, or never wrote
+            self._forget_if_settled(ConversationVersion(name, 0, 0, 0))
+
+    def _forget_if_settled(self, state: ConversationVersion) -> None:
+        if self._feeds.forget_if_settled(state):
+            self._cases.forget(state.conversation)
+            self._rows.forget(state.conversation)

@@ -113,6 +113,10 @@ class ReorderBuffers(Generic[T]):
         if buffer.next_seq and buffer.highest >= buffer.next_seq:
             self._read_due_at.setdefault(conversation, now + self._window_s)
 
+    def is_settled(self, conversation: str, last_seq: int) -> bool:
+        """Whether delivery has ended exactly at ``last_seq``, without a gap or a pending read."""
+        return self.next_seq(conversation) == last_seq + 1 and conversation not in self._read_due_at
+
     def has_gaps(self) -> bool:
         return bool(self._read_due_at)
 
