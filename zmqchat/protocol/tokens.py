@@ -176,6 +176,10 @@ class BadToken(Exception):  # noqa: N818 - an Error suffix would add nothing
     """An invalid token. The message is safe to log: it never quotes the token."""
 
 
+class ExpiredToken(BadToken):
+    """A correctly signed token whose lifetime has ended."""
+
+
 Token = TypeVar("Token", UserToken, FileToken, Ticket)
 
 
@@ -201,7 +205,7 @@ class Tokens:
                 raise
             return self._previous.read(purpose, kind, text, now_ms)
         if token.exp * 1000 <= now_ms:
-            raise BadToken(f"expired {purpose} token")
+            raise ExpiredToken(f"expired {purpose} token")
         if name_problem(token.sub) is not None:
             raise BadToken(f"{purpose} token with an invalid account name")
         return token

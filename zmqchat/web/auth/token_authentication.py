@@ -35,6 +35,7 @@ from zmqchat.protocol.tokens import (
     FILE_TOKEN_LIFETIME_S,
     TICKET_LIFETIME_S,
     BadToken,
+    ExpiredToken,
     FileToken,
     Purpose,
     Ticket,
@@ -175,6 +176,8 @@ class TokenAuthenticator:
         except BadToken as identity_error:
             try:
                 return self.read_token(Purpose.BEARER, text)
+            except ExpiredToken:
+                raise
             except BadToken:
                 raise identity_error from None
 
