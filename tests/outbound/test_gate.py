@@ -112,3 +112,14 @@ async def test_a_cancelled_item_frees_its_place(monkeypatch):
         await attempts.start("abcd")
         attempts.tasks[2].cancel()
         assert await attempts.end("a", attempts.gate.recover) == "bd"
+
+
+async def test_a_recently_failed_item_stays_known_when_many_have_failed(monkeypatch):
+    monkeypatch.setattr(gate_module, "MAX_FAILED_ITEMS", 2)
+    async with controlled(monkeypatch) as attempts:
+        for item in ("oldest", "bad", "newest"):
+            attempts.gate.item_failed(item)
+        attempts.now_s += MAX_PAUSE_S
+        attempts.gate.recover()
+        attempts.gate.item_failed("bad")
+        assert await attempts.start("ab") == "ab"

@@ -41,7 +41,7 @@ class Gate:
         self._pause_s = 0.0  # 0 while the receiver works
         self._paused_until = 0.0  # time.monotonic()
         self._held_until = 0.0  # likewise
-        self._failed_items: set[Hashable] = set()
+        self._failed_items: dict[Hashable, None] = {}  # oldest first
         self._waiting: set[tuple[Priority, int]] = set()
         self._numbers = itertools.count()
         self._changed = asyncio.Event()
@@ -105,8 +105,8 @@ class Gate:
             self._pause(min(self._pause_s, MAX_ITEM_PAUSE_S))
             return
         if len(self._failed_items) >= MAX_FAILED_ITEMS:
-            self._failed_items.clear()
-        self._failed_items.add(item)
+            del self._failed_items[next(iter(self._failed_items))]
+        self._failed_items[item] = None
         self._pause(min(self._pause_s + PAUSE_STEP_S, MAX_ITEM_PAUSE_S))
 
     def _pause(self, pause_s: float) -> None:

@@ -45,7 +45,7 @@ class Reporter:
     """
 
     def __init__(self) -> None:
-        self._logged: dict[str, _Logged] = {}
+        self._logged: dict[str, _Logged] = {}  # least recently used first
 
     def report(self, attempt: Attempt, receiver: str, result: SendResult, code: str = "") -> None:
         """End an attempt; ``receiver`` is its name in the log, ``code`` that of a failure."""
@@ -59,9 +59,10 @@ class Reporter:
         self._log(receiver, None if result.ok else clean_cause(result.summary))
 
     def _log(self, receiver: str, cause: str | None) -> None:
+        logged, now = self._logged.pop(receiver, _Logged()), time.monotonic()
+        self._logged[receiver] = logged
         if len(self._logged) > MAX_RECEIVERS:
-            self._logged.clear()
-        logged, now = self._logged.setdefault(receiver, _Logged()), time.monotonic()
+            del self._logged[next(iter(self._logged))]
         if cause == logged.cause:
             return
         if cause is None:

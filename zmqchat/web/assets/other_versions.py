@@ -67,7 +67,7 @@ class OtherVersions:
                 and (file := await _fetch(node, path, self._tls)) is not None
             ):
                 if len(self._files) >= MAX_FILES:
-                    self._files.clear()
+                    del self._files[next(iter(self._files))]
                 self._files[path] = file
                 return file
         return None
