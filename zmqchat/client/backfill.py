@@ -4,6 +4,9 @@ To *resume* a conversation is to ask the node for the messages after a given *se
 number in its conversation). A customer's client resumes its only conversation; an agent's client
 first requests the list of changed conversations. The client reads the history over REST instead if
 the node cannot resume, or if the client has not seen the conversation before.
+
+That list would cover the whole previous connection, which can last for months. So an agent's client
+*checks* it daily, and notes the conversations in which it is behind.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ import asyncio
 import collections
 import datetime
 import logging
-from collections.abc import Callable, Iterable
+from collections.abc import AsyncIterator, Callable, Iterable
 
 import msgspec
 from msgspec.json import Decoder
@@ -21,7 +24,7 @@ from zmqchat.client.events import Welcome
 from zmqchat.client.ordering import MessageOrder
 from zmqchat.client.rest import PAGE_SIZE, Rest, RestResponse
 from zmqchat.client.session import NodeSession
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, Refused, ZmqchatError
 from zmqchat.protocol.client_events import (
     MAX_NUMBER,
     Message,
@@ -38,6 +41,9 @@ LOOK_BACK_MS = 10_000  # a change may become visible up to this long after its t
 # taken for duplicates. So after a change of the epoch, the client reads this far back.
 REREAD_MS = 600_000
 MAX_REMEMBERED = 10_000  # delivered messages, which it then skips
+CHECK_INTERVAL_S = 24 * 3600.0
+CHECK_AFTER_MESSAGES = 1000  # with fewer, the list is short, and an idle client sends no request
+CHECK_OVERLAP_MS = 24 * 3600 * 1000  # a check sees no edits, and a resume repeats a day of them
 
 
 class _ConversationRow(msgspec.Struct, rename="camel"):
@@ -70,11 +76,15 @@ class Backfill:
         self._epoch = ""  # identifies the database that the known seqs belong to
         self._order = MessageOrder()
         self._gaps: asyncio.Queue[str] = asyncio.Queue()
+        self._checked_ms = 0  # messages that were missed before this time are in `_behind`
+        self._behind: dict[str, int] = {}  # conversation -> its newest seq
+        self._unchecked_count = 0  # messages delivered since the last check
 
     def on_connected(self, welcome: Welcome) -> None:
         """Handle a new connection, which now receives live messages."""
         if self._epoch != welcome.database_epoch:  # seqs from a different database are invalid
             self._order.forget()
+            self._checked_ms, self._behind = 0, {}
             self._epoch = welcome.database_epoch
             if self._since_ms is not None:
                 self._since_ms = self._find_reread_start_ms()
@@ -94,6 +104,7 @@ class Backfill:
             self._delivered[message.id] = message.create_time
             if len(self._delivered) > MAX_REMEMBERED:
                 self._delivered.popitem(last=False)
+        self._unchecked_count += len(new)
         self._on_messages(new)
 
     def add_live(self, message: Message) -> None:
@@ -108,6 +119,7 @@ class Backfill:
         """Forget an erased or hidden conversation."""
         if conversation is not None:
             self._order.forget(conversation)
+            self._behind.pop(conversation, None)
 
     async def run(self, session: NodeSession) -> None:
         """Fetch all missed messages, then fill gaps in the live messages, until cancelled."""
@@ -118,9 +130,11 @@ class Backfill:
         else:
             last_seqs = {welcome.user: MAX_NUMBER}
             if welcome.role != Role.CUSTOMER:
-                last_seqs = await self._fetch_changed_conversations(session, self._since_ms)
+                changed = await self._fetch_changed_conversations(session, self._list_start_ms)
+                last_seqs = self._behind | changed
             for conversation, seq in last_seqs.items():
                 await self._recover(session, conversation, seq)
+            self._checked_ms, self._behind = 0, {}
             # Never advance past the connection time: the node may be cut off from its peers.
             self._since_ms = max(self._since_ms, welcome.time - LOOK_BACK_MS)
         self._deliver(self._order.end_backfill())
@@ -133,6 +147,30 @@ class Backfill:
             if self._order.is_complete:
                 self._received_until_ms = session.received_until_ms
 
+    async def check_periodically(self, session: NodeSession) -> None:
+        """Keep the next backfill short, until cancelled."""
+        is_agent = (await session.welcome()).role != Role.CUSTOMER
+        while True:
+            await asyncio.sleep(CHECK_INTERVAL_S)
+            if is_agent and self._unchecked_count >= CHECK_AFTER_MESSAGES:
+                try:
+                    await self._check(session.received_until_ms)
+                except ZmqchatError as error:
+                    log.info("cannot check for missed messages, will retry: %s", error)
+
+    async def _check(self, now_ms: int) -> None:
+        async for rows in self._list_changed(self._list_start_ms):
+            self._behind = {
+                conversation: seq
+                for conversation, seq in (self._behind | rows).items()
+                if seq > (self._order.last_seq(conversation) or 0)
+            }
+        self._checked_ms, self._unchecked_count = now_ms, 0
+
+    @property
+    def _list_start_ms(self) -> int:
+        return max(self._since_ms or 0, self._checked_ms - CHECK_OVERLAP_MS)
+
     async def _fetch_changed_conversations(
         self, session: NodeSession, since_ms: int
     ) -> dict[str, int]:
@@ -140,16 +178,22 @@ class Backfill:
         resumed = await session.resume(ResumeHeads(since_ms))
         if resumed.complete:
             return {head.conversation: head.seq for head in resumed.heads}
-        earliest = iso_time(max(0, since_ms - LOOK_BACK_MS))
         last_seqs: dict[str, int] = {}
+        async for rows in self._list_changed(since_ms):
+            last_seqs |= rows
+        return last_seqs
+
+    async def _list_changed(self, since_ms: int) -> AsyncIterator[dict[str, int]]:
+        """Yield the newest seqs over REST, in pages. The last page can include earlier changes."""
+        earliest = iso_time(max(0, since_ms - LOOK_BACK_MS))
         cursor = ""
         while True:  # the list is sorted by last change, newest first
             page = await self._rest.request(
                 "/api/conversations", _ROWS, limit=PAGE_SIZE, before=cursor
             )
-            last_seqs |= {row.conversation: row.last_seq for row in page.data}
+            yield {row.conversation: row.last_seq for row in page.data}
             if not page.has_more or page.data[-1].updated_at < earliest:
-                return last_seqs
+                return
             cursor = page.data[-1].cursor
 
     async def _recover(self, session: NodeSession, conversation: str, seq: int) -> None:

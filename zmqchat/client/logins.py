@@ -14,11 +14,12 @@ from zmqchat.errors import Unreachable
 class LoginResult(msgspec.Struct, frozen=True):
     """The account name and a token that is valid on all nodes.
 
-    ``token`` is None if the node set a cookie instead.
+    ``token`` is None if the node set a cookie instead, which POST requests prove with ``xsrf``.
     """
 
     user: str
     token: str | None = None
+    xsrf: str | None = None
 
 
 LoginRequest = Callable[[str, object, str | None], Awaitable[LoginResult]]  # path, body, token

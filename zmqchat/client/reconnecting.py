@@ -110,6 +110,7 @@ class Reconnector:
             session.keep_alive(),
             session.close_on_drain(),
             self._backfill.run(session),
+            self._backfill.check_periodically(session),
         )
         tasks = [asyncio.ensure_future(coroutine) for coroutine in coroutines]
         try:

@@ -96,6 +96,10 @@ class Rest:
         self.user = ""  # empty until `log_in` succeeds
         self.token: str | None = None  # valid on all nodes; None if a cookie is used instead
         self._login = login
+        self._xsrf_tokens: dict[str | None, str] = {}  # by host, like their cookies
+        # By URL, so that an unresponsive node delays no login at another one.
+        self._login_locks = collections.defaultdict[str, asyncio.Lock](asyncio.Lock)
+        self._login_counts = collections.Counter[str]()
         self._session = ClientSession(
             connector=TCPConnector(ssl=tls or True),
             cookie_jar=CookieJar(unsafe=True),  # accept cookies from IP addresses
@@ -154,13 +158,16 @@ class Rest:
     async def _request_signed_in(
         self, url: str, target: str, decoder: Decoder[T], body: object
     ) -> T:
+        login_count = self._login_counts[url]
         try:
             return await self._request(url, target, decoder, body, self.token)
         except Refused as error:
             if error.code is not ErrorCode.UNAUTHENTICATED:
                 raise
         # Log in again: a bearer token expires after hours, and a cookie works on one node only.
-        await self._log_in(url)
+        async with self._login_locks[url]:
+            if self._login_counts[url] == login_count:  # concurrent requests share one login
+                await self._log_in(url)
         return await self._request(url, target, decoder, body, self.token)
 
     async def _with_failover(self, request: Callable[[str], Awaitable[T]]) -> T:
@@ -187,6 +194,9 @@ class Rest:
 
         identity = await self._login.log_in(request)
         self.user, self.token = identity.user, identity.token
+        self._login_counts[url] += 1
+        if identity.xsrf is not None:
+            self._xsrf_tokens[URL(url).host] = identity.xsrf
         if isinstance(self._login, Visitor) and identity.token is not None:
             self._login = Token(identity.token)  # the next login must not create another visitor
 
@@ -202,6 +212,8 @@ class Rest:
         if self.is_closed:
             raise Unreachable("the client is closed")
         headers = {} if token is None else {"Authorization": f"Bearer {token}"}
+        if token is None and (xsrf := self._xsrf_tokens.get(URL(url).host)):
+            headers["X-XSRF-Token"] = xsrf
         try:
             async with self._session.request(
                 "GET" if body is None else "POST",
