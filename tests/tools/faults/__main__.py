@@ -22,6 +22,7 @@ from tests.tools.faults.browsers.faults import BROWSER_FAULTS
 from tests.tools.faults.browsers.run import BrowserPlan, run_browsers
 from tests.tools.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
 from tests.tools.faults.faults import FAULTS, possible
+from tests.tools.faults.forgetful_node import forgetting_after
 from tests.tools.faults.mail.faults import MAIL_FAULTS
 from tests.tools.faults.mail.run import MailPlan, run_mail
 from tests.tools.faults.report import as_data, show
@@ -68,7 +69,10 @@ def fit_to_duration(faults: Sequence[str], minutes: float, console: Console) -> 
 def run(
     database: Database, folder: Path, plan: Plan, nodes: int, forwarders: int, console: Console
 ) -> dict[str, Any]:
-    with Site(folder, database, nodes=nodes, forwarders=forwarders, wires=True) as site:
+    argv = forgetting_after(plan.forget_after_s) if plan.forget_after_s else None
+    with Site(
+        folder, database, nodes=nodes, forwarders=forwarders, wires=True, own_argv=argv
+    ) as site:
         for name, reason in site.missing.items():
             console.print(f"skipped: {name}, {reason}")
         faults = possible(site, plan.faults)
@@ -146,6 +150,11 @@ def run_with_browsers(folder: Path, plan: BrowserPlan) -> dict[str, Any]:
     help="Messages per client in a burst.",
 )
 @click.option(
+    "--forget-after",
+    type=click.FloatRange(2),
+    help="Seconds until nodes forget an idle conversation. The run fails if none is forgotten.",
+)
+@click.option(
     "--json", "file", type=click.Path(path_type=Path), help="Write the results to this file."
 )
 def main(
@@ -162,6 +171,7 @@ def main(
     forwarders: int,
     clients: int,
     burst: int,
+    forget_after: float | None,
     file: Path | None,
 ) -> None:
     """Inject random faults into a local cluster, and verify message delivery.
@@ -187,6 +197,8 @@ def main(
     """
     if browsers:
         refuse_other_options(click.get_current_context())
+    if mails and forget_after:
+        raise click.UsageError("--forget-after cannot be combined with --mails")
     console = Console()
     if database in MYSQL:
         try:
@@ -206,7 +218,7 @@ def main(
             figures = run_with_mail(place, Path(folder), mail_plan, console)
         else:
             faults = fit_to_duration(only, minutes, console)
-            plan = Plan(seed, minutes * 60, every, clients, burst, faults)
+            plan = Plan(seed, minutes * 60, every, clients, burst, faults, forget_after)
             figures = run(place, Path(folder), plan, nodes, forwarders, console)
     if file is not None:
         file.write_text(json.dumps(figures, indent=2) + "\n")

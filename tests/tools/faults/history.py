@@ -80,6 +80,7 @@ class History:
         self.sent_at: dict[str, float] = {}  # by text
         self.acked_at: dict[str, float] = {}
         self.held_up_s: list[float] = []  # how long each frozen node blocked the others
+        self.forgotten: int | None = None  # idle conversations, if the run must forget some
         self.presence_after_s: float | None = None  # until it was right, once a host had returned
 
     def observer(self, name: str, sees: str | None = None) -> Observer:

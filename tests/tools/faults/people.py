@@ -129,10 +129,11 @@ class Customer(Person):
         history: History,
         urls: Callable[[], Mapping[str, str]],
         rng: random.Random,
+        paces_s: Sequence[tuple[float, float]] = PACES_S,
     ) -> None:
         super().__init__(user, history, urls, rng, sees=user)
         self._count = 0
-        self._pace_s = rng.choice(PACES_S)
+        self._pace_s = rng.choice(paces_s)
 
     async def write(self) -> None:
         """Send messages at this customer's pace, until cancelled.

@@ -40,6 +40,7 @@ def as_data(outcome: Outcome) -> dict[str, Any]:
         "shown_after_ack_s": _spread(delays),
         "held_up_by_frozen_node_s": _spread(sorted(history.held_up_s) or [0.0]),
         "presence_right_after_s": history.presence_after_s,
+        "conversations_forgotten": history.forgotten,
         "caught_up_after_s": outcome.caught_up_s,
         "good": outcome.good,
     }
@@ -105,6 +106,8 @@ def complaints(outcome: Outcome) -> Iterable[str]:
     """Describe the violations, with a few examples of each kind."""
     if outcome.caught_up_s is None:
         yield f"messages were still missing {QUIET_S:g} s after the last repair"
+    if outcome.history.forgotten == 0:
+        yield "no conversation was forgotten; run for longer, or with more clients"
     if outcome.is_presence_late:
         yield f"presence was still wrong {PRESENCE_WITHIN_S:g} s after a silent host had returned"
     for seconds in outcome.history.held_up_s:

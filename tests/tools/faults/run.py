@@ -14,12 +14,15 @@ from typing import NamedTuple
 
 from tests.tools.faults.checker import Verdict, check
 from tests.tools.faults.faults import FAULTS
+from tests.tools.faults.forgetful_node import count_forgotten
 from tests.tools.faults.held_locks import RECOVERY_S
 from tests.tools.faults.history import History
-from tests.tools.faults.people import Customer, Desk, Person
+from tests.tools.faults.people import PACES_S, Customer, Desk, Person
 from tests.tools.faults.scene import Scene
 from tests.tools.faults.silent_host import PRESENCE_WITHIN_S, SILENT_HOST
 from tests.tools.faults.site import Site, Taken
+from zmqchat.chat.messages.recovery import RECHECK_S
+from zmqchat.store.db.records import LOOK_BACK_MS
 
 READY_S = 30.0  # timeout for all clients to connect
 QUIET_S = 60.0  # timeout for all clients to catch up after the last repair
@@ -36,6 +39,15 @@ class Plan(NamedTuple):
     customers: int = 60
     burst: int = 200
     faults: Sequence[str] = tuple(FAULTS)
+    forget_after_s: float | None = None  # the nodes' `FORGET_AFTER_S`, if it is shortened
+
+    @property
+    def paces_s(self) -> Sequence[tuple[float, float]]:
+        """Some customers pause until about the poll that forgets them."""
+        if self.forget_after_s is None:
+            return PACES_S
+        earliest_s = max(self.forget_after_s, LOOK_BACK_MS / 1000)
+        return (*PACES_S, (earliest_s, earliest_s + 4 * RECHECK_S))
 
 
 class Broken(NamedTuple):
@@ -66,7 +78,7 @@ class Outcome(NamedTuple):
         """Whether every promise was kept."""
         is_held_up = max(self.history.held_up_s, default=0) > RECOVERY_S
         is_late = self.caught_up_s is None or is_held_up or self.is_presence_late
-        return self.verdict.clean and not is_late
+        return self.verdict.clean and not is_late and self.history.forgotten != 0
 
 
 class Warnings(logging.Handler):
@@ -95,7 +107,7 @@ class Run:
 
         self._desk = Desk(self.history, site.urls, rng())
         self._customers = [
-            Customer(f"u{number:02}", self.history, site.urls, rng())
+            Customer(f"u{number:02}", self.history, site.urls, rng(), plan.paces_s)
             for number in range(1, plan.customers + 1)
         ]
         self._people: list[Person] = [self._desk, *self._customers]
@@ -117,6 +129,8 @@ class Run:
             writing = [group.create_task(one.write()) for one in self._customers]
             async with asyncio.TaskGroup() as faults:
                 await self._inject_faults(faults)
+                if self._plan.forget_after_s:  # counted now, while the customers still return
+                    self.history.forgotten = count_forgotten(self._site.cluster)
                 # The last messages are sent while a fault is still active.
                 for task in writing:
                     task.cancel()

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from tests.support.cluster_processes import ClusterProcesses
+from tests.support.cluster_processes import ClusterProcesses, OwnArgv
 from tests.support.resource import Resource
 from tests.tools.faults.databases import Database
 from tests.tools.faults.links import HOST, Link, Network
@@ -47,6 +47,7 @@ class Site(Resource):
         lossy: bool = False,
         shared: bool = False,
         wires: bool = False,
+        own_argv: OwnArgv | None = None,
         **settings: Any,
     ) -> None:
         self.database = database
@@ -64,6 +65,7 @@ class Site(Resource):
             **settings,
         )
         self._lossy = lossy
+        self._inner_argv = own_argv
         self._links: dict[tuple[str, str, str], Link] = {}  # by node, forwarder and end
         self.database_links: dict[str, Link] = {}  # by node; none if the database is a file
         self.wires: dict[str, Wire] = {}  # by node
@@ -168,5 +170,7 @@ class Site(Resource):
 
     def _own_argv(self, node: str, argv: Sequence[str]) -> Sequence[str]:
         """Start a node in its own network, if it has one; that is beyond loopback."""
+        if self._inner_argv is not None:
+            argv = self._inner_argv(node, argv)
         wire = self.wires.get(node)
         return argv if wire is None else (*wire.inside, *argv, "--insecure")
