@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from collections import defaultdict
 
 import pytest
 
@@ -11,6 +12,8 @@ from tests.support.processes import PATIENCE_S, ROOT
 from tests.tools.bench import report
 from tests.tools.bench.builds import Build
 from tests.tools.bench.cluster import comparison, simulated_desks
+from tests.tools.bench.cluster.ageing.run import OLD, QUICK_AGEING, RESTARTED, YOUNG, Ageing
+from tests.tools.bench.cluster.ageing.table import ageing_table
 from tests.tools.bench.cluster.page_views import find_chromium
 from tests.tools.bench.cluster.scenarios import Plan
 from tests.tools.bench.cluster.storms.figures import subtract_calm, summarize
@@ -124,6 +127,28 @@ def test_storms_heal_and_print_their_tables(storms, tmp_path):
             pytest.skip(needed.MISSING)
     output = run_quickly(",".join(storms), tmp_path)
     assert output.count("at the time limit | - | 0 |") == len(storms), output
+
+
+def test_an_old_clusters_memory_is_compared_with_its_youth_and_its_costs_with_a_restart():
+    stages = {YOUNG: 10, OLD: 30, RESTARTED: 20}
+    result = {
+        stage: defaultdict(lambda value=value: report.Spread(value, value, value))
+        for stage, value in stages.items()
+    }
+    table = "\n".join(ageing_table(result))
+    assert "MB | 10.0 | 30.0 | 20.0 | 3.00 (at 10 = 1) |" in table
+    assert "statements per conversation | 10.0 | 30.0 | 20.0 | 1.50 (restarted = 1) |" in table
+
+
+@pytest.mark.cluster
+@pytest.mark.long
+async def test_an_ageing_cluster_forgets_all_conversations_and_repeats_nothing(tmp_path):
+    run = await Ageing(QUICK_AGEING, tmp_path, print).measure()
+    result = report.summary([run])
+    assert not report.faults(result)
+    assert run[OLD]["returns"] == 19
+    assert run[RESTARTED]["statements_each"] > 0
+    assert "| old cases among them | 0 | 0 | 0 | - |" in list(ageing_table(result))
 
 
 def run_quickly(only, folder):

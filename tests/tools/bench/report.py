@@ -27,6 +27,7 @@ FAULTS = (
     "not_posted",
     "errors",
     "disconnects",
+    "old_cases",
 )
 # The figure by which builds are compared, by scenario.
 _COMPARED = {

@@ -15,13 +15,15 @@ from tests.support.release_commits import RELEASES
 from tests.tools.bench import report
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster import comparison
-from tests.tools.bench.cluster.scenarios import EVERYDAY, NAMES, ClusterBench, Plan
+from tests.tools.bench.cluster.ageing.run import QUICK_AGEING, AgeingPlan
+from tests.tools.bench.cluster.ageing.table import ageing_table
+from tests.tools.bench.cluster.scenarios import EVERYDAY, KNOWN, NAMES, ClusterBench, Plan
 from tests.tools.bench.cluster.storms.run import StormPlan
 from tests.tools.bench.workspace import workspace
 
 _QUICK = Plan(runs=1, seconds=1, nodes=2, team_size=2, teams=3)
 _QUICK = _QUICK._replace(untouched=5, chats=5, closed=2, warm_up=200)
-_QUICK = _QUICK._replace(conversations=4, sqlite_agents=2, mails=2)
+_QUICK = _QUICK._replace(conversations=4, sqlite_agents=2, mails=2, ageing=QUICK_AGEING)
 _QUICK_STORMS = StormPlan(desks=4, widgets=8, storm_teams=2, storm_chats=2)
 _QUICK = _QUICK._replace(storms=_QUICK_STORMS._replace(storm_seconds=4, surge_seconds=4))
 _FOLDER = click.Path(path_type=Path, file_okay=False)
@@ -32,8 +34,8 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
     if value is None:
         return list(NAMES)
     names = [name.strip() for name in value.replace("everyday", ",".join(EVERYDAY)).split(",")]
-    if unknown := [name for name in names if name not in NAMES]:
-        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(NAMES)}")
+    if unknown := [name for name in names if name not in KNOWN]:
+        raise click.BadParameter(f"{unknown[0]!r} is not one of {', '.join(KNOWN)}")
     return list(dict.fromkeys(names))
 
 
@@ -42,7 +44,7 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
     "--only",
     callback=_chosen,
     metavar="NAMES",
-    help=f"Any of {', '.join(NAMES)}; everyday is the first {len(EVERYDAY)}.",
+    help=f"Any of {', '.join(KNOWN)}; everyday is the first {len(EVERYDAY)}.",
 )
 @click.option(
     "--build",
@@ -74,6 +76,8 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
 @click.option("--surge-factor", type=click.FloatRange(0.1), help="Times the capacity. [3]")
 @click.option("--heal-seconds", type=click.FloatRange(0), help="Time limit after either. [120]")
 @click.option("--profile", type=_FOLDER, help="Record a node's stacks there, with py-spy.")
+@click.option("--age", type=click.IntRange(100), help="Conversations in ageing. [100000]")
+@click.option("--idle-seconds", type=click.FloatRange(0.1), help="Per stage of ageing. [30]")
 @click.option("--quick", is_flag=True, help="One tiny run, as a smoke test.")
 @click.option("--folder", type=_FOLDER, help="Database folder.")
 @click.option("--json", "file", type=_FILE, help="Add each run's figures to this file.")
@@ -88,7 +92,9 @@ def main(
     """Measure what working agents and their customers cost a cluster on this machine."""
     given = {name: value for name, value in options.items() if value is not None}
     sizes = {name: given.pop(name) for name in StormPlan._fields if name in given}
+    ages = {name: given.pop(name) for name in AgeingPlan._fields if name in given}
     plan = _QUICK if quick else Plan()
+    plan = plan._replace(ageing=plan.ageing._replace(**ages))
     plan = plan._replace(storms=plan.storms._replace(**sizes), **given)
     if plan.profile and not shutil.which("py-spy"):
         raise click.BadParameter("py-spy is not on the PATH", param_hint="--profile")
@@ -111,7 +117,7 @@ def main(
     print(*comparison.conditions(result, plan), "", sep="\n")
     for other in others:
         print(*comparison.storm_tables(bench.runs, other), sep="\n")
-    print(*comparison.sizing(result, plan), sep="\n")
+    print(*comparison.sizing(result, plan), *ageing_table(result), sep="\n")
     if file:
         runs = [old | new for old, new in zip(saved, bench.runs, strict=True)]
         file.parent.mkdir(parents=True, exist_ok=True)

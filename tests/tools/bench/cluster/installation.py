@@ -31,7 +31,7 @@ T = TypeVar("T")
 SHOP = "https://shop.example"
 _AT_ONCE = 20  # while setting up
 DESKS_PER_PROCESS = 125
-_UNINDEXED = (
+UNINDEXED = (
     "SELECT (SELECT count(*) FROM message) - (SELECT coalesce(sum(seq), 0) FROM search_mark)"
 )
 _CLOSE_YESTERDAY = (
@@ -153,8 +153,8 @@ class Installation:
         return int(self._execute(sql)[0][-1])
 
     async def await_index(self) -> None:
-        await settle(lambda: self.query(_UNINDEXED), poll_s=0.25, stall_s=30)
-        if count := self.query(_UNINDEXED):
+        await settle(lambda: self.query(UNINDEXED), poll_s=0.25, stall_s=30)
+        if count := self.query(UNINDEXED):
             raise BenchError(f"the search index lacks {count} messages")
 
     async def read_counters(self) -> Figures:

@@ -21,6 +21,7 @@ from tests.support.browser.sites import SECRET, shop_server
 from tests.support.mail_servers import MailServers
 from tests.tools.bench import scenarios
 from tests.tools.bench.builds import CHECKOUT, Build
+from tests.tools.bench.cluster.ageing.run import Ageing, AgeingPlan
 from tests.tools.bench.cluster.installation import CopiedServer, CountedFile, Installation, Shape
 from tests.tools.bench.cluster.loads import KINDS, Conversations, MailQueue, Messages, Notes
 from tests.tools.bench.cluster.page_views import PageViews, run_chromium
@@ -33,6 +34,7 @@ from tests.tools.bench.settings import Settings
 
 EVERYDAY = ("sqlite", "mariadb", "next", "steady", "burst")
 NAMES = (*EVERYDAY, "shared", "notes", "messages", "sparse", "views", "teams", *FAILOVERS, "surge")
+KNOWN = (*NAMES, "ageing")  # which runs only on request
 PEERS = (Build("socketio_search"), Build("socketio_spaced"))
 SPARSE_PER_S = 1  # messages; too few to share a commit or a read
 _NOTES_PER_S = 4
@@ -61,6 +63,7 @@ class Plan(NamedTuple):
     peers: bool = False
     profile: Path | None = None
     storms: StormPlan = StormPlan()
+    ageing: AgeingPlan = AgeingPlan()
 
     @property
     def failovers(self) -> list[str]:
@@ -100,6 +103,8 @@ class ClusterBench:
             self._relay("steady", [*self._builds, *(PEERS if self._plan.peers else ())])
         elif name == "burst":
             self._relay("windowed", list(self._builds))
+        elif name == "ageing":
+            self._age()
         elif name == "surge":
             uvloop.run(self._storms([name]))
         elif name not in FAILOVERS:
@@ -107,6 +112,13 @@ class ClusterBench:
         elif name == self._plan.failovers[0]:  # the others share its installations
             _require_mariadb()
             uvloop.run(self._storms(self._plan.failovers))
+
+    def _age(self) -> None:
+        """Only this checkout, and only once: each run gets the same figures."""
+        with tempfile.TemporaryDirectory(dir=self._folder) as folder:
+            found = uvloop.run(Ageing(self._plan.ageing, Path(folder), self._log).measure())
+        for run in self.runs:
+            run.update(found)
 
     async def _storms(self, names: Sequence[str]) -> None:
         builds = list(self._builds)
