@@ -194,14 +194,16 @@ async def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> 
 async def test_changes_during_a_database_outage_are_found_later(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
-    monkeypatch.setattr(zmqchat.chat.revocation, "LOOK_BACK_MS", 0)
+    monkeypatch.setattr(zmqchat.chat.revocation, "ACCOUNT_LOOK_BACK_MS", 0)
     async with running_site(tmp_path) as site:
         await site.add("u1", role=Role.CUSTOMER)
         customer = await site.here.enter("u1")
         site.there.revocation.recheck.run_soon()
         revocation = site.here.revocation
         revocation.recheck.run_soon()
-        await until("a recheck", lambda: revocation._checked_ms is not None, lambda: revocation)
+        await until(
+            "a recheck", lambda: revocation._position.checked_ms is not None, lambda: revocation
+        )
         read = site.here.store.read
 
         async def away(*_: object) -> Any:

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import time
-
+from zmqchat.chat.poll_position import PollPosition
 from zmqchat.chat.polls import DatabasePolls
 from zmqchat.chat.sessions.hub import Hub
 from zmqchat.protocol.client_frames import hidden_frame
@@ -19,19 +18,19 @@ class ImportWatcher:
         self.recheck = polls.add("check for imports", self.check)
         self._store = store
         self._hub = hub
-        self._known_until_ms = _settled_ms()
+        self._position = PollPosition(store.time_ms, LOOK_BACK_MS)
+        self._known_until_ms: int | None = None
 
     async def check(self) -> None:
         if not self._hub.agents:
-            self._known_until_ms = _settled_ms()  # a desk loads its lists when it connects
+            self._position.skip()  # a desk loads its lists when it connects
+            self._known_until_ms = None
             return
+        if self._known_until_ms is None:  # from then on, an import is found however late it commits
+            self._known_until_ms = (await self._position.begin()).since_ms
         imported_ms = await self._store.read(imported.last_import_ms)
         if imported_ms > self._known_until_ms:
             self._known_until_ms = imported_ms
             for session in list(self._hub.agents):
                 if session.v1:
                     session.push(hidden_frame(None))
-
-
-def _settled_ms() -> int:
-    return time.time_ns() // 1_000_000 - LOOK_BACK_MS

@@ -4,8 +4,8 @@ Every user's account is also checked when the user connects.
 
 CLI commands change only the database, and a sign-out reaches only one node. Every node therefore
 polls for changed accounts every `ACCOUNT_RECHECK_S`, and also when the store rejects a write by a
-disabled or erased account. The query covers the last `LOOK_BACK_MS`, which exceeds the lifetime of
-connection tickets, to catch sessions that were authorized just before the change.
+disabled or erased account. The query covers the last `ACCOUNT_LOOK_BACK_MS`, which exceeds the
+lifetime of connection tickets, to catch sessions that were authorized just before the change.
 
 The database stores only a hash of an erased user's name. The hash is matched against the names
 known to this node. If no name matches, agents get an ERASED event without a name, and reload.
@@ -19,6 +19,7 @@ import random
 
 from zmqchat.chat.lists.desk_lists import DeskLists
 from zmqchat.chat.messages.feeds import Feeds
+from zmqchat.chat.poll_position import PollPosition
 from zmqchat.chat.sessions.event_filter import EventFilter
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.config import Config
@@ -35,7 +36,7 @@ from zmqchat.tasks import PeriodicTask, Tasks, jittered
 log = logging.getLogger(__name__)
 
 ACCOUNT_RECHECK_S = 5.0
-LOOK_BACK_MS = 2 * TICKET_LIFETIME_S * 1000
+ACCOUNT_LOOK_BACK_MS = 2 * TICKET_LIFETIME_S * 1000
 HASH_BATCH_SIZE = 1000  # names hashed per event-loop iteration
 
 
@@ -67,7 +68,7 @@ class Revocation:
         self._lists = lists
         self._node = node
         self._should_check_passwords = should_check_passwords
-        self._checked_ms: int | None = None  # database time up to which changes were handled
+        self._position = PollPosition(store.time_ms, ACCOUNT_LOOK_BACK_MS)
         self._erased_hashes: set[str] = set()  # erased users already reported to agents
         self._tasks = Tasks()
 
@@ -76,11 +77,11 @@ class Revocation:
 
     async def _recheck(self) -> None:
         if not len(self._hub):
-            self._checked_ms = None  # accounts are checked when sessions open
+            self._position.skip()  # accounts are checked when sessions open
             return
         self.recheck_count += 1
-        now_ms = await self._store.time_ms()
-        since_ms = min(now_ms, self._checked_ms or now_ms) - LOOK_BACK_MS
+        window = await self._position.begin()
+        since_ms = window.since_ms
         # Skip sessions that open during these reads: their accounts may have been re-enabled since
         # being read. Such sessions are checked when they open.
         sessions_before = set(self._hub.sessions)
@@ -94,7 +95,7 @@ class Revocation:
             )
         self._close_signed_out(signed_out)
         await self._on_erased({row.name_hash for row in erasures})
-        self._checked_ms = now_ms
+        self._position.finish(window)
 
     # Accounts and sign-ins.
 

@@ -1,5 +1,7 @@
 """Edits reach sessions on all nodes, and clients that were away."""
 
+import time
+
 import pytest
 
 from tests.chat.two_nodes import two_nodes
@@ -57,3 +59,29 @@ async def test_resume_replays_edits(tmp_path, monkeypatch):
         assert await resumed(DESK, ResumeHeads(0)) == ([], False)
         monkeypatch.setattr(resume, "MAX_MISSED", 0)
         assert await resumed("u1", Resume("u1", 2)) == (["fix 2"], False)
+
+
+@pytest.mark.parametrize(("text", "shown"), [("fix", "fix"), (None, "[withdrawn]")])
+async def test_edit_that_commits_a_minute_late_arrives_once(tmp_path, monkeypatch, text, shown):
+    now_ms = time.time_ns() // 10**6
+    async with two_nodes(tmp_path) as (here, there, _):
+        desk, legacy = await there.enter(DESK), await there.enter("u1", v1=False)
+        await here.say(await here.enter("u1"), "typo")
+        newcomer = await there.enter("u1", v1=False)
+        newcomer.session.since_ms = now_ms + 59_000
+
+        def set_clock(seconds):
+            monkeypatch.setattr(time, "time_ns", lambda: (now_ms + seconds * 1000) * 10**6)
+
+        set_clock(59)
+        await there.edits.recheck.run_once()
+        set_clock(0)
+        await here.edits.change(identity_of("u1"), "u1", 1, text)
+        set_clock(60)
+        for _ in range(3):
+            await there.edits.recheck.run_once()
+        returning = await there.enter(DESK)
+        there.on_event(returning.session, ResumeHeads(now_ms + 59_000))
+        await until("the answer", lambda: received(returning, Key.RESUME, "complete"), str)
+        assert received(desk) == received(returning) == [shown]
+        assert (legacy.texts(), newcomer.texts()) == (["typo", f"* {shown}"], [])

@@ -7,7 +7,7 @@ import pytest
 
 from tests.chat.replay.stage import ADVANCE, POLLS
 from tests.support.accounts import address_for, connected, connected_at, visitor
-from tests.support.client import DESK, eventually, until
+from tests.support.client import DESK, eventually, identity_of, until
 from tests.web.teams import call, two_teams, write_to
 from zmqchat.chat.presence import desk_presence
 from zmqchat.chat.replay import changes, replay
@@ -191,6 +191,16 @@ async def test_a_late_commit_that_is_dated_before_the_checkpoint_is_replayed(tmp
         await write_to(here, "ann", "sales")
         assert (await resume(desk, age_ms=-5000))["complete"]
         assert list_rows(desk) == {here["ann"].user}
+
+
+async def test_an_edit_that_commits_a_minute_late_is_replayed(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        ann, services = await write_to(here, "ann", "sales"), here.node.services
+        async with services.chat.edits.recheck.paused():
+            await services.chat.edits.change(identity_of(ann), ann, 1, None)
+            services.clock.ahead_ms += 59_000
+            assert (await resume(desk, age_ms=-59_000))["complete"]
+            assert [one["data"]["msg"] for one in desk.of(Key.EDIT)] == ["[withdrawn]"]
 
 
 async def test_a_replay_has_nothing_of_another_team(tmp_path):

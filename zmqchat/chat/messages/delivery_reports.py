@@ -6,10 +6,10 @@ Like edits, they are read from the database: every few seconds, and immediately 
 
 from __future__ import annotations
 
-import time
 from collections.abc import Sequence
 
 from zmqchat.chat.cases import Cases
+from zmqchat.chat.poll_position import PollPosition
 from zmqchat.chat.polls import DatabasePolls
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.protocol.client_frames import delivery_frame
@@ -33,7 +33,7 @@ class DeliveryReporter:
         self._hub = hub
         self._cases = cases
         self._polls = polls
-        self._checked_at = time.monotonic()
+        self._position = PollPosition(store.time_ms, LOOK_BACK_MS)
         self._reported: set[tuple[object, ...]] = set()
 
     def publish(self, conversation: str, recorded: delivery_states.Recorded) -> None:
@@ -46,20 +46,20 @@ class DeliveryReporter:
             self._cases.publish(other, *update)
 
     async def _poll(self) -> None:
-        started = time.monotonic()
         can_leave = (
             self._settings.config.mail.server or self._store.transactions.events.has_channels
         )
         if self._hub.agents and can_leave:
-            now_ms = await self._store.time_ms()
-            since_ms = now_ms - round((time.monotonic() - self._checked_at) * 1000) - LOOK_BACK_MS
-            reports = await self._store.read(delivery_states.changed_since, since_ms)
+            window = await self._position.begin()
+            reports = await self._store.read(delivery_states.changed_since, window.since_ms)
             recent = {(r.conversation, r.seq, r.channel, r.state, r.time): r for r in reports}
             for key, report in recent.items():
                 if key not in self._reported:
                     self._send(report)
             self._reported = set(recent)
-        self._checked_at = started
+            self._position.finish(window)
+        else:
+            self._position.skip()
 
     def _send(self, report: DeliveryReport) -> None:
         event = delivery_frame(report)

@@ -7,16 +7,16 @@ causes a delay.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Collection, Iterator, Sequence
 
 import msgspec
 
 from zmqchat.chat.cases import Cases
+from zmqchat.chat.poll_position import PollPosition
 from zmqchat.chat.polls import DatabasePolls
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.chat.sessions.permissions import Identity, check_may_read
-from zmqchat.protocol.client_events import Message
+from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.client_frames import edit_frame, message_frame
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.settings.live import LiveSettings
@@ -26,6 +26,8 @@ from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import earlier_texts, edits
 from zmqchat.store.models import KIND_TEXT
 
+# Longer than for messages, since no sequence number reveals a missed edit.
+EDIT_LOOK_BACK_MS = 60_000
 MESSAGES_PER_READ = 8  # small, since a message can be up to 64 KiB
 
 
@@ -46,7 +48,7 @@ class MessageEdits:
         self._hub = hub
         self._polls = polls
         self._cases = cases
-        self._checked_at = time.monotonic()
+        self._position = PollPosition(store.time_ms, EDIT_LOOK_BACK_MS)
         self._versions: dict[int, int] = {}  # recently edited message -> last version handled
 
     async def change(
@@ -81,12 +83,12 @@ class MessageEdits:
         return result.message
 
     async def _poll(self) -> None:
-        started = time.monotonic()
-        if len(self._hub):  # this node has open sessions
-            now_ms = await self._store.time_ms()
-            unchecked_ms = round((time.monotonic() - self._checked_at) * 1000)
-            await self._send_new(now_ms - unchecked_ms - LOOK_BACK_MS)
-        self._checked_at = started
+        if not len(self._hub):  # this node has no open sessions
+            self._position.skip()
+            return
+        window = await self._position.begin()
+        await self._send_new(window.since_ms)
+        self._position.finish(window)
 
     async def _send_new(self, since_ms: int) -> None:
         recent_edits = await self._store.read(earlier_texts.edited_since, since_ms)
@@ -111,7 +113,11 @@ class MessageEdits:
 
         def push(sessions: Sequence[Session]) -> None:
             for session in sessions:
-                session.push(event if session.v1 else correction)
+                if session.v1:
+                    session.push(event)
+                # A correction cannot be recognized as a repeat, and the history has older edits.
+                elif message.edit_time >= iso_time(max(0, session.since_ms - LOOK_BACK_MS)):
+                    session.push(correction)
 
         self._hub.send(message.conversation, Audience.ALL, push)
 

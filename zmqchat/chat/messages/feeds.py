@@ -86,12 +86,12 @@ class Feeds:
         """Whether a known message cannot be delivered yet."""
         return bool(self._start_tasks) or self._buffers.has_gaps()
 
-    def delivery_start_ms(self, now_ms: int) -> int:
+    def delivery_start_ms(self) -> int | None:
         """Return the time from which to deliver messages if a conversation has no feed yet.
 
-        This is the current time if no agent is connected.
+        Return None if no agent is connected.
         """
-        return self._agents_since_ms if self._hub.agents else now_ms
+        return self._agents_since_ms if self._hub.agents else None
 
     # Sessions.
 
@@ -302,8 +302,7 @@ class Feeds:
         task = self._start_tasks.get(conversation)
         if task is None:
             # Decide now: the start may move on, and an agent who connects later loads the history.
-            before_ms = self._agents_since_ms if self._hub.agents else None
-            task = self._tasks.spawn(self._find_start(conversation, before_ms))
+            task = self._tasks.spawn(self._find_start(conversation, self.delivery_start_ms()))
             self._start_tasks[conversation] = task
         return task
 

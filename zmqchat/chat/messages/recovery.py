@@ -28,6 +28,7 @@ from zmqchat.chat.cases import Cases
 from zmqchat.chat.lists.rows import RowSender
 from zmqchat.chat.messages.feeds import Feeds
 from zmqchat.chat.messages.frame_tracker import FrameTracker
+from zmqchat.chat.poll_position import PollPosition
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import LOOK_BACK_MS
@@ -68,7 +69,7 @@ class Recovery:
         self._cluster = cluster
         self._rng = rng
         self._now = asyncio.get_running_loop().time
-        self._checked_ms: int | None = None  # database time up to which changes have been checked
+        self._position = PollPosition(store.time_ms, LOOK_BACK_MS)
         self._swept_at = self._now()
         self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
@@ -111,18 +112,17 @@ class Recovery:
 
     async def _recheck(self) -> None:
         if self._feeds.is_idle:
-            self._checked_ms = None  # new feeds start at the latest message
+            self._position.skip()  # new feeds start at the latest message
             return
         self.recheck_count += 1
-        now_ms = await self._store.time_ms()
-        self._feeds.on_polled(now_ms - LOOK_BACK_MS)
-        checked_ms = self._checked_ms or self._feeds.delivery_start_ms(now_ms)
-        await self._recheck_since(min(now_ms, checked_ms) - LOOK_BACK_MS)
+        window = await self._position.begin(self._feeds.delivery_start_ms())
+        self._feeds.on_polled(window.now_ms - LOOK_BACK_MS)
+        await self._recheck_since(window.since_ms)
         await self._recheck_next_batch()
-        self._checked_ms = now_ms
+        self._position.finish(window)
         idle_s = self._feeds.forget_after_s
         if self._now() - self._swept_at >= idle_s / SWEEPS_PER_IDLE_TIME:
-            await self._sweep(now_ms - max(round(idle_s * 1000), LOOK_BACK_MS))
+            await self._sweep(window.now_ms - max(round(idle_s * 1000), LOOK_BACK_MS))
             self._swept_at = self._now()
 
     async def _recheck_since(self, since_ms: int) -> None:

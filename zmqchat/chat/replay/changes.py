@@ -5,19 +5,21 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
-from zmqchat.chat.messages.edits import split_for_reading
+from zmqchat.chat.messages.edits import EDIT_LOOK_BACK_MS, split_for_reading
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.client_frames import delivery_frame, edit_frame
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import imported
 from zmqchat.store.db import erased_names
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.records import LOOK_BACK_MS
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import delivery_states, earlier_texts, scheduled, versions
 from zmqchat.store.messages.versions import RowVersion
 
 MAX_CHANGED = 5000
 MAX_EDITS = 100
+EDIT_DELAY_MS = EDIT_LOOK_BACK_MS - LOOK_BACK_MS  # how much later than others an edit may commit
 
 
 class Amendment(NamedTuple):
@@ -25,7 +27,7 @@ class Amendment(NamedTuple):
 
     conversation: str
     event: bytes
-    time: str  # ISO 8601
+    time: str  # ISO 8601; an edit's includes `EDIT_DELAY_MS`
 
 
 class Changes(NamedTuple):
@@ -41,10 +43,10 @@ class Changes(NamedTuple):
 def read_changes(database: Database, since_ms: int, named: Collection[str]) -> Changes | None:
     """Return None if there are too many."""
     changed = versions.changed_since(database, since_ms, MAX_CHANGED + 1)
-    edits = earlier_texts.edited_since(database, since_ms, MAX_EDITS + 1)
+    edits = earlier_texts.edited_since(database, since_ms - EDIT_DELAY_MS, MAX_EDITS + 1)
     if len(changed) > MAX_CHANGED or len(edits) > MAX_EDITS:
         return None
-    edited_ms = {edit.message: edit.at_ms for edit in reversed(edits)}
+    edited_ms = {edit.message: edit.at_ms + EDIT_DELAY_MS for edit in reversed(edits)}
     amendments = [
         Amendment(one.conversation, edit_frame(one), iso_time(edited_ms[int(one.id, 16)]))
         for ids in split_for_reading(edited_ms)

@@ -1,0 +1,50 @@
+"""How far a poll of the database has got, and where its next read starts."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Awaitable, Callable
+from typing import NamedTuple
+
+
+class PollWindow(NamedTuple):
+    """The period that one poll covers, by the database's clock."""
+
+    since_ms: int
+    now_ms: int
+    began_at: float  # by `time.monotonic`
+
+
+class PollPosition:
+    """Each window starts ``look_back_ms`` before the last finished or skipped poll.
+
+    A change is dated before its commit, so the look-back is how late a commit may be. Windows
+    overlap, and the caller must recognize the changes that it has already handled.
+    """
+
+    def __init__(self, read_time_ms: Callable[[], Awaitable[int]], look_back_ms: int) -> None:
+        self.checked_ms: int | None = None  # None if the last poll was skipped
+        self._checked_at = time.monotonic()
+        self._read_time_ms = read_time_ms
+        self._look_back_ms = look_back_ms
+
+    def skip(self) -> None:
+        """Move to the present without a query, since no session needs the changes so far."""
+        self.checked_ms, self._checked_at = None, time.monotonic()
+
+    async def begin(self, needed_since_ms: int | None = None) -> PollWindow:
+        """Return the next window. ``needed_since_ms`` replaces the time of a skipped poll."""
+        began_at = time.monotonic()
+        now_ms = await self._read_time_ms()
+        if self.checked_ms is not None:
+            # The second time is the earlier one if the database's clock was set back.
+            start_ms = min(self.checked_ms, now_ms - round((began_at - self._checked_at) * 1000))
+        elif needed_since_ms is not None:
+            start_ms = min(needed_since_ms, now_ms)
+        else:
+            start_ms = now_ms - round((time.monotonic() - self._checked_at) * 1000)
+        return PollWindow(start_ms - self._look_back_ms, now_ms, began_at)
+
+    def finish(self, window: PollWindow) -> None:
+        """Call this only after handling all changes of the window."""
+        self.checked_ms, self._checked_at = window.now_ms, window.began_at
