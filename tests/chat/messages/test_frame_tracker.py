@@ -14,7 +14,7 @@ LATER = WINDOW_S + 0.001
 
 def tracker_after(*oseqs: int) -> FrameTracker:
     """A tracker that already knows node 1, after these frames."""
-    tracker = FrameTracker()
+    tracker = FrameTracker(lambda: None)
     tracker.on_heartbeat(1, 7, 0, now=-10.0)
     assert tracker.check_for_missed(0.0)
     for oseq in oseqs:

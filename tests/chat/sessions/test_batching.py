@@ -6,7 +6,7 @@ import pytest
 
 from tests.chat.two_nodes import two_nodes
 from tests.support.client import identity_of, until
-from zmqchat.chat.sessions.batching import BURST_EVENTS, TICK_S, Batcher
+from zmqchat.chat.sessions.batching import BURST_EVENTS, TICK_S, TickBatcher
 from zmqchat.chat.sessions.hub import MAX_HELD_BYTES, MAX_OUTBOX_EVENTS, Hub, Session
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import Key, MarkRead
@@ -15,7 +15,8 @@ from zmqchat.protocol.client_events import Key, MarkRead
 @pytest.fixture
 def hub():
     hub = Hub()
-    hub.batcher = Batcher(lambda: 0.0)
+    hub.on_message = Mock()
+    hub.batcher = TickBatcher(lambda: 0.0)
     while not hub.batcher.is_busy:
         hub.deliver("ann", b"")
     return hub
@@ -31,7 +32,7 @@ def join(hub, *, batches=True):
 
 def test_node_is_busy_only_while_events_follow_closely():
     now = Mock(return_value=0.0)
-    batcher = Batcher(now)
+    batcher = TickBatcher(now)
     steps = (0.0, BURST_EVENTS, False), (0.2, 500, False), (0.05, 500, True), (2.0, 1, False)
     for gap_s, count, is_busy in steps:
         for _ in range(int(count)):
@@ -42,7 +43,7 @@ def test_node_is_busy_only_while_events_follow_closely():
 
 def test_nothing_waits_for_a_message_once_a_burst_is_over():
     now = Mock(return_value=0.0)
-    batcher = Batcher(now)
+    batcher = TickBatcher(now)
     for _ in range(500):
         batcher.count_event()
     assert batcher.max_delay_s() == TICK_S

@@ -37,8 +37,19 @@ class Client:
         self.overflows += 1
 
 
-def test_event_reaches_its_customer_and_all_agents() -> None:
+def make_hub() -> Hub:
     hub = Hub()
+    hub.on_message = lambda _: None
+    return hub
+
+
+def test_hub_fails_without_its_callbacks() -> None:
+    with pytest.raises(RuntimeError, match="not set"):
+        Hub().deliver("u1", b"hello")
+
+
+def test_event_reaches_its_customer_and_all_agents() -> None:
+    hub = make_hub()
     phone, laptop, other = Client(1, "u1"), Client(2, "u1"), Client(3, "u2")
     desk = Client(4, "super_admin", agent=True)
     for client in (phone, laptop, other, desk):
@@ -54,7 +65,7 @@ def test_event_reaches_its_customer_and_all_agents() -> None:
 
 
 def test_conversation_is_followed_by_its_customer_or_any_agent() -> None:
-    hub = Hub()
+    hub = make_hub()
     customer, desk = Client(1, "u1").session, Client(2, "super_admin", agent=True).session
     assert not hub.follows("u1")
     hub.add(customer)
@@ -84,7 +95,7 @@ def test_writer_is_woken_once_per_batch() -> None:
 
 
 def test_removing_a_slow_session_during_delivery_affects_no_other() -> None:
-    hub = Hub()
+    hub = make_hub()
     slow, fast = Client(1, "u1"), Client(2, "u1")
     slow.session.end = lambda _code: hub.remove(slow.session)
     hub.add(slow.session)
@@ -108,7 +119,7 @@ def test_reading_client_never_overflows() -> None:
 
 def test_live_message_only_flags_a_resuming_session() -> None:
     """Other conversations and events are still pushed."""
-    hub = Hub()
+    hub = make_hub()
     desk, customer = Client(1, "super_admin", agent=True), Client(2, "u1")
     for client in (desk, customer):
         hub.add(client.session)
@@ -130,7 +141,7 @@ def test_live_message_only_flags_a_resuming_session() -> None:
     ],
 )
 def test_broadcasts_reach_only_their_audience(audience: Audience, receivers: list[str]) -> None:
-    hub = Hub()
+    hub = make_hub()
     clients = [
         Client(1, "u1", v1=True),
         Client(2, "u2", v1=True),
@@ -146,7 +157,7 @@ def test_broadcasts_reach_only_their_audience(audience: Audience, receivers: lis
 
 
 def test_ephemeral_events_skip_sender_legacy_and_slow_clients() -> None:
-    hub = Hub()
+    hub = make_hub()
     author, original, slow, other = (
         Client(number, DESK, agent=True, v1=number != 2) for number in range(1, 5)
     )

@@ -50,13 +50,19 @@ class Feeds:
     """Delivers messages in order, and reads missing ones from the store."""
 
     def __init__(
-        self, store: Store, hub: Hub, cluster: Cluster, trace: Trace, rng: random.Random
+        self,
+        store: Store,
+        hub: Hub,
+        cluster: Cluster,
+        trace: Trace,
+        rng: random.Random,
+        on_recovered: Callable[[], None],
     ) -> None:
         self.recovered_count = 0  # number of missed messages recovered from the store
-        self.on_recovered: Callable[[], None] = lambda: None
         self.forgotten_before_ms = 0  # later than every change of a forgotten conversation
         self._store = store
         self._hub = hub
+        self._on_recovered = on_recovered
         self._trace = trace.record
         self._now = asyncio.get_running_loop().time
         self._erased_hashes: set[str] = set()  # name hashes of erased users
@@ -361,7 +367,7 @@ class Feeds:
             )
             if events:
                 self.recovered_count += len(events)
-                self.on_recovered()
+                self._on_recovered()
                 self._trace(
                     (self._now(), Step.RECOVERED, gap.conversation, min(events), max(events), ())
                 )

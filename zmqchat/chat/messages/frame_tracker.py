@@ -29,9 +29,9 @@ class _Origin:
 class FrameTracker:
     """Tracks the chat frames of other nodes, to find missed ones."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_certain_loss: Callable[[], None]) -> None:
         self.next_due = math.inf  # when to call `check_for_missed` again
-        self.on_certain_loss: Callable[[], None] = lambda: None
+        self._on_certain_loss = on_certain_loss
         self._new_node_recheck_at = math.inf
         self._origins: dict[int, _Origin] = {}
 
@@ -40,7 +40,7 @@ class FrameTracker:
         if origin is None or origin.incarnation != incarnation:
             self._add_origin(node, incarnation, origin_seq, now)
             if origin_seq > 1:
-                self.on_certain_loss()
+                self._on_certain_loss()
         elif origin_seq == origin.expected:
             origin.expected += 1
             if origin.deadline != math.inf:
@@ -55,7 +55,7 @@ class FrameTracker:
         if origin is None or origin.incarnation != incarnation:
             self._add_origin(node, incarnation, origin_seq, now)
             if origin_seq > 0:
-                self.on_certain_loss()
+                self._on_certain_loss()
         elif origin_seq >= origin.expected and origin_seq > origin.highest:
             self._open_gap(origin, origin_seq, now)
 
@@ -63,12 +63,12 @@ class FrameTracker:
         """No later heartbeat will reveal a gap."""
         origin = self._origins.get(node)
         if origin is not None and origin_seq >= origin.expected:
-            self.on_certain_loss()
+            self._on_certain_loss()
 
     def forget(self, node: int) -> None:
         origin = self._origins.pop(node, None)
         if origin is not None and origin.deadline != math.inf:
-            self.on_certain_loss()
+            self._on_certain_loss()
 
     def check_for_missed(self, now: float) -> bool:
         """Return whether any frames may have been missed. Each gap is reported once."""
@@ -81,7 +81,7 @@ class FrameTracker:
         for origin in self._origins.values():
             if origin.deadline <= now:
                 any_missed = True
-                self.on_certain_loss()
+                self._on_certain_loss()
                 origin.expected = origin.highest + 1
                 origin.out_of_order.clear()
                 origin.deadline = math.inf

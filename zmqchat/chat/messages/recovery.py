@@ -22,7 +22,7 @@ from __future__ import annotations
 import asyncio
 import math
 import random
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from zmqchat.chat.cases import Cases
 from zmqchat.chat.lists.rows import RowSender
@@ -58,8 +58,10 @@ class Recovery:
         rows: RowSender,
         cluster: Cluster,
         rng: random.Random,
+        *,
+        on_certain_loss: Callable[[], None],
     ) -> None:
-        self.tracker = FrameTracker()
+        self.tracker = FrameTracker(on_certain_loss)
         self.recheck_count = 0
         self.recheck = PeriodicTask("check for missed messages", self._recheck, self._interval_s)
         self._store = store
@@ -74,7 +76,6 @@ class Recovery:
         self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None
         self._follow_up_timer: asyncio.TimerHandle | None = None
-        feeds.on_recovered = self._on_recovered
 
     def on_frame(self, node: int, incarnation: int, origin_seq: int) -> None:
         self.tracker.on_frame(node, incarnation, origin_seq, self._now())
@@ -104,7 +105,7 @@ class Recovery:
             return QUICK_RECHECK_S
         return jittered(RECHECK_S, self._rng)
 
-    def _on_recovered(self) -> None:
+    def on_recovered(self) -> None:
         """Recheck again soon, since more frames may have been lost."""
         if self._follow_up_timer is None or self._follow_up_timer.when() <= self._now():
             loop = asyncio.get_running_loop()

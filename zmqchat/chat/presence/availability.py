@@ -30,7 +30,14 @@ PAUSE_PER_100_AGENTS_S = 0.1
 class AgentAvailability:
     """Reports team presence to agents; `desk_status` reports it to customers."""
 
-    def __init__(self, store: Store, hub: Hub, teams: TeamDirectory, rng: random.Random) -> None:
+    def __init__(
+        self,
+        store: Store,
+        hub: Hub,
+        teams: TeamDirectory,
+        rng: random.Random,
+        on_change: Callable[[], None],
+    ) -> None:
         self.recheck = PeriodicTask(
             "load agent availability",
             lambda: self._away_reads.submit(None),
@@ -52,12 +59,15 @@ class AgentAvailability:
         self.present_agents: frozenset[str] = frozenset()  # `_available` without the bots
         self._grace_deadlines: dict[str, float] = {}  # agent who left -> end of grace period
         self._last_team_frame = b""
-        self.on_change: Callable[[], object] = lambda: None
-        self.on_connections_change: Callable[[], object] = lambda: None
+        self._on_change = on_change
+        self._connection_listeners: list[Callable[[], object]] = []
         self._timer: asyncio.TimerHandle | None = None
         self._send_timer: asyncio.TimerHandle | None = None
         self.recheck.run_soon()
         teams.on_change(self._update)
+
+    def on_connections_change(self, listener: Callable[[], object]) -> None:
+        self._connection_listeners.append(listener)
 
     def get_presence(self, user: str) -> str:
         """Return an agent's presence: "here" (present), "away" (connected) or "gone" (offline)."""
@@ -83,7 +93,8 @@ class AgentAvailability:
         self._update()
         if self._status_loaded != self._connected:
             self.recheck.run_soon()
-        self.on_connections_change()
+        for listener in self._connection_listeners:
+            listener()
 
     def reserve(self, remaining_s: Mapping[str, float]) -> None:
         """Continue the grace periods of agents who left before this node started."""
@@ -140,7 +151,7 @@ class AgentAvailability:
         if (event := self._team_frame()) != self._last_team_frame:
             self._last_team_frame = event
             self._send_soon()
-        self.on_change()
+        self._on_change()
 
     def _send_soon(self) -> None:
         if self._send_timer is not None:

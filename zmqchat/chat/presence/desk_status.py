@@ -57,7 +57,6 @@ class DeskStatus:
         self._now_s = now_s
         self._reported: dict[Session, bool] = {}
         self._reported_for: _Coverage | None = None  # None if not all reports are for the same one
-        availability.on_change = self.recheck.run_soon
 
     async def open(self, session: Session) -> None:
         """Decide the status for a session's WELCOME."""

@@ -247,7 +247,11 @@ def _collect(
 
 
 def _encode_row(row: ConversationHead, display_names: dict[str, str]) -> bytes:
-    """The CASE event makes a desk load the entries that it lacks, and READ ends a failure."""
+    """Encode a row, with two events that update the rest of the desk.
+
+    CASE makes the desk load the entries that it lacks. READ removes the warning about a failed
+    delivery, if the customer has read that answer in the chat since.
+    """
     name = row.conversation
     return (
         frames.lists_frame(row=row, displayName=display_names.get(name))

@@ -15,7 +15,7 @@ QUIET_EVENTS_PER_S = 10.0
 BURST_EVENTS = 30.0
 
 
-class Batcher:
+class TickBatcher:
     """Measures the rate of events, and runs the tick."""
 
     def __init__(self, now: Callable[[], float] = time.monotonic) -> None:

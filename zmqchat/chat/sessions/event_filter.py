@@ -98,8 +98,6 @@ class EventFilter:
         self._has_progressed = asyncio.Event()
         self._tasks = Tasks()
         self.is_busy = False
-        hub.push_filtered = self._filter_outgoing
-        hub.push_repeat = self._filter_repeat
 
     @property
     def conversations(self) -> Collection[str]:
@@ -152,7 +150,7 @@ class EventFilter:
         self._take_queue()  # so that a later tick starts nothing
         await self._tasks.cancel()
 
-    def _filter_outgoing(self, conversation: str, push: PushCallback) -> None:
+    def filter_outgoing(self, conversation: str, push: PushCallback) -> None:
         if len(self._queue) < MAX_QUEUED:
             self._queue.append((conversation, push))
             # The last known owner is good enough to decide when to check.
@@ -171,9 +169,9 @@ class EventFilter:
         for session in self._hub.restricted:
             session.end(CloseCode.TOO_SLOW)
 
-    def _filter_repeat(self, conversation: str, push: PushCallback) -> None:
+    def filter_repeat(self, conversation: str, push: PushCallback) -> None:
         if len(self._queue) >= MAX_HELD:
-            self._filter_outgoing(conversation, push)
+            self.filter_outgoing(conversation, push)
             return
         self._queue.append((conversation, push))
         if self._repeat_timer is None:

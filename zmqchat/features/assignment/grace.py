@@ -58,7 +58,7 @@ class GraceRecorder:
         self._agents: Set[str] = frozenset()
         self._pause_ms = range(0)  # a range, so that a backward clock jump ends the pause
         self._has_restored = False
-        availability.on_connections_change = self.recheck.run_soon
+        availability.on_connections_change(self.recheck.run_soon)
         settings.on_change(self.recheck.run_soon)
         self.recheck.run_soon()
 
