@@ -19,7 +19,7 @@ def position(clock):
     async def read_time_ms():
         return clock.database_ms + clock.seconds * 1000
 
-    return poll_position.PollPosition(read_time_ms, 100)
+    return poll_position.PollPosition(SimpleNamespace(time_ms=read_time_ms), 100)
 
 
 async def test_only_a_finished_poll_moves_the_position(clock, position):

@@ -18,7 +18,7 @@ class ImportWatcher:
         self.recheck = polls.add("check for imports", self.check)
         self._store = store
         self._hub = hub
-        self._position = PollPosition(store.time_ms, LOOK_BACK_MS)
+        self._position = PollPosition(store, LOOK_BACK_MS)
         self._known_until_ms: int | None = None
 
     async def check(self) -> None:

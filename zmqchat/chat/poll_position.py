@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Awaitable, Callable
 from typing import NamedTuple
+
+from zmqchat.store.database import Store
 
 
 class PollWindow(NamedTuple):
@@ -22,10 +23,10 @@ class PollPosition:
     overlap, and the caller must recognize the changes that it has already handled.
     """
 
-    def __init__(self, read_time_ms: Callable[[], Awaitable[int]], look_back_ms: int) -> None:
+    def __init__(self, store: Store, look_back_ms: int) -> None:
         self.checked_ms: int | None = None  # None if the last poll was skipped
         self._checked_at = time.monotonic()
-        self._read_time_ms = read_time_ms
+        self._store = store
         self._look_back_ms = look_back_ms
 
     def skip(self) -> None:
@@ -35,7 +36,7 @@ class PollPosition:
     async def begin(self, needed_since_ms: int | None = None) -> PollWindow:
         """Return the next window. ``needed_since_ms`` replaces the time of a skipped poll."""
         began_at = time.monotonic()
-        now_ms = await self._read_time_ms()
+        now_ms = await self._store.time_ms()
         if self.checked_ms is not None:
             # The second time is the earlier one if the database's clock was set back.
             start_ms = min(self.checked_ms, now_ms - round((began_at - self._checked_at) * 1000))

@@ -68,7 +68,7 @@ class Revocation:
         self._lists = lists
         self._node = node
         self._should_check_passwords = should_check_passwords
-        self._position = PollPosition(store.time_ms, ACCOUNT_LOOK_BACK_MS)
+        self._position = PollPosition(store, ACCOUNT_LOOK_BACK_MS)
         self._erased_hashes: set[str] = set()  # erased users already reported to agents
         self._tasks = Tasks()
 

@@ -8,7 +8,7 @@ import pytest
 from tests.chat.sessions.team_shop import receive
 from tests.chat.two_nodes import two_nodes
 from tests.support.client import DESK, identity_of
-from zmqchat.chat.messages import edits
+from zmqchat.chat import poll_position
 from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.client_events import Key, Send
 from zmqchat.store.messages import scheduled_claims
@@ -48,7 +48,7 @@ async def test_edit_arrives_after_a_long_database_outage(tmp_path, monkeypatch):
         await here.say(customer, "typo")
         await here.edits.change(U1, "u1", 1, "fixed")
         later = SimpleNamespace(monotonic=lambda: time.monotonic() + OUTAGE_S)
-        monkeypatch.setattr(edits, "time", later)
+        monkeypatch.setattr(poll_position, "time", later)
         monkeypatch.setattr(there.store, "time_ms", fail)
         with pytest.raises(StoreUnavailable):
             await there.edits.recheck.run_once()

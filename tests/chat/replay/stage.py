@@ -47,6 +47,8 @@ class Stage:
         self._ahead_s = 0
         # A pause must count as a silence, but a heartbeat that a busy machine delays must not.
         monkeypatch.setattr("zmqchat.chat.presence.hint_log.MAX_SILENCE_MS", (PAUSE_S - 1) * 1000)
+        # An edit of an earlier gap would be replayed with its row, and hide an omission.
+        monkeypatch.setattr("zmqchat.chat.replay.changes.EDIT_DELAY_MS", 0)
         real_ns = time.time_ns
         monkeypatch.setattr(time, "time_ns", lambda: real_ns() + self._ahead_s * 10**9)
         for node in nodes:

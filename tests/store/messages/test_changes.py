@@ -15,3 +15,12 @@ async def test_edits_are_listed_once_per_message_and_up_to_a_limit(db, monkeypat
         assert [message.msg for message in found.edits] == ["two"]
         await store.write(edits.change, "u1", 2, "u1", "three")
         assert not (await store.read(changes.read, "u1", 2, 0)).complete
+
+
+async def test_edit_that_commits_a_minute_late_is_listed(db):
+    async with opened(db) as store:
+        await store_draft(store, draft("u1", "typo"))
+        polled_ms = await store.time_ms() + 60_000
+        await store.write(edits.change, "u1", 1, "u1", "fixed")
+        found = await store.read(changes.read, "u1", 1, polled_ms)
+        assert [message.msg for message in found.edits] == ["fixed"]

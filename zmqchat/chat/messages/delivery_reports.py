@@ -33,7 +33,7 @@ class DeliveryReporter:
         self._hub = hub
         self._cases = cases
         self._polls = polls
-        self._position = PollPosition(store.time_ms, LOOK_BACK_MS)
+        self._position = PollPosition(store, LOOK_BACK_MS)
         self._reported: set[tuple[object, ...]] = set()
 
     def publish(self, conversation: str, recorded: delivery_states.Recorded) -> None:

@@ -21,13 +21,11 @@ from zmqchat.protocol.client_frames import edit_frame, message_frame
 from zmqchat.protocol.mesh_frames import Audience
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
-from zmqchat.store.db.records import LOOK_BACK_MS
+from zmqchat.store.db.records import EDIT_LOOK_BACK_MS, LOOK_BACK_MS
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import earlier_texts, edits
 from zmqchat.store.models import KIND_TEXT
 
-# Longer than for messages, since no sequence number reveals a missed edit.
-EDIT_LOOK_BACK_MS = 60_000
 MESSAGES_PER_READ = 8  # small, since a message can be up to 64 KiB
 
 
@@ -48,7 +46,7 @@ class MessageEdits:
         self._hub = hub
         self._polls = polls
         self._cases = cases
-        self._position = PollPosition(store.time_ms, EDIT_LOOK_BACK_MS)
+        self._position = PollPosition(store, EDIT_LOOK_BACK_MS)
         self._versions: dict[int, int] = {}  # recently edited message -> last version handled
 
     async def change(
@@ -110,13 +108,14 @@ class MessageEdits:
 
     def _broadcast(self, message: Message) -> None:
         event, correction = edit_frame(message), message_frame(_as_correction(message))
+        edit_time = message.edit_time or ""
 
         def push(sessions: Sequence[Session]) -> None:
             for session in sessions:
                 if session.v1:
                     session.push(event)
                 # A correction cannot be recognized as a repeat, and the history has older edits.
-                elif message.edit_time >= iso_time(max(0, session.since_ms - LOOK_BACK_MS)):
+                elif edit_time >= iso_time(max(0, session.since_ms - LOOK_BACK_MS)):
                     session.push(correction)
 
         self._hub.send(message.conversation, Audience.ALL, push)

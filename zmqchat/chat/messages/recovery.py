@@ -71,7 +71,7 @@ class Recovery:
         self._cluster = cluster
         self._rng = rng
         self._now = asyncio.get_running_loop().time
-        self._position = PollPosition(store.time_ms, LOOK_BACK_MS)
+        self._position = PollPosition(store, LOOK_BACK_MS)
         self._swept_at = self._now()
         self._cursor = 0  # position in the rotation through the followed conversations
         self._timer: asyncio.TimerHandle | None = None

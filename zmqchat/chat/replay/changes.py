@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
-from zmqchat.chat.messages.edits import EDIT_LOOK_BACK_MS, split_for_reading
+from zmqchat.chat.messages.edits import split_for_reading
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.client_frames import delivery_frame, edit_frame
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import imported
 from zmqchat.store.db import erased_names
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.records import LOOK_BACK_MS
+from zmqchat.store.db.records import EDIT_LOOK_BACK_MS, LOOK_BACK_MS
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import delivery_states, earlier_texts, scheduled, versions
 from zmqchat.store.messages.versions import RowVersion

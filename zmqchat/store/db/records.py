@@ -68,6 +68,8 @@ Outcome = Stored | Refused
 # A change becomes visible some time after its timestamp. Callers that poll for changes must start
 # this long before their previous poll.
 LOOK_BACK_MS = 10_000
+# Longer than for messages, since no sequence number reveals a missed edit.
+EDIT_LOOK_BACK_MS = 60_000
 
 
 class Upload(msgspec.Struct, frozen=True):

@@ -7,7 +7,7 @@ import msgspec
 from zmqchat.protocol.client_events import Message
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
-from zmqchat.store.db.records import LOOK_BACK_MS
+from zmqchat.store.db.records import EDIT_LOOK_BACK_MS
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import conversations, earlier_texts
 
@@ -39,7 +39,7 @@ def read(
         messages = conversations.read_page(
             database, conversation, after=after, limit=count
         ).messages
-    ids = _list_edited_ids(database, conversation, since_ms - LOOK_BACK_MS)
+    ids = _list_edited_ids(database, conversation, since_ms - EDIT_LOOK_BACK_MS)
     edited = earlier_texts.read_messages(database, ids, UNRESTRICTED) if ids else []
     edits, has_more_edits = first_page(edited, MAX_CHANGES)
     if has_more_edits or len(messages) < count:

@@ -58,7 +58,7 @@ def read_messages(database: Database, ids: Collection[int], viewer: Viewer) -> l
 
 
 def edited_since(database: Database, since_ms: int, limit: int | None = None) -> list[EditRef]:
-    """List edits since ``since_ms``, newest first. Callers that poll must use `LOOK_BACK_MS`."""
+    """List edits since ``since_ms``, newest first. Polls must use `EDIT_LOOK_BACK_MS`."""
     edit = MessageEditTable
     query = edit.select(ConversationTable.customer, edit.message, edit.version + 1, edit.at)
     query = query.join(ConversationTable).where(edit.at >= since_ms).order_by(edit.at.desc())
