@@ -219,6 +219,21 @@ test("a returning guest's identity is renewed", async () => {
   assert.deepEqual([later.state.status, later.state.user], ["online", user]);
 });
 
+test("a connected user's expired identity is renewed, or the state says why not", async () => {
+  let siteToken = "ada";
+  const { world, tab, cluster } = await chatting({ getToken: () => siteToken });
+  const expire = () => {
+    cluster.usersByToken.clear();
+    cluster.closeSockets(1001);
+    return world.run(MINUTE);
+  };
+  await expire();
+  assert.deepEqual([tab.state.status, tab.state.user], ["online", "shop:ada"]);
+  siteToken = "expired";
+  await expire();
+  assert.equal(tab.state.error.code, "token_failed");
+});
+
 test("a guest whose identity has ended continues with the unsent messages", async () => {
   const { world, tab, cluster } = await chatting();
   await world.run(10 * MINUTE);

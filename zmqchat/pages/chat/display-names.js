@@ -89,6 +89,11 @@ export class DisplayNames {
     return this.#names.has(account);
   }
 
+  /** @param {(account: string) => boolean} isUsed */
+  keepOnly(isUsed) {
+    for (const account of this.#names.keys()) if (!isUsed(account)) this.forget(account);
+  }
+
   /** @param {string} account the erased customer's account */
   forget(account) {
     this.#names.delete(account);

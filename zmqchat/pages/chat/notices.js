@@ -8,6 +8,7 @@
  * @typedef {import("../client/protocol.js").Message} Message
  */
 
+import { setRecent } from "../ui/recent.js";
 import { canChime, chime, startAudio } from "../ui/browser/chime.js";
 import { markDirection } from "../ui/direction.js";
 import { byId, setText, truncate } from "../ui/dom.js";
@@ -68,7 +69,7 @@ export class MessageAlerts {
   onMessage(message) {
     const { conversation, seq, createTime } = message;
     if (seq <= (this.#newestSeqs.get(conversation) ?? 0)) return; // duplicate
-    this.#newestSeqs.set(conversation, seq);
+    setRecent(this.#newestSeqs, conversation, seq);
     if (!this.#isIncoming(message) || predatesConnection(Date.parse(createTime))) return;
     if (this.#isViewing(conversation)) this.#suppress(message);
     else setTimeout(() => this.#isIncoming(message) && this.#alert(message), BACKGROUND_DELAY_MS);

@@ -10,6 +10,8 @@ import { conversationErased } from "../state/signals.js";
 const DURATION_MS = 8000;
 const sheet = matchMedia("(max-width: 640px) and (pointer: coarse)"); // as in menu.css
 
+/** Its "Undo" compares these rows, so the roster must keep them. */
+export const lastAction = { rows: /** @type {string[]} */ ([]) };
 let shownFor = ""; // the conversation that the result names
 
 conversationErased.subscribe(forgetResult);
@@ -33,6 +35,7 @@ export function forgetResult(conversation) {
 export function showResult(conversation, text, undo, kind = "good", durationMs = DURATION_MS) {
   forgetResult(null);
   shownFor = conversation;
+  if (conversation) lastAction.rows = [conversation];
   const toast = showToast(text, kind, durationMs);
   toast.classList.add("action-result");
   byId("case-result", HTMLElement).textContent = text;

@@ -34,7 +34,7 @@ import { usesMail } from "../conversation/channels.js";
 import { pickLabel } from "../conversation/label-picker.js";
 import { labels } from "../state/label-directory.js";
 import { isUnanswered } from "../state/queue.js";
-import { describeActionError, forgetResult, showResult } from "./action-result.js";
+import { describeActionError, forgetResult, lastAction, showResult } from "./action-result.js";
 import { openAssignPanel } from "./assign-panel.js";
 import { applyToRows, runSteps } from "./bulk-requests.js";
 import { NO_ANSWER, showFailure, SPAM } from "./case-actions.js";
@@ -171,6 +171,7 @@ async function submit(action, resultText) {
   forgetResult(null); // meanwhile, "Undo" must not reverse the action before
   bar.setAttribute("aria-busy", "true");
   const picked = new Map(lists.selection.picked);
+  lastAction.rows = [...picked.keys()];
   const { rows, remarks } = findApplicable(action);
   const result = await applyToRows(rows, action).finally(() => bar.removeAttribute("aria-busy"));
   for (const { name } of result.unfinished) picked.delete(name); // they stay selected

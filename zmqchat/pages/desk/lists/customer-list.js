@@ -90,6 +90,11 @@ export class CustomerList {
     return this.#shown.filter((name) => this.#currentNames.has(name));
   }
 
+  /** @param {number} count list that many rows from the top, with the struck-through ones */
+  listFirst(count) {
+    return this.#shown.slice(0, count);
+  }
+
   /** @returns {number} the index of the first struck-through row from the top of the screen on */
   get firstDepartedIndex() {
     const { topIndex } = this.layout;

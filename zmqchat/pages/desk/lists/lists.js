@@ -41,6 +41,8 @@ import { RowRenderer } from "./rows.js";
 import { selectTab } from "./tabs.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
 
+const REACH_ROWS = 250; // a screen, and what "Load more" adds
+
 export class Lists {
   rows;
   queue;
@@ -160,6 +162,16 @@ export class Lists {
   /** @returns {string[]} the accounts in the current list, in order */
   get shown() {
     return this.#accountsByList[this.#currentList] ?? [];
+  }
+
+  /** The rows of the current list, from its top to well below the screen and the next row to open. */
+  get reached() {
+    const list = this.#lists[this.#currentList];
+    const open = this.shown.indexOf(this.#selected ?? "");
+    const needsNext = this.#selected !== null && this.queue.goesByRows;
+    const next = needsNext ? this.shown.findIndex((name, index) => index > open && this.queue.isNextRow(name)) : 0;
+    const usesAll = next < 0 || this.selection.isActive;
+    return list.listFirst(usesAll ? Infinity : Math.max(next, list.layout.topIndex) + REACH_ROWS);
   }
 
   get filter() {

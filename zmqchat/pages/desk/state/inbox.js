@@ -41,6 +41,7 @@ const ALL = { list: "all", filters: [] };
 export class Inbox {
   hasQueue = false; // before that, only events add rows
   finishedLoads = 0;
+  dropCount = 0; // how often rows were dropped, by a full load or by `forget`
   counts = new ListCounts();
   #api;
   #roster;
@@ -51,6 +52,7 @@ export class Inbox {
   /** The ranges of the newest full load. Responses for any others are dropped. */
   #newestRanges = this.#ranges;
   #loadCount = 0;
+  #runningRests = 0; // calls of `loadRest`
   #discardOld = false;
   /** @type {{query: ListQuery, count: number} | null} the list that the agent last made longer */
   #extended = null;
@@ -121,6 +123,12 @@ export class Inbox {
     return this.isLoaded && this.#ranges === this.#newestRanges;
   }
 
+  /** Whether no page is loading, except in retries. `forget` would make it useless. */
+  get isSettled() {
+    const isPaging = [...this.#pageLoaders.values()].some((loader) => loader.getState(false).state === "loading");
+    return this.isCurrent && !isPaging && this.#runningRests === 0;
+  }
+
   /** @returns {import("../../net/load-state.js").LoadState} */
   get loadState() {
     return this.#loader.getState(this.isLoaded);
@@ -186,7 +194,8 @@ export class Inbox {
     let ranges;
     do {
       ranges = this.#newestRanges;
-      await this.#restoreExtended(ranges);
+      this.#runningRests += 1;
+      await this.#restoreExtended(ranges).finally(() => (this.#runningRests -= 1));
     } while (ranges !== this.#newestRanges);
   }
 
@@ -219,6 +228,29 @@ export class Inbox {
   async catchUp(conversations) {
     for (const name of conversations) this.#wanted.add(name);
     if (conversations.length > 0) await this.#catchUpLoader.request();
+  }
+
+  /**
+   * Drop done rows. Their lists then end above them, and load them again on demand.
+   * @param {Set<string>} conversations
+   * @param {{query: ListQuery, rows: string[]}} [shown] a list that only its own rows shorten
+   */
+  forget(conversations, shown) {
+    const getRest = (/** @type {ListQuery} */ query) => {
+      const isShown = shown && JSON.stringify(query) === JSON.stringify(shown.query);
+      const rows = isShown ? shown.rows : this.#roster.names;
+      const lost = rows.filter((name) => conversations.has(name));
+      const time = Math.max(...lost.map((name) => this.getChangeTime(name))) + 1;
+      return { time, count: rows.length - lost.length };
+    };
+    this.#ranges.shorten(getRest, shown?.query);
+    const extended = this.#extended;
+    if (extended?.query.list === "all") extended.count = Math.min(extended.count, getRest(extended.query).count);
+    for (const name of conversations) {
+      this.#roster.forget(name);
+      this.#included.delete(name);
+    }
+    this.dropCount += 1;
   }
 
   /**
@@ -277,6 +309,7 @@ export class Inbox {
     if (this.#discardOld) for (const name of removed) this.#names.forget(name);
     this.#discardOld = false;
     this.finishedLoads += 1;
+    this.dropCount += 1;
     this.#pageLoaders.clear();
     this.#included.clear();
     for (const resolve of this.#waiters.splice(0)) resolve();
@@ -293,9 +326,11 @@ export class Inbox {
   async #loadPage(ranges, query, limit, earlier) {
     if (ranges.isComplete(query)) return;
     const cursor = ranges.find(query)?.cursor;
+    const { dropCount } = this;
     const page = await fetchPage(this.#api, query, limit, cursor);
     await earlier;
     if (ranges !== this.#newestRanges) return;
+    if (dropCount !== this.dropCount && cursor !== ranges.find(query)?.cursor) return; // it would leave a gap
     ranges.add(query, page);
     this.#mergePage(query, page, cursor === undefined);
   }

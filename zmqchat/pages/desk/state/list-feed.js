@@ -102,8 +102,8 @@ export class ListFeed {
       if (inbox.hasMore(query)) counts.push(query.list);
       else inbox.counts.forget(query.list);
     }
-    // A full load drops rows, which the node sends again only after a new request.
-    const state = [showsOnline, inbox.finishedLoads, ...counts].join();
+    // The node sends a dropped row again only after a new request.
+    const state = [showsOnline, inbox.dropCount, ...counts].join();
     if (state === this.#requested) return;
     this.#requested = state;
     this.#includedOnline = null;

@@ -13,6 +13,9 @@
  * @property {number} count the rows that were loaded for this query
  */
 
+const OPEN = "status:open";
+const OPEN_LISTS = /** @type {const} */ (["waiting", "mine", "snoozed"]);
+
 export class ListRanges {
   /** @type {Map<string, Range>} */
   #ranges = new Map();
@@ -46,6 +49,34 @@ export class ListRanges {
   /** @param {ListQuery} query */
   isComplete(query) {
     return this.find(query)?.cursor === "";
+  }
+
+  /**
+   * Shorten the ranges that have lost done rows.
+   * @param {(query: ListQuery) => {time: number, count: number}} getRest the time of change from
+   *   which a list still has all rows, and at most how many those are
+   * @param {ListQuery} [shown] it may keep more than the wider list whose range it has used
+   */
+  shorten(getRest, shown) {
+    if (shown) this.#detach(shown);
+    for (const [key, range] of [...this.#ranges]) {
+      const { query } = range;
+      const { filters } = query;
+      if (query.list !== "all" || filters.includes(OPEN)) continue;
+      const { time, count } = getRest(query);
+      if (range.end[0] <= -time) continue;
+      for (const list of OPEN_LISTS) this.#detach({ list, filters });
+      this.#detach({ list: "all", filters: [OPEN, ...filters] });
+      const cursor = `${time}-0`;
+      this.#ranges.set(key, { query, cursor, end: [-time], count: Math.min(count, range.count) });
+    }
+  }
+
+  /** @param {ListQuery} query give it its own copy of the range that holds for it */
+  #detach(query) {
+    const range = this.find(query);
+    if (range)
+      this.#ranges.set(JSON.stringify(query), { ...range, query, count: this.count(query) });
   }
 }
 

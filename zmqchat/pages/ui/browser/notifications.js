@@ -6,6 +6,7 @@
  * Notification()` throws there.
  */
 
+import { setRecent } from "../recent.js";
 import {
   findWorker,
   ignoreBrowserRefusal,
@@ -87,7 +88,7 @@ async function notifyByWorker(title, options, onClick) {
   if (clickHandlers.size === 0) {
     watchNotificationClicks(({ clicked }) => clickHandlers.get(clicked)?.());
   }
-  clickHandlers.set(options.tag, onClick);
+  setRecent(clickHandlers, options.tag, onClick);
   try {
     await (await startWorker()).showNotification(title, options);
   } catch (error) {
