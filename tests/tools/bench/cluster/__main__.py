@@ -69,6 +69,7 @@ def _chosen(_context: click.Context, _option: click.Parameter, value: str | None
 @click.option("--warm-up", type=click.IntRange(0), help="Messages before steady and burst. [20000]")
 @click.option("--desks", type=click.IntRange(1), help="In the failovers. [100]")
 @click.option("--widgets", type=click.IntRange(1), help="In these, at least one per desk. [400]")
+@click.option("--shift", type=click.IntRange(0), help="Conversations each desk has seen. [2100]")
 @click.option("--storm-teams", type=click.IntRange(1), help="In these; 1 is one queue. [4]")
 @click.option("--storm-chats", type=click.IntRange(1), help="Chats with timed messages. [8]")
 @click.option("--storm-seconds", type=click.FloatRange(2), help="Timed part of a failover. [20]")

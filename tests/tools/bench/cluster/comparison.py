@@ -20,6 +20,7 @@ PACES = (6, 12, 30)  # conversations per agent and hour
 _RECONNECT_TITLES = {
     "disconnected_desks": "desks that lost their connection",
     "replayed_desks": "desks whose gap was replayed",
+    "reloaded_desks": "desks that reloaded their lists",
     "desk_requests": "desks' requests",
     "net_desk_requests": "desks' requests, less the calm load",
     "net_statements": "statements, less the calm load",

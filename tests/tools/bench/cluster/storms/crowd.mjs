@@ -4,6 +4,7 @@ import { monitorEventLoopDelay } from "node:perf_hooks";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { begin, count, finish, now, records } from "./records.mjs";
+import { loadShift } from "./shift.mjs";
 import { WatchedDesk } from "./watched-desk.mjs";
 import { loadSite, Widget } from "./widget.mjs";
 
@@ -113,6 +114,19 @@ const methods = {
     desk.page.open(conversation);
     await desk.page.see("log", QUESTION);
     await desk.page.settle();
+  },
+
+  /** Return the number of conversations that each desk has received. */
+  async workShift(teamByAgent) {
+    const counts = [];
+    for (const [agent, desk] of desks) {
+      const events = await loadShift(teamByAgent[agent], desk.page.network.globals.fetch);
+      do await sleep(TICK_MS);
+      while (!desk.isOnline);
+      desk.receive(events);
+      counts.push(events.length);
+    }
+    return counts;
   },
 
   setRoles(chatting, answering) {

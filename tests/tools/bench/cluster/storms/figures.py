@@ -59,6 +59,7 @@ def summarize(records: Sequence[Record], start: float, window_s: float, end: flo
         "longest_offline_s": duration(by_kind["offline"]),
         "disconnected_desks": len({one["user"] for one in by_kind["catch_up"]}),
         "replayed_desks": len({one["user"] for one in by_kind["replay"]}),
+        "reloaded_desks": len({one["user"] for one in by_kind["reload"]}),
         "caught_up_s": caught_up_at - start,
         "desk_requests": len(by_kind["desk_request"]),
         "failed_desk_requests": sum(one["failed"] for one in by_kind["desk_request"]),

@@ -3,7 +3,7 @@
 import { now } from "../desks/desk.mjs";
 
 export { now };
-export const KEY = { WELCOME: 0, MESSAGE: 3, ACK: 5, RESUME: 9, DESK: 16 };
+export const KEY = { WELCOME: 0, MESSAGE: 3, ACK: 5, RESUME: 9, DESK: 16, LISTS: 29 };
 export const records = [];
 
 export function begin(kind, fields) {

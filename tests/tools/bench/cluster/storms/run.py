@@ -32,6 +32,7 @@ class StormPlan(NamedTuple):
 
     desks: int = 100
     widgets: int = 400
+    shift: int = 2100
     storm_teams: int = 4
     storm_chats: int = 8
     storm_seconds: float = 20
@@ -77,6 +78,7 @@ class Storms(contextlib.AsyncExitStack):
         if self._is_surge:
             await self._measure_capacity(stage)
         else:
+            await self._work_shift(stage)
             ready_at = stage.nodes.last_start_at + _MIN_UPTIME_S
             await asyncio.sleep(max(0, ready_at - _LEAD_S - time.monotonic()))
         await stage.set_rates(**self._calm)
@@ -100,10 +102,20 @@ class Storms(contextlib.AsyncExitStack):
         stage = StormStage(build, self._shape, 0 if self._is_surge else self._plan.widgets)
         self._stages[build] = await self.enter_async_context(stage)
         await stage.start(self._folder)
+        if not self._is_surge:
+            stage.store_shift(self._plan.shift)
         agents = [f"agent{number}" for number in range(self._shape.agents)]
         await stage.timed("setRoles", agents[: self._chats], agents[self._chats :])
         await asyncio.sleep(_LEAD_S)  # idle desks postpone their renders during the setup
         await stage.call_all("settle")
+
+    async def _work_shift(self, stage: StormStage) -> None:
+        """This precedes each storm, since a reload makes a desk fresh again."""
+        teams = {f"agent{number}": self._shape.team(number) for number in range(self._shape.desks)}
+        counts = await stage.call_all("workShift", teams)
+        assert min(counts) >= self._plan.shift, counts
+        self._log(f"each desk has seen {min(counts)} done conversations")
+        await asyncio.sleep(_LEAD_S)  # for the idle desks' renders
 
     async def _measure_capacity(self, stage: StormStage) -> None:
         await stage.visitors("measureCapacity", 1)  # warms up

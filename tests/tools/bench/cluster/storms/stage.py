@@ -33,6 +33,7 @@ from tests.tools.bench.load import Figures
 _PROGRAM = Path(__file__).parent / "crowd.mjs"
 _AT_ONCE = 6  # the setup must not be a storm itself
 _REASSIGNED = "SELECT count(*) FROM case_entry WHERE 'agent_left' IN (reason, added_reason)"
+_SHIFT_END_MS = 3600_000  # before now, so that no poll finds its conversations
 
 
 class StormStage(contextlib.AsyncExitStack):
@@ -83,6 +84,22 @@ class StormStage(contextlib.AsyncExitStack):
         body = {"changes": {"max_others": next(self._setting_values)}}
         headers = {"X-XSRF-Token": admin.xsrf}
         data_of(await ask(f"{url}/api/settings/routing/-", admin, body, **headers))
+
+    def store_shift(self, count: int) -> None:
+        """Store that many done conversations per team, without messages."""
+        end_ms = int(time.time() * 1000) - _SHIFT_END_MS
+        zeros = "entries is_urgent is_topic_ended person_asked_at imported_seq"
+        ones = "last_seq customer_read_seq desk_read_seq is_done"
+        fixed = dict.fromkeys(zeros.split(), 0) | dict.fromkeys(ones.split(), 1)
+        columns = ["customer", "team", "updated_at", "case_version", *fixed]
+        rows = []
+        for number in range(count * self.shape.teams):
+            team = self.shape.team(number) if self.shape.teams > 1 else None
+            done_ms = end_ms - 1000 * number
+            rows.append((f"shop:past{number}", team, done_ms, done_ms, *fixed.values()))
+        names, marks = ", ".join(columns), ", ".join(["%s"] * len(columns))
+        with contextlib.closing(self._link.cursor()) as cursor:
+            cursor.executemany(f"INSERT INTO conversation ({names}) VALUES ({marks})", rows)
 
     def read_counters(self) -> Figures:
         """Everything that has been used since the start."""

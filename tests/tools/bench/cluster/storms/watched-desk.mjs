@@ -67,6 +67,11 @@ function nameLoad({ pathname, searchParams }) {
   return [path, searchParams.get("list"), isPartial && "rows"].filter(Boolean).join(" ");
 }
 
+/** Only a full load asks for the top of "mine" while another list is shown. */
+function isFullLoad(url) {
+  return nameLoad(url) === "/api/conversations mine";
+}
+
 export class WatchedDesk {
   page = new Desk();
   incoming = new Map(); // the records of messages on their way here, by text
@@ -87,6 +92,11 @@ export class WatchedDesk {
       WebSocket: this.#watchSockets(WebSocket),
       fetch: (address, options) => this.#fetch(fetch, new URL(address, origin), options),
     }));
+  }
+
+  /** Hand the page events as if its node had sent them. */
+  receive(events) {
+    for (const event of events) this.#socket.emit("message", event, false);
   }
 
   write(text, record) {
@@ -158,6 +168,8 @@ export class WatchedDesk {
   }
 
   async #fetch(fetch, url, options) {
+    if (this.#catchUp && !this.#catchUp.record.end && isFullLoad(url))
+      count("reload", { user: this.#user });
     const onOutcome = this.#catchUp?.onLoad(nameLoad(url));
     let response;
     try {
