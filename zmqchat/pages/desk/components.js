@@ -24,6 +24,7 @@ import { describeBellItem } from "../shell/bell.js";
 import { Mentions } from "./status/mentions.js";
 import { focusComposer, Navigation } from "./navigation.js";
 import { MessageAlerts } from "../chat/notices.js";
+import { OldRows } from "./old-rows.js";
 import { OwnMessages } from "./conversation/own-messages.js";
 import { Panes } from "./panes.js";
 import { Person } from "./persons/person.js";
@@ -192,6 +193,10 @@ export const search = new Search(
   lists,
 );
 renderers.push(() => search.earlierMatch.follow(chat.name));
+export const oldRows = new OldRows(
+  { inbox, roster, presence, names },
+  { user: account?.user ?? desk, lists, person, search, listRowsInUse },
+);
 export const alerts = new MessageAlerts({
   isIncoming: (message) => message.sender !== desk && !message.interim && !isReadOnly && !roster.isDoneAfter(message),
   // Sound is for a desk that is out of sight: an agent who is working here sees the lists.

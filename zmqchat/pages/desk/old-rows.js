@@ -1,36 +1,47 @@
-/** Tells state/forgetting.js what the desk uses, and clears up after it. */
+/**
+ * Tells state/forgetting.js what the desk uses, and clears up after it.
+ *
+ * @typedef {object} Users
+ * @property {string} user the agent's account
+ * @property {import("./lists/lists.js").Lists} lists
+ * @property {import("./persons/person.js").Person} person
+ * @property {import("./search/search.js").Search} search
+ * @property {() => string[]} listRowsInUse
+ */
 
-import { desk, names } from "../chat/session.js";
+import { desk } from "../chat/session.js";
 import { serverNow } from "../client/clock.js";
 import { listLocalConversations } from "../compose/clear-local-data.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { lastAction } from "./actions/action-result.js";
-import {
-  account,
-  inbox,
-  listRowsInUse,
-  lists,
-  person,
-  presence,
-  roster,
-  search,
-} from "./components.js";
 import { makeQuery } from "./lists/paging.js";
 import { Forgetting } from "./state/forgetting.js";
 import { isSearch } from "./state/query.js";
 
-const forgetting = new Forgetting({ inbox, roster, presence, names }, findInUse);
+export class OldRows {
+  #forgetting;
+  #lists;
 
-/** Call this right after the lists were drawn. */
-export function forgetOldRows() {
-  const forgotten = forgetting.runIfDue(serverNow());
-  if (forgotten.size === 0) return;
-  for (const name of forgotten) closeNotifications(name); // a missed erasure would leave them open
-  lists.remove((name) => forgotten.has(name));
+  /**
+   * @param {ConstructorParameters<typeof Forgetting>[0]} sources
+   * @param {Users} users
+   */
+  constructor(sources, users) {
+    this.#forgetting = new Forgetting(sources, () => findInUse(users));
+    this.#lists = users.lists;
+  }
+
+  /** Call this right after the lists were drawn. */
+  forgetIfDue() {
+    const forgotten = this.#forgetting.runIfDue(serverNow());
+    if (forgotten.size === 0) return;
+    for (const name of forgotten) closeNotifications(name); // a missed erasure would leave them open
+    this.#lists.remove((name) => forgotten.has(name));
+  }
 }
 
-function findInUse() {
-  const user = account?.user ?? desk;
+/** @param {Users} users */
+function findInUse({ user, lists, person, search, listRowsInUse }) {
   const { query, reached, shown } = lists;
   const panels = [person.linked, person.offers, person.threads, search.palette.matches.all];
   const showsAll = query.tab === "all" && !isSearch(query);

@@ -5,7 +5,6 @@ import { closeStaleNotifications } from "./status/handled-notifications.js";
 import { byId, setText } from "../ui/dom.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
 import { showEmptyPane } from "./empty-pane.js";
-import { forgetOldRows } from "./old-rows.js";
 import { getOpenLetter } from "./letters/open-letter.js";
 import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation/conversation-head.js";
@@ -28,6 +27,7 @@ import {
   listFeed,
   listRowsInUse,
   lists,
+  oldRows,
   presence,
   queueDetails,
   render,
@@ -76,7 +76,7 @@ function renderNow() {
   if (!inbox.isLoaded) return;
   reportErrors(queueDetails.follow([...lists.queue.waits.keys()], inbox, listFeed));
   reportErrors(inbox.include(listRowsInUse()));
-  forgetOldRows();
+  oldRows.forgetIfDue();
   listFeed.follow(people, lists.showsOnline);
   if (isReadOnly) return;
   closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
