@@ -72,6 +72,7 @@ ORDERS = {
     "chat": (
         "sessions",
         "presence",
+        "poll_position",
         "polls",
         "queue",
         "lists",
