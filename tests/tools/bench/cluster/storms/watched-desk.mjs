@@ -180,7 +180,8 @@ export class WatchedDesk {
       return response;
     } finally {
       const isLoaded = response?.status < 429;
-      count("desk_request", { failed: !isLoaded });
+      // A desk cancels its open questions about a silent socket once it has an answer.
+      count("desk_request", { failed: !isLoaded && !url.searchParams.has("session") });
       onOutcome?.(isLoaded);
     }
   }
