@@ -25,6 +25,7 @@ from zmqchat.store.accounts import accounts, devices
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions, open_database
+from zmqchat.store.db.visibility import Viewer
 
 PASSWORD = "correct horse"
 
@@ -277,8 +278,14 @@ async def test_erasure_of_a_forgotten_conversation_reaches_every_desk(
         monkeypatch.setattr(time, "time_ns", lambda: real_ns() + 11 * 10**9)
         for node in (site.here, site.there):
             await node.recovery.recheck.run_once()
+            assert node.feeds.conversations() == []
+        restricted = await site.there.enter("Ann", agent=True)
+        restricted.session.viewer = Viewer("Ann", frozenset())
+        desks.append(restricted)
         await site.erase("u1")
-        await until("ERASED", lambda: [erased(desk) for desk in desks] == [[None], [None]], str)
+        await until("ERASED", lambda: all(erased(desk) for desk in desks), str)
+        assert [erased(desk) for desk in desks] == [["u1"], ["u1"], [None]]
+        assert list(site.there.feeds.forgotten_names) == []
 
 
 async def test_customer_never_appears_disabled_during_erasure(

@@ -16,6 +16,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import random
+from collections.abc import Iterable
 
 from zmqchat.chat.lists.desk_lists import DeskLists
 from zmqchat.chat.messages.feeds import Feeds
@@ -180,26 +181,29 @@ class Revocation:
         # Do this before the first `await`, so that no more frames about these users are delivered.
         self._erased_hashes |= hashes
         self._feeds.erase(hashes)
-        names = await self._resolve_hashes(hashes)
+        active = self._hub.users.union(self._feeds.conversations(), self._filter.conversations)
+        names = await self._resolve_hashes(hashes, active)
+        unknown = new_hashes - names.keys()
+        if unknown:
+            names |= await self._resolve_hashes(unknown, self._feeds.forgotten_names)
         for name_hash in hashes:
             name = names.get(name_hash)
             if name_hash in new_hashes:
                 self._lists.on_erased()
-                self._notify_agents(name)
+                self._notify_agents(name, is_active=name_hash not in unknown)
             if name is not None:
                 self._forget(name)
 
-    async def _resolve_hashes(self, hashes: set[str]) -> dict[str, str]:
-        names = list(self._hub.users.union(self._feeds.conversations(), self._filter.conversations))
+    async def _resolve_hashes(self, hashes: set[str], names: Iterable[str]) -> dict[str, str]:
         names_by_hash = {}
-        for start in range(0, len(names), HASH_BATCH_SIZE):
-            for name in names[start : start + HASH_BATCH_SIZE]:
-                if (name_hash := self._store.name_hash(name)) in hashes:
-                    names_by_hash[name_hash] = name
-            await asyncio.sleep(0)
+        for count, name in enumerate(names, 1):
+            if (name_hash := self._store.name_hash(name)) in hashes:
+                names_by_hash[name_hash] = name
+            if count % HASH_BATCH_SIZE == 0:
+                await asyncio.sleep(0)
         return names_by_hash
 
-    def _notify_agents(self, name: str | None) -> None:
+    def _notify_agents(self, name: str | None, *, is_active: bool) -> None:
         if name is not None and any(
             session.is_agent for session in self._hub.sessions_by_user(name)
         ):
@@ -208,6 +212,8 @@ class Revocation:
         for session in list(self._hub.agents):
             if session.v1 and (name is None or self._filter.was_visible(session.viewer, name)):
                 session.push(event)
+            elif session.v1 and not is_active:  # this node no longer knows who could see it
+                session.push(erased_frame(None))
 
     def _forget(self, name: str) -> None:
         self._feeds.forget(name)

@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
 
+from zmqchat.chat.messages.forgotten_names import ForgottenNames
 from zmqchat.chat.messages.gaps import MAX_CONCURRENT_READS, GapReader
 from zmqchat.chat.messages.reorder import REORDER_WINDOW_S, Gap, ReorderBuffers
 from zmqchat.chat.messages.trace import DELIVERED, Step, Trace
@@ -60,6 +61,7 @@ class Feeds:
     ) -> None:
         self.recovered_count = 0  # number of missed messages recovered from the store
         self.forgotten_before_ms = 0  # later than every change of a forgotten conversation
+        self.forgotten_names = ForgottenNames()
         self._store = store
         self._hub = hub
         self._on_recovered = on_recovered
@@ -150,6 +152,7 @@ class Feeds:
         if not session.is_agent:
             self._drop_if_unfollowed(session.user)
         elif not self._hub.agents:
+            self.forgotten_names.clear()
             for conversation in self._buffers.conversations():
                 self._drop_if_unfollowed(conversation)
 
@@ -166,6 +169,7 @@ class Feeds:
             self._buffers.forget(conversation)
 
     def forget(self, conversation: str) -> None:
+        self.forgotten_names.discard(conversation)
         self._buffers.forget(conversation)
 
     def erase(self, name_hashes: set[str]) -> None:
@@ -203,6 +207,8 @@ class Feeds:
             return False
         if conversation in buffers and not buffers.is_settled(conversation, state.last_seq):
             return False
+        if self.has_messages(conversation):
+            self.forgotten_names.add(conversation)
         buffers.forget(conversation)
         self.forgotten_before_ms = max(self.forgotten_before_ms, state.updated_at_ms + 1)
         self._agents_since_ms = max(self._agents_since_ms, self.forgotten_before_ms)

@@ -1,0 +1,21 @@
+"""The packed names of forgotten conversations."""
+
+from zmqchat.chat.messages import forgotten_names
+
+
+def pack(*names):
+    packed = forgotten_names.ForgottenNames()
+    for name in names:
+        packed.add(name)
+    return packed
+
+
+def test_oldest_names_are_evicted_whole(monkeypatch):
+    monkeypatch.setattr(forgotten_names, "MAX_BYTES", 14)
+    assert list(pack("Anna", "Zoë", "Loÿs")) == ["Zoë", "Loÿs"]
+
+
+def test_discard_removes_every_copy_of_exactly_that_name():
+    names = pack("ann", "ann", "anna", "joann", "ann")
+    names.discard("ann")
+    assert list(names) == ["anna", "joann"]
