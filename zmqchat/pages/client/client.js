@@ -245,6 +245,7 @@ export class Client {
       },
     });
     this.#chat = chat;
+    if (!identity.siteToken) this.#identities.scheduleRenewal();
     for (const message of this.#earlyMessages.splice(0)) chat.send(message);
   }
 
@@ -300,6 +301,7 @@ export class Client {
   #leaveChat(standing) {
     this.#attempt += 1;
     clearTimeout(this.#retryTimer);
+    this.#identities.stopRenewal();
     this.#tokenDetails.cancel();
     this.#chat?.close();
     this.#chat = null;

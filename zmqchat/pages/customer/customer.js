@@ -164,6 +164,7 @@ function startChat({ user, displayName }, chosenName = "") {
   const visibleIds = ["download", "forget", "chat", "reach-open", "sound-choice", "notifications-choice"];
   for (const id of visibleIds) byId(id, HTMLElement).hidden = false;
   showName(displayName);
+  if (signIn instanceof VisitorSignIn && !user.includes(SITE_SEPARATOR)) signIn.scheduleRenewal();
   /** @type {ContactForm} */
   const contactForm = new ContactForm({
     name: chosenName,

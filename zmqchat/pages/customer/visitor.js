@@ -22,6 +22,7 @@ import { browserStorage, hasTabIdentity, IDENTITY_KEY, personalStorage, tabStora
 const SIGNED_OUT_KEY = "zmqchat-identity-dropped"; // if set, the cookie is not restored
 const FRAMED_PATH = "/chat"; // the server validates the `site` parameter only on this page
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
+const RENEWAL_CHECK_MS = 3600 * 1000;
 
 export class VisitorSignIn {
   #api;
@@ -73,12 +74,21 @@ export class VisitorSignIn {
    * @throws {Refused} if it is no longer valid
    */
   async renew() {
-    if (this.#identity === null || Date.now() < this.#identity.renewAt) return;
+    const old = this.#identity;
+    if (old === null || Date.now() < old.renewAt) return;
     try {
-      this.#storeWithCookie(await this.#api.renewIdentity());
+      const renewed = await this.#api.renewIdentity();
+      if (this.#identity === old) this.#storeWithCookie(renewed);
     } catch (error) {
-      if (!(error instanceof Unreachable)) throw error; // if unreachable, retry on the next load
+      if (!(error instanceof Unreachable)) throw error; // if unreachable, retry at the next check
     }
+  }
+
+  /** Keep the browser's identity valid while the page is open, until a node refuses that. */
+  scheduleRenewal() {
+    if (hasTabIdentity()) return;
+    const check = () => this.renew().then(() => this.scheduleRenewal(), rethrowUnexpected);
+    setTimeout(check, RENEWAL_CHECK_MS);
   }
 
   /**

@@ -13,6 +13,7 @@ import { isUnauthenticated } from "./renewing-api.js";
 
 const TOKEN_TIMEOUT_MS = 15_000;
 const RENEW_AFTER_MS = 24 * 3600 * 1000;
+const RENEWAL_CHECK_MS = 3600 * 1000;
 // If a guest is rejected sooner, the next one would be too, as when a proxy drops the token.
 const MIN_GUEST_AGE_MS = 600_000;
 
@@ -24,6 +25,8 @@ export class Identities {
   #newGuest = null;
   #guestCreatedAt = -Infinity;
   #signOutCount = 0; // a response from before a sign-out is not stored
+  /** @type {any} a number in browsers, an object in Node.js */
+  #renewalTimer;
 
   /**
    * @param {import("../nodes.js").NodeList} nodes
@@ -58,6 +61,20 @@ export class Identities {
       this.#newGuest = null;
     });
     return this.#newGuest;
+  }
+
+  /** Keep the stored guest valid. The chat takes that token once its own has expired. */
+  scheduleRenewal() {
+    this.#renewalTimer = setTimeout(() => {
+      this.scheduleRenewal();
+      const guest = this.#storage.loadGuest();
+      if (guest) this.#renewIfDue(guest);
+    }, RENEWAL_CHECK_MS);
+    this.#renewalTimer.unref?.(); // a program whose chat was closed must be able to end
+  }
+
+  stopRenewal() {
+    clearTimeout(this.#renewalTimer);
   }
 
   /** Discard the results of all running requests. */
@@ -144,7 +161,7 @@ export class Identities {
   }
 
   /**
-   * Extend a returning guest's identity in the background. The old token stays valid meanwhile.
+   * Extend a guest's identity in the background. The old token stays valid meanwhile.
    * @param {Guest} guest
    */
   async #renewIfDue({ token, renewAt }) {
@@ -154,7 +171,7 @@ export class Identities {
       const identity = await this.#api.renewIdentity();
       if (this.#storage.loadGuest()?.token === token) this.#saveGuest(identity);
     } catch (error) {
-      rethrowUnexpected(error); // the next start tries again
+      rethrowUnexpected(error); // the next check tries again
     }
   }
 
