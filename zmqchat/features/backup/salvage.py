@@ -85,7 +85,7 @@ class _TableScan:
         rows = None
         with suppress_damage():
             rows = self._fetch(first_id, count)
-        return rows
+        return rows  # noqa: RET504 - None after damage
 
     def _salvage(self, first_id: int | None) -> Iterator[Row]:
         count = 1
