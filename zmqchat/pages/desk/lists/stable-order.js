@@ -3,12 +3,17 @@
  * move just before it is chosen. New rows are appended.
  */
 
+// A pointer or focus that has rested this long chooses nothing. If the order stayed frozen, an
+// unattended desk would keep its oldest rows in sight, and could forget none.
+const ABANDONED_MS = 600_000;
+
 export class StableOrder {
   #panel;
   /** @type {Set<string>} the input devices that are on the list */
   #holds = new Set();
   /** @type {string[]} */
   #order = [];
+  #inputTime = 0;
 
   /**
    * @param {HTMLElement} panel the element to watch
@@ -22,6 +27,11 @@ export class StableOrder {
     };
     for (const type of ["pointermove", "pointerdown"]) {
       panel.addEventListener(type, () => this.#holds.add("pointer"));
+    }
+    for (const type of ["pointermove", "pointerdown", "focusin", "keydown"]) {
+      panel.addEventListener(type, () => {
+        this.#inputTime = performance.now();
+      });
     }
     panel.addEventListener("pointerleave", () => release("pointer"));
     // Scrolling ends a finger's pointer events. Its touch events go to the row, even a removed one.
@@ -44,7 +54,8 @@ export class StableOrder {
    * @returns {string[]} in display order; `keys` itself unless the order is frozen
    */
   arrange(keys, isHeld = false) {
-    const isFrozen = isHeld || this.isPointedAt || this.#panel.querySelector("li :focus-visible");
+    const isAimedAt = this.isPointedAt || this.#panel.querySelector("li :focus-visible");
+    const isFrozen = isHeld || (isAimedAt && performance.now() - this.#inputTime < ABANDONED_MS);
     this.#order =
       isFrozen && this.#order.length > 0 ? [...new Set([...this.#order, ...keys])] : keys;
     return this.#order;
