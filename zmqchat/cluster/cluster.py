@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import math
 import random
 from collections.abc import Callable, Collection, Sequence
 
@@ -31,9 +32,12 @@ from zmqchat.protocol.mesh_frames import (
 )
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import NodeRecord
+from zmqchat.timeouts import scaled
 
 log = logging.getLogger(__name__)
 
+FROZEN_AFTER_S = scaled(4.0)  # clients abandon a handshake after 5 s
+THAW_S = 3.0  # to work off the requests that have waited meanwhile
 MAX_NAMED_STRANGERS = 5
 _MAX_TIME_MS = 2**42  # a stranger's incarnation can be any number
 _OTHER_DATABASE = (
@@ -102,7 +106,8 @@ class Cluster:
         self._on_agents_change: Callable[[Sequence[str]], None] = lambda _: None
         self._on_member_event: Callable[[Transition, int], None] = lambda _transition, _node: None
         self._timer: asyncio.TimerHandle | None = None
-        self._wake_at = 0.0
+        self._wake_at = math.inf
+        self._thawed_at = -math.inf
         self._is_stopped = False
         self.is_cut_off = False  # from the database, unlike some peers
 
@@ -156,6 +161,15 @@ class Cluster:
         engine = self._engine
         has_database = engine.has_database or not self._has_database_server
         return self.accepts_clients and has_database and not engine.members.is_disconnected
+
+    @property
+    def is_thawing(self) -> bool:
+        """Whether this process was just frozen, so that a request may be long abandoned."""
+        return self._is_overdue or self._loop.time() < self._thawed_at + THAW_S
+
+    @property
+    def _is_overdue(self) -> bool:
+        return self._loop.time() > self._wake_at + FROZEN_AFTER_S
 
     def pick_less_loaded(self) -> NodeRecord:
         return self.peers.pick_less_loaded(len(self._engine.own_log))
@@ -275,6 +289,8 @@ class Cluster:
     # Running the engine.
 
     def _wake(self) -> None:
+        if self._is_overdue:
+            self._thawed_at = self._loop.time()
         self._timer = None
         self._apply(self._engine.on_tick(self._loop.time()))
 
@@ -298,7 +314,7 @@ class Cluster:
         self._arm_timer()
 
     def _arm_timer(self) -> None:
-        wake_at = self._engine.next_wakeup
+        wake_at = max(self._engine.next_wakeup, self._loop.time())
         if self._timer is not None:
             if self._wake_at <= wake_at:
                 return

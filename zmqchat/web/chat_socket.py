@@ -150,6 +150,8 @@ class ChatSocketHandler(MethodHandler, TextWebSocketHandler):
         session = self._pending_session = self._new_session(identity)
         try:
             next_proof = await chat.open(session, proof, self._has_ended)
+        except Limited:
+            raise  # a refused handshake, which the client repeats
         except Refused as refused:
             slot.release()  # the user's next attempt may need the slot right away
             self._reject_session(session, refused.code)

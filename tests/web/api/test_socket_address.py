@@ -1,9 +1,10 @@
-"""Pinned addresses, and a node's verdict on a silent socket."""
+"""Moving between nodes: pinned addresses, verdicts on silent sockets, abandoned handshakes."""
 
 import asyncio
 import contextlib
 from urllib.parse import urlencode
 
+import pytest
 from msgspec.structs import replace
 
 from tests.support.client import V1Client, answer, eventually, fetch, until
@@ -12,7 +13,8 @@ from tests.support.template_database import copy_template
 from tests.web.one_node import GENEROUS, config_of, one_node
 from zmqchat import running_node
 from zmqchat.client import Client, Name
-from zmqchat.config import CustomerLimits, Node
+from zmqchat.config import CustomerLimits, Node, SessionRules
+from zmqchat.errors import CloseCode, Limited, Unreachable
 from zmqchat.protocol.client_events import Key
 from zmqchat.web.api import socket_address
 
@@ -132,3 +134,24 @@ async def test_low_event_limit_slows_the_pings(tmp_path):
         Client.connect(node.record.url, Name("ann")) as ann,
     ):
         assert ann.welcome.ping_interval_ms == 20_000
+
+
+async def test_thawed_node_closes_no_session_on_another(tmp_path, monkeypatch):
+    async with pair(tmp_path, sessions=SessionRules(customer="one")) as (n1, n2):
+        ann = await V1Client("ann").start(n2.record.url)
+        monkeypatch.setattr("zmqchat.cluster.cluster.THAW_S", 3600)
+        with monkeypatch.context() as freeze:
+            freeze.setattr("zmqchat.cluster.cluster.FROZEN_AFTER_S", -1)  # every timer is late
+            cluster = n1.services.cluster
+            await until("a timer has run", lambda: cluster._thawed_at > 0, lambda: None)
+        with pytest.raises((Limited, Unreachable), match="503"):
+            await V1Client("ann").start(n1.record.url)
+        await (await V1Client("bob").start(n1.record.url)).close()
+        await ann.say("Still here")
+        await ann.wait_for(Key.MESSAGE)
+
+        monkeypatch.setattr("zmqchat.cluster.cluster.THAW_S", 0)
+        later = await V1Client("ann").start(n1.record.url)
+        await ann.ended()
+        assert ann.close_code == CloseCode.LOGGED_IN_ELSEWHERE
+        await later.close()

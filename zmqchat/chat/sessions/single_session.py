@@ -13,9 +13,9 @@ import time
 from collections.abc import Iterable
 
 from zmqchat.chat.sessions.hub import Session
-from zmqchat.cluster.cluster import Cluster
+from zmqchat.cluster.cluster import THAW_S, Cluster
 from zmqchat.config import Config
-from zmqchat.errors import CloseCode
+from zmqchat.errors import CloseCode, ErrorCode, Limited
 from zmqchat.mesh.bus import Bus
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.protocol.client_frames import re_open_frame
@@ -84,6 +84,7 @@ class SingleSession:
         )
         self._store = store
         self._bus = bus
+        self._cluster = cluster
         self._peers = cluster.peers
         self._single_session_roles = frozenset(filter(config.has_single_session, Role))
         self._proofs = Proofs(secret)
@@ -99,6 +100,8 @@ class SingleSession:
         """
         if session.is_standby or session.identity.role not in self._single_session_roles:
             return None
+        if self._cluster.is_thawing:
+            await self._refuse_if_elsewhere(session.user)
         continued_login = None if proof is None else self._proofs.check(session.user, proof)
         this_node = self._peers.own
         login_name = continued_login or this_node.session_name(session.number)
@@ -117,6 +120,15 @@ class SingleSession:
         if login.epoch > 1:
             self._tasks.spawn(self._publish(login))
         return self._proofs.make(session.user, login_name)
+
+    async def _refuse_if_elsewhere(self, user: str) -> None:
+        """Raise `Limited` instead of replacing a login that may be newer than this handshake.
+
+        A proxy can hold a handshake open at a frozen node after its page has moved on.
+        """
+        latest = await self._store.read(logins.read_latest, [user])
+        if any(login.node != self._peers.own.number for login in latest):
+            raise Limited(ErrorCode.UNAVAILABLE, "this node is resuming after a pause", THAW_S)
 
     def close(self, session: Session) -> None:
         self._sessions.remove(session)
