@@ -282,10 +282,15 @@ def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
     if not nodes:
         return
     version = _most_common(status.version for status in nodes.values())
-    # Another version may hash the same configuration differently.
+    # Another version may hash the same configuration differently, so it only votes for
+    # hashes that this version has too.
     configs = [status.config for status in nodes.values() if status.version == version]
     sections = sorted({section for config in configs for section in config})
-    expected = {key: _most_common(config.get(key, "") for config in configs) for key in sections}
+    expected = {}
+    for key in sections:
+        candidates = {config.get(key, "") for config in configs}
+        votes = (status.config.get(key, "") for status in nodes.values())
+        expected[key] = _most_common(vote for vote in votes if vote in candidates)
     for name, status in nodes.items():
         if status.version != version:
             yield ClusterProblem.create(
