@@ -137,12 +137,12 @@ async def test_every_change_and_read_gives_the_same_values(tmp_path):
             lambda: day.ask("root", "/api/search?q=moved"), lambda got: "jon" in str(got)
         )
         await day.post("crm", "/api/conversation-search", q="parcel", filters=["status:open"])
-        await day.post("crm", "/api/conversation-search?matching=wide", q="dov parcel")
         wide = "/api/conversation-search?matching=wide"
-        await eventually(
-            lambda: day.ask("crm", wide, {"q": "C-90210"}), lambda got: got["data"]["matches"]
-        )
-        await day.post("crm", wide, q="C-90210")
+        for q in ("dov parcel", "C-90210"):  # names and fields are indexed after the messages
+            await eventually(
+                lambda q=q: day.ask("crm", wide, {"q": q}), lambda got: got["data"]["matches"]
+            )
+            await day.post("crm", wide, q=q)
         reads = {
             path: await day.ask("root", path) for path in sorted(released_reads(day.customers))
         }
