@@ -32,9 +32,15 @@ DRAFTS = {
 ALL_RECIPIENTS = RECIPIENTS | DRAFTS | {PENDING: "orders@mill.example"}
 
 
+def stop_reminders(db):
+    """The stored conversations age with the calendar, and automatic closing would mail them."""
+    db.run("DELETE FROM shop_setting WHERE section = 'desk'")
+
+
 @contextlib.asynccontextmanager
 async def expecting_mails(db, folder, keys, **file):
     """Run this version for the letters' author. Exactly these letters must leave."""
+    stop_reminders(db)
     file |= {"database": db.url, "mail": Mail(internal=True), "messenger_urls": NO_MESSENGERS}
     with Sink() as sink:
         async with admin_node(folder, **file) as shop:

@@ -20,6 +20,7 @@ from tests.compat.letters import (
     await_mails,
     check_mails,
     send_draft,
+    stop_reminders,
 )
 from tests.compat.releases import LAST, by_release
 from tests.compat.staff import add_staff
@@ -107,6 +108,7 @@ async def test_letters_arrive_whole_and_programs_get_the_same_responses(
     # The mailbox is the only outside service here.
     db.run("DELETE FROM shop_setting WHERE section IN ('mail', 'sso', 'assist', 'orders')")
     db.run("DELETE FROM device")
+    stop_reminders(db)
     upgraded = set()
     own_argv = by_release(last_release, upgraded, **garage_server.variables)
     cluster = ClusterProcesses(
