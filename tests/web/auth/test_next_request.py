@@ -13,7 +13,7 @@ from tests.support.scoped_tokens import scoped
 from tests.support.team_shop import add_agent, create_mail_token, receive_mail, team_settings
 from zmqchat.config import Node
 from zmqchat.features.installed import ROUTES
-from zmqchat.mesh.dispatch import FrameDispatcher
+from zmqchat.protocol.mesh_codec import Codec
 
 pytestmark = pytest.mark.long
 
@@ -125,8 +125,9 @@ async def test_the_next_request_is_refused_on_every_node(
         await sign_in_anna(first)
         user = await receive_mail(first, await create_mail_token(first), "ann@home.example")
         (mail,) = await first.call(f"/api/conversations/{user}/mails")
+        await second.settings.reload(is_staff_stale=True)  # a team without members hides nothing
         repeated_jobs.clear()
-        monkeypatch.setattr(FrameDispatcher, "dispatch", lambda *_: None)
+        monkeypatch.setattr(Codec, "decode", lambda *_: None)
 
         async def ask_both(route, body):
             path = route.format(user=user, mail=mail["id"])
