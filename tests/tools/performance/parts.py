@@ -127,6 +127,7 @@ PARTS: dict[str, Callable[[Folders], list[Run]]] = {
     "one-node": partial(cluster, ("sqlite",)),
     "further-loads": partial(cluster, ("messages", "views")),
     "failovers": partial(cluster, FAILOVERS),
+    "uptime": partial(cluster, ("ageing",)),
     "speed": speed,
     "connections": connections,
     "searches": searches,

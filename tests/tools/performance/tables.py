@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 
 from tests.support.processes import ROOT
+from tests.tools.bench.cluster.ageing.run import OLD, RESTARTED, YOUNG
 from tests.tools.bench.cluster.comparison import STORM_TITLES, sizing_table
 from tests.tools.bench.cluster.scenarios import Plan
 from tests.tools.bench.cluster.storms.run import StormPlan
@@ -33,6 +34,7 @@ def _row(title: str, scenarios: Sequence[str], figure: str, unit: str = "") -> S
 PLAN = Plan(rate=0.5, storms=StormPlan(desks=50, widgets=200))
 _SIZES = ("one_node", "teams_small", "teams_large")
 _MESHES = ("direct", "forwarder")
+_AGE, _AGES = PLAN.ageing.age, (YOUNG, OLD, RESTARTED)
 FAILOVERS = ("kill", "restart", "freeze")
 
 TABLES: dict[str, Rows] = {
@@ -75,6 +77,13 @@ TABLES: dict[str, Rows] = {
         _row("until all inboxes have caught up", FAILOVERS, "caught_up_s with range", "s"),
         _row(STORM_TITLES["new_chats_percent"], FAILOVERS, "new_chats_percent"),
         _row("chats that were reassigned", FAILOVERS, "reassigned with range"),
+    ),
+    "uptime": (
+        ("", f"At {_AGE // 10:,}", f"At {_AGE:,}", "After a restart"),
+        _row("memory of the larger node", _AGES, "mb_per_node", "MB"),
+        _row("idle statements per second", _AGES, "idle_statements_per_s"),
+        _row("statements per conversation", _AGES, "statements_each"),
+        _row("events for an idle desk", _AGES, "idle_events"),
     ),
     "searches": (
         ("Search", "Time"),
