@@ -16,7 +16,13 @@ from tests.support.browser.peers import Peer
 from tests.support.browser.phones import SMALL_PHONE
 from tests.support.browser.staff import Staff
 from tests.support.browser.timers import hold_timers
-from tests.support.browser.traffic import Traffic, all_except, disable_timeouts, wait_for
+from tests.support.browser.traffic import (
+    Traffic,
+    all_except,
+    disable_timeouts,
+    route_once,
+    wait_for,
+)
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import Key, Rate
 
@@ -250,7 +256,8 @@ def test_a_lost_take_is_repeated_without_effect_and_a_takeover_is_explained(wind
         route.abort()
 
     windows.expected_error = re.compile("ERR_FAILED.*/case")
-    page.route("**/case", lose_response, times=1)
+    route_once(page, "**/case", lose_response)
+    expect(page.locator("#case-take")).not_to_have_attribute("hidden", "")
     with page.expect_response("**/case") as repeat:
         page.keyboard.press("Alt+y")
     case = repeat.value.json()["data"]["case"]
