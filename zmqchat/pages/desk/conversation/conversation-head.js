@@ -31,7 +31,7 @@ export function showChatHeading(name, caseState, isLoading) {
   const subject = currentSubject();
   const texts = {
     selected: subject || (isLoading ? "…" : displayName),
-    "selected-account": name && !subject && displayName !== name && lists.getDistinction(name),
+    "selected-account": name && !subject && displayName !== name && lists.namesakes.getDistinction(name),
     "case-customer": subject && !isLoading && isolate(displayName),
     "case-urgency": caseState?.urgent && t("case.urgent"),
     "case-labels": labelNames.join(", "),

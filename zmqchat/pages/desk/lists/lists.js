@@ -1,7 +1,8 @@
 /**
  * Draws the desk's four lists: "waiting", "mine", "all" and "online".
  *
- * state/next.js decides their rows. With text or dates, "all" shows the matches of a search.
+ * state/next.js decides their rows, and state/list-totals.js counts them. With text or dates, "all" shows
+ * the matches of a search.
  *
  * @typedef {import("../state/query.js").Tab} ListName
  * @typedef {import("../state/query.js").Query} Query
@@ -26,7 +27,6 @@ import { LOADED, showLoadState } from "../../net/load-state.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { CustomerList } from "./customer-list.js";
 import { matchesFilter } from "../state/filter-rules.js";
-import { getCustomerChannel } from "../conversation/channels.js";
 import { makeQuery, Paging } from "./paging.js";
 import { FoundRows } from "../state/found-rows.js";
 import { MAX_AUTOMATIC_ROWS, QUEUE } from "../state/inbox.js";
@@ -35,6 +35,8 @@ import { QueueHeading } from "./queue-heading.js";
 import { RowSelection } from "./row-selection.js";
 import { browserStorage, tabStorage } from "../../ui/browser/storage.js";
 import { LastingFilter } from "../state/lasting-filter.js";
+import { ListTotals } from "../state/list-totals.js";
+import { Namesakes } from "../state/namesakes.js";
 import { AgentQueue } from "../state/next.js";
 import { RunningChats } from "../state/running-chats.js";
 import { RowRenderer } from "./rows.js";
@@ -47,6 +49,7 @@ export class Lists {
   rows;
   queue;
   running;
+  namesakes;
   lastingFilter;
   unloadedCount = 0; // the customers who belong to `waiting`, but are not loaded
   myUnloadedCount = 0; // the same for `myWaiting`
@@ -56,11 +59,9 @@ export class Lists {
   #isSearchDue = false;
   #sources;
   #onChanged;
-  #showsReserved = false; // whether "waiting" includes the customers of colleagues
+  #totals;
   /** @type {string | null} */
   #selected = null;
-  /** @type {Map<string, {chats: number, contacts?: Set<string>}>} the customers by display name */
-  #namesakes = new Map();
   /** @type {Record<string, CustomerList>} */
   #lists = {};
   /** @type {Record<string, string[]>} the accounts in each list */
@@ -94,6 +95,8 @@ export class Lists {
     this.#onChanged = onChanged;
     this.queue = new AgentQueue(sources, this, { now: serverNow, elapsed: () => performance.now() });
     this.running = new RunningChats(sources, tabStorage);
+    this.namesakes = new Namesakes(sources);
+    this.#totals = new ListTotals(sources);
     this.lastingFilter = new LastingFilter(browserStorage, sources.team?.user ?? desk);
     this.found = new FoundRows((name) => sources.roster.has(name), onChanged);
     this.rows = new RowRenderer(sources, desk, hasDraft);
@@ -123,7 +126,7 @@ export class Lists {
       });
     }
     this.#reservedToggle.type = "button";
-    this.#reservedToggle.addEventListener("click", () => this.showReserved(!this.#showsReserved));
+    this.#reservedToggle.addEventListener("click", () => this.showReserved(!this.#totals.showsReserved));
     this.#lists.waiting.addBelowFooter(this.#reservedToggle);
     byId("mine-tab", HTMLElement).hidden = sources.team === null || isReadOnly;
     this.#heading = new QueueHeading(this.#lists.waiting, (name) => {
@@ -188,7 +191,7 @@ export class Lists {
     this.query = { ...query, tab };
     this.#isSearchDue = isSearch(query);
     this.found.matches.find(null);
-    if (tab === "waiting" && query.filter.assignee) this.#showsReserved = true;
+    if (tab === "waiting" && query.filter.assignee) this.#totals.showsReserved = true;
     selectTab(byId(`${tab}-tab`, HTMLElement));
     this.reset();
     this.endSelection();
@@ -235,21 +238,20 @@ export class Lists {
   /** @param {string | null} selected */
   show(selected) {
     const { inbox, roster, presence, team } = this.#sources;
-    const { people } = presence;
     this.#selected = selected;
-    this.#countNames([...roster.names, ...[...people.keys()].filter((name) => !roster.has(name))]);
+    this.namesakes.update();
     const { waiting, others } = this.queue.findWaiting();
     this.running.update(serverNow(), selected);
     this.#followNext(waiting);
-    this.unloadedCount = this.#countUnloaded(makeQuery("waiting", {}, this.#unreserved), waiting) ?? 0;
+    this.unloadedCount = this.#totals.countUnloaded(makeQuery("waiting", {}, this.#totals.unreserved), waiting) ?? 0;
     if (team) {
       const myQueue = makeQuery("waiting", { assignee: team.user });
-      this.myUnloadedCount = this.#countUnloaded(myQueue, this.queue.myWaiting) ?? 0;
+      this.myUnloadedCount = this.#totals.countUnloaded(myQueue, this.queue.myWaiting) ?? 0;
     }
-    const reservedCount = this.#countReserved(waiting, others);
-    const count = this.#showsReserved ? 0 : reservedCount;
+    const reservedCount = this.#totals.countReserved(this.lastingFilter.switchTab(this.query, "waiting").filter, waiting, others);
+    const count = this.#totals.showsReserved ? 0 : reservedCount;
     const othersText = count > 0 ? t("desk.with_colleagues", { count }) : "";
-    setText(this.#reservedToggle, t(this.#showsReserved ? "desk.hide_theirs" : "desk.show_theirs"));
+    setText(this.#reservedToggle, t(this.#totals.showsReserved ? "desk.hide_theirs" : "desk.show_theirs"));
     this.#reservedToggle.hidden = reservedCount === 0;
     const empty = {
       waiting: `${t("desk.nobody_waiting")} ${othersText}`,
@@ -257,7 +259,7 @@ export class Lists {
       online: t("desk.nobody_online"),
       all: t("desk.all_empty"),
     };
-    const unfiltered = this.queue.buildLists(this.#showsReserved ? [...this.queue.waits.keys()] : waiting, currentLocale());
+    const unfiltered = this.queue.buildLists(this.#totals.showsReserved ? [...this.queue.waits.keys()] : waiting, currentLocale());
     for (const list of TABS) {
       if (list === "all" && isSearch(this.query)) {
         this.#showFound(selected);
@@ -290,7 +292,8 @@ export class Lists {
         return presence.isHere(name) ? "here" : "by_deadline";
       };
       this.#lists[list].show(shown, { selected, footer, moreLabel, getGroup, isHeld: this.selection.isActive });
-      setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? this.#formatTotal(list, filter, known, rows.length) : "");
+      const total = this.#totals.countList(list, filter, { known, listedCount: rows.length, hasMore: Boolean(next) });
+      setText(byId(`${list}-count`, HTMLElement), source.isLoaded ? formatTotal(total) : "");
       if (list === "waiting") this.#showHidden(filter, known, unfiltered.waiting, running);
     }
     if (this.#toReveal) this.#lists.waiting.focus(this.#toReveal);
@@ -334,11 +337,6 @@ export class Lists {
     if (shouldMove) (this.shown.length > 0 ? this : tab).focus();
   }
 
-  /** The filters that leave out the customers of available colleagues. */
-  get #unreserved() {
-    return this.#sources.team?.reserving.map((user) => `-assignee:${user}`) ?? [];
-  }
-
   /**
    * Split a list into the parts that the node lists separately.
    * @param {ListName} list
@@ -347,7 +345,7 @@ export class Lists {
    * @returns {import("./paging.js").Section[]}
    */
   #split(list, filter, rows) {
-    if (list === "waiting") return [{ query: makeQuery(list, filter, this.#showsReserved ? [] : this.#unreserved), rows }];
+    if (list === "waiting") return [{ query: this.#totals.makeWaitingQuery(filter), rows }];
     if (filter.status === "snoozed") return [{ query: makeQuery("snoozed", filter), rows }];
     if (list !== "mine" && filter.status !== "open") return [{ query: makeQuery("all", filter), rows }];
     const own = list === "mine" ? [`assignee:${this.#sources.team?.user}`] : [];
@@ -355,32 +353,6 @@ export class Lists {
       { query: makeQuery("waiting", filter, own), rows: rows.filter((name) => this.queue.waits.has(name)) },
       { query: makeQuery(list === "mine" ? list : "all", filter), rows: rows.filter((name) => !this.queue.waits.has(name)) },
     ];
-  }
-
-  /**
-   * @param {ListName} list
-   * @param {ListFilter} filter
-   * @param {string[]} known its rows in the roster
-   * @param {number} listedCount
-   */
-  #formatTotal(list, filter, known, listedCount) {
-    let total = this.#nextQueries[list] ? undefined : known.length;
-    if (list === "mine") {
-      const awake = known.filter((name) => !this.#getCase(name)?.snoozed);
-      total = this.#sources.inbox.getTotal(makeQuery(list, { ...filter, status: "open" }), awake.length);
-    } else if (list === "waiting") {
-      total = this.#countWaiting(filter, known) ?? total;
-    }
-    return total === undefined ? `${formatCount(listedCount)}+` : formatCount(total);
-  }
-
-  /**
-   * @param {ListFilter} filter
-   * @param {string[]} known its rows of "waiting" in the roster
-   */
-  #countWaiting(filter, known) {
-    const unloaded = this.#countUnloaded(this.#split("waiting", filter, known)[0].query, known);
-    return unloaded === undefined ? undefined : known.length + unloaded;
   }
 
   /**
@@ -399,39 +371,9 @@ export class Lists {
     inStrip.hidden = !(isFiltered && isOpen);
     inTab.hidden = !isFiltered || isOpen;
     if (!isFiltered) return;
-    const total = this.#countWaiting({}, unfiltered);
-    const listed = this.#countWaiting(filter, known);
-    const atLeast = unfiltered.length - known.length;
-    const isExact = total !== undefined && listed !== undefined;
-    const unmatched = isExact ? Math.max(atLeast, total - listed) : atLeast;
-    const stillShown = running.filter((name) => unfiltered.includes(name) && !known.includes(name));
-    const number = `${formatCount(unmatched - stillShown.length)}${isExact ? "" : "+"}`;
-    setText(inStrip, t("filter.hidden", { number }));
-    setText(inTab, `/${formatCount(total ?? unfiltered.length)}${total === undefined ? "+" : ""}`);
-  }
-
-  /**
-   * Count the customers within the filter who wait for colleagues.
-   * @param {string[]} waiting
-   * @param {string[]} others
-   */
-  #countReserved(waiting, others) {
-    const { filter } = this.lastingFilter.switchTab(this.query, "waiting");
-    const isListed = (/** @type {string} */ name) => matchesFilter(filter, name, this.#getCase(name));
-    const [free, reserved] = [waiting.filter(isListed), others.filter(isListed)];
-    const allUnloaded = this.#countUnloaded(makeQuery("waiting", filter), [...free, ...reserved]) ?? 0;
-    const freeUnloaded = this.#countUnloaded(makeQuery("waiting", filter, this.#unreserved), free) ?? allUnloaded;
-    return reserved.length + Math.max(0, allUnloaded - freeUnloaded);
-  }
-
-  /**
-   * @param {ListQuery} query a part of the queue
-   * @param {string[]} known its rows in the roster, with tasks, which the node does not count
-   */
-  #countUnloaded(query, known) {
-    const count = known.filter((name) => this.#getCase(name)?.waitingSince).length;
-    const total = this.#sources.inbox.getTotal(query, count);
-    return total === undefined ? undefined : total - count;
+    const { hidden, all } = this.#totals.countHidden(filter, known, unfiltered, running);
+    setText(inStrip, t("filter.hidden", { number: formatTotal(hidden) }));
+    setText(inTab, `/${formatTotal(all)}`);
   }
 
   /**
@@ -448,8 +390,8 @@ export class Lists {
       this.#paging.follow([{ query: makeQuery("waiting", filter, filters), rows }], this.#selected);
     const otherTeams = directory?.all.filter(({ id }) => directory.isOtherTeam(id)) ?? [];
     const ofMyTeams = fresh.filter((name) => !directory?.isOtherTeam(this.#getCase(name)?.team));
-    follow(this.#unreserved, fresh);
-    follow([...this.#unreserved, ...otherTeams.map(({ id }) => `-team:${id}`)], ofMyTeams);
+    follow(this.#totals.unreserved, fresh);
+    follow([...this.#totals.unreserved, ...otherTeams.map(({ id }) => `-team:${id}`)], ofMyTeams);
     if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.queue.isMine(name)));
   }
 
@@ -457,7 +399,7 @@ export class Lists {
   followSnoozed() {
     // The first page usually has all. A filter per colleague is slow, and changes when one leaves.
     const isBegun = this.#sources.inbox.getEnd(makeQuery("snoozed", {})) !== undefined;
-    const query = makeQuery("snoozed", {}, isBegun ? this.#unreserved : []);
+    const query = makeQuery("snoozed", {}, isBegun ? this.#totals.unreserved : []);
     return this.#paging.follow([{ query, rows: this.queue.snoozed }], null).rows;
   }
 
@@ -473,7 +415,7 @@ export class Lists {
 
   /** @param {boolean} isShown whether "waiting" includes the customers of colleagues */
   showReserved(isShown) {
-    this.#showsReserved = isShown;
+    this.#totals.showsReserved = isShown;
     this.reset();
     this.#onChanged();
   }
@@ -488,18 +430,6 @@ export class Lists {
   /** Unfreeze the row order, after a filter change. */
   reset() {
     for (const name of TABS) this.#lists[name].reset();
-  }
-
-  /**
-   * Return the address or the chat account of a customer who has a namesake, and otherwise "".
-   * @param {string} name the customer's account
-   */
-  getDistinction(name) {
-    const displayName = this.#sources.names.get(name);
-    const { chats = 0, contacts } = this.#namesakes.get(displayName) ?? {};
-    if (getCustomerChannel(name) === "") return chats > 1 ? name : "";
-    const { contact } = this.#sources.roster.summary(name);
-    return (contacts?.size ?? 0) > 1 && contact !== displayName ? contact : "";
   }
 
   /** @param {string} name account to scroll into view, if it is in the current list */
@@ -542,19 +472,6 @@ export class Lists {
     return this.running.getTurn(name, this.queue.getWait(name), serverNow());
   }
 
-  /** @param {string[]} accounts */
-  #countNames(accounts) {
-    this.#namesakes.clear();
-    for (const name of accounts) {
-      const displayName = this.#sources.names.get(name);
-      const { contact } = this.#sources.roster.summary(name);
-      const group = this.#namesakes.get(displayName) ?? { chats: 0 };
-      if (contact) group.contacts = (group.contacts ?? new Set()).add(contact);
-      else if (getCustomerChannel(name) === "") group.chats += 1;
-      this.#namesakes.set(displayName, group);
-    }
-  }
-
   /**
    * @param {HTMLElement} item
    * @param {string} name
@@ -570,9 +487,14 @@ export class Lists {
       isPicked: this.selection.isActive ? this.selection.picked.has(name) : undefined,
       answerTime: this.queue.getAnswerTime(name),
       isInQueue: list === "waiting",
-      distinction: match?.unverified ? t("person.unverified") : this.getDistinction(name),
+      distinction: match?.unverified ? t("person.unverified") : this.namesakes.getDistinction(name),
       match,
       words: this.found.matches.page?.words,
     });
   }
+}
+
+/** @param {import("../state/list-totals.js").Total} total */
+function formatTotal({ count, isExact }) {
+  return `${formatCount(count)}${isExact ? "" : "+"}`;
 }

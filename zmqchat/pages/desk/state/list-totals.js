@@ -1,0 +1,109 @@
+/**
+ * Counts the customers of the desk's lists, including those that are not loaded.
+ *
+ * @typedef {import("./query.js").Tab} ListName
+ * @typedef {import("./filter-rules.js").ListFilter} ListFilter
+ * @typedef {import("./list-ranges.js").ListQuery} ListQuery
+ * @typedef {{count: number, isExact: boolean}} Total otherwise there are at least that many
+ */
+
+import { makeQuery } from "../lists/paging.js";
+import { matchesFilter } from "./filter-rules.js";
+
+export class ListTotals {
+  showsReserved = false; // whether "waiting" includes the customers of colleagues
+  #sources;
+  /** @type {import("./queue.js").CaseLookup} */
+  #getCase = (name) => this.#sources.roster.summary(name).case;
+
+  /** @param {Pick<import("../lists/lists.js").ListSources, "inbox" | "roster" | "team">} sources */
+  constructor(sources) {
+    this.#sources = sources;
+  }
+
+  /** The filters that leave out the customers of available colleagues. */
+  get unreserved() {
+    return this.#sources.team?.reserving.map((user) => `-assignee:${user}`) ?? [];
+  }
+
+  /** @param {ListFilter} filter return the query of "waiting" as it is shown */
+  makeWaitingQuery(filter) {
+    return makeQuery("waiting", filter, this.showsReserved ? [] : this.unreserved);
+  }
+
+  /**
+   * @param {ListQuery} query a part of the queue
+   * @param {string[]} known its rows in the roster, with tasks, which the node does not count
+   */
+  countUnloaded(query, known) {
+    const count = known.filter((name) => this.#getCase(name)?.waitingSince).length;
+    const total = this.#sources.inbox.getTotal(query, count);
+    return total === undefined ? undefined : total - count;
+  }
+
+  /**
+   * Return the number on a list's tab.
+   * @param {ListName} list
+   * @param {ListFilter} filter
+   * @param {{known: string[], listedCount: number, hasMore: boolean}} rows `known` are in the roster
+   * @returns {Total}
+   */
+  countList(list, filter, { known, listedCount, hasMore }) {
+    let total = hasMore ? undefined : known.length;
+    if (list === "mine") {
+      const awake = known.filter((name) => !this.#getCase(name)?.snoozed);
+      const query = makeQuery(list, { ...filter, status: "open" });
+      total = this.#sources.inbox.getTotal(query, awake.length);
+    } else if (list === "waiting") {
+      total = this.#countWaiting(filter, known) ?? total;
+    }
+    return { count: total ?? listedCount, isExact: total !== undefined };
+  }
+
+  /**
+   * Count the customers whom the filter of "waiting" hides, and those without the filter.
+   * @param {ListFilter} filter
+   * @param {string[]} known its rows in the roster
+   * @param {string[]} unfiltered
+   * @param {string[]} running the running chats, which the filter does not hide
+   * @returns {{hidden: Total, all: Total}}
+   */
+  countHidden(filter, known, unfiltered, running) {
+    const total = this.#countWaiting({}, unfiltered);
+    const listed = this.#countWaiting(filter, known);
+    const atLeast = unfiltered.length - known.length;
+    const isExact = total !== undefined && listed !== undefined;
+    const unmatched = isExact ? Math.max(atLeast, total - listed) : atLeast;
+    const stillShown = running.filter((name) => unfiltered.includes(name) && !known.includes(name));
+    return {
+      hidden: { count: unmatched - stillShown.length, isExact },
+      all: { count: total ?? unfiltered.length, isExact: total !== undefined },
+    };
+  }
+
+  /**
+   * Count the customers within the filter who wait for colleagues.
+   * @param {ListFilter} filter
+   * @param {string[]} waiting
+   * @param {string[]} others
+   */
+  countReserved(filter, waiting, others) {
+    const isListed = (/** @type {string} */ name) =>
+      matchesFilter(filter, name, this.#getCase(name));
+    const [free, reserved] = [waiting.filter(isListed), others.filter(isListed)];
+    const allUnloaded =
+      this.countUnloaded(makeQuery("waiting", filter), [...free, ...reserved]) ?? 0;
+    const freeUnloaded =
+      this.countUnloaded(makeQuery("waiting", filter, this.unreserved), free) ?? allUnloaded;
+    return reserved.length + Math.max(0, allUnloaded - freeUnloaded);
+  }
+
+  /**
+   * @param {ListFilter} filter
+   * @param {string[]} known its rows of "waiting" in the roster
+   */
+  #countWaiting(filter, known) {
+    const unloaded = this.countUnloaded(this.makeWaitingQuery(filter), known);
+    return unloaded === undefined ? undefined : known.length + unloaded;
+  }
+}
