@@ -41,6 +41,16 @@ class WaitingQueue:
         departed = (names for _, names in self._departures)
         return frozenset(self._cluster.online.users).union(*departed)
 
+    def left_ago_ms(self) -> dict[str, int]:
+        """Return how long ago the customers of `here` left, if they are not connected."""
+        now, online = self._now(), self._cluster.online.users
+        return {
+            name: round((now - left_at) * 1000)
+            for left_at, names in self._departures
+            for name in names
+            if name not in online
+        }
+
     def _expire_departures(self) -> None:
         while self._departures and self._departures[0][0] <= self._now() - HERE_AFTER_LEAVING_S:
             self._departures.popleft()

@@ -49,6 +49,7 @@ class Replayed(msgspec.Struct, frozen=True, rename="camel"):
     missed: bool = False  # whether hints may be missing
     display_names: dict[str, str] = {}  # a killed node may not have published its last rename
     here: list[str] = []  # the customers who are in the chat, or have only just left
+    left_ago_ms: dict[str, int] = {}  # for the latter
     scheduled: list[str] = []  # the conversations with a scheduled answer
     has_own_scheduled: bool = False
 

@@ -193,6 +193,22 @@ async def test_a_late_commit_that_is_dated_before_the_checkpoint_is_replayed(tmp
         assert list_rows(desk) == {here["ann"].user}
 
 
+async def test_the_queue_and_a_replay_say_how_long_ago_a_customer_left(tmp_path):
+    async with open_desk(tmp_path) as (here, desk):
+        ann = await write_to(here, "ann", "sales")
+        customer = await connected(here.url, here["ann"])
+
+        async def read_details():
+            (row,) = await call(here, "anna", "/api/conversations?order=queue")
+            return row["queue"]
+
+        assert "leftAgoMs" not in await eventually(read_details, lambda one: one["here"])
+        await customer.close()
+        details = await eventually(read_details, lambda one: one.get("leftAgoMs", 0) > 0)
+        assert details["here"]
+        assert (await resume(desk))["leftAgoMs"][ann] >= details["leftAgoMs"]
+
+
 async def test_an_edit_that_commits_a_minute_late_is_replayed(tmp_path):
     async with open_desk(tmp_path) as (here, desk):
         ann, services = await write_to(here, "ann", "sales"), here.node.services

@@ -167,10 +167,10 @@ class Replay:
         await self._filter.wait_for_queued()
         for hint in set(self._list_renames()) - earlier_hints:  # the desks have a newer name
             changes.display_names.pop(hint.conversation, None)
-        here = self._queue.here()
+        here, left_ago_ms = self._queue.here(), self._queue.left_ago_ms()
         for desk in desks:
             if is_valid() and self._has_settings(desk):
-                desk.response = _build_response(desk, changes, here)
+                desk.response = _build_response(desk, changes, here, left_ago_ms)
 
     def _list_hints(self, desks: Collection[_Desk]) -> list[Hint]:
         return self._hints.list_since(min((desk.hints_since_ms for desk in desks), default=0))
@@ -260,7 +260,9 @@ def _encode_row(row: ConversationHead, display_names: dict[str, str]) -> bytes:
     )
 
 
-def _build_response(desk: _Desk, changes: Changes, here: frozenset[str]) -> Replayed:
+def _build_response(
+    desk: _Desk, changes: Changes, here: frozenset[str], left_ago_ms: dict[str, int]
+) -> Replayed:
     listed = desk.visible & (desk.outdated | desk.request.holds.keys())
     names = changes.display_names
     return Replayed(
@@ -268,6 +270,7 @@ def _build_response(desk: _Desk, changes: Changes, here: frozenset[str]) -> Repl
         missed=desk.lacks_hints,
         display_names={name: names[name] for name in listed if name in names},
         here=sorted(listed & here),
+        left_ago_ms={name: left_ago_ms[name] for name in listed & left_ago_ms.keys()},
         scheduled=sorted(listed.intersection(name for name, _ in changes.scheduled)),
         has_own_scheduled=any(author == desk.session.user for _, author in changes.scheduled),
     )

@@ -106,6 +106,7 @@ class QueueDetails(msgspec.Struct, frozen=True, rename="camel"):
     here: bool  # the customer is in the chat, or was within the last minute
     window_end_time: str | None  # of the reply window, ISO 8601
     closing_time: str | None  # from when that window moves the row forward
+    left_ago_ms: int | msgspec.UnsetType = msgspec.UNSET  # if the customer is here, but has left
 
 
 class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):

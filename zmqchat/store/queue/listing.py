@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from zmqchat.errors import ErrorCode, Refused
@@ -33,7 +34,7 @@ def list_heads(
         names = [entry.conversation for entry in entries]
         heads = conversation_lists.get_heads(database, names, selection.viewer)
         page += [
-            replace(head, cursor=_format_cursor(entry.key), queue=_get_details(entry))
+            replace(head, cursor=_format_cursor(entry.key), queue=_get_details(entry, context))
             for entry in entries
             if (head := heads.get(entry.conversation)) and head.case.waiting_since
         ]
@@ -43,10 +44,12 @@ def list_heads(
     return page
 
 
-def _get_details(entry: QueueEntry) -> QueueDetails:
+def _get_details(entry: QueueEntry, context: QueueContext) -> QueueDetails:
+    left_ago_ms = context.left_ago_ms.get(entry.conversation, UNSET)
     if entry.window_ends_at is None or entry.closing_at is None:
-        return QueueDetails(entry.is_here, None, None)
-    return QueueDetails(entry.is_here, iso_time(entry.window_ends_at), iso_time(entry.closing_at))
+        return QueueDetails(entry.is_here, None, None, left_ago_ms)
+    times = iso_time(entry.window_ends_at), iso_time(entry.closing_at)
+    return QueueDetails(entry.is_here, *times, left_ago_ms)
 
 
 def _format_cursor(key: QueueKey) -> str:

@@ -54,6 +54,7 @@ class QueueContext(NamedTuple):
     here: frozenset[str]
     now_ms: int
     adjusts_deadlines: bool = True  # if not, every target counts from ``waiting_since``
+    left_ago_ms: Mapping[str, int] = {}  # for those of ``here`` who have left
 
 
 class QueueFilter(NamedTuple):

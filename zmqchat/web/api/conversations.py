@@ -204,8 +204,10 @@ class ConversationsHandler(ApiHandler):
         )
 
     async def _read_queue(self, query: _ListQuery) -> list[ConversationHead]:
-        context = self.services.chat.queue.context(self.services.clock.now_ms())
-        context = context._replace(adjusts_deadlines=query.adjusts_deadlines)
+        queue = self.services.chat.queue
+        context = queue.context(self.services.clock.now_ms())._replace(
+            adjusts_deadlines=query.adjusts_deadlines, left_ago_ms=queue.left_ago_ms()
+        )
         selection = self._parse_queue_filter(query)
         return await self.services.store.read(
             listing.list_heads, context, selection, before=query.before, limit=query.read_limit
