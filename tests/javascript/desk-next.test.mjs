@@ -6,14 +6,18 @@ import { SKIP_MS } from "../../zmqchat/pages/desk/state/queue.js";
 /** The customers have waited since 1970, in the given order. */
 function makeDesk(cases, query = { tab: "waiting", filter: {} }) {
   const names = Object.keys(cases);
-  const desk = { query, shown: names, time: 0, here: new Set(), running: { unattended: [] } };
+  const desk = { query, shown: names, time: 0, here: new Set(), leaving: new Set() };
+  desk.running = { unattended: [], toRevisit: [] };
   const summary = (name) => {
     const waitingSince = new Date(names.indexOf(name)).toISOString();
     return { case: { status: "open", waitingSince, ...cases[name] } };
   };
   const sources = {
     roster: { names, summary },
-    presence: { isHere: (name) => desk.here.has(name) },
+    presence: {
+      people: desk.here,
+      isHere: (name) => desk.here.has(name) || desk.leaving.has(name),
+    },
     typingTracker: { get: () => [] },
     queueDetails: { windows: new Map() },
   };
@@ -90,13 +94,32 @@ test("a search continues after a live chat, and ends with a skipped one", () => 
 test("a silent running chat comes after live chats, and before mail", () => {
   const { queue, here, running } = makeDesk({ mail: {}, bob: {}, cat: { waitingSince: null } });
   here.add("bob");
-  running.unattended = ["cat"];
+  running.toRevisit = ["cat"];
   assert.equal(queue.nextWaiting(null, true), "bob");
   assert.equal(queue.nextWaiting("bob", true), "cat");
 });
 
-test("only a customer who waits in the chat is pressing", () => {
-  const { queue, here } = makeDesk({ ann: {}, bob: {}, cat: { waitingSince: null } });
+test("a customer who has just left keeps his place, but a connected one is next", () => {
+  const { queue, here, leaving, running } = makeDesk({
+    gil: {},
+    hana: {},
+    cat: { waitingSince: null },
+  });
+  leaving.add("gil");
+  here.add("hana");
+  assert.deepEqual([queue.waiting, queue.connected], [["gil", "hana"], ["hana"]]);
+  assert.deepEqual([queue.nextWaiting(null), queue.firstFree], ["hana", "hana"]);
+  assert.equal(queue.nextWaiting("hana", true), "gil");
+  running.toRevisit = ["cat"];
+  assert.equal(queue.nextWaiting("hana", true), "cat");
+});
+
+test("the queue needs the agent, and unattended chats do unless she is away", () => {
+  const { queue, here, running } = makeDesk({ ann: {}, bob: {}, cat: { waitingSince: null } });
   here.add("bob").add("cat");
-  assert.deepEqual([...queue.pressing.keys()], ["bob"]);
+  running.unattended = ["cat"];
+  const list = (isAway) =>
+    [...queue.findNeeds(isAway)].map(([name, { kind }]) => `${name} ${kind}`);
+  assert.deepEqual(list(false), ["bob pressing", "ann waiting", "cat unattended"]);
+  assert.deepEqual(list(true), ["bob pressing", "ann waiting"]);
 });

@@ -1,97 +1,130 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SafeStorage } from "../../zmqchat/pages/client/safe-storage.js";
 import { groupRows, ListLayout } from "../../zmqchat/pages/desk/lists/list-layout.js";
 import {
   LONG_SILENCE_MS,
-  RunningChats,
   STAY_MS,
 } from "../../zmqchat/pages/desk/state/running-chats.js";
+import { makeHead, makeTab, STAFF } from "./desk-tab.mjs";
 
-/** `cases` begins with the newest message. All customers are in the chat. */
-function makeDesk(cases, storage = new SafeStorage(() => null)) {
-  const here = new Set(Object.keys(cases));
-  const summary = (name) => ({
-    case: { status: "open", assignee: "me", ...cases[name] },
-    lastTime: new Date(1000).toISOString(),
-  });
-  const sources = {
-    inbox: { isLoaded: true },
-    roster: { names: Object.keys(cases), summary },
-    presence: { isLoaded: true, isHere: (name) => here.has(name) },
-    team: { user: "me", isMine: ({ assignee }) => assignee === "me" },
+/** Tom's desk. `cases` begins with the oldest message. All customers are in the chat. */
+async function makeDesk(t, cases, { storage, available = ["tom", "lea"] } = {}) {
+  if (!storage) t.mock.timers.enable({ apis: ["setTimeout", "Date"], now: 1000 });
+  const tab = makeTab("tom", { staff: STAFF, listOnline: () => Object.keys(cases) }, storage);
+  await Promise.all([tab.connect(), tab.team.onTeamEvent(available, [])]);
+  const put = (name, state) =>
+    tab.roster.merge(makeHead(name, { assignee: "tom", author: "tom", ...state }));
+  for (const [index, name] of Object.keys(cases).entries())
+    put(name, { time: 1000 - Object.keys(cases).length + index, ...cases[name] });
+  const list = (now = 1000, open = null) => {
+    tab.running.update(now, open);
+    return tab.running.names;
   };
-  const running = new RunningChats(sources, storage);
-  const list = (now = 1000) => {
-    running.update(now);
-    return running.names;
+  const leave = (name) => {
+    tab.onPresence({ closed: [name] });
+    t.mock.timers.tick(60_000);
   };
-  return { ...sources, here, running, list, storage };
+  return { ...tab, put, list, leave };
 }
 
-test("only the agent's open cases with a customer in the chat are running", () => {
-  const { here, list } = makeDesk({
+const MAYAS = { assignee: "maya", author: "maya" };
+
+test("only open cases with a customer in the chat are running", async (t) => {
+  const { leave, list, running } = await makeDesk(t, {
     answered: {},
-    asking: { waitingSince: "2027" },
+    asking: { waitingSince: "2027", author: null },
     done: { status: "done" },
     snoozed: { snoozed: true },
-    theirs: { assignee: "greta" },
-    free: { assignee: null },
+    theirs: { assignee: "lea", author: "lea" },
+    free: { assignee: null, author: null, waitingSince: "2027" },
+    bots: { assignee: "bot", author: "bot" },
+    answeredByBot: { assignee: null, author: "bot" },
     left: {},
+    absent: MAYAS,
+    absentAndOld: { ...MAYAS, time: 1000 - STAY_MS },
+    absentAndAsking: { ...MAYAS, author: null, waitingSince: "2027" },
+    answeredInHerPlace: { ...MAYAS, author: "lea" },
   });
-  here.delete("left");
-  assert.deepEqual(list(), ["asking", "answered"]);
+  leave("left");
+  assert.deepEqual(list(), ["answered", "asking"]);
+  assert.deepEqual(running.unattended, ["absent"]);
 });
 
-test("messages move no row, and a taken chat joins at the end", () => {
-  const cases = { bob: {}, ann: {}, cat: { assignee: null } };
-  const { list, roster } = makeDesk(cases);
+test("messages move no row, and a taken chat joins at the end", async (t) => {
+  const { list, put } = await makeDesk(t, { cat: { assignee: "lea" }, ann: {}, bob: {} });
   assert.deepEqual(list(), ["ann", "bob"]);
-  roster.names = ["ann", "bob", "cat"];
-  cases.cat.assignee = "me";
+  put("ann", { seq: 2 });
+  put("cat", { time: 0 });
   assert.deepEqual(list(), ["ann", "bob", "cat"]);
 });
 
-test("the order survives a reload during which rows arrive one by one", () => {
-  const before = makeDesk({ bob: {}, ann: {} });
-  before.list();
-  const { list, presence, here } = makeDesk({ ann: {}, bob: {} }, before.storage);
-  presence.isLoaded = false;
-  here.delete("ann");
-  assert.deepEqual(list(Infinity), ["bob"]);
-  presence.isLoaded = true;
-  here.add("ann");
-  assert.deepEqual(list(), ["ann", "bob"]);
+test("an absent colleague's chat stays with whoever answers it, until she is back", async (t) => {
+  const { list, put, team, running } = await makeDesk(t, { ann: MAYAS });
+  put("ann", { assignee: "maya", seq: 2 });
+  assert.deepEqual([list(), running.unattended], [["ann"], []]);
+  put("ann", { assignee: "maya", seq: 3, author: null, waitingSince: "2027" });
+  assert.deepEqual(list(), ["ann"]);
+  await team.onTeamEvent(["tom", "maya"], []);
+  assert.deepEqual([list(), running.unattended], [[], []]);
 });
 
-test("a customer who has left keeps the row for a while", () => {
-  const { list, here } = makeDesk({ bob: {}, ann: {} });
+test("an unattended chat stays as long as its customer does", async (t) => {
+  const { list, leave, running } = await makeDesk(t, { ann: MAYAS, bob: MAYAS });
   list();
-  here.delete("ann");
-  assert.deepEqual(list(999 + STAY_MS), ["ann", "bob"]);
-  assert.deepEqual(list(1000 + STAY_MS), ["bob"]);
-});
-
-test("a silent chat is unattended until the agent has opened it, or the customer has left", () => {
-  const { running, here } = makeDesk({ cat: {}, bob: {}, ann: {} });
-  running.update(1000, "ann");
-  assert.deepEqual(running.unattended, []);
-  here.delete("cat");
-  for (const open of ["bob", null]) running.update(1000 + LONG_SILENCE_MS, open);
+  leave("bob");
+  list(2 * STAY_MS);
   assert.deepEqual(running.unattended, ["ann"]);
 });
 
-test("an erased customer leaves the storage", () => {
-  const { list, roster, storage } = makeDesk({ ann: {} });
+test("the order survives a reload during which rows arrive one by one", async (t) => {
+  const before = await makeDesk(t, { ann: {}, bob: {} });
+  before.list();
+  const { list, presence } = await makeDesk(t, { bob: {}, ann: {} }, before);
+  presence.isLoaded = false;
+  presence.people.delete("ann");
+  assert.deepEqual(list(Infinity), ["bob"]);
+  await presence.follow();
+  assert.deepEqual(list(), ["ann", "bob"]);
+});
+
+test("a customer who has left keeps the row for a while", async (t) => {
+  const { list, leave } = await makeDesk(t, { ann: {}, bob: {} });
   list();
-  assert.equal(storage.keys("").length, 1);
-  roster.summary = () => ({ case: null, lastTime: "" });
+  leave("ann");
+  assert.deepEqual(list(997 + STAY_MS), ["ann", "bob"]);
+  assert.deepEqual(list(998 + STAY_MS), ["bob"]);
+});
+
+test("a load continues a customer's minute of grace", async (t) => {
+  const { presence } = await makeDesk(t, {});
+  presence.markRecent("ann", 50_000);
+  presence.markRecent("ann");
+  t.mock.timers.tick(9999);
+  assert.ok(presence.isHere("ann"));
+  t.mock.timers.tick(1);
+  assert.ok(!presence.isHere("ann"));
+});
+
+test("a connected customer's silent chat is offered until the agent has opened it", async (t) => {
+  const { running, list, onPresence } = await makeDesk(t, { ann: {}, bob: {}, cat: {} });
+  list(1000, "ann");
+  assert.deepEqual(running.silent, []);
+  onPresence({ closed: ["cat"] });
+  for (const open of ["bob", null]) list(1000 + LONG_SILENCE_MS, open);
+  assert.deepEqual([running.silent, running.toRevisit], [["ann", "bob"], ["ann"]]);
+});
+
+test("an erased customer leaves the storage", async (t) => {
+  const { list, roster, storage } = await makeDesk(t, { ann: {}, bob: MAYAS });
+  list();
+  assert.equal(storage.keys("").length, 2);
+  for (const name of ["ann", "bob"]) roster.forget(name);
   list();
   assert.deepEqual(storage.keys(""), []);
 });
 
-test("a row shows whose turn it is, and marks a long silence", () => {
-  const { list, running } = makeDesk({ ann: {}, bob: { assignee: null } });
+test("a row shows whose turn it is, and marks a long silence", async (t) => {
+  const { list, running } = await makeDesk(t, { ann: { time: 1000 }, bob: { assignee: "lea" } });
   list();
   const later = 1000 + LONG_SILENCE_MS;
   const turn = (wait, now) => Object.values(running.getTurn("ann", wait, now));
@@ -110,7 +143,7 @@ test("running chats always have a heading, other rows only if they differ", () =
 });
 
 test("no row of a frozen list moves or changes its height", () => {
-  const kinds = ["running", "here", "by_deadline"];
+  const kinds = ["running", "here", "by_deadline", "unattended"];
   const pairs = kinds.flatMap((a) => kinds.map((b) => ({ a, b })));
   const place = (groups) =>
     new ListLayout([...groups.values()], { row: 56, runningRow: 36, heading: 32 }).rows;

@@ -105,7 +105,7 @@ def test_agent_manages_alerts_on_the_profile_page(windows, shop):
     expect(page.get_by_text("set sessions.agent to many")).to_be_visible()
     expect(page.get_by_role("button", name="Add a phone")).to_be_visible()
     page.get_by_label("Pause alerts").select_option(label="For 3 days")
-    page.get_by_label("Pause at the same time every day").check()
+    page.get_by_label("at the same time every day").check()
     page.get_by_label("From", exact=True).fill("07:00")
     expect(page.get_by_text("Enter two different times")).to_be_visible()
     page.get_by_label("Until", exact=True).fill("08:30")

@@ -102,10 +102,18 @@ class Peers:
         """Connect the desk in open mode, or an agent with the token of a sign-in link."""
         if link is None:
             return self._connect(url, Person(DESK, {}))
+        return self._connect(url, self._sign_in(url, link))
+
+    def absent_agent(self, url: str, link: str, text: str, *, to: str) -> None:
+        """Answer over REST, as an agent who has no page open."""
+        body = {"msg": text, "receiver": to}
+        data_of(self._start().wait(ask(f"{url}/api/messages", self._sign_in(url, link), body)))
+
+    def _sign_in(self, url: str, link: str) -> Person:
         response = self._start().wait(ask(f"{url}/api/sign-in", body={"link": link}))
         me = data_of(response)
         headers = {"Cookie": cookie_of(response), "X-XSRF-Token": me["xsrf"]}
-        return self._connect(url, Person(me["user"], headers))
+        return Person(me["user"], headers)
 
     def close(self) -> None:
         self._cleanup.close()

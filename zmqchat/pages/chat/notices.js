@@ -1,151 +1,70 @@
 /**
- * Alerts the user to new messages with a sound and a browser notification.
+ * Gives an alert: a sound and a browser notification. Only the tab that claims its id gives it, and
+ * the sound plays once per burst. shell/alert-rule.js decides when an agent gets one.
  *
- * There is no alert for the user's own messages, for messages written before the connection opened,
- * or for a conversation that the user is viewing in any tab. Only one tab shows the alert, and the
- * sound plays once per burst of messages.
- *
- * @typedef {import("../client/protocol.js").Message} Message
+ * @typedef {object} Notice
+ * @property {string} conversation
+ * @property {string} title
+ * @property {string} text
+ * @property {number} seq of the quoted message, or 0
+ * @property {string} page the URL to open if this page has been closed
+ * @property {() => unknown} onOpen called when the notification is clicked
  */
 
-import { setRecent } from "../ui/recent.js";
-import { canChime, chime, startAudio } from "../ui/browser/chime.js";
+import { canChime, chime } from "../ui/browser/chime.js";
 import { markDirection } from "../ui/direction.js";
 import { byId, setText, truncate } from "../ui/dom.js";
 import { notify } from "../ui/browser/notifications.js";
 import { tryLock } from "../ui/browser/tab-lock.js";
-import { isPageVisible } from "../ui/browser/visibility.js";
 import { Switch } from "../ui/switches.js";
 import { t, watchLanguage } from "../ui/i18n.js";
-import { plainText } from "./formatting/parse.js";
 
 const BURST_MS = 3000;
-const LOCK_MS = 10_000; // long enough for every tab to receive and handle a message
-const BACKGROUND_DELAY_MS = 200; // lets the focused tab take the lock before the others
 const MAX_CHARS = 120;
 
 export const sound = new Switch("sound", true);
 const notifications = new Switch("notifications", false);
 
 let lastChimeAt = -Infinity;
-// Database time at which the connection opened, in milliseconds since 1970.
-let connectedAt = Infinity;
 
-export class MessageAlerts {
-  #isIncoming;
-  #isOpen;
-  #getAuthor;
-  #onOpen;
-  #getUrl;
-  /** @type {Map<string, number>} highest message seq by conversation */
-  #newestSeqs = new Map();
-
-  /**
-   * @param {object} options
-   * @param {(message: Message) => boolean} options.isIncoming whether a message is from the other
-   *   side and needs attention; checked again just before the alert
-   * @param {(conversation: string) => boolean} options.isOpen true for the displayed conversation
-   * @param {(message: Message) => string} options.getAuthor
-   * @param {(conversation: string) => void} options.onOpen called when a notification is clicked
-   * @param {(conversation: string) => string} [options.getUrl] returns the URL to open if this page
-   *   has been closed
-   */
-  constructor({ isIncoming, isOpen, getAuthor, onOpen, getUrl = () => location.href }) {
-    this.#isIncoming = isIncoming;
-    this.#isOpen = isOpen;
-    this.#getAuthor = getAuthor;
-    this.#onOpen = onOpen;
-    this.#getUrl = getUrl;
-    sound.bind("sound");
-    bindNotificationsCheckbox();
-  }
-
-  /** @param {number} time database time at which the connection opened */
-  connected(time) {
-    connectedAt = time;
-  }
-
-  /** @param {Message} message */
-  onMessage(message) {
-    const { conversation, seq, createTime } = message;
-    if (seq <= (this.#newestSeqs.get(conversation) ?? 0)) return; // duplicate
-    setRecent(this.#newestSeqs, conversation, seq);
-    if (!this.#isIncoming(message) || predatesConnection(Date.parse(createTime))) return;
-    if (this.#isViewing(conversation)) this.#suppress(message);
-    else setTimeout(() => this.#isIncoming(message) && this.#alert(message), BACKGROUND_DELAY_MS);
-  }
-
-  /**
-   * Alert the agent to a new item in the notification list.
-   * @param {import("../client/protocol.js").BellItem} item
-   * @param {string} msg the text of the browser notification
-   */
-  onBellItem({ entry, conversation, time }, msg) {
-    const parties = { conversation, sender: conversation, receiver: conversation, agent: null };
-    const content = { kind: "text", msg, createTime: time };
-    this.#alert({ id: `entry-${entry}`, seq: 0, clientId: null, ...parties, ...content });
-  }
-
-  /**
-   * Alert the agent to a waiting customer who has not been noticed.
-   * @param {Message | null} message the conversation's newest
-   */
-  async remind(message) {
-    const wantsNotification = notifications.isOn && canNotify() && !document.hasFocus();
-    if (wantsNotification && message && this.#isIncoming(message)) this.#notify(message);
-    if (sound.isOn) await startAudio(); // a page that has just loaded may still be starting it
-    await chimeOnce();
-  }
-
-  /** @param {string} conversation */
-  #isViewing(conversation) {
-    return this.#isOpen(conversation) && isPageVisible() && document.hasFocus();
-  }
-
-  /** @param {Message} message a message that the user has seen; no other tab may alert for it */
-  #suppress({ id }) {
-    tryLock(`${id}/sound`, LOCK_MS);
-    tryLock(`${id}/notification`, LOCK_MS);
-  }
-
-  /** @param {Message} message */
-  #alert(message) {
-    if (this.#isViewing(message.conversation)) return; // opened in the meantime
-    if (sound.isOn && canChime()) this.#chime(message);
-    if (notifications.isOn && canNotify()) this.#notify(message);
-  }
-
-  /** @param {Message} message */
-  async #chime({ id }) {
-    if (!isInBurst() && (await tryLock(`${id}/sound`, LOCK_MS))) await chimeOnce();
-  }
-
-  /** @param {Message} message */
-  async #notify(message) {
-    const { id, conversation, seq } = message;
-    if (!(await tryLock(`${id}/notification`, LOCK_MS))) return;
-    const options = {
-      body: markDirection(truncate(plainText(message), MAX_CHARS)),
-      tag: conversation,
-      icon: "/pages/icon.svg",
-      data: { page: this.#getUrl(conversation), seq },
-    };
-    await notify(this.#getAuthor(message), options, () => this.#onOpen(conversation));
-  }
-}
-
-/** @param {number} time a message's time; one from before the connection causes no alert */
-export function predatesConnection(time) {
-  return time < connectedAt;
+export function bindAlertSwitches() {
+  sound.bind("sound");
+  bindNotificationsCheckbox();
 }
 
 /**
- * Whether a message has only just arrived on this connection, so that `onMessage` handles it.
- * @param {number} time
- * @param {number} now
+ * Keep other tabs from giving an alert.
+ * @param {string} id
+ * @param {number} holdMs
+ * @returns {Promise<boolean>} false if one has been faster
  */
-export function isNewMessage(time, now) {
-  return !predatesConnection(time) && now - time < LOCK_MS;
+export async function claimAlert(id, holdMs) {
+  const claims = ["sound", "notification"].map((kind) => tryLock(`${id}/${kind}`, holdMs));
+  return !(await Promise.all(claims)).includes(false);
+}
+
+/**
+ * @param {string} id
+ * @param {number} holdMs
+ * @returns {Promise<boolean>} whether this tab has claimed the sound
+ */
+export async function playSound(id, holdMs) {
+  if (!sound.isOn || !canChime() || !(await tryLock(`${id}/sound`, holdMs))) return false;
+  await chimeOnce();
+  return true;
+}
+
+/**
+ * @param {string} id
+ * @param {number} holdMs
+ * @param {Notice} notice
+ * @returns {Promise<boolean>} whether this tab has claimed the notification
+ */
+export async function showNotice(id, holdMs, { conversation, title, text, seq, page, onOpen }) {
+  if (!notifications.isOn || !canNotify() || !(await tryLock(`${id}/notification`, holdMs))) return false;
+  const body = markDirection(truncate(text, MAX_CHARS));
+  notify(title, { body, tag: conversation, icon: "/pages/icon.svg", data: { page, seq } }, onOpen);
+  return true;
 }
 
 /** Play the sound if it is on, unless a tab has just played it. */

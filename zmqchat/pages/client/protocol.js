@@ -216,7 +216,7 @@
  * @property {string | null} [failure] why the last message, an answer, was not delivered
  * @property {boolean} [unconfirmed] whether the last message, an answer, may not have arrived
  * @property {Message | null} [question] the message before an automatic reply
- * @property {{here: boolean, windowEndTime: string | null, closingTime: string | null}} [queue]
+ * @property {{here: boolean, windowEndTime: string | null, closingTime: string | null, leftAgoMs?: number}} [queue]
  * @property {string} [subject] "" unless the conversation is one e-mail thread
  * @property {string} [contact] the address of an e-mail conversation
  * @property {string} cursor

@@ -65,7 +65,8 @@ export function clearLocalData(user) {
   tabStorage.removeAll(`${ACTION_PREFIX}${user}/`);
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
   tabStorage.set(`zmqchat-seen/${user}`, ""); // see desk/seen/seen.js
-  tabStorage.set(`zmqchat-running/${user}`, ""); // see desk/state/running-chats.js
+  // See desk/state/running-chats.js.
+  for (const group of ["running", "unattended"]) tabStorage.set(`zmqchat-${group}/${user}`, "");
   closeNotifications(user); // a customer's conversation is named after the customer
   allowUnload();
 }

@@ -19,7 +19,7 @@ import { ContactForm, GENERATED_NAME, resetContactForm } from "./contact-form.js
 import { FollowUp, resetFollowUp } from "./follow-up.js";
 import { nameMailSenders } from "../chat/formatting/mail-senders.js";
 import { OpenModeSignIn } from "./open-mode.js";
-import { MessageAlerts, predatesConnection } from "../chat/notices.js";
+import { AnswerAlerts } from "./answer-alerts.js";
 import { KEY } from "../client/protocol.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { Refused } from "../client/rest.js";
@@ -36,7 +36,6 @@ import {
 } from "../chat/session.js";
 import { activatePreferencesMenu, closePreferencesMenu } from "../ui/preferences-menu.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
-import { startAudio } from "../ui/browser/chime.js";
 import { isPageVisible, whenFrameVisible } from "../ui/browser/visibility.js";
 import { showToast } from "../ui/toasts.js";
 import { saveOwnEmail } from "./own-email.js";
@@ -204,12 +203,7 @@ function startChat({ user, displayName }, chosenName = "") {
   const typingLine = new TypingLine(user);
   const unread = new UnreadCounter(desk);
   watchLanguage(showTitle);
-  const alerts = new MessageAlerts({
-    isIncoming: ({ sender }) => sender === desk,
-    isOpen: () => true,
-    getAuthor: ({ agent }) => agent ?? t("service.name"),
-    onOpen: () => chat.composer.focus(),
-  });
+  const alerts = new AnswerAlerts(() => chat.composer.focus());
   const availability = new Availability(() => chat.extraRowsChanged());
   const { chat, connection } = startSession(user, {
     handlers: {
@@ -233,8 +227,7 @@ function startChat({ user, displayName }, chosenName = "") {
       [KEY.MESSAGE]: ({ data }) => {
         if (!data.interim) routing.finish();
         typingLine.onMessage(data);
-        if (needsAudio(data)) startAudio().then(() => alerts.onMessage(data));
-        else alerts.onMessage(data);
+        if (data.sender === desk) alerts.onAnswer(data);
         unread.add(data);
         showTitle();
         if (data.sender === desk) dialog.element.close(); // it would hide an answer that counts as read
@@ -366,16 +359,6 @@ function startChat({ user, displayName }, chosenName = "") {
   articles.load();
   articles.takeAskedText();
   chat.composer.focus();
-}
-
-/**
- * Whether a message should sound in the widget. Each page of a site has a new frame, in which the
- * customer may never click. Audio starts only for such a message, since it costs power even if idle.
- * @param {import("../client/protocol.js").Message} message
- */
-function needsAudio({ sender, createTime }) {
-  if (parent === window || sender !== desk || predatesConnection(Date.parse(createTime))) return false;
-  return byId("sound", HTMLInputElement).checked && !(isPageVisible() && document.hasFocus());
 }
 
 /** @param {boolean} hasUnsent */

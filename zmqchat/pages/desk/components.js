@@ -4,7 +4,6 @@ import { leaveIfSignedOut, leavePage, onDisabled, requireSignIn } from "../shell
 import { ActionPause } from "./actions/action-pause.js";
 import { AwayStatus } from "../shell/away.js";
 import { Checklist } from "./status/checklist.js";
-import { deskPath } from "../shell/address.js";
 import { CustomerDetails } from "./conversation/customer-details.js";
 import { DeliveryStatus } from "./conversation/delivery.js";
 import { byId } from "../ui/dom.js";
@@ -23,7 +22,7 @@ import { AttentionReporter } from "./status/attention.js";
 import { describeBellItem } from "../shell/bell.js";
 import { Mentions } from "./status/mentions.js";
 import { focusComposer, Navigation } from "./navigation.js";
-import { MessageAlerts } from "../chat/notices.js";
+import { DeskAlerts } from "./status/alerts.js";
 import { OldRows } from "./old-rows.js";
 import { OwnMessages } from "./conversation/own-messages.js";
 import { Panes } from "./panes.js";
@@ -43,7 +42,7 @@ import { searchFrom } from "./state/query.js";
 import { api, credentials, desk, names, startSession, usesAccounts } from "../chat/session.js";
 import { SocketRequest } from "./state/socket-request.js";
 import { SetupStatus } from "../shell/setup-status.js";
-import { hasRecentInput, isUserActive, recordActivity } from "../ui/browser/visibility.js";
+import { recordActivity } from "../ui/browser/visibility.js";
 import { NoteForm } from "./writing/note-form.js";
 import { staffName } from "../shell/staff-name.js";
 import { t } from "../ui/i18n.js";
@@ -87,8 +86,9 @@ export const details = new CustomerDetails(api, render, () => chat.messages);
 export const delivery = new DeliveryStatus(api, isReadOnly, renderWithThread);
 export const person = new Person(account && api, { roster, details });
 person.onChange(render);
+/** @type {AwayStatus | null} */
 export const away =
-  account && !isReadOnly ? new AwayStatus(api, account.user, true, { isPaused, setPause }) : null;
+  account && !isReadOnly ? new AwayStatus(api, account.user, { pause: { isPaused, setPause }, getLeftChats }) : null;
 export const attention = new AttentionReporter((event) => connection.send(event));
 export const setup = account ? new SetupStatus(credentials, new Checklist(account)) : null;
 const teamTexts = { staffName, awayName: (/** @type {string} */ name) => t("case.away", { name }) };
@@ -100,7 +100,7 @@ export const mentions =
     ? new Mentions(api, {
         onOpen: openNotification,
         onOpenHandover: () => navigation.openList({ tab: "mine", filter: {} }),
-        onNew: (item) => alerts.onBellItem(item.handoverOf ? { ...item, conversation: "" } : item, describeBellItem(item)),
+        onNew: (item) => alerts.rule.onBellItem(item.handoverOf ? { ...item, conversation: "" } : item, describeBellItem(item)),
         shown: () => (log.clientHeight > 0 ? chat.name : null),
         isRowInView: (name) => lists.isInView(name),
         onChanged: render,
@@ -197,14 +197,13 @@ export const oldRows = new OldRows(
   { inbox, roster, presence, names },
   { user: account?.user ?? desk, lists, person, search, listRowsInUse },
 );
-export const alerts = new MessageAlerts({
-  isIncoming: (message) => message.sender !== desk && !message.interim && !isReadOnly && !roster.isDoneAfter(message),
-  // Sound is for a desk that is out of sight: an agent who is working here sees the lists.
-  isOpen: (conversation) =>
-    (conversation === chat.name && log.clientHeight > 0 && hasRecentInput()) || (lists.isVisible && !lists.isFiltered && isUserActive()),
-  getAuthor: ({ sender }) => team?.getName(names.get(sender)) ?? names.get(sender),
-  onOpen: (name) => name && navigation.open(name), // a handover or a failed service has no conversation
-  getUrl: deskPath,
+/** @type {DeskAlerts} */
+export const alerts = new DeskAlerts({
+  lists,
+  roster,
+  getShown: () => (log.clientHeight > 0 ? chat.name : null),
+  getName: (name) => team?.getName(names.get(name)) ?? names.get(name),
+  onOpen: (name) => navigation.open(name),
 });
 
 /** @type {(() => import("../chat/timeline.js").ExtraRow[])[]} the thread's rows that are not messages */
@@ -332,8 +331,13 @@ export function listLetterDrafts(conversation) {
 /** @returns {string[]} the conversations that the roster needs, even if no loaded page has them */
 export function listRowsInUse() {
   const withLetters = letterStore.list().map(({ content }) => content.conversation);
-  const used = [chat.name, ...lists.selection.picked.keys(), ...lists.running.names, ...lists.found.inUse, ...(mentions?.conversations ?? []), ...withLetters];
+  const used = [chat.name, ...lists.selection.picked.keys(), ...lists.running.all, ...lists.found.inUse, ...(mentions?.conversations ?? []), ...withLetters];
   return used.flatMap((name) => name || []);
+}
+
+/** @returns {import("../shell/left-chats.js").LeftChats} */
+export function getLeftChats() {
+  return { count: lists.running.live.length, hasColleague: team?.others.some(({ here }) => here) ?? false };
 }
 
 export function currentCase() {

@@ -11,6 +11,7 @@ import {
   chat,
   closeConversation,
   connection,
+  getLeftChats,
   lists,
   navigation,
   noteForm,
@@ -66,7 +67,8 @@ activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
 activateAssist();
 activateCommands();
-activateAppHeader(account, { chat, connection, countWaiting: () => lists.queue.myWaiting.length + lists.myUnloadedCount });
+const countWaiting = () => lists.queue.myWaiting.filter((name) => !lists.running.live.includes(name)).length + lists.myUnloadedCount;
+activateAppHeader(account, { chat, connection, countWaiting, getLeftChats });
 if (account) staySignedIn(account, credentials);
 activateDevice(account);
 panes.followHistory((name) => {

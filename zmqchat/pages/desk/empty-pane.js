@@ -18,16 +18,20 @@ const snoozedRows = new KeyedList(byId("coming-back-list", HTMLElement), {
   },
 });
 
-/** @param {number} waiting number of waiting customers */
-export function showEmptyPane(waiting) {
+/**
+ * @param {number} waiting number of waiting customers
+ * @param {number} silent number of silent running chats
+ */
+export function showEmptyPane(waiting, silent) {
   const isOpen = chat.name !== null;
   const pane = byId("empty-pane", HTMLElement);
-  const state = getState(waiting);
+  const state = waiting === 0 && silent > 0 ? "silent" : getState(waiting);
   pane.hidden = isOpen || !inbox.isLoaded;
   pane.dataset.state = state;
   if (isOpen) setText(byId("hidden-notice", HTMLElement), "");
   const [title, text] = {
     waiting: [t("desk.waiting_count", { count: waiting }), ""],
+    silent: [t("desk.silent_chats", { count: silent }), t("desk.silent_hint")],
     answered: [t("desk.caught_up"), t("desk.idle")],
     setup: [t("desk.no_conversations"), t("start.title")],
     empty: [t("desk.no_conversations"), t("desk.all_empty")],
@@ -35,7 +39,7 @@ export function showEmptyPane(waiting) {
   setText(byId("empty-pane-title", HTMLElement), title);
   setText(byId("empty-pane-text", HTMLElement), text);
   byId("first-steps", HTMLElement).hidden = state !== "setup";
-  byId("open-waiting", HTMLElement).hidden = state !== "waiting";
+  byId("open-waiting", HTMLElement).hidden = state !== "waiting" && state !== "silent";
   const snoozed = isOpen || waiting > 0 ? [] : lists.followSnoozed().slice(0, MAX_SNOOZED_ROWS);
   byId("coming-back", HTMLElement).hidden = snoozed.length === 0;
   snoozedRows.show(snoozed);

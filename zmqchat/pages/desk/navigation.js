@@ -147,9 +147,9 @@ export class Navigation {
 
   /** The empty pane counts the whole queue, so its button may have to look beyond the list. */
   #openAnyWaiting() {
-    const { queue, lastingFilter } = this.#components.lists;
+    const { queue, running, lastingFilter } = this.#components.lists;
     if (queue.nextWaiting(null) === null) this.setQuery(lastingFilter.query);
-    const name = queue.nextWaiting(null) ?? queue.firstFree;
+    const name = queue.nextWaiting(null) ?? queue.firstFree ?? running.silent[0];
     if (name) this.openForReply(name);
     else showToast(t("desk.all_viewed"), "bad");
   }
@@ -163,7 +163,9 @@ export class Navigation {
   /** Cycle through this agent's waiting customers, or else running chats. Notifications come first. */
   openOwnWaiting() {
     const { chat, lists } = this.#components;
-    const { myWaiting } = lists.queue;
+    const { connected } = lists.queue;
+    const isConnected = (/** @type {string} */ name) => Number(connected.includes(name));
+    const myWaiting = lists.queue.myWaiting.sort((left, right) => isConnected(right) - isConnected(left));
     const names = myWaiting.some((name) => name !== chat.name) ? myWaiting : [...new Set([...lists.running.names, ...myWaiting])];
     const notified = lists.queue.notified.find((name) => name !== chat.name);
     const name = notified ?? names[names.indexOf(chat.name ?? "") + 1] ?? names[0];

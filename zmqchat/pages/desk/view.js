@@ -9,14 +9,12 @@ import { getOpenLetter } from "./letters/open-letter.js";
 import { names, usesAccounts } from "../chat/session.js";
 import { showChatHeading } from "./conversation/conversation-head.js";
 import { activateCustomerPanel, showCustomer } from "./conversation/customer-panel.js";
-import { isNewMessage } from "../chat/notices.js";
-import { serverNow } from "../client/clock.js";
-import { hasRecentInput, watchUserInput } from "../ui/browser/visibility.js";
-import { QueueAlerts } from "./state/queue-alerts.js";
+import { connectionStatus } from "./status/connection.js";
 import { QUEUE } from "./state/inbox.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import {
   alerts,
+  away,
   buttons,
   chat,
   delivery,
@@ -36,20 +34,12 @@ import {
   roster,
 } from "./components.js";
 
-const queueAlerts = new QueueAlerts({
-  isAttended: hasRecentInput,
-  isSeen: (name) => lists.isSeen(name),
-  isNewMessage: (time) => isNewMessage(time, serverNow()),
-  alert: (name) => alerts.remind(roster.summary(name).preview),
-});
-
 export function startRendering() {
   activateCustomerPanel();
   renderers.push(renderNow);
   names.watch(render);
   watchLanguage(render);
   watchTime(render);
-  watchUserInput(() => queueAlerts.onInput());
   for (const type of ["focus", "blur"]) addEventListener(type, render);
   render(); // the lists show progress before the first event
 }
@@ -65,14 +55,11 @@ function renderNow() {
   setText(byId("online-total", HTMLElement), total);
   const { waiting: queue, notified } = lists.queue;
   const pending = [...new Set([...notified, ...queue.filter((name) => !lists.queue.getAnswerTime(name))])];
-  buttons.next.disabled = !lists.isFiltered && ![...pending, ...lists.running.unattended].some((name) => name !== chat.name);
+  buttons.next.disabled = !lists.isFiltered && ![...pending, ...lists.running.toRevisit].some((name) => name !== chat.name);
   const { unloadedCount } = lists;
-  showEmptyPane(queue.length + unloadedCount);
-  const title = t("desk.name");
-  const pendingCount = pending.length + unloadedCount;
-  const fullTitle = pendingCount > 0 ? `(${pendingCount}) ${title}` : title;
-  // In Chromium, even writing the same title ends a step of Ctrl+Z.
-  if (document.title !== fullTitle) document.title = fullTitle;
+  const silentCount = lists.running.silent.length;
+  showEmptyPane(queue.length + unloadedCount, silentCount);
+  showTitle(pending.length + unloadedCount, silentCount);
   if (!inbox.isLoaded) return;
   reportErrors(queueDetails.follow([...lists.queue.waits.keys()], inbox, listFeed));
   reportErrors(inbox.include(listRowsInUse()));
@@ -80,7 +67,21 @@ function renderNow() {
   listFeed.follow(people, lists.showsOnline);
   if (isReadOnly) return;
   closeStaleNotifications(chat.name, roster, inbox.hasMore(QUEUE));
-  queueAlerts.update(lists.queue.pressing);
+  alerts.update(away?.isAway ?? false);
+}
+
+/**
+ * A tab in the background shows only the start of its title.
+ * @param {number} pendingCount
+ * @param {number} silentCount
+ */
+function showTitle(pendingCount, silentCount) {
+  const count = pendingCount > 0 ? `(${pendingCount}) ` : "";
+  const silent = silentCount > 0 ? `${t("queue.silent_count", { count: silentCount })} · ` : "";
+  const state = connectionStatus.isLost ? `${t("header.disconnected")} · ` : count + silent;
+  const title = state + t("desk.name");
+  // In Chromium, even writing the same title ends a step of Ctrl+Z.
+  if (document.title !== title) document.title = title;
 }
 
 /** @param {string | null} name */

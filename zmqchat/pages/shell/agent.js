@@ -6,7 +6,8 @@
  * @typedef {object} DeskSession The desk components that a sign-out affects.
  * @property {import("../chat/chat.js").Chat} chat
  * @property {import("../client/connection.js").Connection} connection
- * @property {() => number} countWaiting counts the agent's waiting customers
+ * @property {() => number} countWaiting counts the agent's waiting customers outside running chats
+ * @property {() => import("./left-chats.js").LeftChats} getLeftChats
  */
 
 import { bindPageTo, goToSignIn, restoreList, signOut, currentAccount } from "../net/account.js";
@@ -15,6 +16,7 @@ import { allowInterruption, allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
 import { clearLocalData, hasLocalData } from "../compose/clear-local-data.js";
 import { confirmDialog } from "../ui/dialog.js";
+import { describeLeftChats, fetchLeftChats } from "./left-chats.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { openPreferencesMenu } from "../ui/preferences-menu.js";
 import { Refused, rethrowUnexpected, Unreachable } from "../client/rest.js";
@@ -118,7 +120,8 @@ export function watchSignOut({ user }, connection, session) {
   });
   button.addEventListener("click", async () => {
     const hasUnsent = session?.chat.hasUnsent || hasLocalData(user);
-    if (!(await confirmSignOut(hasUnsent, session?.countWaiting() ?? 0))) return;
+    const chats = session?.getLeftChats() ?? (await fetchLeftChats(user));
+    if (!(await confirmSignOut(hasUnsent, session?.countWaiting() ?? 0, chats))) return;
     button.disabled = true;
     try {
       const current = await currentAccount(); // another tab may have replaced the cookie
@@ -170,10 +173,12 @@ export function leavePage(reason = "ended") {
 /**
  * @param {boolean} hasUnsent
  * @param {number} waiting the number of the agent's waiting customers
+ * @param {import("./left-chats.js").LeftChats} chats
  */
-async function confirmSignOut(hasUnsent, waiting) {
+async function confirmSignOut(hasUnsent, waiting, chats) {
   const reasons = [];
   if (hasUnsent) reasons.push(t("chat.unsent"));
+  if (chats.count > 0) reasons.push(describeLeftChats(chats));
   if (waiting > 0) reasons.push(t("desk.left_waiting", { count: waiting }));
   const answers = { yes: t("desk.sign_out_anyway"), no: t("chat.stay") };
   return reasons.length === 0 || (await confirmDialog(reasons.join(" "), answers));

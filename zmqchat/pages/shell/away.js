@@ -8,6 +8,10 @@
  * @typedef {object} AlertPause
  * @property {() => boolean} isPaused
  * @property {(pausedUntil: number | null) => unknown} setPause
+ *
+ * @typedef {object} Desk what only the desk page has
+ * @property {AlertPause} pause
+ * @property {() => import("./left-chats.js").LeftChats} getLeftChats
  */
 
 import { AWAY_PREFIX } from "../compose/clear-local-data.js";
@@ -21,6 +25,8 @@ import { t, watchLanguage } from "../ui/i18n.js";
 import { openBroadcast } from "./agent.js";
 import { watchTime } from "./relative-time.js";
 import { serverNow } from "../client/clock.js";
+import { describeLeftChats, fetchLeftChats } from "./left-chats.js";
+import { StoredStatus } from "./stored-status.js";
 import { Listbox } from "../ui/listbox.js";
 import { Popover } from "../ui/popover.js";
 
@@ -28,21 +34,18 @@ const PAUSE_MS = 3600_000;
 const IDLE_MS = 10 * 60_000;
 const MANUAL_MS = 3 * 60_000; // how long a manual status outlasts the last open page
 const SHARE_INPUT_MS = 30_000;
-const CONFIRM_MS = 3000; // for the team event after a reconnect
 const INPUT_EVENTS = Object.freeze(["keydown", "pointerdown", "wheel"]);
 
 export class AwayStatus {
   #api;
   #user;
   #button = byId("away", HTMLButtonElement);
-  #isAway = false;
+  #status = new StoredStatus(() => this.#readStored(), () => this.#adopt());
   #isManual = false;
-  #wasAvailable = false; // according to the last team event
   #idleTimer = 0;
-  #confirmTimer = 0;
-  #hasBeenAvailable = false; // on any connection of this page
   #isKnown; // false until the page has set or learned the status
-  #pause;
+  #isOpening; // whether the first connection makes the agent available
+  #desk;
   #manualKey;
   #tabs = openBroadcast("zmqchat-input");
   #sharedAt = -Infinity;
@@ -50,17 +53,17 @@ export class AwayStatus {
   /**
    * @param {Api} api
    * @param {string} user the signed-in agent's account
-   * @param {boolean} isOnDesk opening the desk makes the agent available; other pages adopt the
-   *   status that the agent already has
-   * @param {AlertPause} [pause] only on a page that shows that alerts are paused
+   * @param {Desk} [desk] opening the desk makes the agent available; other pages adopt the status
+   *   that the agent already has
    */
-  constructor(api, user, isOnDesk, pause) {
+  constructor(api, user, desk) {
     this.#api = api;
     this.#user = user;
     this.#manualKey = AWAY_PREFIX + user;
-    this.#isAway = this.#isManual = this.#isManualInBrowser;
-    this.#pause = pause;
-    this.#isKnown = isOnDesk || this.#isManual;
+    this.#status.isAway = this.#isManual = this.#isManualInBrowser;
+    this.#desk = desk;
+    this.#isKnown = Boolean(desk) || this.#isManual;
+    this.#isOpening = Boolean(desk);
     this.#button.hidden = false;
     this.#button.addEventListener("click", () => this.#openMenu());
     for (const type of INPUT_EVENTS) {
@@ -74,58 +77,45 @@ export class AwayStatus {
   }
 
   get isAway() {
-    return this.#isAway;
+    return this.#status.isAway;
   }
 
   connected() {
-    if (!this.#isAway) this.#restartIdleTimer();
-    if (!this.#isKnown) return;
-    if (this.#isAway && !this.#isManual) this.#reportIdle();
-    else if (this.#isAway || !this.#hasBeenAvailable) this.#setStatus(this.#isAway, this.#isManual);
-    else this.#confirmTimer = setTimeout(() => this.#repeatIfUnconfirmed(), CONFIRM_MS);
-  }
-
-  /** The stored status is nearly always still right, and hundreds of desks may reconnect at once. */
-  #repeatIfUnconfirmed() {
-    if (!this.#isAway && !this.#wasAvailable) this.#setStatus(false, false);
+    if (!this.isAway) this.#restartIdleTimer();
+    if (this.#isOpening && !this.#isManual) this.#setStatus(false, false);
+    this.#isOpening = false;
   }
 
   /** @param {boolean} isAway the status that the agent had before opening this page */
   adoptInitial(isAway) {
-    if (!this.#isKnown) this.#adopt(isAway);
+    if (this.#isKnown) return;
+    this.#status.isAway = isAway;
+    this.#adopt();
   }
 
   /** Stop the idle timer: the agent may be working on another page. */
   disconnected() {
-    this.#hasBeenAvailable ||= this.#wasAvailable;
-    this.#wasAvailable = false;
-    clearTimeout(this.#confirmTimer);
+    this.#status.disconnected();
     clearTimeout(this.#idleTimer);
     this.#idleTimer = 0;
   }
 
-  /**
-   * Adopt a status that the agent set on another page.
-   * @param {string[]} available accounts of the available agents
-   */
+  /** @param {string[]} available accounts of the available agents */
   onTeamEvent(available) {
-    const isAvailable = available.includes(this.#user);
-    const isAway = !isAvailable;
-    // An event that repeats the last status may predate a change made on this page.
-    const isNews = isAvailable !== this.#wasAvailable;
-    if (isNews && isAway !== this.#isAway) this.#adopt(isAway);
-    this.#wasAvailable = isAvailable;
+    this.#status.onTeamEvent(available.includes(this.#user));
   }
 
-  /**
-   * Treat "away" from another browser as set by the timeout, so that input on this page clears it.
-   * @param {boolean} isAway
-   */
-  #adopt(isAway) {
+  async #readStored() {
+    const { agents } = (await this.#api.get("/api/workload")).data;
+    const state = agents.find(({ user }) => user === this.#user)?.state ?? "gone";
+    return state === "gone" ? null : state === "away";
+  }
+
+  /** Treat "away" from another browser as set by the timeout, so that input on this page clears it. */
+  #adopt() {
     this.#isKnown = true;
-    this.#isAway = isAway;
-    this.#isManual = isAway && this.#isManualInBrowser;
-    if (!isAway) this.#restartIdleTimer();
+    this.#isManual = this.isAway && this.#isManualInBrowser;
+    if (!this.isAway) this.#restartIdleTimer();
     this.#saveManual();
     this.#render();
   }
@@ -143,7 +133,7 @@ export class AwayStatus {
     // Input in the status menu is handled by `setManually`.
     if (target instanceof Element && target.closest("#away, #status-menu")) return;
     this.#restartIdleTimer();
-    if (this.#isAway && !this.#isManual && !this.#isManualInBrowser) this.#setStatus(false, false);
+    if (this.isAway && !this.#isManual && !this.#isManualInBrowser) this.#setStatus(false, false);
     if (performance.now() - this.#sharedAt < SHARE_INPUT_MS) return;
     this.#sharedAt = performance.now();
     this.#tabs?.postMessage(null);
@@ -151,7 +141,12 @@ export class AwayStatus {
 
   #openMenu() {
     const onChoose = (/** @type {boolean} */ isAway) => this.setManually(isAway);
-    openStatusMenu(this.#button, this.#isAway, onChoose, this.#pause);
+    const hint = openStatusMenu(this.#button, this.isAway, onChoose, this.#desk?.pause);
+    const show = (/** @type {import("./left-chats.js").LeftChats} */ chats) =>
+      setText(hint, describeLeftChats(chats) || t("away.hint"));
+    if (this.isAway) return;
+    if (this.#desk) show(this.#desk.getLeftChats());
+    else fetchLeftChats(this.#user).then(show);
   }
 
   /** @param {boolean} isAway */
@@ -167,7 +162,7 @@ export class AwayStatus {
     const delayMs = attempts === 0 ? IDLE_MS : retryDelayMs(attempts);
     clearTimeout(this.#idleTimer);
     this.#idleTimer = setTimeout(() => {
-      if (!this.#isAway) this.#reportIdle(attempts);
+      if (!this.isAway) this.#reportIdle(attempts);
     }, delayMs);
   }
 
@@ -187,9 +182,9 @@ export class AwayStatus {
       rethrowUnexpected(error);
     }
     if (timer !== this.#idleTimer || this.#isManual) return; // superseded by input or a disconnect
-    this.#isAway = isAway;
+    if (!isAway) return this.#restartIdleTimer(attempts + 1);
+    this.#status.change(true, async () => {}); // the node has already stored it
     this.#render();
-    if (!isAway) this.#restartIdleTimer(attempts + 1);
   }
 
   /**
@@ -197,29 +192,21 @@ export class AwayStatus {
    * @param {boolean} isManual
    * @returns {Promise<boolean>} whether a node accepted the change
    */
-  async #setStatus(isAway, isManual) {
+  #setStatus(isAway, isManual) {
+    const options = { body: { away: isAway }, isBackground: !isManual };
+    const write = () => this.#api.changes.send("/api/team", { ...options, repeat: "safe" });
+    const isConfirmed = this.#status.change(isAway, write);
     this.#isKnown = true;
-    this.#isAway = isAway;
     this.#isManual = isManual;
     this.#saveManual();
     this.#render();
-    try {
-      await this.#api.changes.send("/api/team", {
-        body: { away: isAway },
-        repeat: "safe",
-        isBackground: !isManual,
-      });
-      return true;
-    } catch (error) {
-      rethrowUnexpected(error);
-      return false;
-    }
+    return isConfirmed;
   }
 
   #render() {
-    setAway(this.#isAway);
-    this.#button.classList.toggle("away", this.#isAway);
-    setText(this.#button, t(this.#isAway ? "away.on" : "away.off"));
+    setAway(this.isAway);
+    this.#button.classList.toggle("away", this.isAway);
+    setText(this.#button, t(this.isAway ? "away.on" : "away.off"));
     this.#button.title = t("away.title");
   }
 }
@@ -229,6 +216,7 @@ export class AwayStatus {
  * @param {boolean} isAway
  * @param {(isAway: boolean) => void} onChoose
  * @param {AlertPause} [pause]
+ * @returns {HTMLElement} the text below the options
  */
 function openStatusMenu(anchor, isAway, onChoose, pause) {
   const title = t("away.title");
@@ -255,7 +243,11 @@ function openStatusMenu(anchor, isAway, onChoose, pause) {
     { key: "more", label: t("pause.more") },
   ];
   list.show(options, isAway ? "away" : "available");
-  const content = [list.element, make("p", "status-hint", t("away.hint"))];
+  const hint = make("p", "status-hint", t("away.hint"));
+  hint.id = "status-hint";
+  list.element.setAttribute("aria-describedby", hint.id);
+  const content = [list.element, hint];
   /** @type {Popover} */
   const popover = new Popover({ id: "status-menu", title, anchor, content, focus: list.element });
+  return hint;
 }

@@ -126,7 +126,7 @@ export class Standby {
 
 /** @param {Account} account */
 function startAgentControls({ user }) {
-  const away = new AwayStatus(ownNode, user, false);
+  const away = new AwayStatus(ownNode, user);
   const badge = new WaitingBadge(user, (isAway) => away.adoptInitial(isAway));
   return { away, badge, bell: startLinkedBell(ownNode) };
 }

@@ -9,9 +9,13 @@ import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { CoalescedLoad } from "../client/coalesced-load.js";
 import { KEY } from "../client/protocol.js";
 import { ListCounts } from "./list-counts.js";
-import { Refused } from "../client/rest.js";
+import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { chimeOnce } from "../chat/notices.js";
+import { isCountAlerting } from "./alert-rule.js";
+import { fetchPauseEnd } from "./pause.js";
+import { serverNow } from "../client/clock.js";
+import { SharedLock } from "../ui/browser/tab-lock.js";
 import { ownNode } from "../net/own-node.js";
 
 const MIN_INTERVAL_MS = 2000; // a busy desk has many changes per second
@@ -54,7 +58,7 @@ export class WaitingBadge {
     const previous = this.#workload ? this.#count : Infinity;
     this.#counts.apply(change);
     this.#render();
-    if (this.#count > previous) chimeOnce();
+    soundIfDue(previous, this.#count);
   }
 
   /** A case has changed, or is gone. */
@@ -81,7 +85,7 @@ export class WaitingBadge {
     const previous = this.#workload ? this.#count : Infinity;
     this.#workload = workload;
     this.#render();
-    if (this.#count > previous) chimeOnce();
+    soundIfDue(previous, this.#count);
     const state = workload.agents.find(({ user }) => user === this.#user)?.state;
     if (state === "gone") this.reload(); // the node has yet to read the status
     else this.#onStatus(state === "away");
@@ -106,4 +110,16 @@ export class WaitingBadge {
     setText(byId("desk-waiting-text", HTMLElement), count > 0 ? t("desk.mine_waiting", { count }) : "");
     document.title = (count > 0 ? `(${count}) ` : "") + document.title.replace(/\(\d+\) /, "");
   }
+}
+
+/**
+ * @param {number} before
+ * @param {number} count
+ */
+async function soundIfDue(before, count) {
+  const browser = {
+    hasDesk: () => new SharedLock("desk").isHeld(),
+    isPaused: async () => ((await fetchPauseEnd().catch(rethrowUnexpected)) ?? 0) > serverNow(),
+  };
+  if (await isCountAlerting(before, count, browser)) await chimeOnce();
 }

@@ -41,9 +41,9 @@ def test_a_visitor_precedes_2000_mails_at_desks_on_two_nodes(windows, start_clus
     for desk in desks:
         expect(first_row(desk.page)).to_contain_text("My card is refused")
         expect(first_row(desk.page)).to_be_in_viewport(ratio=1)
-        expect(desk.page.locator("#queue-group")).to_have_text("Here now")
+        expect(desk.page.locator("#queue-group")).to_have_text("Live chats")
         rows = desk.page.locator("#waiting-panel .person")
-        expect(rows.first).to_have_accessible_description("Here now")
+        expect(rows.first).to_have_accessible_description("Live chats")
         expect(rows.last).to_have_accessible_description("By deadline")
     desks[0].act("Next customer")
     expect(desks[0].selected).to_have_text("Ada")

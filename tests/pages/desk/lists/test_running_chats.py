@@ -24,6 +24,9 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     *chats, new = (windows.peers.customer(staff.urls[0], f"No. {n}", "hi") for n in range(9))
     for customer in chats:
         anna.say("One moment, please", to=customer.user)
+    held = windows.peers.customer(staff.urls[0], "Held", "hi")
+    maya = staff.link(staff.hire("Maya"))
+    windows.peers.absent_agent(staff.urls[0], maya, "One moment, please", to=held.user)
     page = staff.desk(windows, account, prepare=lambda page: page.add_init_script(BLOCK_SOUND)).page
     expect(page.locator("#queue-group")).to_have_text("Your chats")
     expect(page.locator("#waiting-count")).to_have_text("1")
@@ -34,6 +37,11 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     expect(third).to_contain_text("your turn")
     expect(page.locator("#waiting-count")).to_have_text("2")
     assert third.bounding_box() == place
+    expect(row(page, held.user)).to_have_accessible_description("Unattended chats")
+    expect(row(page, held.user).get_by_title("Maya")).to_be_visible()
+    page.locator("#away").click()
+    expect(page.locator("#status-hint")).to_contain_text("8 running chats. No colleague")
+    page.keyboard.press("Escape")
 
     sound = page.get_by_role("button", name="Turn the sound on")
     for width, height in [(1366, 650), (360, 640)]:

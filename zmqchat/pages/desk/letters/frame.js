@@ -115,10 +115,8 @@ function pasteTable(event) {
 /** On a phone, an e-mail hides the lists for minutes, so "Back" counts the waiting live chats. */
 function showLiveChats() {
   const back = byId("back", HTMLElement);
-  const waiting = getOpenLetter() === null ? [] : lists.queue.waiting;
-  const count = waiting.filter(
-    (name) => name !== chat.name && lists.queue.waits.get(name)?.here,
-  ).length;
+  const waiting = getOpenLetter() === null ? [] : lists.queue.connected;
+  const count = waiting.filter((name) => name !== chat.name).length;
   back.ariaDescription = count > 0 ? t("queue.here_count", { count }) : null;
   if (count > 0) back.dataset.here = String(count);
   else delete back.dataset.here;

@@ -2,13 +2,18 @@
 
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { groupRows } from "./list-layout.js";
+import { groupRows, isRunningGroup } from "./list-layout.js";
 import { watchRows } from "./row-gestures.js";
 import { makeRow } from "./rows.js";
 import { VirtualList } from "./virtual-list.js";
 import { StableOrder } from "./stable-order.js";
 
-export const GROUP_TITLES = Object.freeze({ running: "queue.running", here: "queue.here", by_deadline: "queue.by_deadline" });
+export const GROUP_TITLES = Object.freeze({
+  running: "queue.running",
+  here: "queue.here",
+  by_deadline: "queue.by_deadline",
+  unattended: "queue.unattended",
+});
 
 export class CustomerList {
   #list;
@@ -76,7 +81,7 @@ export class CustomerList {
   #describeGroup(item, name) {
     const button = /** @type {HTMLElement} */ (item.querySelector("button"));
     const group = this.#groups.get(name);
-    item.classList.toggle("running", group === "running");
+    item.classList.toggle("running", isRunningGroup(group));
     button.ariaDescription = group ? t(GROUP_TITLES[group]) : null;
   }
 

@@ -1,7 +1,7 @@
 /**
  * Computes where a list's rows and group headings stand.
  *
- * @typedef {"running" | "here" | "by_deadline" | ""} Group "" has no heading
+ * @typedef {"running" | "here" | "by_deadline" | "unattended" | ""} Group "" has no heading
  * @typedef {{row: number, runningRow: number, heading: number}} Heights in any one unit
  */
 
@@ -15,18 +15,24 @@
 export function groupRows(names, getGroup, frozen) {
   if (!frozen) {
     const kinds = new Set(names.map(getGroup));
-    const hasHeadings = kinds.size > 1 || kinds.has("running");
+    const hasHeadings = kinds.size > 1 || [...kinds].some(isRunningGroup);
     return new Map(names.map((name) => [name, hasHeadings ? getGroup(name) : ""]));
   }
   /** @type {Group} */
   let group = "";
   return new Map(
     names.map((name) => {
-      // An appended row joins the last group, but a stranger is never one of "Your chats".
-      group = frozen.get(name) ?? (group === "running" ? getGroup(name) : group);
+      // An appended row joins the last group, but a running chat and a stranger share none.
+      const own = frozen.get(name) ?? getGroup(name);
+      group = frozen.has(name) || isRunningGroup(group) || own === "unattended" ? own : group;
       return [name, group];
     }),
   );
+}
+
+/** @param {Group | undefined} group whether its rows are running chats, which have one line */
+export function isRunningGroup(group) {
+  return group === "running" || group === "unattended";
 }
 
 export class ListLayout {
@@ -47,7 +53,7 @@ export class ListLayout {
         this.height += heights.heading;
       }
       const top = this.height;
-      this.height += group === "running" ? heights.runningRow : heights.row;
+      this.height += isRunningGroup(group) ? heights.runningRow : heights.row;
       this.rows.push({ top, bottom: this.height });
     }
   }

@@ -38,7 +38,7 @@ import { LastingFilter } from "../state/lasting-filter.js";
 import { ListTotals } from "../state/list-totals.js";
 import { Namesakes } from "../state/namesakes.js";
 import { AgentQueue } from "../state/next.js";
-import { RunningChats } from "../state/running-chats.js";
+import { RunningChats, STAY_MS } from "../state/running-chats.js";
 import { RowRenderer } from "./rows.js";
 import { selectTab } from "./tabs.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
@@ -152,9 +152,9 @@ export class Lists {
     return this.shown.filter((name) => this.#getCase(name) && !this.isLive(name));
   }
 
-  /** @param {string} name whether the customer waits in the chat, or is in a running chat with this agent */
+  /** @param {string} name whether the customer waits in the chat, or is in a running chat that the desk shows */
   isLive(name) {
-    return Boolean(this.queue.waits.get(name)?.here) || this.running.names.includes(name);
+    return Boolean(this.queue.waits.get(name)?.here) || this.running.all.includes(name);
   }
 
   /** @param {string} name whether the conversation is open, or its row is in its place on the screen */
@@ -243,6 +243,7 @@ export class Lists {
     const { waiting, others } = this.queue.findWaiting();
     this.running.update(serverNow(), selected);
     this.#followNext(waiting);
+    this.#followUnattended();
     this.unloadedCount = this.#totals.countUnloaded(makeQuery("waiting", {}, this.#totals.unreserved), waiting) ?? 0;
     if (team) {
       const myQueue = makeQuery("waiting", { assignee: team.user });
@@ -272,8 +273,9 @@ export class Lists {
       const { rows, next } =
         list === "online" ? { rows: known } : this.#paging.follow(sections, selected, list === this.#currentList, isNext);
       // Only the list of one assignee's customers goes without the running chats.
-      const running = list === "waiting" && filter.assignee === undefined ? this.running.names : [];
-      const shown = [...new Set([...running, ...rows])];
+      const hasRunning = list === "waiting" && filter.assignee === undefined;
+      const [running, unattended] = hasRunning ? [this.running.names, this.running.unattended] : [[], []];
+      const shown = [...new Set([...running, ...rows, ...unattended])];
       this.#accountsByList[list] = shown;
       this.#nextQueries[list] = next;
       const isFiltered = (list === "all" ? roster.names : unfiltered[list]).length > 0;
@@ -289,6 +291,7 @@ export class Lists {
       const getGroup = (/** @type {string} */ name) => {
         if (list !== "waiting") return "";
         if (running.includes(name)) return "running";
+        if (unattended.includes(name) && !rows.includes(name)) return "unattended";
         return presence.isHere(name) ? "here" : "by_deadline";
       };
       this.#lists[list].show(shown, { selected, footer, moreLabel, getGroup, isHeld: this.selection.isActive });
@@ -301,7 +304,7 @@ export class Lists {
     this.#moveFocus();
     const waits = waiting.flatMap((name) => this.queue.waits.get(name) ?? []);
     this.#heading.selected = selected;
-    this.#heading.show(waits, this.running.names.filter((name) => this.#getTurn(name)?.isSilent));
+    this.#heading.show(waits, this.running, presence.people);
     this.#sources.mentions?.showCount();
   }
 
@@ -393,6 +396,15 @@ export class Lists {
     follow(this.#totals.unreserved, fresh);
     follow([...this.#totals.unreserved, ...otherTeams.map(({ id }) => `-team:${id}`)], ofMyTeams);
     if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.queue.isMine(name)));
+  }
+
+  /** Load the recent chats that no available agent has. Events add only those that change. */
+  #followUnattended() {
+    const { inbox, roster, presence, team } = this.#sources;
+    if (!team) return;
+    const query = makeQuery("all", { status: "open", channel: "" }, this.#totals.unreserved);
+    if (!inbox.hasMore(query) || -(inbox.getEnd(query)?.[0] ?? 0) < serverNow() - STAY_MS) return;
+    if ([...presence.people.keys()].some((name) => !roster.has(name))) inbox.topUp(query);
   }
 
   /** Return the start of `snoozed`, and load what it lacks. */

@@ -1,13 +1,13 @@
 /**
- * The group headings of "Waiting". The sticky one counts the live chats, silent running chats and
- * closing reply windows that are out of sight, or held back by a frozen order. While another
- * tab is selected, a dot on the tab shows that a live chat is waiting or silent.
+ * The group headings of "Waiting". The sticky one counts the live chats, silent or unattended
+ * running chats and closing reply windows that are out of sight, or held back by a frozen order.
+ * While another tab is selected, a dot on the tab shows that such a chat exists.
  *
  * @typedef {import("../state/queue-order.js").Wait} Wait
  */
 
 import { serverNow } from "../../client/clock.js";
-import { byId, setText } from "../../ui/dom.js";
+import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { isPressing } from "../state/queue-order.js";
 import { GROUP_TITLES } from "./customer-list.js";
@@ -24,6 +24,10 @@ export class QueueHeading {
   #heldBack = new Set();
   /** @type {string[]} */
   #silent = [];
+  /** @type {string[]} */
+  #unattended = [];
+  /** @type {HTMLElement[]} the sticky heading, and those that stand in the list */
+  #titles = [byId("queue-group", HTMLElement)];
   #target = "";
 
   /**
@@ -45,12 +49,16 @@ export class QueueHeading {
 
   /**
    * @param {Wait[]} waits in queue order
-   * @param {string[]} silent running chats whose last answer was long ago
+   * @param {{silent: string[], unattended: string[]}} running
+   * @param {Map<string, unknown>} connected the customers who have not left, even briefly
    */
-  show(waits, silent) {
-    this.#silent = silent;
+  show(waits, { silent, unattended }, connected) {
+    this.#silent = silent.filter((name) => !unattended.includes(name));
+    this.#unattended = unattended;
     const now = serverNow();
-    this.#pressing = waits.filter((wait) => isPressing(wait, now));
+    this.#pressing = waits.filter((wait) =>
+      wait.here ? connected.has(wait.conversation) : isPressing(wait, now),
+    );
     this.#heldBack = this.#findHeldBack(waits);
     this.#markTab(this.#pressing.filter(({ here }) => here).length);
     this.#render();
@@ -58,10 +66,9 @@ export class QueueHeading {
 
   /** @param {number} count the waiting customers who are here now */
   #markTab(count) {
-    const key = count > 0 ? "queue.here_count" : "queue.silent_count";
-    const shown = count || this.#silent.length;
-    byId("waiting-here", HTMLElement).hidden = shown === 0;
-    byId("waiting-tab", HTMLElement).title = shown > 0 ? t(key, { count: shown }) : "";
+    const [text = ""] = describe(count, 0, this.#silent, this.#unattended);
+    byId("waiting-here", HTMLElement).hidden = text === "";
+    byId("waiting-tab", HTMLElement).title = text;
   }
 
   /**
@@ -75,7 +82,7 @@ export class QueueHeading {
     let firstOrdinary = Infinity;
     for (const wait of [...waits].reverse()) {
       const index = this.#list.indexOf(wait.conversation);
-      if (index === undefined) continue;
+      if (index === undefined || (wait.here && !pressing.has(wait))) continue;
       if (!pressing.has(wait)) firstOrdinary = Math.min(firstOrdinary, index);
       else if (index > firstOrdinary) held.add(wait.conversation);
     }
@@ -97,18 +104,16 @@ export class QueueHeading {
     });
     const live = missed.filter(({ here }) => here).length;
     const closing = missed.length - live;
-    const silent = this.#silent.filter(
-      (name) => name !== this.selected && !this.#list.isInView(name),
+    const [silent, unattended] = [this.#silent, this.#unattended].map((names) =>
+      names.filter((name) => name !== this.selected && !this.#list.isInView(name)),
     );
-    this.#target = missed[0]?.conversation ?? silent[0] ?? "";
+    this.#target = missed[0]?.conversation ?? silent[0] ?? unattended[0] ?? "";
     const isBelow =
       !this.#heldBack.has(this.#target) && (this.#list.indexOf(this.#target) ?? 0) > topIndex;
-    const counts = [
-      live && t("queue.here_count", { count: live }),
-      closing && t("queue.closing_count", { count: closing }),
-      silent.length && t("queue.silent_count", { count: silent.length }),
-    ];
-    setText(byId("queue-signal-text", HTMLElement), counts.filter(Boolean).join(" · "));
+    setText(
+      byId("queue-signal-text", HTMLElement),
+      describe(live, closing, silent, unattended).join(" · "),
+    );
     this.#link.hidden = this.#target === "";
     this.#link.classList.toggle("closing", live === 0);
     this.#link.classList.toggle("below", isBelow);
@@ -120,12 +125,31 @@ export class QueueHeading {
     const { headings, topIndex } = this.#list.layout;
     const passed = headings.filter(({ index }) => index <= topIndex).length;
     this.#panel.classList.toggle("grouped", headings.length > 0);
-    for (const [offset, id] of ["queue-group", "queue-second", "queue-third"].entries()) {
-      const element = byId(id, HTMLElement);
+    while (this.#titles.length < headings.length) {
+      const title = Object.assign(make("p", "queue-group"), { ariaHidden: "true" });
+      byId("queue-heading", HTMLElement).after(title);
+      this.#titles.push(title);
+    }
+    for (const [offset, element] of this.#titles.entries()) {
       const { group, top } = headings[passed - 1 + offset] ?? {};
       element.hidden = !group;
       setText(element, group ? t(GROUP_TITLES[group]) : "");
       if (group && offset > 0) element.style.insetBlockStart = `${top}px`;
     }
   }
+}
+
+/**
+ * @param {number} live
+ * @param {number} closing
+ * @param {string[]} silent
+ * @param {string[]} unattended
+ */
+function describe(live, closing, silent, unattended) {
+  return [
+    live && t("queue.here_count", { count: live }),
+    closing && t("queue.closing_count", { count: closing }),
+    silent.length && t("queue.silent_count", { count: silent.length }),
+    unattended.length && t("queue.unattended_count", { count: unattended.length }),
+  ].flatMap((text) => text || []);
 }

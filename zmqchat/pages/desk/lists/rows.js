@@ -235,11 +235,15 @@ function describeOrigin({ author, authorName }) {
  * @param {Case | null} caseState
  * @param {RowState} state
  */
-function showKind(element, channel, caseState, { answerTime }) {
+function showKind(element, channel, caseState, { answerTime, turn }) {
   const kind = caseState?.snoozed ? "clock" : answerTime ? "calendar" : caseState?.urgent ? "flag" : "channel";
   const [symbol, label] = /** @type {HTMLElement[]} */ ([...element.children]);
-  replaceElement(symbol, kind === "channel" ? kindIcon(channel) : icon(kind));
-  element.title = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", channel: channel && kindName(channel) }[kind];
+  // A running chat has no room for words about its turn.
+  const mark = turn?.isAgents ? "turn" : turn?.isSilent && "silent";
+  replaceElement(symbol, kind !== "channel" ? icon(kind) : mark ? icon(mark) : kindIcon(channel));
+  const text = { clock: t("desk.snoozed"), flag: t("case.urgent"), calendar: "", channel: channel && kindName(channel) }[kind];
+  const turnText = turn && t(turn.isAgents ? "queue.your_turn" : "queue.sent", { time: relativeTime(new Date(turn.since)) });
+  element.title = [text, turnText].filter(Boolean).join(", ");
   setText(label, element.title);
 }
 
@@ -254,9 +258,9 @@ function showRowTime(element, { lastTime, case: caseState }, { wait, turn, isInQ
   for (const tone of ["overdue", "ending"]) element.classList.toggle(tone, text?.tone === tone);
   element.classList.toggle("your-turn", Boolean(turn?.isAgents));
   element.classList.toggle("silent", Boolean(turn?.isSilent));
+  element.ariaHidden = turn ? "true" : null; // the symbol's text has the time
   if (turn) {
-    const key = turn.isAgents ? "queue.your_turn" : "queue.sent";
-    showTime(element, new Date(turn.since).toISOString(), (date) => t(key, { time: relativeTime(date) }));
+    showTime(element, new Date(turn.since).toISOString());
   } else if (wait && text) {
     const format = wait.here && !isInQueue ? formatWaitTime : () => text.short;
     showTime(element, new Date(wait.since).toISOString(), format);

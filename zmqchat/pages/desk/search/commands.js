@@ -33,6 +33,7 @@ import { t } from "../../ui/i18n.js";
 import { currentTheme } from "../../ui/theme.js";
 import { BULK_ACTIONS } from "../actions/bulk-actions.js";
 import { runBulkAction } from "../actions/bulk-bar.js";
+import { describeLeftChats } from "../../shell/left-chats.js";
 import { showFailure, submitAction } from "../actions/case-actions.js";
 import { DUPLICATE_COMMAND } from "../actions/duplicates.js";
 import { commonTimes, isTooLate } from "../actions/time-picker.js";
@@ -40,6 +41,7 @@ import { ASSIST_COMMANDS } from "../assist/menu.js";
 import {
   account,
   away,
+  getLeftChats,
   chat,
   currentCase,
   directory,
@@ -218,6 +220,7 @@ const SETTINGS_TOPICS = { channels: "palette.signature", rules: "palette.routing
 const YOU = [
   {
     text: () => t(away?.isAway ? "palette.available" : "palette.away"),
+    detail: () => (away?.isAway ? "" : describeLeftChats(getLeftChats())),
     icon: "moon",
     run: () => away?.setManually(!away.isAway),
     when: () => away,

@@ -169,7 +169,7 @@ export class SetAside {
     // Arriving mail waits for a click, so that no row moves under the pointer.
     setText(this.#arrived, text);
     this.#arrived.hidden = text === "";
-    const count = lists.queue.waiting.filter((name) => lists.queue.waits.get(name)?.here).length;
+    const count = lists.queue.connected.length;
     setText(byId("set-aside-here", HTMLElement), count > 0 ? t("queue.here_count", { count }) : "");
   }
 }

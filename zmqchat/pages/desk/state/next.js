@@ -29,7 +29,7 @@ export class AgentQueue {
 
   /**
    * @param {Omit<import("../lists/lists.js").ListSources, "inbox" | "requests">} sources
-   * @param {{query: import("./query.js").Query, shown: string[], running: {unattended: string[]}}} list
+   * @param {{query: import("./query.js").Query, shown: string[], running: {unattended: string[], toRevisit: string[]}}} list
    *   the one on the screen
    * @param {{now: () => number, elapsed: () => number}} clock database time, and monotonic time
    */
@@ -44,24 +44,42 @@ export class AgentQueue {
     return this.findWaiting().waiting;
   }
 
+  /** The customers of `waiting` who are connected. Those who have just left only keep their place. */
+  get connected() {
+    return this.waiting.filter((name) => this.#isConnected(name));
+  }
+
   /**
-   * The live chats and closing reply windows without a scheduled answer, this agent's own first.
-   * @returns {Map<string, number>} the time of each one's last message, except automatic replies
+   * Find who needs this agent: her queue without scheduled answers, and the unattended chats.
+   * @param {boolean} isAway she then takes no chat from others
+   * @returns {Map<string, import("../../shell/alert-rule.js").Need>} her own customers first
    */
-  get pressing() {
-    const names = [...this.myWaiting, ...this.waiting].filter(
-      (name) =>
-        isPressing(/** @type {Wait} */ (this.waits.get(name)), this.#clock.now()) &&
-        !this.getAnswerTime(name),
-    );
-    const getTime = (/** @type {string} */ name) =>
-      Date.parse(this.#sources.roster.summary(name).preview?.createTime ?? "") || 0;
-    return new Map(names.map((name) => [name, getTime(name)]));
+  findNeeds(isAway) {
+    const { waiting } = this;
+    const unattended = isAway ? [] : this.#list.running.unattended;
+    const names = [...waiting.filter((name) => this.isMine(name)), ...waiting, ...unattended];
+    const unanswered = names.filter((name) => !this.getAnswerTime(name));
+    return new Map(unanswered.map((name) => [name, this.#makeNeed(name)]));
+  }
+
+  /**
+   * @param {string} name
+   * @returns {import("../../shell/alert-rule.js").Need}
+   */
+  #makeNeed(name) {
+    const wait = this.waits.get(name);
+    const { preview } = this.#sources.roster.summary(name);
+    const isQuestion = preview?.sender === name && !preview.withdrawn && !preview.interim;
+    const message = isQuestion
+      ? { seq: preview.seq, time: Date.parse(preview.createTime) }
+      : { seq: 0, time: 0 };
+    if (!wait) return { ...message, kind: "unattended" };
+    return { ...message, kind: isPressing(wait, this.#clock.now()) ? "pressing" : "waiting" };
   }
 
   /** The first waiting customer whom nobody takes care of, whatever the list shows. */
   get firstFree() {
-    return this.waiting.find((name) => this.#isFree(name));
+    return [...this.connected, ...this.waiting].find((name) => this.#isFree(name));
   }
 
   /** @returns {string[]} conversations with unread notifications, oldest first */
@@ -81,12 +99,22 @@ export class AgentQueue {
    *   agent. So is one with a scheduled answer. Conversations of other teams come last. A customer
    *   of a higher rank, such as a live chat, comes before either, unless the agent has skipped them.
    *   A running chat that has fallen silent comes once, before all customers who are not in the chat.
+   *   One who has just left follows all who are connected.
    */
   nextWaiting(current, fromTop = false) {
     const next = this.goesByRows ? this.#nextRow(current) : this.#nextInQueue(current, fromTop);
-    if (next !== null && this.#isLive(next)) return next;
-    const isSilent = (/** @type {string} */ name) => name !== current && !this.waits.has(name);
-    return this.#list.running.unattended.find(isSilent) ?? next;
+    if (next !== null && this.#isConnected(next)) return next;
+    const isInstead = (/** @type {string} */ name) =>
+      name !== current && this.#isFree(name) && !this.isSkipped(name);
+    const connected = next !== null && this.#isLive(next) ? this.connected.filter(isInstead) : [];
+    const isSilent = (/** @type {string} */ name) =>
+      name !== current && !this.waits.has(name) && this.#isFree(name);
+    return (
+      connected.find((name) => this.#isForMyTeam(name)) ??
+      connected[0] ??
+      this.#list.running.toRevisit.find(isSilent) ??
+      next
+    );
   }
 
   /**
@@ -133,6 +161,11 @@ export class AgentQueue {
   /** @param {string} name whether the customer waits in the chat */
   #isLive(name) {
     return this.waits.get(name)?.here ?? false;
+  }
+
+  /** @param {string} name whether the customer waits, and has not left even briefly */
+  #isConnected(name) {
+    return this.#isLive(name) && this.#sources.presence.people.has(name);
   }
 
   /** @param {string} name */

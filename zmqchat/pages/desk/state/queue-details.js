@@ -48,7 +48,7 @@ export class QueueDetails {
     }
     for (const head of heads) {
       this.#setWindow(head);
-      if (head.queue?.here) this.#presence.markRecent(head.conversation);
+      if (head.queue?.here) this.#presence.markRecent(head.conversation, head.queue.leftAgoMs);
     }
   }
 

@@ -9,6 +9,7 @@
  * @property {boolean} missed
  * @property {import("../../client/protocol.js").Names} displayNames
  * @property {string[]} here
+ * @property {Record<string, number>} [leftAgoMs]
  * @property {string[]} scheduled
  * @property {boolean} hasOwnScheduled
  *

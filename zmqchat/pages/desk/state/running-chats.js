@@ -1,8 +1,12 @@
 /**
- * The agent's running chats: their open cases whose customer is in the chat, answered or not.
+ * Running chats: open cases whose customer is in the chat, answered or not. They add to no count.
  *
- * They stand at the top of "Waiting", but add to no count. A new one joins at the end, and no
- * message changes the order. The order survives a reload of the tab.
+ *   whose customer he is (`Team.findKeeper`)   his row in "Waiting"
+ *   this agent's                               at the top; no message changes that order
+ *   an available colleague's, or a bot's       none
+ *   nobody's, since his agent is absent        at the end, as *unattended*, while he does not wait
+ *
+ * Both groups survive a reload of the tab.
  *
  * @typedef {object} Turn
  * @property {boolean} isAgents whether the customer waits for the agent
@@ -12,20 +16,26 @@
 
 /** An answer such as "One moment, please" has no deadline, so its row is marked after this time. */
 export const LONG_SILENCE_MS = 2 * 60_000;
-/** A customer who leaves may still be owed an answer. The row stays this long after its last message. */
+/**
+ * For this long after its last message, an own chat stays although its customer has left, and an
+ * absent colleague's chat can become unattended.
+ */
 export const STAY_MS = 30 * 60_000;
 
 export class RunningChats {
-  /** @type {string[]} as of the last `update` */
+  /** @type {string[]} this agent's, as of the last `update` */
   names = [];
-  /** @type {string[]} silent chats whose customer is here, and that the agent has not opened since */
+  /** @type {string[]} */
   unattended = [];
+  /** @type {string[]} those of both groups whose connected customer has long had the last answer */
+  silent = [];
+  /** @type {string[]} silent chats that the agent has not opened since */
+  toRevisit = [];
   /** @type {string[]} silent chats that the agent has opened */
   #revisited = [];
   #sources;
-  #storage;
-  #key;
-  #stored;
+  #storedOwn;
+  #storedUnattended;
 
   /**
    * @param {Pick<import("../lists/lists.js").ListSources, "inbox" | "roster" | "presence" | "team">} sources
@@ -33,9 +43,17 @@ export class RunningChats {
    */
   constructor(sources, storage) {
     this.#sources = sources;
-    this.#storage = storage;
-    this.#key = `zmqchat-running/${sources.team?.user}`;
-    this.#stored = storage.get(this.#key);
+    this.#storedOwn = new StoredNames(storage, `zmqchat-running/${sources.team?.user}`);
+    this.#storedUnattended = new StoredNames(storage, `zmqchat-unattended/${sources.team?.user}`);
+  }
+
+  get all() {
+    return [...this.names, ...this.unattended];
+  }
+
+  /** This agent's chats that would need a colleague without her. */
+  get live() {
+    return this.names.filter((name) => this.#sources.presence.isHere(name));
   }
 
   /**
@@ -43,24 +61,27 @@ export class RunningChats {
    * @param {string | null} open the open conversation
    */
   update(now, open) {
-    const { inbox, roster, presence } = this.#sources;
-    const known = this.#stored
-      .split("\n")
-      .filter(Boolean)
-      .filter((name) => presence.isHere(name) || now - this.#getLastTime(name) < STAY_MS);
+    const { inbox, roster, presence, team } = this.#sources;
+    if (!team) return;
+    const isHere = (/** @type {string} */ name) => presence.isHere(name);
+    const isRecent = (/** @type {string} */ name) => now - this.#getLastTime(name) < STAY_MS;
     // The roster begins with the newest message.
-    const present = roster.names.filter((name) => presence.isHere(name)).reverse();
-    this.names = [...new Set([...known, ...present])].filter((name) => this.#isOwnOpen(name));
-    const silent = this.names.filter((name) => now - this.#getLastTime(name) >= LONG_SILENCE_MS);
-    this.#revisited = silent.filter((name) => name === open || this.#revisited.includes(name));
-    this.unattended = silent.filter(
-      (name) => presence.isHere(name) && !this.#revisited.includes(name),
+    const present = roster.names.filter(isHere).reverse();
+    const known = this.#storedOwn.names.filter((name) => isHere(name) || isRecent(name));
+    this.names = this.#listOpen([...known, ...present]).filter((name) => {
+      const summary = roster.summary(name);
+      // Once she has answered for an absent colleague, the customer's reply does not move the row.
+      const isStandIn = known.includes(name) && team.isAssigneeAbsent(summary.case);
+      return isStandIn || team.findKeeper(summary) === team.user;
+    });
+    const candidates = [...this.#storedUnattended.names, ...known, ...present.filter(isRecent)];
+    this.unattended = this.#listOpen(candidates).filter(
+      (name) => isHere(name) && !this.names.includes(name) && this.#lacksAgent(name),
     );
-    const order = this.names.join("\n");
-    if (inbox.isLoaded && presence.isLoaded && order !== this.#stored) {
-      this.#stored = order;
-      this.#storage.set(this.#key, order);
-    }
+    this.#findSilent(now, open);
+    if (!inbox.isLoaded || !presence.isLoaded || team.state !== "loaded") return;
+    this.#storedOwn.save(this.names);
+    this.#storedUnattended.save(this.unattended);
   }
 
   /**
@@ -70,10 +91,30 @@ export class RunningChats {
    * @returns {Turn | undefined} undefined unless the chat is running
    */
   getTurn(name, wait, now) {
-    if (!this.names.includes(name)) return undefined;
+    if (!this.names.includes(name) && !this.unattended.includes(name)) return undefined;
     if (wait) return { isAgents: true, since: wait.since, isSilent: false };
     const since = this.#getLastTime(name) || now;
     return { isAgents: false, since, isSilent: now - since >= LONG_SILENCE_MS };
+  }
+
+  /**
+   * @param {number} now
+   * @param {string | null} open
+   */
+  #findSilent(now, open) {
+    const { roster, presence } = this.#sources;
+    const quiet = this.all.filter((name) => now - this.#getLastTime(name) >= LONG_SILENCE_MS);
+    this.#revisited = quiet.filter((name) => name === open || this.#revisited.includes(name));
+    this.silent = quiet.filter(
+      (name) => presence.people.has(name) && !roster.summary(name).case?.waitingSince,
+    );
+    this.toRevisit = this.silent.filter((name) => !this.#revisited.includes(name));
+  }
+
+  /** @param {string} name a customer who waits is in the queue instead */
+  #lacksAgent(name) {
+    const summary = this.#sources.roster.summary(name);
+    return !summary.case?.waitingSince && this.#sources.team?.findKeeper(summary) === null;
   }
 
   /** @param {string} name */
@@ -81,10 +122,38 @@ export class RunningChats {
     return Date.parse(this.#sources.roster.summary(name).lastTime);
   }
 
-  /** @param {string} name */
-  #isOwnOpen(name) {
-    const { roster, team } = this.#sources;
-    const state = roster.summary(name).case;
-    return state?.status === "open" && !state.snoozed && Boolean(team?.isMine(state));
+  /** @param {string[]} names */
+  #listOpen(names) {
+    return [...new Set(names)].filter((name) => {
+      const state = this.#sources.roster.summary(name).case;
+      return state?.status === "open" && !state.snoozed;
+    });
+  }
+}
+
+class StoredNames {
+  #storage;
+  #key;
+  #text;
+
+  /**
+   * @param {import("../../client/safe-storage.js").SafeStorage} storage
+   * @param {string} key
+   */
+  constructor(storage, key) {
+    this.#storage = storage;
+    this.#key = key;
+    this.#text = storage.get(key);
+  }
+
+  get names() {
+    return this.#text.split("\n").filter(Boolean);
+  }
+
+  /** @param {string[]} names */
+  save(names) {
+    const text = names.join("\n");
+    if (text !== this.#text) this.#storage.set(this.#key, text);
+    this.#text = text;
   }
 }

@@ -134,6 +134,29 @@ export class Team {
       : assignee;
   }
 
+  /** @param {Case | null} caseState whether it is assigned to a person, but not reserved for them */
+  isAssigneeAbsent(caseState) {
+    const role = this.getAssignee(caseState)?.role ?? "bot";
+    return role !== "bot" && !this.isMine(caseState) && !this.reservedFor(caseState);
+  }
+
+  /**
+   * Return who keeps a running chat in sight: its assignee, or else whoever has answered in her place.
+   * @param {import("./roster.js").Summary} summary
+   * @returns {string | null} "" if no person has had the chat, and null if the last one is absent
+   */
+  findKeeper({ case: caseState, preview }) {
+    if (caseState?.assignee && !this.isAssigneeAbsent(caseState)) return caseState.assignee;
+    const isAnswered = !caseState?.waitingSince && preview?.receiver === preview?.conversation;
+    // Messages carry only the display name.
+    const authors = [...this.#colleagues.values()]
+      .filter(({ displayName, role }) => isAnswered && displayName === preview?.agent && role !== "bot")
+      .map(({ user }) => user);
+    if (authors.includes(this.#currentUser)) return this.#currentUser;
+    const standIn = authors.find((user) => this.#recentlyActive.has(user));
+    return standIn ?? (caseState?.assignee || authors.length > 0 ? null : "");
+  }
+
   /**
    * @param {Case | null} caseState
    * @returns {string} the name of the assigned colleague, available or away; "" if there is none

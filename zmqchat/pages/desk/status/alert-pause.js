@@ -10,20 +10,29 @@ import { showError } from "../../ui/toasts.js";
 import { formatDueTime, watchTime } from "../../shell/relative-time.js";
 import { Resource } from "../../net/resource.js";
 import { ownNode } from "../../net/own-node.js";
+import { fetchPauseEnd, pauseChanges } from "../../shell/pause.js";
+
+const RECHECK_MS = 5 * 60_000;
+const SPREAD_MS = 30_000; // one customer can alert hundreds of desks
 
 /** The end of the pause, in milliseconds since 1970. */
-const end = new Resource(
-  async () => (await ownNode.get("/api/me/alerts")).data.pausedUntil ?? 0,
-  render,
-  { hasEvents: false },
-);
+const end = new Resource(fetchPauseEnd, render, { hasEvents: false });
+let recheckedAt = performance.now();
 
 export function activatePause() {
   byId("pause-end", HTMLElement).addEventListener("click", () => setPause(null));
   document.addEventListener("visibilitychange", () => document.hidden || end.refresh());
+  pauseChanges?.addEventListener("message", () => end.refresh());
   watchLanguage(render);
-  watchTime(render);
+  watchTime(() => (isPaused() ? end.refresh() : render())); // another device may have ended it
   end.open("");
+}
+
+/** Call this after an alert. No event reports a pause that another device has begun. */
+export function recheckPause() {
+  if (performance.now() - recheckedAt < RECHECK_MS) return;
+  recheckedAt = performance.now();
+  setTimeout(() => end.refresh(), Math.random() * SPREAD_MS);
 }
 
 export function isPaused() {
@@ -35,6 +44,7 @@ export async function setPause(pausedUntil) {
   try {
     await ownNode.changes.send("/api/me/alerts", { body: { pausedUntil }, repeat: "never" });
     end.set("", pausedUntil ?? 0);
+    pauseChanges?.postMessage(null);
   } catch (error) {
     showError(describeError(error));
   }

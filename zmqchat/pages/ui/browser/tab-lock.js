@@ -20,3 +20,32 @@ export function tryLock(name, holdMs) {
     request.catch(() => resolve(true)); // cross-origin frames may be denied locks
   });
 }
+
+/** A lock that any number of tabs can hold. Others ask for it with `isHeld`. */
+export class SharedLock {
+  #name;
+  /** @type {(() => void) | null} */
+  #release = null;
+
+  /** @param {string} name */
+  constructor(name) {
+    this.#name = `zmqchat/${name}`;
+  }
+
+  /** @param {boolean} isHeld by this tab */
+  setHeld(isHeld) {
+    if (isHeld === (this.#release !== null)) return;
+    this.#release?.();
+    this.#release = null;
+    if (!isHeld) return;
+    const released = new Promise((resolve) => {
+      this.#release = () => resolve(null);
+    });
+    navigator.locks?.request(this.#name, { mode: "shared" }, () => released).catch(() => {});
+  }
+
+  async isHeld() {
+    const state = await navigator.locks?.query().catch(() => null);
+    return state?.held?.some(({ name }) => name === this.#name) ?? false;
+  }
+}

@@ -1,0 +1,79 @@
+/** Connects shell/alert-rule.js to the desk's state, and to the browser's sound and notifications. */
+
+import { plainText } from "../../chat/formatting/parse.js";
+import { bindAlertSwitches, claimAlert, playSound, showNotice, sound } from "../../chat/notices.js";
+import { deskPath } from "../../shell/address.js";
+import { AlertRule } from "../../shell/alert-rule.js";
+import { canChime, startAudio } from "../../ui/browser/chime.js";
+import { SharedLock } from "../../ui/browser/tab-lock.js";
+import { hasRecentInput, isUserActive, watchUserInput } from "../../ui/browser/visibility.js";
+import { t } from "../../ui/i18n.js";
+import { isPaused, recheckPause } from "./alert-pause.js";
+import { connectionStatus } from "./connection.js";
+
+/**
+ * @typedef {object} AlertSources
+ * @property {import("../lists/lists.js").Lists} lists
+ * @property {import("../state/roster.js").Roster} roster
+ * @property {() => string | null} getShown the conversation on the screen
+ * @property {(conversation: string) => string} getName
+ * @property {(conversation: string) => void} onOpen
+ */
+
+export class DeskAlerts {
+  rule;
+  #sources;
+  #lock = new SharedLock("desk"); // keeps this browser's other staff pages silent
+
+  /** @param {AlertSources} sources */
+  constructor(sources) {
+    const { lists, getShown } = sources;
+    this.#sources = sources;
+    this.rule = new AlertRule({
+      isWorking: hasRecentInput,
+      isObvious: (name) =>
+        name === getShown() || (lists.isVisible && !lists.isFiltered && isUserActive()),
+      isSeen: (name) => lists.isSeen(name),
+      isPaused,
+      claim: claimAlert,
+      alert: (occasion) => this.#alert(occasion),
+    });
+    watchUserInput(() => this.rule.onInput());
+    bindAlertSwitches();
+  }
+
+  /** @param {boolean} isAway call this after each render */
+  update(isAway) {
+    this.#lock.setHeld(connectionStatus.isOnline && canChime());
+    this.rule.update(this.#sources.lists.queue.findNeeds(isAway));
+  }
+
+  /** @param {import("../../shell/alert-rule.js").Occasion} occasion */
+  async #alert(occasion) {
+    const { id, holdMs, reason, isFolded } = occasion;
+    const isNews = reason === "message" || reason === "bell";
+    const wantsNotice = !isFolded && (isNews || !document.hasFocus());
+    const isShown = wantsNotice && showNotice(id, holdMs, this.#makeNotice(occasion));
+    if (sound.isOn) await startAudio(); // a page that has just loaded may still be starting it
+    const hasAlerted = (await Promise.all([isShown, playSound(id, holdMs)])).includes(true);
+    if (hasAlerted) recheckPause();
+    return hasAlerted;
+  }
+
+  /** @param {import("../../shell/alert-rule.js").Occasion} occasion */
+  #makeNotice({ conversation, reason, text }) {
+    const { roster, getName, onOpen } = this.#sources;
+    const { preview } = roster.summary(conversation);
+    const question = reason !== "bell" && preview?.sender === conversation ? preview : null;
+    const state = t(reason === "unattended" ? "queue.unattended" : "case.waiting");
+    return {
+      conversation,
+      title: getName(conversation),
+      text: text ?? (question ? plainText(question) : state),
+      seq: question?.seq ?? 0,
+      page: deskPath(conversation),
+      // A handover or a failed service has no conversation.
+      onOpen: () => conversation && onOpen(conversation),
+    };
+  }
+}

@@ -1,0 +1,158 @@
+/**
+ * The one rule for an agent's sounds and browser notifications: once, when a customer needs her.
+ *
+ *   what happens                                        while she works in this page    otherwise
+ *   a customer in her queue writes, also during a gap   (1)                             alert
+ *     who is in the chat                                (2)                             alert
+ *   a live chat or a closing window enters her queue    (2)                             alert
+ *     by a page load, a return, a handover, the end of a snooze, or its agent's absence
+ *   a running chat becomes unattended                   (2)                             alert
+ *   the bell has a new item                             (1)                             alert
+ *   on another staff page, the waiting count rises      (3)                             (3)
+ *   anything else, such as a colleague's or a bot's     -                               -
+ *     chat, thanks, or older mail entering her queue
+ *
+ * 1. An alert, unless the conversation is open, or she is available and sees the unfiltered lists.
+ * 2. An alert if the row is out of sight. Otherwise only if no key or click follows: she has just
+ *    walked away.
+ * 3. A sound, unless this browser has a desk that can give the alert.
+ *
+ * A pause silences all of them. All tabs give an occasion the same id, and only one can claim it.
+ * The tab in which she works claims first, and so keeps the others silent.
+ *
+ * @typedef {object} Need
+ * @property {"waiting" | "pressing" | "unattended"} kind a live chat or closing window is pressing
+ * @property {number} seq of the last message if the customer wrote it, and otherwise 0
+ * @property {number} time of that message
+ *
+ * @typedef {object} Occasion
+ * @property {string} id
+ * @property {number} holdMs how long its claim lasts
+ * @property {string} conversation
+ * @property {Need["kind"] | "message" | "bell"} reason
+ * @property {string} [text] of a bell item
+ * @property {boolean} [isFolded] whether it is one of many, and gets no notification of its own
+ *
+ * @typedef {object} Desk
+ * @property {() => boolean} isWorking whether it has the focus and recent input
+ * @property {(conversation: string) => boolean} isObvious see 1
+ * @property {(conversation: string) => boolean} isSeen whether it or its row is on the screen
+ * @property {() => boolean} isPaused
+ * @property {(id: string, holdMs: number) => Promise<boolean>} claim without an alert
+ * @property {(occasion: Occasion) => Promise<boolean>} alert if this tab can claim it
+ */
+
+import { setRecent } from "../ui/recent.js";
+
+export const NO_INPUT_MS = 12_000;
+export const BACKGROUND_DELAY_MS = 200;
+const MESSAGE_CLAIM_MS = 5 * 60_000; // another tab may get the message after a gap
+const CHANGE_CLAIM_MS = 60_000; // tabs notice the passing of time up to 30 s apart
+const TASK_CLAIM_MS = 10_000;
+const MAX_NOTIFICATIONS = 3; // at once
+const TASK_KINDS = ["assigned", "snooze"];
+
+export class AlertRule {
+  #desk;
+  /** @type {Map<string, Need>} the argument of the last `update` */
+  #needs = new Map();
+  /** @type {Map<string, number>} the newest message that was considered, by conversation */
+  #seqs = new Map();
+  #startTime = Infinity;
+  #inputCount = 0;
+
+  /** @param {Desk} desk */
+  constructor(desk) {
+    this.#desk = desk;
+  }
+
+  /** @param {number} time database time at which a connection opened */
+  connected(time) {
+    this.#startTime = Math.min(this.#startTime, time);
+  }
+
+  onInput() {
+    this.#inputCount += 1;
+  }
+
+  /** @param {Map<string, Need>} needs the customers who need this agent now */
+  update(needs) {
+    const occasions = [...needs].flatMap(([name, need]) => this.#findOccasion(name, need) ?? []);
+    this.#needs = needs;
+    for (const [index, occasion] of occasions.entries()) {
+      const { conversation } = occasion;
+      const isLive = needs.get(conversation)?.kind !== "waiting";
+      const isDue = () => this.#needs.has(conversation);
+      this.#decide({ ...occasion, isFolded: index >= MAX_NOTIFICATIONS }, isLive, isDue);
+    }
+  }
+
+  /**
+   * @param {{entry: number, conversation: string, kind: string}} item
+   * @param {string} text
+   */
+  onBellItem({ entry, conversation, kind }, text) {
+    const isTask = TASK_KINDS.includes(kind) && conversation !== "";
+    const claim = isTask
+      ? { id: `${conversation}/task`, holdMs: TASK_CLAIM_MS }
+      : { id: `entry-${entry}`, holdMs: MESSAGE_CLAIM_MS };
+    this.#decide({ ...claim, conversation, reason: "bell", text }, false, () => true);
+  }
+
+  /**
+   * @param {string} conversation
+   * @param {Need} need
+   * @returns {Occasion | null}
+   */
+  #findOccasion(conversation, { kind, seq, time }) {
+    const isNewMessage = seq > (this.#seqs.get(conversation) ?? 0);
+    if (isNewMessage) setRecent(this.#seqs, conversation, seq);
+    const isFresh = time >= this.#startTime;
+    if (isNewMessage && (isFresh || kind === "pressing")) {
+      const reason = isFresh ? "message" : kind;
+      return { id: `${conversation}/${seq}`, holdMs: MESSAGE_CLAIM_MS, conversation, reason };
+    }
+    const before = this.#needs.get(conversation)?.kind;
+    const isNew = kind === "pressing" ? before !== kind : kind === "unattended" && !before;
+    if (!isNew) return null;
+    return { id: `${conversation}/${kind}`, holdMs: CHANGE_CLAIM_MS, conversation, reason: kind };
+  }
+
+  /**
+   * @param {Occasion} occasion
+   * @param {boolean} isLive
+   * @param {() => boolean} isDue
+   */
+  async #decide(occasion, isLive, isDue) {
+    const desk = this.#desk;
+    const { id, holdMs, conversation, reason } = occasion;
+    if (!desk.isWorking()) await sleep(BACKGROUND_DELAY_MS);
+    if (!isDue()) return;
+    const inputCount = this.#inputCount;
+    const isNoticed = desk.isWorking() && (isLive ? desk.isSeen : desk.isObvious)(conversation);
+    const isSilent = isNoticed || desk.isPaused();
+    const seq = this.#seqs.get(conversation);
+    if (!(await (isSilent ? desk.claim(id, holdMs) : desk.alert(occasion)))) return;
+    // The bell reports the same assignment or reminder a moment later.
+    if (reason !== "bell") desk.claim(`${conversation}/task`, TASK_CLAIM_MS);
+    if (!isNoticed || !isLive) return;
+    await sleep(NO_INPUT_MS);
+    const isUnchanged = inputCount === this.#inputCount && seq === this.#seqs.get(conversation);
+    if (isUnchanged && isDue() && !desk.isPaused()) desk.alert({ ...occasion, id: `${id}/late` });
+  }
+}
+
+/**
+ * The rule on the other staff pages.
+ * @param {number} before
+ * @param {number} count
+ * @param {{hasDesk: () => Promise<boolean>, isPaused: () => Promise<boolean>}} browser
+ */
+export async function isCountAlerting(before, count, { hasDesk, isPaused }) {
+  return count > before && !(await hasDesk()) && !(await isPaused());
+}
+
+/** @param {number} ms */
+function sleep(ms) {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}
