@@ -96,7 +96,8 @@ export class RatingForm {
   /** @param {import("../client/protocol.js").RatingState} state */
   update({ mayRate, rating, msg }) {
     if (mayRate && this.#pendingRating && this.#needsResend) {
-      return this.#sendRating(this.#pendingRating);
+      if (rating === this.#rating && msg === this.#savedComment) return this.#sendRating(this.#pendingRating);
+      this.#restoredRating = this.#pendingRating; // another device may have rated since
     }
     this.#pendingRating = "";
     const hasArrived = rating === this.#restoredRating && msg === this.#input.value;
