@@ -70,6 +70,15 @@ test("a customer whom a colleague answers at once does not alert", async (t) => 
   assert.deepEqual(await heard(), []);
 });
 
+test("a colleague's absence alerts for her live chats, but not for her mail", async (t) => {
+  const { addTab, heard } = open(t);
+  const { show } = addTab();
+  show({ ann: need("colleagues"), bob: need("colleagues") });
+  assert.deepEqual(await heard(), []);
+  show({ ann: need("waiting"), bob: need("pressing") });
+  assert.deepEqual(await heard(), ["bob"]);
+});
+
 test("a waiting customer who returns to the chat alerts again", async (t) => {
   const { addTab, heard } = open(t);
   const { show } = addTab();
@@ -93,7 +102,7 @@ test("two tabs alert once, also if one has a gap, and not while she works in one
   const tabs = [addTab(), addTab()];
   for (const { show } of tabs) {
     show({ ann: need("waiting") });
-    assert.deepEqual(await heard(60_000), show === tabs[0].show ? ["ann"] : []);
+    assert.deepEqual(await heard(600_000), show === tabs[0].show ? ["ann"] : []);
   }
   tabs[1].page.isWorking = true;
   for (const { show } of tabs) show({ ann: need("waiting", 2) });

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { groupRows, ListLayout } from "../../zmqchat/pages/desk/lists/list-layout.js";
-import {
-  LONG_SILENCE_MS,
-  STAY_MS,
-} from "../../zmqchat/pages/desk/state/running-chats.js";
+import { LONG_SILENCE_MS, STAY_MS } from "../../zmqchat/pages/desk/state/running-chats.js";
 import { makeHead, makeTab, STAFF } from "./desk-tab.mjs";
 
 /** Tom's desk. `cases` begins with the oldest message. All customers are in the chat. */
@@ -40,6 +37,7 @@ test("only open cases with a customer in the chat are running", async (t) => {
     bots: { assignee: "bot", author: "bot" },
     answeredByBot: { assignee: null, author: "bot" },
     left: {},
+    reopened: { assignee: null, author: null },
     absent: MAYAS,
     absentAndOld: { ...MAYAS, time: 1000 - STAY_MS },
     absentAndAsking: { ...MAYAS, author: null, waitingSince: "2027" },
@@ -47,7 +45,7 @@ test("only open cases with a customer in the chat are running", async (t) => {
   });
   leave("left");
   assert.deepEqual(list(), ["answered", "asking"]);
-  assert.deepEqual(running.unattended, ["absent"]);
+  assert.deepEqual(running.unattended, ["reopened", "absent"]);
 });
 
 test("messages move no row, and a taken chat joins at the end", async (t) => {
@@ -66,6 +64,15 @@ test("an absent colleague's chat stays with whoever answers it, until she is bac
   assert.deepEqual(list(), ["ann"]);
   await team.onTeamEvent(["tom", "maya"], []);
   assert.deepEqual([list(), running.unattended], [[], []]);
+});
+
+test("a stand-in's chat needs no other desk, until another one relieves him", async (t) => {
+  const { list, put, queue } = await makeDesk(t, { ann: { assignee: "maya" } });
+  assert.deepEqual(list(), ["ann"]);
+  put("ann", { assignee: "maya", seq: 2, author: "lea" });
+  put("ann", { assignee: "maya", seq: 3, author: null, waitingSince: "2027" });
+  assert.deepEqual([list(), queue.waiting], [[], ["ann"]]);
+  assert.equal(queue.findNeeds(false).get("ann").kind, "colleagues");
 });
 
 test("an unattended chat stays as long as its customer does", async (t) => {

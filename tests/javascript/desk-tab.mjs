@@ -11,7 +11,7 @@ const ignore = () => {};
 
 /**
  * @param {string} user
- * @param {{staff: object[], listOnline: () => string[]}} node
+ * @param {{staff: object[], listOnline: () => string[], directory?: object}} node
  */
 export function makeTab(user, node, storage = new SafeStorage(() => null)) {
   const names = { update: ignore, setTeam: ignore };
@@ -22,6 +22,7 @@ export function makeTab(user, node, storage = new SafeStorage(() => null)) {
     roster: new Roster(),
     presence: new Presence({ socket }, names, ignore),
     team: new Team(user, names, async () => node.staff, ignore, {}),
+    directory: node.directory,
     typingTracker: { get: () => [] },
     queueDetails: { windows: new Map() },
     query: { tab: "waiting", filter: {} },

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { STAY_MS } from "../../zmqchat/pages/desk/state/running-chats.js";
-import { AlertRule } from "../../zmqchat/pages/shell/alert-rule.js";
+import { AlertRule, BACKGROUND_DELAY_MS } from "../../zmqchat/pages/shell/alert-rule.js";
 import { Browser, pass } from "./alerts.mjs";
 import { makeHead, makeTab, STAFF } from "./desk-tab.mjs";
 
@@ -45,7 +45,8 @@ class Shop {
 
   openTab(agent, storage) {
     const listOnline = () => [...this.connected];
-    const tab = makeTab(agent.user, { staff: STAFF, listOnline }, storage);
+    const directory = { isOtherTeam: (team, user = agent.user) => !TEAMS[user].includes(team) };
+    const tab = makeTab(agent.user, { staff: STAFF, listOnline, directory }, storage);
     const never = () => false;
     const page = { isWorking: never, isPaused: never };
     tab.rule = new AlertRule({ ...page, ...agent.browser.outputs });
@@ -70,7 +71,11 @@ class Shop {
     const old = this.chats.get(name) ?? { seq: 0, team: CUSTOMERS[name], assignee: null };
     const now = new Date().toISOString();
     const change = author
-      ? { waitingSince: null, assignee: old.assignee ?? (author === "bot" ? null : author) }
+      ? {
+          waitingSince: null,
+          answerer: author,
+          assignee: old.assignee ?? (author === "bot" ? null : author),
+        }
       : { waitingSince: old.waitingSince ?? now, status: "open" };
     this.chats.set(name, { ...old, ...change, seq: old.seq + 1, time: Date.now(), author });
   }
@@ -95,10 +100,10 @@ class Shop {
   }
 
   /** Who has the customer, and would not want a colleague's desk to sound for him. */
-  findOwner({ assignee, waitingSince, author }) {
+  findOwner({ assignee, waitingSince, author, team }) {
     if (!waitingSince && (assignee ?? author) === "bot") return "bot";
     const isReserving = (user) => this.agents.some((one) => one.user === user && one.isReserving);
-    return [assignee, !waitingSince && author].find(isReserving);
+    return [assignee, !waitingSince && TEAMS[author]?.includes(team) && author].find(isReserving);
   }
 }
 
@@ -178,11 +183,15 @@ function checkAlerts(shop, heard, counts) {
 }
 
 function listOwedAlerts(shop) {
+  const isStandIn = ({ answerer, assignee }, other) =>
+    other !== assignee &&
+    shop.agents.some(({ user, isReserving }) => user === answerer && user !== other && isReserving);
   const asked = [...shop.chats].filter(([, { author, time }]) => !author && time === Date.now());
   return asked.flatMap(([name, chat]) =>
     shop.agents
       .filter((agent) => agent.onlineTabs.length > 0 && agent.maySee(chat))
       .filter(({ user }) => (shop.findOwner(chat) ?? user) === user)
+      .filter(({ user }) => !chat.assignee || !isStandIn(chat, user))
       .map(({ user }) => `${user} for ${name}`),
   );
 }
@@ -204,7 +213,7 @@ for (const seed of [1, 2, 3, 4, 5, 6]) {
       for (const pauseMs of [0, GRACE_MS]) {
         await pass(t, pauseMs);
         await shop.publish();
-        await pass(t, 1000);
+        await pass(t, BACKGROUND_DELAY_MS);
         checkAlerts(shop, heard, counts);
       }
       for (const key of owed) assert.ok(heard.has(key), `no sound at ${key}`);

@@ -21,7 +21,8 @@
  * The tab in which she works claims first, and so keeps the others silent.
  *
  * @typedef {object} Need
- * @property {"waiting" | "pressing" | "unattended"} kind a live chat or closing window is pressing
+ * @property {"waiting" | "pressing" | "unattended" | "colleagues"} kind a live chat or closing window
+ *   is pressing; a colleague's customer is only noted
  * @property {number} seq of the last message if the customer wrote it, and otherwise 0
  * @property {number} time of that message
  *
@@ -45,8 +46,8 @@
 import { setRecent } from "../ui/recent.js";
 
 export const NO_INPUT_MS = 12_000;
-export const BACKGROUND_DELAY_MS = 200;
-const MESSAGE_CLAIM_MS = 5 * 60_000; // another tab may get the message after a gap
+export const BACKGROUND_DELAY_MS = 1200; // a busy desk may render, and so claim, a second late
+const MESSAGE_CLAIM_MS = 60 * 60_000; // another tab may get the message after a gap
 const CHANGE_CLAIM_MS = 60_000; // tabs notice the passing of time up to 30 s apart
 const TASK_CLAIM_MS = 10_000;
 const MAX_NOTIFICATIONS = 3; // at once
@@ -54,7 +55,7 @@ const TASK_KINDS = ["assigned", "snooze"];
 
 export class AlertRule {
   #desk;
-  /** @type {Map<string, Need>} the argument of the last `update` */
+  /** @type {Map<string, Need>} who needs this agent, as of the last `update` */
   #needs = new Map();
   /** @type {Map<string, number>} the newest message that was considered, by conversation */
   #seqs = new Map();
@@ -75,10 +76,10 @@ export class AlertRule {
     this.#inputCount += 1;
   }
 
-  /** @param {Map<string, Need>} needs the customers who need this agent now */
+  /** @param {Map<string, Need>} needs */
   update(needs) {
     const occasions = [...needs].flatMap(([name, need]) => this.#findOccasion(name, need) ?? []);
-    this.#needs = needs;
+    this.#needs = new Map([...needs].filter(([, { kind }]) => kind !== "colleagues"));
     for (const [index, occasion] of occasions.entries()) {
       const { conversation } = occasion;
       const isLive = needs.get(conversation)?.kind !== "waiting";
@@ -107,6 +108,7 @@ export class AlertRule {
   #findOccasion(conversation, { kind, seq, time }) {
     const isNewMessage = seq > (this.#seqs.get(conversation) ?? 0);
     if (isNewMessage) setRecent(this.#seqs, conversation, seq);
+    if (kind === "colleagues") return null;
     const isFresh = time >= this.#startTime;
     if (isNewMessage && (isFresh || kind === "pressing")) {
       const reason = isFresh ? "message" : kind;

@@ -11,14 +11,15 @@ import { KEY } from "../client/protocol.js";
 import { ListCounts } from "./list-counts.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
-import { chimeOnce } from "../chat/notices.js";
+import { chimeOnce, sound } from "../chat/notices.js";
 import { isCountAlerting } from "./alert-rule.js";
-import { fetchPauseEnd } from "./pause.js";
+import { fetchPauseEnd, pauseChanges } from "./pause.js";
 import { serverNow } from "../client/clock.js";
 import { SharedLock } from "../ui/browser/tab-lock.js";
 import { ownNode } from "../net/own-node.js";
 
 const MIN_INTERVAL_MS = 2000; // a busy desk has many changes per second
+const PAUSE_MAX_AGE_MS = 5 * 60_000;
 
 export class WaitingBadge {
   #label = byId("desk-waiting", HTMLElement);
@@ -112,14 +113,22 @@ export class WaitingBadge {
   }
 }
 
+/** @type {{end: Promise<number | void>, loadedAt: number} | null} loaded only before a sound */
+let pause = null;
+pauseChanges?.addEventListener("message", () => (pause = null));
+
+async function isPaused() {
+  if (!pause || Date.now() - pause.loadedAt > PAUSE_MAX_AGE_MS) {
+    pause = { end: fetchPauseEnd().catch(rethrowUnexpected), loadedAt: Date.now() };
+  }
+  return ((await pause.end) ?? 0) > serverNow();
+}
+
 /**
  * @param {number} before
  * @param {number} count
  */
 async function soundIfDue(before, count) {
-  const browser = {
-    hasDesk: () => new SharedLock("desk").isHeld(),
-    isPaused: async () => ((await fetchPauseEnd().catch(rethrowUnexpected)) ?? 0) > serverNow(),
-  };
-  if (await isCountAlerting(before, count, browser)) await chimeOnce();
+  const hasDesk = () => new SharedLock("desk").isHeld();
+  if (sound.isOn && (await isCountAlerting(before, count, { hasDesk, isPaused }))) await chimeOnce();
 }

@@ -131,7 +131,7 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     desk.page.keyboard.press("Shift")
     olga = windows.peers.customer(urls[0], "Olga N", "not selected, while working")
     expect(desk.person("Olga N")).to_have_attribute("data-unread", "true")
-    desk.page.clock.run_for(500)  # past the delay of background alerts
+    desk.page.clock.run_for(1500)  # past the delay of background alerts
     assert noticed(desk.page) == (2 * NOTES, [])
     desk.page.evaluate("dispatchEvent(new Event('blur'))")  # ends the activity, as idling does
     olga.say("not selected, on an unattended page")
@@ -144,7 +144,7 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
     skip_the_burst(desk.page)
     customer.say("silent")
     desk.sees("silent")
-    desk.page.clock.run_for(500)  # past the delay of background alerts
+    desk.page.clock.run_for(1500)  # past the delay of background alerts
     assert noticed(desk.page) == (3 * NOTES, [])
 
 

@@ -50,16 +50,27 @@ export class AgentQueue {
   }
 
   /**
-   * Find who needs this agent: her queue without scheduled answers, and the unattended chats.
-   * @param {boolean} isAway she then takes no chat from others
+   * Describe all waits without a scheduled answer, and the unattended chats.
+   * @param {boolean} isAway the agent then takes no chat from others
    * @returns {Map<string, import("../../shell/alert-rule.js").Need>} her own customers first
    */
   findNeeds(isAway) {
-    const { waiting } = this;
+    const { waiting, others } = this.findWaiting();
     const unattended = isAway ? [] : this.#list.running.unattended;
     const names = [...waiting.filter((name) => this.isMine(name)), ...waiting, ...unattended];
-    const unanswered = names.filter((name) => !this.getAnswerTime(name));
-    return new Map(unanswered.map((name) => [name, this.#makeNeed(name)]));
+    const needs = new Map(
+      names.filter((name) => !this.getAnswerTime(name)).map((name) => [name, this.#makeNeed(name)]),
+    );
+    for (const name of [...others, ...waiting.filter((name) => this.#hasStandIn(name))])
+      needs.set(name, { ...this.#makeNeed(name), kind: "colleagues" });
+    return needs;
+  }
+
+  /** @param {string} name whether a colleague serves this live chat for its absent assignee */
+  #hasStandIn(name) {
+    const { roster, team, directory } = this.#sources;
+    const keeper = this.#isLive(name) && team?.findKeeper(roster.summary(name), directory);
+    return Boolean(keeper) && keeper !== team?.user;
   }
 
   /**

@@ -20,6 +20,7 @@
  * @property {number} listedAt the time of the last change that a list has reported, in milliseconds
  * @property {Message | null} newest the newest known message
  * @property {Message | null} preview the newest known message that is not an automatic reply
+ * @property {Message | null} answer the newest known one of an agent or a bot
  * @property {number} newestSeq the value of `lastSeq` when `newest` was recorded
  * @property {Case | null} case null until known
  * @property {string | null} subject "" unless it is one e-mail thread; null until a list provides it
@@ -40,6 +41,7 @@ const EMPTY = Object.freeze({
   listedAt: 0,
   newest: null,
   preview: null,
+  answer: null,
   newestSeq: 0,
   case: null,
   subject: null,
@@ -341,6 +343,7 @@ function mergeSummaries(current, summary) {
     listedAt: Math.max(current.listedAt, incoming.listedAt),
     newest: isEdit || newestSeq > current.newestSeq ? newest : current.newest,
     preview: pickNewer(current.preview, incoming.preview),
+    answer: pickNewer(current.answer, newest && isByDesk(newest) ? newest : incoming.answer),
     newestSeq: Math.max(current.newestSeq, newestSeq),
     subject: incoming.subject ?? current.subject,
     contact: incoming.subject === null ? current.contact : incoming.contact,

@@ -38,7 +38,7 @@ export class RunningChats {
   #storedUnattended;
 
   /**
-   * @param {Pick<import("../lists/lists.js").ListSources, "inbox" | "roster" | "presence" | "team">} sources
+   * @param {Pick<import("../lists/lists.js").ListSources, "inbox" | "roster" | "presence" | "team" | "directory">} sources
    * @param {import("../../client/safe-storage.js").SafeStorage} storage
    */
   constructor(sources, storage) {
@@ -61,7 +61,7 @@ export class RunningChats {
    * @param {string | null} open the open conversation
    */
   update(now, open) {
-    const { inbox, roster, presence, team } = this.#sources;
+    const { inbox, roster, presence, team, directory } = this.#sources;
     if (!team) return;
     const isHere = (/** @type {string} */ name) => presence.isHere(name);
     const isRecent = (/** @type {string} */ name) => now - this.#getLastTime(name) < STAY_MS;
@@ -70,11 +70,11 @@ export class RunningChats {
     const known = this.#storedOwn.names.filter((name) => isHere(name) || isRecent(name));
     this.names = this.#listOpen([...known, ...present]).filter((name) => {
       const summary = roster.summary(name);
-      // Once she has answered for an absent colleague, the customer's reply does not move the row.
-      const isStandIn = known.includes(name) && team.isAssigneeAbsent(summary.case);
-      return isStandIn || team.findKeeper(summary) === team.user;
+      const keeper = team.findKeeper(summary, directory);
+      // After a reload, the customer's reply hides that she has answered for an absent colleague.
+      return keeper === team.user || (keeper === null && known.includes(name));
     });
-    const candidates = [...this.#storedUnattended.names, ...known, ...present.filter(isRecent)];
+    const candidates = [...this.#storedUnattended.names, ...present.filter(isRecent)];
     this.unattended = this.#listOpen(candidates).filter(
       (name) => isHere(name) && !this.names.includes(name) && this.#lacksAgent(name),
     );
@@ -113,8 +113,9 @@ export class RunningChats {
 
   /** @param {string} name a customer who waits is in the queue instead */
   #lacksAgent(name) {
-    const summary = this.#sources.roster.summary(name);
-    return !summary.case?.waitingSince && this.#sources.team?.findKeeper(summary) === null;
+    const { roster, team, directory } = this.#sources;
+    const summary = roster.summary(name);
+    return !summary.case?.waitingSince && team?.findKeeper(summary, directory) === null;
   }
 
   /** @param {string} name */

@@ -71,12 +71,12 @@ export class TeamDirectory {
   }
 
   /**
-   * Whether the team has members and this agent is not one of them.
+   * Whether the team has members and the agent is not one of them.
    * @param {string | null} [id]
    */
-  isOtherTeam(id) {
+  isOtherTeam(id, agent = this.#user) {
     const members = this.#find(id)?.members ?? [];
-    return members.length > 0 && members.every(({ user }) => user !== this.#user);
+    return members.length > 0 && members.every(({ user }) => user !== agent);
   }
 
   /** @param {string | null} [id] */

@@ -9,6 +9,7 @@
  */
 
 import { Resource } from "../../net/resource.js";
+import { STAY_MS } from "./running-chats.js";
 
 export class Team {
   /** @type {Map<string, Colleague>} colleagues by account */
@@ -141,20 +142,26 @@ export class Team {
   }
 
   /**
-   * Return who keeps a running chat in sight: its assignee, or else whoever has answered in her place.
+   * Return who keeps a running chat in sight: its assignee, or else a *stand-in*, who has answered in
+   * her place.
    * @param {import("./roster.js").Summary} summary
-   * @returns {string | null} "" if no person has had the chat, and null if the last one is absent
+   * @param {Pick<import("./team-directory.js").TeamDirectory, "isOtherTeam"> | null} directory
+   * @returns {string | null} "" if it is with the queue or a bot, and null if with nobody
    */
-  findKeeper({ case: caseState, preview }) {
-    if (caseState?.assignee && !this.isAssigneeAbsent(caseState)) return caseState.assignee;
-    const isAnswered = !caseState?.waitingSince && preview?.receiver === preview?.conversation;
-    // Messages carry only the display name.
+  findKeeper({ case: caseState, answer, lastTime }, directory) {
+    const { assignee, waitingSince, team } = caseState ?? {};
+    if (assignee && !this.isAssigneeAbsent(caseState)) return assignee;
+    if (!assignee && waitingSince) return "";
+    // Messages carry only the display name, which colleagues can share.
     const authors = [...this.#colleagues.values()]
-      .filter(({ displayName, role }) => isAnswered && displayName === preview?.agent && role !== "bot")
+      .filter(({ displayName, role }) => displayName === answer?.agent && role !== "bot")
       .map(({ user }) => user);
+    if (!assignee && answer && authors.length === 0) return "";
+    const isCurrent = Date.parse(lastTime) - Date.parse(answer?.createTime ?? "") < STAY_MS;
+    if (!isCurrent || authors.includes(assignee ?? "")) return null;
     if (authors.includes(this.#currentUser)) return this.#currentUser;
-    const standIn = authors.find((user) => this.#recentlyActive.has(user));
-    return standIn ?? (caseState?.assignee || authors.length > 0 ? null : "");
+    // After a handover, a member of another team may no longer see it.
+    return authors.find((user) => this.#recentlyActive.has(user) && !directory?.isOtherTeam(team, user)) ?? null;
   }
 
   /**
