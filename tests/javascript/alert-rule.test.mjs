@@ -62,6 +62,13 @@ test("each further message alerts, but not the answer that precedes its case", a
   assert.deepEqual(await heard(), ["ann", "ann"]);
 });
 
+test("a chat that the page has just found alerts once if its customer writes", async (t) => {
+  const { addTab, heard } = open(t);
+  const { show } = addTab();
+  for (const one of [OLD_CHAT, need("pressing", 2)]) show({ ann: one });
+  assert.deepEqual(await heard(), ["ann"]);
+});
+
 test("a customer whom a colleague answers at once does not alert", async (t) => {
   const { addTab, heard } = open(t);
   const { show } = addTab();

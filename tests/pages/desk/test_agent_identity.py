@@ -141,7 +141,7 @@ def test_done_is_refused_if_a_message_has_not_arrived_yet(
 def test_sign_out_asks_first_and_leaves_no_data(
     shift: Shift, windows: Windows, staff: Staff
 ) -> None:
-    """A draft or a waiting customer needs confirmation; a failure is reported for a retry."""
+    """A draft or a running chat needs confirmation; a failure is reported for a retry."""
     windows.peers.customer(staff.urls[1], "Olga", "anybody?")
     desk = shift.open()
     anyway = desk.page.get_by_role("button", name="Sign out anyway")
@@ -156,7 +156,7 @@ def test_sign_out_asks_first_and_leaves_no_data(
     desk.act("Take")
     expect(desk.page.locator("#case-whose")).to_have_text("Yours")
     click_sign_out(desk.page)
-    question = desk.page.get_by_role("dialog", name="One of your customers is waiting.")
+    question = desk.page.get_by_role("dialog", name="You have 1 running chat.")
     question.get_by_role("button", name="Stay").click()
     expect(desk.status).to_have_text("Connected")
 

@@ -57,9 +57,8 @@ function renderNow() {
   const pending = [...new Set([...notified, ...queue.filter((name) => !lists.queue.getAnswerTime(name))])];
   buttons.next.disabled = !lists.isFiltered && ![...pending, ...lists.running.toRevisit].some((name) => name !== chat.name);
   const { unloadedCount } = lists;
-  const silentCount = lists.running.silent.length;
-  showEmptyPane(queue.length + unloadedCount, silentCount);
-  showTitle(pending.length + unloadedCount, silentCount);
+  showEmptyPane(queue.length + unloadedCount, lists.running.silent.length);
+  showTitle(pending.length + unloadedCount);
   if (!inbox.isLoaded) return;
   reportErrors(queueDetails.follow([...lists.queue.waits.keys()], inbox, listFeed));
   reportErrors(inbox.include(listRowsInUse()));
@@ -73,13 +72,18 @@ function renderNow() {
 /**
  * A tab in the background shows only the start of its title.
  * @param {number} pendingCount
- * @param {number} silentCount
  */
-function showTitle(pendingCount, silentCount) {
-  const count = pendingCount > 0 ? `(${pendingCount}) ` : "";
-  const silent = silentCount > 0 ? `${t("queue.silent_count", { count: silentCount })} · ` : "";
-  const state = connectionStatus.isLost ? `${t("header.disconnected")} · ` : count + silent;
-  const title = state + t("desk.name");
+function showTitle(pendingCount) {
+  const { unattended, silent } = lists.running;
+  const silentCount = silent.filter((name) => !unattended.includes(name)).length;
+  const chats = [
+    unattended.length && t("queue.unattended_count", { count: unattended.length }),
+    silentCount && t("queue.silent_count", { count: silentCount }),
+  ];
+  const { isLost } = connectionStatus;
+  const count = pendingCount > 0 && !isLost ? `(${pendingCount}) ` : "";
+  const states = isLost ? [t("header.disconnected")] : chats.filter(Boolean);
+  const title = count + [...states, t("desk.name")].join(" · ");
   // In Chromium, even writing the same title ends a step of Ctrl+Z.
   if (document.title !== title) document.title = title;
 }

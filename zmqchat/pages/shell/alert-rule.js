@@ -128,18 +128,21 @@ export class AlertRule {
   async #decide(occasion, isLive, isDue) {
     const desk = this.#desk;
     const { id, holdMs, conversation, reason } = occasion;
+    const [seq, earlierInputs] = [this.#seqs.get(conversation), this.#inputCount];
     if (!desk.isWorking()) await sleep(BACKGROUND_DELAY_MS);
-    if (!isDue()) return;
+    const isNewest = () => seq === this.#seqs.get(conversation);
+    // A newer message has its own alert.
+    if (!isDue() || (isLive && reason !== "message" && !isNewest())) return;
     const inputCount = this.#inputCount;
-    const isNoticed = desk.isWorking() && (isLive ? desk.isSeen : desk.isObvious)(conversation);
+    const hasWorked = desk.isWorking() || inputCount !== earlierInputs;
+    const isNoticed = hasWorked && (isLive ? desk.isSeen : desk.isObvious)(conversation);
     const isSilent = isNoticed || desk.isPaused();
-    const seq = this.#seqs.get(conversation);
     if (!(await (isSilent ? desk.claim(id, holdMs) : desk.alert(occasion)))) return;
     // The bell reports the same assignment or reminder a moment later.
     if (reason !== "bell") desk.claim(`${conversation}/task`, TASK_CLAIM_MS);
     if (!isNoticed || !isLive) return;
     await sleep(NO_INPUT_MS);
-    const isUnchanged = inputCount === this.#inputCount && seq === this.#seqs.get(conversation);
+    const isUnchanged = inputCount === this.#inputCount && isNewest();
     if (isUnchanged && isDue() && !desk.isPaused()) desk.alert({ ...occasion, id: `${id}/late` });
   }
 }
