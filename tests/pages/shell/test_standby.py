@@ -48,12 +48,14 @@ def test_away_holds_across_pages(windows, staff):
     page, status = desk.page, desk.page.locator("#away")
     with page.expect_response(lambda one: "true" in (one.request.post_data or "")):
         desk.set_status("Away")
+    posts = []
+    page.on("request", lambda one: "away" in (one.post_data or "") and posts.append(one))
     for path in ("/desk", "/numbers"):
-        with page.expect_response(lambda one: "away" in (one.request.post_data or "")) as posted:
+        with page.expect_response(re.compile("/api/(team|workload)$")):  # follows the connection
             page.goto(url + path)
-        assert posted.value.json()["data"] == {"away": True}
         page.keyboard.press("Shift")
         expect(status).to_have_text("Away")
+    assert posts == []
 
     # In another browser, opening a page changes nothing, but working in it does.
     other = staff.page(windows, user, "/team")
