@@ -14,9 +14,9 @@ import {
   IDENTITY_KEY,
   LAST_MESSAGE_KEY,
   OWNER_KEY,
-  SIGNED_IN_PREFIX,
   UserStorage,
 } from "../customer/ownership.js";
+import { FrameRules, hasConversation, needsFrame } from "./frame-rules.js";
 import { createPageTitle } from "./page-title.js";
 import { PageUser } from "./page-user.js";
 
@@ -32,8 +32,6 @@ import { PageUser } from "./page-user.js";
   const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
   const OPEN_KEY = "open"; // storage key; set while the chat is open in this tab
   const LANGUAGE_KEY = "zmqchat-language"; // storage key of the visitor's own choice
-  const UNSENT_PREFIX = "zmqchat-unsent/"; // as in compose/page-unsent-storage.js
-  const ACTIVE_MS = 7 * 24 * 3600 * 1000; // an answer may follow this long after any message
   const TIMEOUT_MS = 6000; // for a node's response
   const POLL_MS = 3000; // polling interval for URL and title changes
   /** @type {Record<string, any>} */
@@ -43,6 +41,7 @@ import { PageUser } from "./page-user.js";
   const tabData = new HostStorage(() => sessionStorage, PREFIX);
   const storage = new UserStorage({ browser: localData, tab: tabData });
   const pageUser = new PageUser((code, message) => emit("error", { code, message }));
+  const frameRules = new FrameRules();
   /** @type {Record<string, any>} */
   const settings = { site: "", lang: "" };
   /** @type {Record<string, any[]>} */
@@ -59,9 +58,7 @@ import { PageUser } from "./page-user.js";
   let isBlank = false; // whether the frame has yet to render its content
   let isOpen = false;
   let isHidden = false; // whether the site has called `hide`
-  let isAdmitted = false; // whether this page may load the frame of a closed chat
-  let isDeferred = false; // whether the frame is waiting for that
-  let waits = 0; // responses with `waitMs`
+  let isDeferred = false; // whether the frame of a closed chat is waiting
   let admissionTimer = 0;
   /** @type {{available: boolean | null, hasConversation: boolean} | null} */
   let availability = null; // the detail of the last such event since `boot`
@@ -100,7 +97,8 @@ import { PageUser } from "./page-user.js";
   const { root, panel, launcher, closeButton } = view;
 
   const getAppearance = () => mergeAppearance(LOOKS[settings.site], settings);
-  const savedLanguage = () => storage.all("browser")[LANGUAGE_KEY] || localData.all()[LANGUAGE_KEY];
+  const stored = () => storage.all("browser");
+  const savedLanguage = () => stored()[LANGUAGE_KEY] || localData.all()[LANGUAGE_KEY];
   const languages = () => [savedLanguage(), settings.lang, document.documentElement.lang];
   const siteQuery = () => new URLSearchParams({ site: settings.site, lang: languages().join() });
 
@@ -155,7 +153,7 @@ import { PageUser } from "./page-user.js";
 
   /** @param {boolean | null} available null if unknown; nodes up to 0.8 do not report it */
   function setAvailable(available = null) {
-    const detail = { available, hasConversation: !pageUser.isPending && hasConversation() };
+    const detail = { available, hasConversation: !pageUser.isPending && hasConversation(stored()) };
     if (!root.isConnected || JSON.stringify(detail) === JSON.stringify(availability)) return;
     availability = detail;
     emit("availability", availability);
@@ -173,13 +171,13 @@ import { PageUser } from "./page-user.js";
   }
 
   function admit() {
-    isAdmitted = true;
+    frameRules.isAdmitted = true;
     if (isDeferred) load();
   }
 
   /** @param {number} delay */
   function wait(delay) {
-    waits += 1;
+    frameRules.waits += 1;
     scheduleAdmission(delay * (0.75 + Math.random() / 2), () => {
       lastQuery = "";
       if (isDeferred) load();
@@ -237,7 +235,7 @@ import { PageUser } from "./page-user.js";
     }
     const identity = localData.all()[IDENTITY_KEY];
     if (storage.claim(pageUser.current, settings.site)) unload();
-    if (identity !== localData.all()[IDENTITY_KEY]) isAdmitted = true; // another person
+    if (identity !== localData.all()[IDENTITY_KEY]) frameRules.isAdmitted = true; // another person
     if (isOpen) rememberOpen();
     post("identify", { who: pageUser.toMessage() });
     reportConversation();
@@ -324,27 +322,6 @@ import { PageUser } from "./page-user.js";
   const origin = () => ORIGINS[nodeIndex % ORIGINS.length];
   const hasFocus = () => document.activeElement === root;
 
-  /** Whether there may be unread messages, or a guest's sign-in to report. */
-  function needsFrame() {
-    if (pageUser.current && pageUser.current.token) return true;
-    const keys = Object.keys(storage.all("browser"));
-    return keys.some((key) => key === IDENTITY_KEY || key.startsWith(SIGNED_IN_PREFIX));
-  }
-
-  /** Whether a token would expire, or the customer has a conversation. */
-  function isUrgent() {
-    const user = pageUser.current;
-    if (waits > 2 && user && user.token && !user.getToken) return true;
-    return hasConversation();
-  }
-
-  /** Whether an answer may follow, or a message is unsent. */
-  function hasConversation() {
-    const values = storage.all("browser");
-    if (Date.now() - Number(values[LAST_MESSAGE_KEY]) < ACTIVE_MS) return true;
-    return Object.keys(values).some((key) => key.startsWith(UNSENT_PREFIX));
-  }
-
   function load() {
     if (frame || !root.isConnected) return;
     if (pageUser.isPending) {
@@ -352,14 +329,15 @@ import { PageUser } from "./page-user.js";
       fetchToken();
       return;
     }
-    if (!isOpen && !needsFrame()) return;
+    const decision = frameRules.decide({ isOpen, user: pageUser.current, values: stored() });
+    if (decision === "none") return;
     if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
-    isDeferred = !isOpen && !isAdmitted && !isUrgent();
+    isDeferred = decision !== "load";
     // A stored identity has its owner already, or is that of a guest in another tab.
-    if (isDeferred && waits && !localData.all()[IDENTITY_KEY] && storage.isCurrent())
+    if (isDeferred && frameRules.waits && !localData.all()[IDENTITY_KEY] && storage.isCurrent())
       storage.markOwner();
     if (isDeferred) return loadAppearance();
-    isAdmitted = true; // retries do not wait
+    frameRules.isAdmitted = true; // retries do not wait
     frame = make("iframe");
     frame.allow = "fullscreen; autoplay"; // for videos, and for sound without a click in the frame
     const query = siteQuery();
@@ -415,7 +393,7 @@ import { PageUser } from "./page-user.js";
   function restore() {
     const wasOpen = tabData.all()[OPEN_KEY];
     if (!root.isConnected || isOpen || !wasOpen || isPhone() || isHidden) return;
-    if (pageUser.isPending || (storage.hidesUser() && !needsFrame())) return;
+    if (pageUser.isPending || (storage.hidesUser() && !needsFrame(pageUser.current, stored()))) return;
     lastFocused = launcher;
     root.toggleAttribute("restored", true);
     show();

@@ -13,6 +13,7 @@ _HELPER_MODULES = (
     "identity-storage",
     "back-button",
     "settings",
+    "frame-rules",
     "page-title",
     "page-user",
     "view",
