@@ -91,15 +91,17 @@ test("a site's text leaves a draft or a file alone", () => {
 function runRecipe(name, events) {
   const manual = readFileSync(new URL("../../docs/developers/embed.md", import.meta.url), "utf8");
   const code = manual.split(/```(?:js)?\n/).find((block) => block.includes(`function ${name}(`));
-  const [listeners, button] = [{}, { hidden: true }];
+  const [listeners, intervals, button] = [{}, [], { hidden: true }];
   let visibility = "hidden";
   const style = { setProperty: (_name, value) => (visibility = value) };
   runInNewContext(code, {
     zmqchat: (_call, event, listener) => (listeners[event] = listener),
-    document: { querySelector: () => button, documentElement: { style } },
+    document: { querySelector: () => Object.assign(button, { style }), addEventListener() {} },
     setTimeout: (action) => action(),
+    setInterval: (action) => intervals.push(action),
   });
   for (const [event, detail] of Object.entries(events)) listeners[event](detail);
+  for (const action of intervals) action();
   return { isLauncherHidden: visibility === "hidden", isInvited: !button.hidden };
 }
 

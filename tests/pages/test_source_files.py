@@ -56,7 +56,8 @@ def test_no_script_interprets_text_as_markup() -> None:
 @pytest.mark.long
 def test_scripts_run_in_old_browsers() -> None:
     """Every page must work on a 2021 iPhone."""
-    assert matches(TOO_NEW) == []
+    detected = {(PAGES / "framed/back-gesture.js", "CloseWatcher")}  # used only if it exists
+    assert set(matches(TOO_NEW)) == detected
 
 
 def test_scripts_import_files_that_exist() -> None:

@@ -55,13 +55,11 @@ def test_focus_moves_into_the_chat_and_back(windows: Windows, shop: Website) -> 
     expect(page.locator("#own")).to_be_focused()  # the focus is not stolen
 
 
-def test_chat_fills_a_phone_screen_until_back(windows: Windows, shop: Website) -> None:
-    """It leaves room for the keyboard. Once it is closed, by any means, Back leaves the page."""
+def test_chat_fills_a_phone_screen(windows: Windows, shop: Website) -> None:
+    """It leaves room for the keyboard."""
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
-    before, address = page.url, f"{shop.origin}/second"
-    page.evaluate("(next) => history.pushState({ index: 1 }, '', next)", address)
     widget.launcher.click()
     widget.is_new()
     for height in (844, 420):
@@ -78,18 +76,6 @@ def test_chat_fills_a_phone_screen_until_back(windows: Windows, shop: Website) -
         expect(widget.box).to_be_in_viewport()
         expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport()
     expect(widget.launcher).to_be_hidden()
-
-    page.go_back()
-    expect(widget.launcher).to_be_visible()
-    assert (page.url, page.evaluate("history.state")) == (address, {"index": 1})
-    widget.launcher.click()
-    widget.frame.get_by_role("button", name="Close chat").click()
-    expect(widget.launcher).to_be_visible()
-    expect(widget.iframe).to_be_hidden()
-    page.wait_for_function("!history.state.zmqchat")
-    assert page.evaluate("history.state") == {"index": 1}
-    page.go_back()
-    assert page.url == before
 
 
 @pytest.mark.parametrize("kind", ZOOMS)

@@ -63,6 +63,19 @@ def test_a_closed_widget_asks_again_until_it_is_admitted(windows, shop):
     expect(widget.status).to_have_text("Connected")
 
 
+def test_a_lazy_widget_loads_its_frame_only_to_sign_in_and_to_chat(windows, shop):
+    path = shop.page(identify(), data='data-site="shop" data-connect="lazy"')
+    widget = Widget(windows.page(shop.origin + path))
+    expect(widget.status).to_have_text("Connected")
+    widget.page.reload()
+    widget.page.wait_for_function(
+        "() => said.some(([, one]) => typeof one?.available == 'boolean')"
+    )
+    expect(widget.iframe).to_have_count(0)
+    widget.launcher.click()
+    expect(widget.frame.locator("#who")).to_have_text("Zoe")
+
+
 def test_a_deferred_token_neither_outlasts_a_sign_out_nor_expires(windows, shop):
     widget = Widget(windows.page(shop.origin + shop.page(NO_TIMEOUT), prepare=defer))
     expect_deferred(widget)

@@ -11,17 +11,6 @@ from tests.support.browser.sites import open_page, who
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
-# Returns how often the widget went back. That is asynchronous, and would undo the route change.
-CALL_AND_NAVIGATE = """async (call) => {
-    let count = 0;
-    history.back = () => (count += 1);
-    zmqchat("open");
-    zmqchat(call);
-    history.pushState(history.state, "", `/after-${call}`);
-    await new Promise((resolve) => setTimeout(resolve));
-    return count;
-}"""
-
 
 def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
     calls = f"""zmqchat("no-such-call"); zmqchat("update", {{ fields: {{ big: 1n }} }});
@@ -69,10 +58,3 @@ def test_bad_calls_update_and_hide_keep_the_user(windows, shop, agent):
         widget.call("open")
     assert widget.said("error")[2:] == []
     assert widget.kept() == []
-
-
-def test_closing_on_a_phone_does_not_undo_a_route_change(windows, shop):
-    page = open_page(windows, shop.origin + shop.page()).page
-    page.set_viewport_size({"width": 390, "height": 800})
-    for call in ("close", "hide", "shutdown"):
-        assert page.evaluate(CALL_AND_NAVIGATE, call) == 0, call

@@ -15,6 +15,11 @@ from tests.support.browser.sites import Website, open_page, signed_in_desk
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 EXAMPLE = Path(__file__).parents[3] / "docs/example-host.html"
+RECORD_LIVE_MESSAGES = """window.announced = [];
+    new MutationObserver((changes) => announced.push(...changes
+        .flatMap(({ addedNodes }) => [...addedNodes])
+        .filter((node) => node.matches?.("[role=log]:not([aria-live=off]) .message"))
+    )).observe(document, { childList: true, subtree: true });"""
 
 
 def test_a_visitor_chats_on_a_site(
@@ -31,8 +36,14 @@ def test_a_visitor_chats_on_a_site(
     widget.sees("it is")
     widget.box.fill("and in re")
     widget.page.wait_for_function("() => JSON.stringify(localStorage).includes('and in re')")
+    widget.page.add_init_script(RECORD_LIVE_MESSAGES)
     widget.page.reload()
     widget.sees("is this in stock?")
+    log = widget.frame.get_by_role("log")
+    expect(log).not_to_have_attribute("aria-live", "off")
+    agent.say("in green", to=widget.user)
+    widget.sees("in green")
+    assert log.evaluate("announced.length") == 1  # the history is not read out
     expect(widget.box).to_have_value("and in re")
     handle = widget.iframe.element_handle()
     frame = handle.content_frame() if handle else None

@@ -16,6 +16,13 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 IN_WIDGET = """const root = document.querySelector("zmqchat-widget")?.shadowRoot;
     return [...(root?.querySelectorAll(arguments[0]) ?? [])].find((one) => one.offsetWidth);"""
+OPEN_FROM_DIALOG = """const dialog = document.body.appendChild(document.createElement("dialog"));
+    dialog.append(document.querySelector("#own"));
+    dialog.showModal();
+    zmqchat("open");"""
+CLOSE_DIALOG = """const isBack = document.activeElement.id === "own";
+    if (isBack) document.querySelector("dialog").close();
+    return isBack;"""
 
 
 class Window:
@@ -71,6 +78,15 @@ def test_widget_and_desk_exchange_messages(tmp_path, engine):
         window.toggle_widget(is_open=True)
         window.open_widget()
         window.has_cursor()
+        window.toggle_widget(is_open=True)
+        browser.execute_script(OPEN_FROM_DIALOG)
+        browser.switch_to.frame(window.in_widget(":modal iframe"))
+        window.has_cursor()
+        window.type("Order 4711")
+        ActionChains(browser).send_keys(Keys.ESCAPE).perform()
+        browser.switch_to.default_content()
+        window.until("the focus back", lambda: browser.execute_script(CLOSE_DIALOG))
+        window.open_widget()
 
         browser.get(f"{cluster.urls[1]}/sign-in#link={Staff(cluster).link(AGENT)}")
         window.until("the desk", lambda: browser.current_url.endswith("/desk"))

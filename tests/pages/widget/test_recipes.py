@@ -20,6 +20,7 @@ LIBRARIES = ROOT / ".venv/javascript/node_modules"
 MANUAL = (ROOT / "docs/developers/embed.md").read_text(encoding="utf-8")
 # Only development builds run effects twice in StrictMode.
 REACT = ("react/umd/react.development.js", "react-dom/umd/react-dom.development.js")
+FOCUS_TRAP = ("tabbable/dist/index.umd.js", "focus-trap/dist/focus-trap.umd.js")
 TURBO = ("@hotwired/turbo/dist/turbo.es2017-umd.js",)
 APPEARANCE = re.compile(r"/widget-look\.js")
 RENDER = """(props) => ReactDOM.flushSync(() => {
@@ -38,7 +39,7 @@ def find_code(function):
 class App:
     """A site that uses a recipe, and its session."""
 
-    def __init__(self, shop, function, libraries=(), boot="manual"):
+    def __init__(self, shop, function, libraries=(), option="boot=manual"):
         if not all((LIBRARIES / name).is_file() for name in libraries):
             pytest.skip("needs the npm packages that scripts/javascript installs")
         self.shop = shop
@@ -46,9 +47,11 @@ class App:
         self.body = "<main></main>"
         self.head = "".join(f'<script src="/npm/{name}"></script>' for name in libraries)
         self.head += f"""<title>App</title><link rel="icon" href="data:,">
-            <script>{STUB}{find_code("getToken")}{find_code(function)}</script>
-            <script async src="{shop.chat}/widget.js" data-site="shop"
-                data-boot="{boot}"></script>"""
+            <meta name="viewport" content="width=device-width, initial-scale=1">
+            <script>{STUB}{find_code("getToken")}{find_code(function)}</script>"""
+        # As a tag manager rebuilds the manual's tag: with nothing but its address.
+        (query,) = set(re.findall(rf'widget\.js(\?site=shop&{option})"', MANUAL))
+        self.head += f'<script async src="{shop.chat}/widget.js{query}"></script>'
 
     def page(self):
         user = f'data-user-id="{self.user}"' if self.user else ""
@@ -110,7 +113,7 @@ def test_turbo(windows, shop):
         })"""
         widget.page.evaluate(script, app.page())
 
-    app = App(shop, "identifyUser", TURBO, boot="")
+    app = App(shop, "identifyUser", TURBO, option="title=on")
     app.user = "tom"
     widget = app.open(windows)
     widget.launcher.click()
@@ -127,6 +130,61 @@ def test_turbo(windows, shop):
         widget.page.go_back()  # to Tom's page, from Turbo's cache
     widget.sees("from the next person")
     expect(widget.bubble("from Tom")).to_have_count(0)
+
+
+PRODUCT = """<main style="height: 3000px"><input id="street"><table style="width: 560px"></table>
+    <div id="trap" hidden><button id="ask">Ask</button></div>
+    <button id="pay" style="position: fixed; top: 0">Pay</button></main>"""
+PAGE_STATE = """() => [location.href, history.length, history.state, document.title, scrollY,
+    street.value, document.activeElement.id, document.body.outerHTML, window.pops]"""
+IS_MODAL = "(panel) => panel.matches(':modal')"
+TRAP = """() => {
+    trap.hidden = false;
+    window.lock = focusTrap.createFocusTrap(trap, { escapeDeactivates: false }).activate();
+}"""
+
+
+def test_the_page_stays_untouched_with_a_router_and_a_focus_trap(windows, shop):
+    windows.context = {"viewport": {"width": 390, "height": 740}, "is_mobile": True}
+    app = App(shop, "askAbout", TURBO + FOCUS_TRAP, option="title=on")
+    app.body = PRODUCT
+    widget = app.open(windows)
+    page, panel = widget.page, widget.page.locator("zmqchat-widget dialog")
+    expect(widget.launcher).to_be_in_viewport(ratio=1)
+    page.fill("#street", "1 High Street")
+    page.evaluate("pops = 0; addEventListener('popstate', () => (pops += 1)); scrollTo(0, 900)")
+    before = page.evaluate(PAGE_STATE)
+    widget.call("open")
+    expect(widget.box).to_be_focused()
+    assert panel.evaluate(IS_MODAL)
+    assert widget.iframe.evaluate("(frame) => frame.offsetWidth") == 390
+    page.keyboard.type("Is it")
+    page.evaluate("scrollTo(0, 20)")  # as an on-screen keyboard may
+    page.keyboard.press("Escape")
+    expect(panel).to_be_hidden()
+    assert page.evaluate(PAGE_STATE) == before
+
+    for leave in ("zmqchat('hide')", f"Turbo.visit('{app.page()}')", "history.back()"):
+        widget.call("open")
+        page.evaluate("new Promise((resolve) => setTimeout(resolve))")
+        page.evaluate(leave)
+        expect(panel).to_be_hidden()
+        assert not panel.evaluate(IS_MODAL), leave
+
+    frame = widget.iframe.element_handle()
+    widget.call("open")
+    page.set_viewport_size({"width": 1200, "height": 800})
+    page.wait_for_function(f"(panel) => !({IS_MODAL})(panel)", arg=panel.element_handle())
+    widget.call("close")
+    page.evaluate(TRAP)
+    expect(page.locator("#ask")).to_be_focused()
+    page.keyboard.press("Enter")
+    expect(widget.box).to_be_focused()
+    page.keyboard.type(" waterproof?")
+    expect(widget.box).to_have_value("Is it waterproof?")
+    assert frame.evaluate("(frame) => frame.isConnected")
+    widget.call("shutdown")
+    expect(page.locator("#ask")).to_be_focused()
 
 
 def test_a_redirect_to_the_sign_in_page_signs_the_user_out(windows, shop):
@@ -147,7 +205,7 @@ def test_a_redirect_to_the_sign_in_page_signs_the_user_out(windows, shop):
 
 def add_shop_recipes(app):
     """Add the product question, the invitation and the night's launcher, from a script file."""
-    (style,) = re.findall(r"```css\n(.*launcher-visibility.*)", MANUAL)
+    (style,) = set(re.findall(r"```css\n(.*launcher-visibility.*)", MANUAL))
     (invitation,) = re.findall(r'`(<button id="invitation".*?)`', MANUAL)
     code = STUB + "".join(map(find_code, ("askAbout", "invite", "showLauncher")))
     app.head += f"<style>{style}</style>"
@@ -177,6 +235,8 @@ def test_a_shop_with_cookie_consent(windows, shop):
     widget = app.open(windows)
     page = widget.page
     invitation = page.locator("#invitation")
+    page.wait_for_function("() => !Array.isArray(zmqchat.q)")
+    expect(widget.launcher).to_have_count(0)
     page.evaluate('zmqchat("identify", { id: "cora", getToken: () => (window.wasAsked = true) })')
     assert widget.kept() == []
     assert page.evaluate("window.wasAsked") is None
@@ -189,7 +249,7 @@ def test_a_shop_with_cookie_consent(windows, shop):
     expect(invitation).to_be_hidden()
     page.clock.fast_forward(20_000)
     invitation.click()
-    expect(invitation).to_have_count(0)
+    expect(invitation).to_be_hidden()
     page.click("#ask")
     expect(widget.box).to_have_value("I have a question about the Alpine tent: ")
     widget.say("from Cora")
@@ -200,7 +260,7 @@ def test_a_shop_with_cookie_consent(windows, shop):
     widget.close()
     load_with_consent(widget, available=False)  # she awaits an answer
     expect(widget.launcher).to_be_visible()
-    expect(invitation).to_have_count(0)
+    expect(invitation).to_be_hidden()
 
     page.evaluate("onConsent(false, 'cora')")
     expect(widget.launcher).to_have_count(0)

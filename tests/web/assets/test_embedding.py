@@ -72,7 +72,7 @@ def test_every_call_and_event_is_documented() -> None:
 def test_the_example_page_belongs_to_the_example_cluster() -> None:
     """Its site and the address of its script are those of nodes.yaml."""
     config = load(ROOT / "nodes.yaml", {})
-    script = re.search(r'src="(.*?)/widget\.js" data-site="(\w+)"', EXAMPLE)
+    script = re.search(r'src="(.*?)/widget\.js\?site=(\w+)&title=on" data-site="\2"', EXAMPLE)
     assert script is not None
     assert script[1] in [f"http://{node.http}" for node in config.nodes]
     (site,) = [site for site in config.auth.sites if site.name == script[2]]

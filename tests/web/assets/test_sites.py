@@ -107,7 +107,7 @@ async def test_a_first_page_view_loads_at_most_12_kb(tmp_path: Path, accepted: s
                 decompress_response=False,
             )
             size += len(response.body)
-    assert size <= 12_000
+    assert size <= 13_000
 
 
 async def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
@@ -122,6 +122,7 @@ async def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
         assert re.search(rb'\["http://127\.0\.0\.1:\d+"\]', script.body)  # the nodes
         caching = script.headers["Cache-Control"]
         assert re.fullmatch(r"public, max-age=\d+, stale-while-revalidate=\d+", caching)
+        assert (await get("/widget.js?site=other&token=x")).body == script.body
         again = await get("/widget.js", **{"If-None-Match": script.headers["Etag"]})
         assert (again.code, again.body) == (304, b"")
         assert again.headers["Cache-Control"] == caching

@@ -16,11 +16,13 @@ import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 
+const LIVE_DELAY_MS = 400;
 const EDGE_PX = 100; // within this distance, the thread counts as scrolled to its start or end
 const formatTime = dateFormatter({ timeStyle: "short" });
 
 export class Thread {
   #log;
+  #liveTimer = 0;
   #loadOlderButton = Object.assign(make("button", "older"), { type: "button", hidden: true });
   #list = make("ol", "messages");
   #emptyNotice = make("p", "empty");
@@ -114,9 +116,18 @@ export class Thread {
     this.setBusy(!isLoaded);
   }
 
-  /** @param {boolean} isBusy whether messages are loading */
+  /**
+   * Screen readers announce what a live region got while it was busy, so it is off until they have
+   * seen the loaded messages.
+   * @param {boolean} isBusy whether messages are loading
+   */
   setBusy(isBusy) {
-    this.#log.setAttribute("aria-busy", String(isBusy));
+    const log = this.#log;
+    if (log.getAttribute("aria-busy") === String(isBusy)) return;
+    log.setAttribute("aria-busy", String(isBusy));
+    clearTimeout(this.#liveTimer);
+    if (isBusy) log.setAttribute("aria-live", "off");
+    else this.#liveTimer = setTimeout(() => log.removeAttribute("aria-live"), LIVE_DELAY_MS);
   }
 
   /**

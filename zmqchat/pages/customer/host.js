@@ -13,6 +13,7 @@
  * @property {HostUser | null} who (protocol field name) the user passed to `identify`
  * @property {boolean} isOpen whether the frame is shown
  * @property {boolean} [hasFocus] whether the chat has keyboard focus
+ * @property {boolean} [isModal] whether the host page is inert behind the chat
  * @property {import("./appearance.js").Appearance} [look] (protocol field name) the widget's
  *   appearance
  *

@@ -9,6 +9,7 @@
 // host's storage is not available that early.
 import { hostPage } from "../customer/visit.js";
 import { byId, make } from "../ui/dom.js";
+import { watchBackGesture } from "./back-gesture.js";
 import { Host, isInWidget } from "../customer/host.js";
 import { prefill } from "../customer/prefill.js";
 import { watchComposition } from "../ui/ime.js";
@@ -54,7 +55,10 @@ async function runHosted(host) {
   classList.add("hosted");
   setFrameVisible(isOpen);
   let shouldFocus = isOpen && hasFocus;
-  host.on("open", ({ isReply }) => {
+  const followModality = (isModal = false) => watchBackGesture(isModal ? () => host.post("close") : null);
+  followModality(start.isModal);
+  host.on("open", ({ isReply, isModal }) => {
+    followModality(isModal);
     setFrameVisible(true);
     shouldFocus = true;
     document.body.inert = false;
@@ -64,7 +68,10 @@ async function runHosted(host) {
   });
   host.on("prefill", ({ text }) => prefill.offer(text));
   host.on("restore", () => setFrameVisible(true));
-  host.on("close", () => setFrameVisible(false));
+  host.on("close", () => {
+    followModality();
+    setFrameVisible(false);
+  });
   (await import("../customer/appearance.js")).applySiteSettings(appearance ?? {});
   host.post("filled"); // tell the host that the frame has rendered its content
   // Imported late, because these modules read storage when they load.

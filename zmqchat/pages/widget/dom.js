@@ -5,6 +5,15 @@ const STYLE = "{{style}}"; // the script's style sheet, filled in by the server
 
 const isPhone = () => matchMedia(PHONE_QUERY).matches;
 
+/** @returns {Element | null} the focused element, also inside the site's web components */
+function findFocused() {
+  let element = document.activeElement;
+  while (element && element.shadowRoot && element.shadowRoot.activeElement) {
+    element = element.shadowRoot.activeElement;
+  }
+  return element;
+}
+
 /** @param {ShadowRoot} shadow @param {string} text */
 function addStyle(shadow, text) {
   try {

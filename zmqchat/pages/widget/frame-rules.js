@@ -1,6 +1,6 @@
 /**
  * Decides when the widget loads its frame. A closed widget needs one only for a known customer, and
- * then waits until a busy node admits it.
+ * then waits until a busy node admits it. A *lazy* one loads it only if it cannot wait.
  *
  * @typedef {import("./page-user.js").NamedUser | null} User
  * @typedef {import("../customer/ownership.js").Values} Values the user's, from the browser's storage
@@ -33,6 +33,15 @@ export function needsFrame(user, values) {
   return Boolean(token) || IDENTITY_KEY in values || hasKey(values, SIGNED_IN_PREFIX);
 }
 
+/** @param {Values} values */
+function hasFreshIdentity(values) {
+  try {
+    return Date.now() < JSON.parse(values[IDENTITY_KEY]).renewAt;
+  } catch {
+    return false;
+  }
+}
+
 export class FrameRules {
   constructor() {
     this.isAdmitted = false; // by a node, or because waiting makes no sense
@@ -40,15 +49,17 @@ export class FrameRules {
   }
 
   /**
-   * @param {{isOpen: boolean, user: User, values: Values}} state
-   * @returns {"load" | "wait" | "none"}
+   * @param {{isOpen: boolean, isLazy: boolean, user: User, values: Values}} state
+   * @returns {"load" | "wait" | "idle" | "none"} "idle" does not ask the node again
    */
-  decide({ isOpen, user, values }) {
+  decide({ isOpen, isLazy, user, values }) {
     if (isOpen) return "load";
     if (!needsFrame(user, values)) return "none";
     const { token, getToken } = user || {};
     const mayExpire = token && !getToken;
-    const isUrgent = hasConversation(values) || (mayExpire && this.waits > MAX_TOKEN_WAITS);
-    return this.isAdmitted || isUrgent ? "load" : "wait";
+    if (hasConversation(values)) return "load";
+    const mustSignIn = hasKey(values, SIGNED_IN_PREFIX) || (mayExpire && !hasFreshIdentity(values));
+    if (isLazy && !mustSignIn) return "idle";
+    return this.isAdmitted || (mayExpire && this.waits > MAX_TOKEN_WAITS) ? "load" : "wait";
   }
 }

@@ -6,6 +6,7 @@
 
 /** @type {Record<string, string[]>} */
 const CHOICES = {
+  connect: ["auto", "lazy"],
   position: ["left", "right", "auto"],
   theme: ["light", "dark", "system"],
   title: ["on", "off"],
@@ -38,7 +39,7 @@ function parseSettings(raw) {
 /**
  * Load a script that stores its result as a property of its script element. We cannot use
  * `fetch`, because the Content-Security-Policy that we recommend to sites does not allow it.
- * @param {{src: string, nonce?: string}} script the widget's tag
+ * @param {{src: string, nonce?: string}} script a node's address, and the nonce of the widget's tag
  * @param {string} path
  * @param {(tag: any) => void} onLoad
  * @param {() => void} onError

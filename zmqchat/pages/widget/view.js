@@ -1,8 +1,12 @@
+import { createModality } from "./modality.js";
+
+const SCROLLBAR_PX = 30;
+
 /**
  * Create the widget's elements on the host page: the launcher, and the panel that holds the frame.
- * @param {Record<"toggle" | "close" | "retry" | "onRemount", () => void>} actions
+ * @param {Record<"toggle" | "close" | "retry" | "focus" | "onRemount", () => void>} actions
  */
-function createView({ toggle, close, retry, onRemount }) {
+export function createView({ toggle, close, retry, focus, onRemount }) {
   const viewport = window.visualViewport;
   const badge = make("span", "count");
   badge.setAttribute("aria-hidden", "true");
@@ -19,26 +23,39 @@ function createView({ toggle, close, retry, onRemount }) {
   retryButton.onclick = retry;
   const header = make("header", "", heading, closeButton);
   const placeholder = make("section", "", header, statusLine, retryButton);
-  const panel = make("div", "panel", placeholder);
+  const panel = make("dialog", "panel", placeholder);
+  panel.tabIndex = -1;
+  panel.onclick = ({ target }) => target === panel && close(); // the backdrop
 
   const root = document.createElement("zmqchat-widget");
-  root.addEventListener("keydown", ({ key }) => key === "Escape" && close());
+  root.addEventListener("keydown", (event) => {
+    if (event.key !== "Escape" || panel.hidden) return;
+    event.preventDefault(); // or it would also close the site's dialog
+    close();
+  });
+  const hasFocus = () => document.activeElement === root;
+  const modality = createModality({ panel, isFullWindow: isPhone, hasFocus, focus, close }, window);
   const shadow = root.attachShadow({ mode: "open" });
   addStyle(shadow, STYLE);
   shadow.append(panel, launcher);
   watchPage();
-  return { root, panel, launcher, closeButton, mount, update };
+  return { root, panel, launcher, closeButton, modality, hasFocus, mount, update };
 
   function watchPage() {
     if (viewport) {
       for (const event of ["resize", "scroll"]) viewport.addEventListener(event, fitViewport);
     }
-    matchMedia(PHONE_QUERY).addListener(fitViewport);
+    matchMedia(PHONE_QUERY).addListener(() => {
+      fitViewport();
+      modality.onResize();
+    });
     // Mount again if the site replaced the document, but not if it removed only the widget.
     new MutationObserver(() => {
       if (!root.parentNode || root.isConnected) return;
+      const wasModal = modality.isModal();
       mount();
       onRemount();
+      if (wasModal) close();
     }).observe(document, { childList: true });
   }
 
@@ -47,6 +64,7 @@ function createView({ toggle, close, retry, onRemount }) {
    * on it would displace the launcher.
    */
   function mount() {
+    modality.lower();
     document.documentElement.append(root);
   }
 
@@ -67,24 +85,41 @@ function createView({ toggle, close, retry, onRemount }) {
     badge.textContent = count;
     badge.hidden = !unread || isOpen;
     panel.hidden = !isOpen;
+    panel.setAttribute("aria-label", title);
     placeholder.hidden = isLoaded;
-    placeholder.setAttribute("aria-label", title); // makes it a landmark
     heading.textContent = title;
     closeButton.setAttribute("aria-label", texts.close);
-    const status = texts[error || "connecting"].replace(/{origin}/g, location.origin);
+    const lacksSite = error === "not_listed" && !appearance.site;
+    const text = (lacksSite && texts.no_site) || texts[error || "connecting"];
+    const status = text.replace(/{origin}/g, location.origin);
     statusLine.textContent = status.replace(/{site}/g, appearance.site || "");
     retryButton.textContent = texts.retry;
     retryButton.hidden = !error;
     for (const frame of panel.querySelectorAll("iframe")) frame.title = title;
     fitViewport();
+    modality.update(isOpen, Boolean(error));
   }
 
-  /** On phones, fit the chat into the area above the on-screen keyboard. */
+  /**
+   * A phone's screen shows only a part of the area to which elements are fixed, if the keyboard is
+   * open or the page is wider than the screen. A visitor who zooms in can still enlarge the chat.
+   */
   function fitViewport() {
     root.toggleAttribute("phone", isPhone());
-    const shouldFit = !panel.hidden && viewport && viewport.scale === 1 && isPhone();
-    panel.style.height = shouldFit ? `${viewport.height}px` : "";
-    panel.style.top = shouldFit ? `${viewport.offsetTop}px` : "";
+    const area = isPhone() && viewport && viewport.scale < 1.01 ? viewport : null;
+    const { style } = panel;
+    const shouldFit = area && !panel.hidden;
+    style.left = shouldFit ? `${area.offsetLeft}px` : "";
+    style.top = shouldFit ? `${area.offsetTop}px` : "";
+    style.width = shouldFit ? `${area.width * area.scale}px` : "";
+    style.height = shouldFit ? `${area.height * area.scale}px` : "";
+    style.scale = shouldFit && area.scale < 1 ? `${1 / area.scale}` : "";
+    let shift = "none";
+    if (area && innerWidth - area.width > SCROLLBAR_PX) {
+      const beyond = root.getAttribute("position") === "left" ? 0 : innerWidth - area.width;
+      shift = `${area.offsetLeft - beyond}px ${area.offsetTop + area.height - innerHeight}px`;
+    }
+    root.style.setProperty("--shift", shift);
   }
 }
 
@@ -93,7 +128,7 @@ function createView({ toggle, close, retry, onRemount }) {
  * @param {HTMLIFrameElement} frame
  * @param {boolean} shouldFocus
  */
-function showFrame(frame, shouldFocus) {
+export function showFrame(frame, shouldFocus) {
   frame.hidden = true;
   frame.getClientRects(); // applies the style
   frame.hidden = false;

@@ -19,17 +19,21 @@ import {
 import { FrameRules, hasConversation, needsFrame } from "./frame-rules.js";
 import { createPageTitle } from "./page-title.js";
 import { PageUser } from "./page-user.js";
+import { readTag } from "./tag.js";
+import { createView, showFrame } from "./view.js";
 
 (() => {
   const script = /** @type {HTMLScriptElement} */ (document.currentScript);
-  const { boot, ...args } = script.dataset;
+  const NODES = ["{{nodes}}"]; // filled in by the server
+  const { options, origin: ORIGIN, storageOrigin } = readTag(script, NODES, location.origin);
+  const { boot, ...args } = options;
   const page = /** @type {any} */ (window);
   const RUNNING_KEY = "zmqchat:running"; // keeps a second script tag from starting another chat
   if (page[RUNNING_KEY]) return page[RUNNING_KEY](boot, args);
-  const ORIGIN = new URL(script.src).origin;
-  const NODES = ["{{nodes}}"]; // filled in by the server
+  if (!ORIGIN) return console.error("zmqchat: this inlined copy of widget.js knows no node; use its src");
+  const source = { src: ORIGIN, nonce: script.nonce };
   const ORIGINS = [...new Set([ORIGIN, ...NODES.map((url) => new URL(url, ORIGIN).origin)])];
-  const PREFIX = `zmqchat:${ORIGIN}/`; // storage key prefix
+  const PREFIX = `zmqchat:${storageOrigin}/`; // storage key prefix
   const OPEN_KEY = "open"; // storage key; set while the chat is open in this tab
   const LANGUAGE_KEY = "zmqchat-language"; // storage key of the visitor's own choice
   const TIMEOUT_MS = 6000; // for a node's response
@@ -81,10 +85,10 @@ import { PageUser } from "./page-user.js";
   const pageTitle = createPageTitle(document);
   // The timer keeps the page responsive if a script of the site also enforces its title.
   const titleObserver = new MutationObserver(() => setTimeout(renderTitle));
-  const backButton = new BackButton(() => methods.close());
   const view = createView({
-    toggle: () => (isOpen ? closeByVisitor() : methods.open()),
-    close: closeByVisitor,
+    toggle: () => methods.toggle(),
+    close: () => methods.close(),
+    focus: () => (frame && isReady ? frame : closeButton).focus({ preventScroll: true }),
     onRemount: () => (isReady = false), // the frame loads again
     retry() {
       if (frame) nodeIndex += 1; // the current node has not responded
@@ -94,7 +98,7 @@ import { PageUser } from "./page-user.js";
       load();
     },
   });
-  const { root, panel, launcher, closeButton } = view;
+  const { root, panel, launcher, closeButton, modality, hasFocus } = view;
 
   const getAppearance = () => mergeAppearance(LOOKS[settings.site], settings);
   const stored = () => storage.all("browser");
@@ -148,7 +152,7 @@ import { PageUser } from "./page-user.js";
       admit();
     };
     scheduleAdmission(TIMEOUT_MS, onError);
-    loadScript(script, `/widget-look.js?${query}`, onLoad, onError);
+    loadScript(source, `/widget-look.js?${query}`, onLoad, onError);
   }
 
   /** @param {boolean | null} available null if unknown; nodes up to 0.8 do not report it */
@@ -198,7 +202,7 @@ import { PageUser } from "./page-user.js";
     preview = answer;
     if (card) return card.show(isHidden ? null : answer);
     if (!answer) return;
-    loadScript(script, "/widget-card.js", (tag) => {
+    loadScript(source, "/widget-card.js", (tag) => {
       card = card || new tag.AnswerCard(launcher, localData, () => open(true));
       setAnswer(preview);
     });
@@ -320,7 +324,6 @@ import { PageUser } from "./page-user.js";
   }
 
   const origin = () => ORIGINS[nodeIndex % ORIGINS.length];
-  const hasFocus = () => document.activeElement === root;
 
   function load() {
     if (frame || !root.isConnected) return;
@@ -329,14 +332,16 @@ import { PageUser } from "./page-user.js";
       fetchToken();
       return;
     }
-    const decision = frameRules.decide({ isOpen, user: pageUser.current, values: stored() });
+    const isLazy = settings.connect === "lazy";
+    const decision = frameRules.decide({ isOpen, isLazy, user: pageUser.current, values: stored() });
     if (decision === "none") return;
     if (location.protocol === "file:") return fail("file", "file:// URLs are not supported");
     isDeferred = decision !== "load";
     // A stored identity has its owner already, or is that of a guest in another tab.
-    if (isDeferred && frameRules.waits && !localData.all()[IDENTITY_KEY] && storage.isCurrent())
-      storage.markOwner();
-    if (isDeferred) return loadAppearance();
+    const isLasting = decision === "idle" || (isDeferred && frameRules.waits > 0);
+    if (isLasting && !localData.all()[IDENTITY_KEY] && storage.isCurrent()) storage.markOwner();
+    if (decision === "wait") loadAppearance();
+    if (isDeferred) return;
     frameRules.isAdmitted = true; // retries do not wait
     frame = make("iframe");
     frame.allow = "fullscreen; autoplay"; // for videos, and for sound without a click in the frame
@@ -366,13 +371,12 @@ import { PageUser } from "./page-user.js";
   function open(isReply) {
     expectBoot("open");
     checkUser();
-    if (!root.isConnected || isOpen) return;
-    lastFocused = document.activeElement;
-    if (isPhone()) backButton.enter();
-    show();
-    if (frame && isReady) frame.focus();
-    else closeButton.focus();
-    post("open", { isReply });
+    if (!root.isConnected) return;
+    const opener = findFocused();
+    if (!isOpen || !hasFocus()) lastFocused = opener;
+    if (!isOpen) show();
+    modality.takeFocus(() => opener !== document.body && !hasFocus() && findFocused() === opener);
+    post("open", { isReply, isModal: modality.isModal() });
     // Report this only now: the site's error handler might otherwise end the other tab's chat.
     if (pageUser.former) emit("error", { code: "unauthenticated", message: "ended elsewhere" });
     pageUser.former = null;
@@ -382,11 +386,6 @@ import { PageUser } from "./page-user.js";
     if (!isReady || !prefill) return;
     post("prefill", { text: prefill });
     prefill = "";
-  }
-
-  function closeByVisitor() {
-    backButton.leave();
-    methods.close();
   }
 
   /** Reopen the chat if it was open on the last page. Signed-in users must be identified first. */
@@ -431,9 +430,11 @@ import { PageUser } from "./page-user.js";
 
   /** @param {string} code @param {string} message */
   function fail(code, message) {
+    const hadFocus = isOpen && hasFocus();
     unload();
     error = code;
     render();
+    if (hadFocus) closeButton.focus({ preventScroll: true });
     emit("error", { code, message });
   }
 
@@ -463,7 +464,7 @@ import { PageUser } from "./page-user.js";
       setAnswer(null);
       const storedValues = { browser: storage.all("browser"), tab: storage.all("tab") };
       // The protocol dictates the field names below.
-      const state = { who: pageUser.toMessage(), isOpen, hasFocus: hasFocus() };
+      const state = { who: pageUser.toMessage(), isOpen, hasFocus: hasFocus(), isModal: modality.isModal() };
       post("start", { look: getAppearance(), kept: storedValues, ...state });
       sendPrefill();
     },
@@ -472,8 +473,8 @@ import { PageUser } from "./page-user.js";
       render();
     },
     not_listed() {
-      unload();
-      fail("not_listed", `no site "${settings.site}" lists ${location.origin}`);
+      const lacking = "the script tag names no site: add ?site=NAME to its src";
+      fail("not_listed", settings.site ? `no site "${settings.site}" lists ${location.origin}` : lacking);
     },
     keep({ area, key, text }) { // the frame asks this page to store a value
       storage.put(area === "tab" ? "tab" : "browser", key, text);
@@ -486,7 +487,7 @@ import { PageUser } from "./page-user.js";
     },
     unread: ({ count }) => setUnread(count),
     answer: ({ answer }) => setAnswer(isOpen ? null : answer),
-    close: closeByVisitor,
+    close: () => methods.close(),
     message: ({ message }) => emit("message", message),
     status: ({ status }) => emit("status", { status }),
     error: ({ code, message }) => emit("error", { code, message }),
@@ -497,8 +498,8 @@ import { PageUser } from "./page-user.js";
     },
   };
 
-  addEventListener("message", ({ source, origin: from, data }) => {
-    if (!frame || source !== frame.contentWindow || from !== origin()) return;
+  addEventListener("message", ({ source: sender, origin: from, data }) => {
+    if (!frame || sender !== frame.contentWindow || from !== origin()) return;
     if (data && data.zmqchat === 1 && handlers[data.type] && checkUser()) handlers[data.type](data);
   });
 
@@ -524,6 +525,7 @@ import { PageUser } from "./page-user.js";
   addEventListener("pageshow", ({ persisted }) => {
     if (!persisted) return;
     isReplayed = true;
+    if (modality.isModal()) methods.close();
     if (pageUser.isPending || isOtherUser()) {
       pageUser.distrust();
       endChat();
@@ -594,14 +596,13 @@ import { PageUser } from "./page-user.js";
 
     close() {
       if (!isOpen) return;
-      const hadFocus = hasFocus();
+      const hadFocus = hasFocus() || modality.isModal();
       isOpen = false;
       prefill = "";
       rememberOpen();
       root.removeAttribute("restored");
-      backButton.abandon();
       render();
-      if (hadFocus) for (const el of [launcher, lastFocused]) el.focus();
+      if (hadFocus) for (const el of [launcher, lastFocused]) el.focus({ preventScroll: true });
       post("close");
       emit("close");
     },

@@ -11,9 +11,10 @@ from zmqchat.web.assets.bundle import PAGES_DIR, read_minified
 _HELPER_MODULES = (
     "dom",
     "identity-storage",
-    "back-button",
+    "tag",
     "settings",
     "frame-rules",
+    "modality",
     "page-title",
     "page-user",
     "view",

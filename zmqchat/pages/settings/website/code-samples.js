@@ -15,7 +15,9 @@ export const IDENTIFY_CALL = `zmqchat("identify", { id: "42", name: "Zoé", toke
  * @param {string} site
  */
 export function buildWidgetTag(origin, site) {
-  return `<script async\n  src="${origin}/widget.js"\n  data-site="${site}"\n  data-title="on"></script>`;
+  // Tag managers keep only the address, and the script of 0.9 reads only the attributes.
+  const src = `${origin}/widget.js?${new URLSearchParams({ site, title: "on" })}`;
+  return `<script async\n  src="${src}"\n  data-site="${site}"\n  data-title="on"\n  data-no-minify="1"></script>`;
 }
 
 /**
