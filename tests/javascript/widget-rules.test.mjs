@@ -63,63 +63,74 @@ test("a copy of the script finds its node, but a proxy stays one", () => {
   for (const src of [`${SHOP}/widget.js`, "https://chat.example/chat.js"])
     assert.equal(read(src).origin, new URL(src).origin);
   assert.equal(read(copies[2]).storageOrigin, SHOP); // its visitors keep their chats
+  assert.deepEqual(
+    [read("").options, read("", { site: "a" }).options],
+    [{ boot: "manual" }, { site: "a" }],
+  );
   assert.equal(readTag({ src: "", dataset: {} }, [], SHOP).origin, "");
 });
 
-/** An open chat. With `isTrapped`, the site's dialog keeps the focus unless the chat is modal. */
+/** An open chat. The site takes the focus back this often: at once, or in a timer. */
 function openChat(t, state, panelChanges = {}) {
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
-  const chat = { isOpen: true, isPhone: false, hasFocus: false, ...state };
-  const page = {
-    location: { href: "/a" },
-    scrollY: 70,
-    scrollTo: ({ top }) => (page.scrollY = top),
-  };
-  const focus = () => (chat.hasFocus = panel.open || !chat.isTrapped);
-  const setOpen = (open) => () => (panel.open = open);
-  const panel = {
-    open: false,
-    focus,
-    showModal: setOpen(true),
-    close: setOpen(false),
-    ...panelChanges,
+  const chat = { isOpen: true, isPhone: false, hasFocus: false, atOnce: 0, later: 0, ...state };
+  const page = { location: { pathname: "/a" }, history: { length: 1 }, scrollY: 70 };
+  page.scrollTo = ({ top }) => (page.scrollY = top);
+  page.addEventListener = (_type, listener) => (page.pop = listener);
+  const panel = { open: false, showModal: () => (panel.open = true), ...panelChanges };
+  panel.close = () => (panel.open = chat.hasFocus = false);
+  panel.focus = () => {
+    chat.hasFocus = chat.atOnce-- <= 0;
+    if (chat.later-- > 0) setTimeout(() => (chat.hasFocus = panel.open), 1);
   };
   const close = () => {
     chat.isOpen = false;
     modality.update(false, false);
   };
-  const sources = {
-    panel,
-    focus,
-    close,
-    isFullWindow: () => chat.isPhone,
-    hasFocus: () => chat.hasFocus,
-  };
-  const modality = createModality(sources, page);
+  const focus = () => (chat.hasFocus ||= panel.open || chat.atOnce <= 0);
+  const modality = createModality(
+    {
+      panel,
+      close,
+      focus,
+      enter: focus,
+      onChange: () => (chat.reported = modality.isModal()),
+      isFullWindow: () => chat.isPhone,
+      hasFocus: () => chat.hasFocus,
+      findFocused: () => (chat.hasFocus ? "chat" : "button"),
+    },
+    page,
+  );
   modality.update(true, false);
-  modality.takeFocus(() => Boolean(chat.isFocusBack));
-  return { chat, page, panel, modality, close, wait: () => t.mock.timers.tick(1000) };
+  modality.takeFocus();
+  const wait = () => {
+    for (let step = 0; step < 50; step += 1) t.mock.timers.tick(10);
+  };
+  return { chat, page, panel, modality, close, wait };
 }
 
-for (const [state, isModal] of [
-  [{}, false],
-  [{ isPhone: true }, true],
-  [{ isTrapped: true }, true],
-  [{ isFocusBack: true }, true],
+for (const [title, state, isModal] of [
+  ["a plain page", {}, false],
+  ["a phone", { isPhone: true }, true],
+  ["a modal dialog", { atOnce: Infinity }, true],
+  ["a dialog that then closes", { atOnce: 1 }, false],
+  ["a trap with a timer", { later: Infinity }, true],
+  ["a menu that refocuses its button", { later: 1 }, false],
 ]) {
-  test(`a chat that opens with ${JSON.stringify(state)} is modal: ${isModal}`, (t) => {
+  test(`a chat that is opened from ${title} is ${isModal ? "" : "not "}modal`, async (t) => {
     const { chat, panel, wait } = openChat(t, state);
+    await null;
     wait();
-    assert.deepEqual([panel.open, chat.hasFocus], [isModal, true]);
+    assert.deepEqual([panel.open, chat.reported ?? false, chat.hasFocus], [isModal, isModal, true]);
   });
 }
 
-test("a site that opens the chat and takes the focus back at once is no trap", async (t) => {
-  const { chat, panel, wait } = openChat(t, { isFocusBack: true });
+test("a site that opens the chat and takes the focus back at once keeps it", async (t) => {
+  const { chat, wait } = openChat(t, {});
   chat.hasFocus = false;
   await null;
   wait();
-  assert.ok(!panel.open);
+  assert.ok(!chat.hasFocus);
 });
 
 test("without showModal, the chat opens as an ordinary element", (t) => {
@@ -134,21 +145,30 @@ test("closing ends the modality, and returns the scroll position", (t) => {
   assert.deepEqual([panel.open, page.scrollY], [false, 70]);
 });
 
-test("a failed frame frees the page until it has recovered", (t) => {
-  const { panel, modality } = openChat(t, { isPhone: true });
-  modality.update(true, true);
-  assert.ok(!panel.open);
-  modality.update(true, false);
-  assert.ok(panel.open);
-});
+for (const state of [{ isPhone: true }, { atOnce: Infinity }]) {
+  test(`a failed frame frees the page until it has recovered: ${Object.keys(state)}`, (t) => {
+    const { chat, page, panel, modality, wait } = openChat(t, state);
+    modality.update(true, true);
+    assert.ok(!panel.open);
+    modality.update(true, false);
+    assert.ok(panel.open);
+    wait();
+    modality.update(true, true);
+    page.pop();
+    wait();
+    assert.ok(!chat.isOpen);
+  });
+}
 
-test("a navigation closes a modal chat, but its own link does not", (t) => {
+test("a navigation closes a modal chat, but its own link or a new query does not", (t) => {
   const { chat, page, panel, wait } = openChat(t, { isPhone: true });
-  page.location.href = "/a#";
+  page.pop();
   wait();
+  page.location.search = "?variant=2";
   wait();
   assert.ok(chat.isOpen);
-  Object.assign(page, { location: Object.assign(page.location, { href: "/b" }), scrollY: 0 });
+  page.location.pathname = "/b";
+  page.scrollY = 0;
   wait();
   assert.deepEqual([chat.isOpen, panel.open, page.scrollY], [false, false, 0]);
 });

@@ -166,7 +166,7 @@ def test_the_page_stays_untouched_with_a_router_and_a_focus_trap(windows, shop):
 
     for leave in ("zmqchat('hide')", f"Turbo.visit('{app.page()}')", "history.back()"):
         widget.call("open")
-        page.evaluate("new Promise((resolve) => setTimeout(resolve))")
+        page.evaluate("new Promise((resolve) => setTimeout(resolve, 60))")  # after its own link
         page.evaluate(leave)
         expect(panel).to_be_hidden()
         assert not panel.evaluate(IS_MODAL), leave

@@ -57,8 +57,8 @@ async function runHosted(host) {
   let shouldFocus = isOpen && hasFocus;
   const followModality = (isModal = false) => watchBackGesture(isModal ? () => host.post("close") : null);
   followModality(start.isModal);
-  host.on("open", ({ isReply, isModal }) => {
-    followModality(isModal);
+  host.on("modal", ({ isModal }) => followModality(isModal));
+  host.on("open", ({ isReply }) => {
     setFrameVisible(true);
     shouldFocus = true;
     document.body.inert = false;
@@ -68,10 +68,7 @@ async function runHosted(host) {
   });
   host.on("prefill", ({ text }) => prefill.offer(text));
   host.on("restore", () => setFrameVisible(true));
-  host.on("close", () => {
-    followModality();
-    setFrameVisible(false);
-  });
+  host.on("close", () => setFrameVisible(false));
   (await import("../customer/appearance.js")).applySiteSettings(appearance ?? {});
   host.post("filled"); // tell the host that the frame has rendered its content
   // Imported late, because these modules read storage when they load.

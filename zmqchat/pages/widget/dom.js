@@ -11,7 +11,7 @@ function findFocused() {
   while (element && element.shadowRoot && element.shadowRoot.activeElement) {
     element = element.shadowRoot.activeElement;
   }
-  return element;
+  return element === document.body ? null : element;
 }
 
 /** @param {ShadowRoot} shadow @param {string} text */

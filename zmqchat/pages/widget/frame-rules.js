@@ -10,7 +10,6 @@ import { IDENTITY_KEY, LAST_MESSAGE_KEY, SIGNED_IN_PREFIX } from "../customer/ow
 
 const UNSENT_PREFIX = "zmqchat-unsent/"; // as in compose/page-unsent-storage.js
 const ACTIVE_MS = 7 * 24 * 3600 * 1000; // an answer may follow this long after any message
-const MAX_TOKEN_WAITS = 2;
 
 /** @param {Values} values @param {string} prefix */
 const hasKey = (values, prefix) => Object.keys(values).some((key) => key.startsWith(prefix));
@@ -60,6 +59,7 @@ export class FrameRules {
     if (hasConversation(values)) return "load";
     const mustSignIn = hasKey(values, SIGNED_IN_PREFIX) || (mayExpire && !hasFreshIdentity(values));
     if (isLazy && !mustSignIn) return "idle";
-    return this.isAdmitted || (mayExpire && this.waits > MAX_TOKEN_WAITS) ? "load" : "wait";
+    // A token lasts for about two waits.
+    return this.isAdmitted || (mayExpire && this.waits > 2) ? "load" : "wait";
   }
 }

@@ -3,25 +3,26 @@
  * serve or inline a copy of the script.
  */
 
-const ADDRESS_OPTIONS = ["site", "title", "boot", "connect"]; // never anything about a user
-
 /**
  * @param {{src: string, dataset: Record<string, string | undefined>}} script
  * @param {string[]} nodes their URLs, if the cluster knows them
  * @param {string} pageOrigin
- * @returns {{options: Record<string, string | undefined>, origin: string, storageOrigin: string}}
- *   `origin` is the node to ask first, or "" if none is known
+ * @returns `origin` is the node to ask first, or "" if none is known
  */
 export function readTag({ src, dataset }, nodes, pageOrigin) {
   const url = /^https?:/.test(src) ? new URL(src) : null;
   const options = { ...dataset };
-  for (const name of ADDRESS_OPTIONS) {
+  // Never anything about a user.
+  for (const name of ["site", "title", "boot", "connect"]) {
     const value = url ? url.searchParams.get(name) : null;
     if (value && !(name in options)) options[name] = value;
   }
-  const nodeOrigin = nodes.length > 0 ? new URL(nodes[0]).origin : "";
-  if (!url) return { options, origin: nodeOrigin, storageOrigin: nodeOrigin };
+  const nodeOrigin = nodes[0] ? new URL(nodes[0]).origin : "";
   // Another origin may be a proxy for the nodes, under any path.
-  const isCopy = url.origin === pageOrigin && url.pathname !== "/widget.js";
-  return { options, origin: (isCopy && nodeOrigin) || url.origin, storageOrigin: url.origin };
+  const isCopy = !url || (url.origin === pageOrigin && url.pathname !== "/widget.js");
+  const storageOrigin = url ? url.origin : nodeOrigin;
+  // A copy that has lost its site may also have lost the option that waits for consent.
+  const isStripped = isCopy && !options.site;
+  if (isStripped) options.boot = "manual";
+  return { options, origin: (isCopy && nodeOrigin) || storageOrigin, storageOrigin, isStripped };
 }

@@ -1,12 +1,11 @@
 import { createModality } from "./modality.js";
 
-const SCROLLBAR_PX = 30;
-
 /**
  * Create the widget's elements on the host page: the launcher, and the panel that holds the frame.
- * @param {Record<"toggle" | "close" | "retry" | "focus" | "onRemount", () => void>} actions
+ * @param {Record<"toggle" | "close" | "retry" | "focus" | "enter" | "onChange" | "onRemount", () => void>} actions
  */
-export function createView({ toggle, close, retry, focus, onRemount }) {
+export function createView(actions) {
+  const { toggle, close, retry, onRemount } = actions;
   const viewport = window.visualViewport;
   const badge = make("span", "count");
   badge.setAttribute("aria-hidden", "true");
@@ -34,7 +33,7 @@ export function createView({ toggle, close, retry, focus, onRemount }) {
     close();
   });
   const hasFocus = () => document.activeElement === root;
-  const modality = createModality({ panel, isFullWindow: isPhone, hasFocus, focus, close }, window);
+  const modality = createModality({ ...actions, panel, isFullWindow: isPhone, hasFocus, findFocused }, window);
   const shadow = root.attachShadow({ mode: "open" });
   addStyle(shadow, STYLE);
   shadow.append(panel, launcher);
@@ -89,8 +88,7 @@ export function createView({ toggle, close, retry, focus, onRemount }) {
     placeholder.hidden = isLoaded;
     heading.textContent = title;
     closeButton.setAttribute("aria-label", texts.close);
-    const lacksSite = error === "not_listed" && !appearance.site;
-    const text = (lacksSite && texts.no_site) || texts[error || "connecting"];
+    const text = (error === "not_listed" && !appearance.site && texts.no_site) || texts[error || "connecting"];
     const status = text.replace(/{origin}/g, location.origin);
     statusLine.textContent = status.replace(/{site}/g, appearance.site || "");
     retryButton.textContent = texts.retry;
@@ -107,15 +105,16 @@ export function createView({ toggle, close, retry, focus, onRemount }) {
   function fitViewport() {
     root.toggleAttribute("phone", isPhone());
     const area = isPhone() && viewport && viewport.scale < 1.01 ? viewport : null;
-    const { style } = panel;
-    const shouldFit = area && !panel.hidden;
-    style.left = shouldFit ? `${area.offsetLeft}px` : "";
-    style.top = shouldFit ? `${area.offsetTop}px` : "";
-    style.width = shouldFit ? `${area.width * area.scale}px` : "";
-    style.height = shouldFit ? `${area.height * area.scale}px` : "";
-    style.scale = shouldFit && area.scale < 1 ? `${1 / area.scale}` : "";
+    const fit = area && !panel.hidden ? area : null;
+    Object.assign(panel.style, {
+      left: fit ? `${fit.offsetLeft}px` : "",
+      top: fit ? `${fit.offsetTop}px` : "",
+      width: fit ? `${fit.width * fit.scale}px` : "",
+      height: fit ? `${fit.height * fit.scale}px` : "",
+      scale: fit ? `${1 / fit.scale}` : "",
+    });
     let shift = "none";
-    if (area && innerWidth - area.width > SCROLLBAR_PX) {
+    if (area && innerWidth - area.width > 30) { // more than a scrollbar
       const beyond = root.getAttribute("position") === "left" ? 0 : innerWidth - area.width;
       shift = `${area.offsetLeft - beyond}px ${area.offsetTop + area.height - innerHeight}px`;
     }

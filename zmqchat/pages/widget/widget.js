@@ -25,12 +25,13 @@ import { createView, showFrame } from "./view.js";
 (() => {
   const script = /** @type {HTMLScriptElement} */ (document.currentScript);
   const NODES = ["{{nodes}}"]; // filled in by the server
-  const { options, origin: ORIGIN, storageOrigin } = readTag(script, NODES, location.origin);
+  const { options, origin: ORIGIN, storageOrigin, isStripped } = readTag(script, NODES, location.origin);
   const { boot, ...args } = options;
   const page = /** @type {any} */ (window);
   const RUNNING_KEY = "zmqchat:running"; // keeps a second script tag from starting another chat
   if (page[RUNNING_KEY]) return page[RUNNING_KEY](boot, args);
-  if (!ORIGIN) return console.error("zmqchat: this inlined copy of widget.js knows no node; use its src");
+  if (isStripped || !ORIGIN) console.error("zmqchat: this copy of widget.js names no site or node");
+  if (!ORIGIN) return;
   const source = { src: ORIGIN, nonce: script.nonce };
   const ORIGINS = [...new Set([ORIGIN, ...NODES.map((url) => new URL(url, ORIGIN).origin)])];
   const PREFIX = `zmqchat:${storageOrigin}/`; // storage key prefix
@@ -61,6 +62,7 @@ import { createView, showFrame } from "./view.js";
   let isReady = false; // whether the frame has responded
   let isBlank = false; // whether the frame has yet to render its content
   let isOpen = false;
+  let isReply = false; // whether to focus the message field even on a touch screen
   let isHidden = false; // whether the site has called `hide`
   let isDeferred = false; // whether the frame of a closed chat is waiting
   let admissionTimer = 0;
@@ -88,7 +90,12 @@ import { createView, showFrame } from "./view.js";
   const view = createView({
     toggle: () => methods.toggle(),
     close: () => methods.close(),
-    focus: () => (frame && isReady ? frame : closeButton).focus({ preventScroll: true }),
+    focus,
+    enter() {
+      focus();
+      post("open", { isReply });
+    },
+    onChange: () => post("modal", { isModal: modality.isModal() }),
     onRemount: () => (isReady = false), // the frame loads again
     retry() {
       if (frame) nodeIndex += 1; // the current node has not responded
@@ -367,16 +374,20 @@ import { createView, showFrame } from "./view.js";
 
   const rememberOpen = () => tabData.put(OPEN_KEY, isOpen && !isPhone() ? "yes" : "");
 
-  /** @param {boolean} isReply whether to focus the message field even on a touch screen */
-  function open(isReply) {
+  function focus() {
+    (frame && isReady ? frame : closeButton).focus({ preventScroll: true });
+  }
+
+  /** @param {boolean} fromCard @param {boolean} [hasText] */
+  function open(fromCard, hasText) {
     expectBoot("open");
     checkUser();
-    if (!root.isConnected) return;
-    const opener = findFocused();
-    if (!isOpen || !hasFocus()) lastFocused = opener;
+    // Focusing again would close a phone's keyboard.
+    if (!root.isConnected || (isOpen && hasFocus() && !hasText)) return;
+    if (!isOpen || !hasFocus()) lastFocused = findFocused() || launcher;
     if (!isOpen) show();
-    modality.takeFocus(() => opener !== document.body && !hasFocus() && findFocused() === opener);
-    post("open", { isReply, isModal: modality.isModal() });
+    isReply = fromCard;
+    modality.takeFocus();
     // Report this only now: the site's error handler might otherwise end the other tab's chat.
     if (pageUser.former) emit("error", { code: "unauthenticated", message: "ended elsewhere" });
     pageUser.former = null;
@@ -434,7 +445,7 @@ import { createView, showFrame } from "./view.js";
     unload();
     error = code;
     render();
-    if (hadFocus) closeButton.focus({ preventScroll: true });
+    if (hadFocus) focus();
     emit("error", { code, message });
   }
 
@@ -473,8 +484,8 @@ import { createView, showFrame } from "./view.js";
       render();
     },
     not_listed() {
-      const lacking = "the script tag names no site: add ?site=NAME to its src";
-      fail("not_listed", settings.site ? `no site "${settings.site}" lists ${location.origin}` : lacking);
+      const cause = settings.site ? `no site "${settings.site}" lists ${location.origin}` : "the tag names no site";
+      fail("not_listed", cause);
     },
     keep({ area, key, text }) { // the frame asks this page to store a value
       storage.put(area === "tab" ? "tab" : "browser", key, text);
@@ -588,9 +599,10 @@ import { createView, showFrame } from "./view.js";
     },
 
     open(args) {
-      open(false);
       // A click handler may pass its link, which also has a `text`.
-      if (isOpen && args && !args.nodeType && typeof args.text === "string") prefill = args.text;
+      const hasText = Boolean(args) && !args.nodeType && typeof args.text === "string";
+      open(false, hasText);
+      if (isOpen && hasText) prefill = args.text;
       sendPrefill();
     },
 
