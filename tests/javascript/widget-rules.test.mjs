@@ -74,7 +74,7 @@ test("a copy of the script finds its node, but a proxy stays one", () => {
 function openChat(t, state, panelChanges = {}) {
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
   const chat = { isOpen: true, isPhone: false, hasFocus: false, atOnce: 0, later: 0, ...state };
-  const page = { location: { pathname: "/a" }, history: { length: 1 }, scrollY: 70 };
+  const page = { location: { pathname: "/a" }, scrollY: 70 };
   page.scrollTo = ({ top }) => (page.scrollY = top);
   page.addEventListener = (_type, listener) => (page.pop = listener);
   const panel = { open: false, showModal: () => (panel.open = true), ...panelChanges };
@@ -171,6 +171,14 @@ test("a navigation closes a modal chat, but its own link or a new query does not
   page.scrollY = 0;
   wait();
   assert.deepEqual([chat.isOpen, panel.open, page.scrollY], [false, false, 0]);
+});
+
+test("a new entry with the same path closes it too, where the browser reports one", (t) => {
+  const { chat, page, wait } = openChat(t, { isPhone: true });
+  wait();
+  page.navigation = { currentEntry: { key: "second" } };
+  wait();
+  assert.ok(!chat.isOpen);
 });
 
 test("a chat comes to fill the window only while it has the focus", (t) => {

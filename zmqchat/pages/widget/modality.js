@@ -80,9 +80,14 @@ export function createModality(chat, page) {
     else update(isOpen, !isUsable);
   }
 
-  /** Replacing the query or the fragment, as analytics and scroll spies do, is no navigation. */
+  /**
+   * Replacing the query or the fragment, as analytics and scroll spies do, is no navigation. The
+   * history's length would not do: the page's other frames change it.
+   */
   function getEntry() {
-    return [pops, page.history.length, page.location.pathname].join();
+    const { currentEntry } = /** @type {any} */ (page).navigation || {};
+    const { key } = currentEntry || {};
+    return [pops, key, page.location.pathname].join();
   }
 
   function raise() {
