@@ -51,7 +51,7 @@ DEFECTS = {
         r"\w+'s message mk\d+x",
     ),
     "false empty": Defect(  # lists are counted while they load
-        'source.isLoaded?this.#formatTotal(list,filter,known,rows.length):""',
+        'source.isLoaded?formatTotal(total):""',
         "formatCount(known.length)",
         BrowserPlan(SEED, 0, ["reload"], ["note"], rounds=2, prepare=delay_lists),
         r"(Anna|Ben) was shown (Waiting|All) 0",
