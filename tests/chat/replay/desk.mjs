@@ -111,9 +111,12 @@ class GappedDesk extends Desk {
         desk.#socket = this;
       }
 
-      /** Only the test pings, so that it knows the desk's checkpoint. */
+      /**
+       * Only the test pings, so that it knows the desk's checkpoint. A timer's report of viewing
+       * needs an access check, which would hold up the jobs of a node without its database.
+       */
       send(text, isOfTest = false) {
-        if (isOfTest || JSON.parse(text).key !== KEY.PING) super.send(text);
+        if (isOfTest || ![KEY.PING, KEY.TYPING].includes(JSON.parse(text).key)) super.send(text);
       }
 
       emit(type, ...values) {

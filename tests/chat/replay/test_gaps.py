@@ -92,6 +92,7 @@ async def test_a_node_answers_pings_without_mesh_and_database_and_then_dies(star
     async with start() as stage:
         await stage.end_gap(stage.nodes[1])
         await stage.pause()
+        await stage.desk("describe")  # waits for its requests
         checkpoint = await stage.desk("ping")
         node = stage.nodes.pop()
         with pytest.MonkeyPatch.context() as patch:
