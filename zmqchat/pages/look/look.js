@@ -66,7 +66,8 @@ function buildScriptTag({ site, ...appearance }) {
     ([name, value]) => value !== Reflect.get(defaults, name),
   );
   const entries = [["site", site || "shop"], ["title", "on"], ...custom];
-  const attributes = [["src", `${location.origin}/widget.js?${new URLSearchParams(entries.slice(0, 2))}`]].concat(
+  const query = new URLSearchParams(entries.slice(0, 2));
+  const attributes = [["src", `${location.origin}/widget.js?${query}`]].concat(
     [...entries, ["no-minify", "1"]].map(([name, value]) => [`data-${name}`, value]),
   );
   const attributeText = attributes

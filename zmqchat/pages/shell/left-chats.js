@@ -4,7 +4,7 @@
  * @typedef {{count: number, hasColleague: boolean}} LeftChats
  */
 
-import { requestOwnNode } from "../net/account.js";
+import { ownNode } from "../net/own-node.js";
 import { rethrowUnexpected } from "../client/rest.js";
 import { t } from "../ui/i18n.js";
 
@@ -26,8 +26,11 @@ export function describeLeftChats({ count, hasColleague }) {
 export async function fetchLeftChats(user) {
   try {
     const [{ data: rows }, { data: team }, online] = await Promise.all([
-      request("/api/conversations", { list: "mine", filter: "channel:chat", limit: MAX_CHATS }),
-      request("/api/team"),
+      ownNode.get("/api/conversations", {
+        query: { list: "mine", filter: "channel:chat", limit: MAX_CHATS },
+        timeoutMs: TIMEOUT_MS,
+      }),
+      ownNode.get("/api/team", { timeoutMs: TIMEOUT_MS }),
       listOnline(),
     ]);
     return {
@@ -44,17 +47,11 @@ async function listOnline() {
   /** @type {string[]} */
   const names = [];
   for (;;) {
-    const page = await request("/api/online", { after: names.at(-1), limit: PAGE_SIZE });
+    const page = await ownNode.get("/api/online", {
+      query: { after: names.at(-1), limit: PAGE_SIZE },
+      timeoutMs: TIMEOUT_MS,
+    });
     names.push(...page.data);
     if (!page.hasMore) return names;
   }
-}
-
-/**
- * @param {string} path
- * @param {import("../client/rest.js").RestRequest["query"]} [query]
- * @returns {Promise<{data: any[], hasMore?: boolean}>}
- */
-function request(path, query) {
-  return requestOwnNode({ path, query, timeoutMs: TIMEOUT_MS });
 }
