@@ -51,6 +51,7 @@ def load_config(
     *,
     read_keys: bool = True,
     may_be_new: bool = False,
+    may_lack_nodes: bool = False,
     sources: dict[str, str] | None = None,
 ) -> config.Config:
     """Load ``file``, or the default configuration file; see `zmqchat.config.load`."""
@@ -62,7 +63,13 @@ def load_config(
         )
     else:
         config_file.load_environment(path.with_name("environment"), warnings)
-        cfg = config.load(path, warnings=warnings, read_keys=read_keys, sources=sources)
+        cfg = config.load(
+            path,
+            warnings=warnings,
+            read_keys=read_keys,
+            sources=sources,
+            may_lack_nodes=may_lack_nodes,
+        )
         config_file.check_named_paths(path, cfg, os.environ)
     context = click.get_current_context(silent=True)
     if context is not None:

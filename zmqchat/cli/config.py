@@ -34,7 +34,7 @@ def config_commands() -> None:
 def config_check(file: Path | None, skip_secrets: bool) -> None:
     """Validate the configuration file and list every error."""
     warnings: list[str] = []
-    cfg = load_config(file, warnings, read_keys=not skip_secrets)
+    cfg = load_config(file, warnings, read_keys=not skip_secrets, may_lack_nodes=True)
     if not skip_secrets:
         config.check_files(cfg)
         require_store_client(cfg)
@@ -59,6 +59,8 @@ def _find_missing_driver(cfg: config.Config) -> Iterator[str]:
 
 
 def summarize(cfg: config.Config) -> str:
+    if cfg.is_only_for_forwarders:
+        return f"{format_count(len(cfg.forwarders), 'forwarder')} and no nodes"
     nodes = "nodes join by themselves" if cfg.join.enabled else format_count(len(cfg.nodes), "node")
     return (
         f"cluster {cfg.cluster}, {nodes},"

@@ -32,6 +32,8 @@ from zmqchat.errors import ConfigError
 
 _Section = TypeVar("_Section", bound=msgspec.Struct)
 
+_FORWARDER_KEYS = frozenset({"forwarders", "mesh", "log", "cluster"})
+
 
 def load(
     path: str | Path,
@@ -40,12 +42,14 @@ def load(
     *,
     read_keys: bool = True,
     sources: dict[str, str] | None = None,
+    may_lack_nodes: bool = False,
 ) -> Config:
     """Load and validate a configuration file, and append any warnings to ``warnings``.
 
     In the result, all paths are absolute and the mesh keys are resolved. Without ``read_keys``,
     no key or secret file is opened. ``sources`` receives the name of the file or variable for the
-    dotted path of each key that is set. Raise `ConfigError` with one line per error.
+    dotted path of each key that is set. With ``may_lack_nodes``, the file may have only a
+    forwarder's keys. Raise `ConfigError` with one line per error.
     """
     raw, misread = read_document(Path(path))
     if raw is None:
@@ -54,9 +58,12 @@ def load(
         raise ConfigError(f"{path}: expected keys such as nodes, got {format_value(raw)}")
     written_key = group_chats.find_key(raw)
     raw = {group_chats.KEY if key == written_key else key: value for key, value in raw.items()}
+    needs_nodes = not (may_lack_nodes and raw.get("forwarders") and raw.keys() <= _FORWARDER_KEYS)
     found: list[str] = []
     try:
-        config, used = _build_with_variables(raw, Path(path), environ, found, read_keys=read_keys)
+        config, used = _build_with_variables(
+            raw, Path(path), environ, found, read_keys=read_keys, needs_nodes=needs_nodes
+        )
     except ConfigError as error:  # a misread value may be the cause
         errors = re.sub(rf"\b{group_chats.KEY}(?=\[|:)", written_key, str(error))
         raise ConfigError("\n".join([errors, *misread])) from None
@@ -97,6 +104,7 @@ def _build_with_variables(
     warnings: list[str] | None,
     *,
     read_keys: bool,
+    needs_nodes: bool = True,
 ) -> tuple[Config, dict[str, str]]:
     """Return the configuration, and the names of the variables that it uses, by dotted path."""
     ignored: list[str] = []
@@ -104,7 +112,9 @@ def _build_with_variables(
     while True:
         try:
             content, hints = environment.apply_variables(raw, environ)
-            config = _build_config(content, path, environ, read_keys=read_keys)
+            config = _build_config(
+                content, path, environ, read_keys=read_keys, needs_nodes=needs_nodes
+            )
             break
         except ConfigError as error:  # a mistyped or ignored variable may be the cause
             errors = environment.paths_to_variables(str(error), environ)
@@ -121,10 +131,15 @@ def _build_with_variables(
 
 
 def _build_config(
-    raw: dict[str, Any], path: Path, environ: Mapping[str, str], *, read_keys: bool
+    raw: dict[str, Any],
+    path: Path,
+    environ: Mapping[str, str],
+    *,
+    read_keys: bool,
+    needs_nodes: bool,
 ) -> Config:
     raw = normalize(raw, KeySpec(Config))
-    if isinstance(join := raw.get("join"), dict) and join.get("enabled"):
+    if not needs_nodes or (isinstance(join := raw.get("join"), dict) and join.get("enabled")):
         raw = {"nodes": []} | raw
     _raise_if_any(find_errors(raw, KeySpec(Config), ""))
     routing = with_implied_shared_limit(raw.get("routing", {}))
@@ -137,7 +152,7 @@ def _build_config(
     if read_keys or mesh.keys or mesh.keys_file is None:
         mesh = msgspec.structs.replace(mesh, keys=resolve_mesh_keys(mesh, path.parent, environ))
     config = msgspec.structs.replace(_resolve_files(path, config), mesh=mesh)
-    _raise_if_any(rule_violations(config))
+    _raise_if_any(rule_violations(config, needs_nodes=needs_nodes))
     config = msgspec.structs.replace(config, database=_resolve_database(config.database, path))
     _raise_if_any(find_join_errors(config))
     return config

@@ -14,6 +14,7 @@ from zmqchat.config.formats import (
     parse_listen_address,
     parse_network,
 )
+from zmqchat.config.one_machine import find_one_machine_values
 from zmqchat.config.schema import Config
 from zmqchat.config.sections.data import parse_bucket_address
 from zmqchat.config.sections.mailboxes import MAX_MAILBOXES
@@ -27,7 +28,9 @@ from zmqchat.protocol.mesh_frames import MAX_NODE
 FIRST_EPHEMERAL_PORT = 32_768  # mesh ports must be lower; see `Node.mesh`
 
 
-def rule_violations(config: Config) -> Iterator[str]:
+def rule_violations(config: Config, *, needs_nodes: bool = True) -> Iterator[str]:
+    if not (1 if needs_nodes and not config.join.enabled else 0) <= len(config.nodes) <= MAX_NODE:
+        yield f"nodes: expected 1 to {MAX_NODE:,} nodes, got {len(config.nodes) or 'none'}"
     for rule in _RULES:
         yield from rule(config)
     for index, text in enumerate(config.texts):
@@ -41,6 +44,7 @@ def find_warnings(config: Config) -> Iterator[str]:
             yield f"texts[{index}].key: {text.key} is no longer used; see zmqchat/i18n/en.toml"
     yield from find_unsplit_words(config.teams)
     yield from find_unused_keys(config)
+    yield from find_one_machine_values(config)
 
 
 def check_endpoint(path: str, text: str, *, keys: Sequence[str] = (), insecure: bool) -> str:
@@ -96,9 +100,7 @@ def _find_by_name(kind: str, candidates: Sequence[_Named], name: str | None) -> 
 # -- rules --------------------------------------------------------------------------------------
 
 
-def _check_counts(config: Config) -> Iterator[str]:
-    if not (0 if config.join.enabled else 1) <= len(config.nodes) <= MAX_NODE:
-        yield f"nodes: expected 1 to {MAX_NODE:,} nodes, got {len(config.nodes) or 'none'}"
+def _check_topology(config: Config) -> Iterator[str]:
     if config.mesh.topology == "forwarder" and not config.forwarders:
         yield "forwarders: at least one is required when mesh.topology is 'forwarder'"
 
@@ -282,7 +284,7 @@ def _check_sso(config: Config) -> Iterator[str]:
 
 
 _RULES: tuple[Callable[[Config], Iterator[str]], ...] = (
-    _check_counts,
+    _check_topology,
     _check_unique_names,
     _check_unique_addresses,
     _check_mesh_endpoints,

@@ -147,6 +147,11 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return custom_phrases(self.texts)
 
     @property
+    def is_only_for_forwarders(self) -> bool:
+        """Whether this is the file of a forwarder's own machine."""
+        return bool(self.forwarders) and not (self.nodes or self.join.enabled)
+
+    @property
     def serves_https(self) -> bool:
         """Whether the nodes themselves use TLS, as opposed to a proxy."""
         return self.tls.is_enabled or self.acme.enabled

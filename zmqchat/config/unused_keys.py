@@ -20,7 +20,8 @@ def find_unused_keys(config: Config) -> Iterator[str]:
 
 def _list_unused(config: Config) -> Iterator[tuple[str, str]]:
     # A node's mesh endpoint gets no warning: with it, one key changes the topology either way.
-    if config.forwarders and config.mesh.topology != "forwarder":
+    is_direct = config.mesh.topology != "forwarder"
+    if config.forwarders and is_direct and not config.is_only_for_forwarders:
         yield "forwarders", "mesh.topology: forwarder"
     if not config.join.enabled and config.join != Join():
         yield "join", "join.enabled: true"

@@ -13,6 +13,7 @@ import msgspec
 from zmqchat.config.key_specs import KeySpec, section_keys
 
 _MAX_SHOWN_CHARS = 80
+_MAX_SUGGESTIONS = 3
 # Matches URL credentials and mesh keys.
 _SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
 
@@ -82,6 +83,18 @@ def _nest(path: str, value: object) -> str:
     return path.replace(".", ": {") + f": {shown}" + "}" * path.count(".")
 
 
+def _find_nested(name: str, specs: dict[str, KeySpec]) -> list[str]:
+    """Return the dotted paths of the keys with this name, one level further down."""
+    nested = {
+        (f"{one}[]" if key.item_spec else one): key.item_spec or key for one, key in specs.items()
+    }
+    return [
+        f"{path}.{name}"
+        for path, key in nested.items()
+        if key.is_section and name in section_keys(key.value_type)
+    ]
+
+
 def _section_errors(
     values: dict[Any, Any], specs: dict[str, KeySpec], prefix: str
 ) -> Iterator[str]:
@@ -93,6 +106,8 @@ def _section_errors(
         matches = difflib.get_close_matches(str(name), specs, n=1, cutoff=0.7)
         suggested.update(matches)
         advice = f"did you mean {matches[0]}?" if matches else f"expected one of {', '.join(specs)}"
+        if not matches and 0 < len(paths := _find_nested(str(name), specs)) <= _MAX_SUGGESTIONS:
+            advice = f"did you mean {' or '.join(prefix + path for path in paths)}?"
         if "." in str(name) and str(name).partition(".")[0] in specs:
             advice = f"write it as {_nest(format_value(name), value)}"
         yield f"{prefix}{format_value(name)}: unknown key; {advice}"

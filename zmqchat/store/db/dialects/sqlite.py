@@ -239,6 +239,12 @@ class SqliteDialect:
         try:
             with rights_for(path):
                 lock = path.open("a")
+        except FileNotFoundError as error:
+            raise StartError(
+                f"database {self.location}: its folder does not exist. The path is relative to"
+                " nodes.yaml, and ~ is not expanded; an absolute path needs four slashes, as in"
+                " sqlite:////var/lib/zmqchat/zmqchat.db"
+            ) from error
         except OSError as error:
             raise StartError(
                 f"database {self.location}: {path}: {describe_os_error(error)}"
