@@ -129,7 +129,7 @@ ENGINES = {
 ENTRIES = {
     "chat": {"cases", "chat", "hub", "permissions", "trace"},
     "cluster": {"cluster", "members", "online"},
-    "mesh": {"bus", "forwarder", "keys", "zeromq"},
+    "mesh": {"bus", "forwarder", "keys", "peer_log", "zeromq"},
     "outbound": {"outbound"},
 }
 CLOCKS_AND_IO = {"asyncio", "peewee", "playhouse", "socket", "time", "tornado", "zmq"}

@@ -33,6 +33,7 @@ log = logging.getLogger(__name__)
 
 ZAP_ENDPOINT = "inproc://zeromq.zap.01"
 
+_UNEXPECTED_KEY = "rejected a connection with a mesh key, because this process has none"
 _REJECTION_MESSAGES = {
     NO_KEY: "rejected a connection without a mesh key",
     WRONG_KEY: "rejected a connection with an unknown mesh key",
@@ -46,13 +47,16 @@ _MONITORED_EVENTS = (
     | zmq.Event.HANDSHAKE_SUCCEEDED
     | zmq.Event.HANDSHAKE_FAILED_NO_DETAIL
     | zmq.Event.HANDSHAKE_FAILED_PROTOCOL
+    | zmq.Event.HANDSHAKE_FAILED_AUTH
 )
 
 
 class Authenticator:
     """Authenticates the peers that connect to ``server_sockets``. Create it before binding them.
 
-    ``on_connected`` is called in the authenticator's thread for every accepted peer.
+    ``on_event`` is called in the authenticator's thread for every event of their monitors, with the
+    socket's type, the event, its value, and the address of a new peer. Without ``keys``, the
+    authenticator only reports these, and admits every peer.
     """
 
     def __init__(
@@ -61,9 +65,9 @@ class Authenticator:
         keys: Keys,
         counts: BusCounts,
         *server_sockets: zmq.SyncSocket,
-        on_connected: Callable[[], None] = lambda: None,
+        on_event: Callable[[zmq.SocketType, int, int, str | None], None] = lambda *_: None,
     ) -> None:
-        self._on_connected = on_connected
+        self._report_event = on_event
         self._allowed_keys = keys.public
         self._counts = counts
         self._throttled_log = RateLimitedLog(log)
@@ -76,7 +80,8 @@ class Authenticator:
         self._stop_sender.connect(stop_endpoint)
         self._monitors = {}
         for socket in server_sockets:
-            keys.configure_server(socket)
+            if keys:
+                keys.configure_server(socket)
             self._monitors[open_monitor(socket, _MONITORED_EVENTS)] = _MonitorState(socket)
         self._thread = threading.Thread(target=self._run, name="authenticator")
         self._thread.start()
@@ -129,8 +134,6 @@ class Authenticator:
         match event:
             case zmq.Event.ACCEPTED:
                 state.addresses[value] = _peer_address(value, parts[1].decode())
-            case zmq.Event.HANDSHAKE_SUCCEEDED:
-                self._on_connected()
             case zmq.Event.HANDSHAKE_FAILED_NO_DETAIL:
                 self._counts.refused[HANDSHAKE_INCOMPLETE] += 1
             case zmq.Event.HANDSHAKE_FAILED_PROTOCOL:
@@ -145,10 +148,15 @@ class Authenticator:
                 if state.failure is not None:
                     self._record_rejection(state.failure, address)
                     state.failure = None
+        accepted = state.addresses[value] if event == zmq.Event.ACCEPTED else None
+        self._report_event(state.kind, event, value, accepted)
 
     def _record_rejection(self, reason: str, address: str) -> None:
         self._counts.refused[reason] += 1
-        self._throttled_log.warn(_REJECTION_MESSAGES[reason], address)
+        if self._allowed_keys:
+            self._throttled_log.warn(_REJECTION_MESSAGES[reason], address)
+        elif reason == NO_KEY:  # which stands for any other mechanism
+            self._throttled_log.warn(_UNEXPECTED_KEY, address)
 
 
 class _MonitorState:
@@ -156,6 +164,7 @@ class _MonitorState:
 
     def __init__(self, socket: zmq.SyncSocket) -> None:
         self.socket = socket
+        self.kind = zmq.SocketType(int(socket.type))
         self.addresses: dict[int, str | None] = {}  # file descriptor -> peer address
         self.failure: str | None = None  # handshake failure to report at the next DISCONNECTED
 

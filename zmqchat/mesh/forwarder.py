@@ -23,6 +23,7 @@ from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import BusCounts
 from zmqchat.mesh.host_names import is_ipv6
 from zmqchat.mesh.keys import NO_KEYS, Keys
+from zmqchat.mesh.peer_log import PeerLog
 from zmqchat.mesh.socket_options import bind, open_socket
 from zmqchat.process import notify_supervisor
 
@@ -36,7 +37,10 @@ class ForwarderProxy:
     attributes contain the actual endpoints. If ``keys`` is set, nodes need a mesh key to connect.
     """
 
-    def __init__(self, xsub: str, xpub: str, keys: Keys = NO_KEYS) -> None:
+    def __init__(
+        self, xsub: str, xpub: str, keys: Keys = NO_KEYS, peer_log: PeerLog | None = None
+    ) -> None:
+        self._peer_log = peer_log
         self.xsub = xsub
         self.xpub = xpub
         self.counts = BusCounts()
@@ -50,9 +54,12 @@ class ForwarderProxy:
         self._context: zmq.SyncContext = zmq.Context()
         self._frontend = open_socket(self._context, zmq.XSUB)
         self._backend = open_socket(self._context, zmq.XPUB)
-        if self._keys:
-            sockets = (self._frontend, self._backend)
-            self._authenticator = Authenticator(self._context, self._keys, self.counts, *sockets)
+        sockets = (self._frontend, self._backend)
+        if self._keys or self._peer_log:
+            on_event = self._peer_log.on_event if self._peer_log else lambda *_: None
+            self._authenticator = Authenticator(
+                self._context, self._keys, self.counts, *sockets, on_event=on_event
+            )
         try:
             self.xsub = bind(self._frontend, self.xsub)
             self.xpub = bind(self._backend, self.xpub)
@@ -85,6 +92,8 @@ class ForwarderProxy:
         notify_supervisor("READY=1")
         while True:
             notify_supervisor("WATCHDOG=1")
+            if self._peer_log:
+                self._peer_log.write()
             with contextlib.suppress(queue.Empty):
                 return self._stop_queue.get(timeout=WAKE_INTERVAL_S)
 

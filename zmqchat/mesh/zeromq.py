@@ -182,7 +182,7 @@ class DirectBus(_ZeroMqBus):
         # A socket can have only one monitor, so the authenticator owns it when keys are in use.
         if keys:
             self._authenticator = Authenticator(
-                self._context, keys, self.counts, publisher, on_connected=self._on_authenticated
+                self._context, keys, self.counts, publisher, on_event=self._on_peer_event
             )
         else:
             self._peer_monitor = Monitor(
@@ -213,8 +213,8 @@ class DirectBus(_ZeroMqBus):
             self._peer_monitor.close()
         super()._close_sockets(linger_ms)
 
-    def _on_authenticated(self) -> None:
-        if self._loop is not None:
+    def _on_peer_event(self, _kind: zmq.SocketType, event: int, *_: object) -> None:
+        if event == zmq.Event.HANDSHAKE_SUCCEEDED and self._loop is not None:
             with contextlib.suppress(RuntimeError):  # the loop is closed
                 self._loop.call_soon_threadsafe(self._on_connected)
 
