@@ -12,6 +12,7 @@ from pathlib import Path
 from tornado.netutil import bind_sockets
 
 from zmqchat.config import Config, Node, read_cluster_secret, sqlite_path
+from zmqchat.config.changes import WatchedFile
 from zmqchat.config.environment import NODE_VARIABLE, PREVIOUS_SECRET_VARIABLE, SECRET_VARIABLE
 from zmqchat.config.formats import Address
 from zmqchat.config.secrets import read_previous_secret
@@ -84,6 +85,7 @@ async def running(
     wait_for_db: bool = False,
     is_unlisted: bool = False,
     has_timers: bool = True,
+    watched_file: WatchedFile | None = None,
 ) -> AsyncIterator[RunningNode]:
     """Start a node, and stop it when the context exits.
 
@@ -131,6 +133,7 @@ async def running(
                 certificate,
                 stopping,
                 has_timers=has_timers,
+                watched_file=watched_file,
             )
             await instance.services.monitor.health.read()  # an empty report means "no problems"
             if instance.services.monitor.health.report.restore_hold:

@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable
 from typing import Literal
 
 from zmqchat.config import Config, Node, check_open_mode
+from zmqchat.config.changes import WatchedFile
 from zmqchat.config.joining import has_moved
 from zmqchat.errors import NodeReplaced, StartError, StoreUnavailable
 from zmqchat.node import DATABASE_RETRY_S, describe_replacement, running
@@ -23,8 +24,10 @@ from zmqchat.process import (
     raise_file_limit,
 )
 from zmqchat.running_node import RunningNode
+from zmqchat.store.database import Store
 from zmqchat.store.db import following
 from zmqchat.tasks import align_to_grid
+from zmqchat.timeouts import scaled
 from zmqchat.web.certificates.renewal import AcmeCertificate
 from zmqchat.web.server.tls import Certificate, load_certificate
 
@@ -35,6 +38,7 @@ except ImportError:  # not available on every platform
 
 log = logging.getLogger("zmqchat.node")  # operators filter by this name
 
+FORWARDER_WAIT_S = scaled(1.5)
 ADDRESS_CHECK_S = 5.0  # how often an unlisted node checks that its host still has its address
 # Thresholds of the garbage collector. A connection has several hundred long-lived objects. With
 # Python's default of 700, scanning them took a fifth of the connection setup time, and frequent
@@ -53,7 +57,8 @@ def run(
     insecure: bool = False,
     wait_for_db: bool = False,
     is_unlisted: bool = False,
-    on_start: Callable[[], None] | None = None,
+    on_start: Callable[[Store], Awaitable[None]] | None = None,
+    watched_file: WatchedFile | None = None,
 ) -> None:
     """Run a node until SIGTERM or SIGINT; raise `ConfigError` or `StartError` if it cannot start.
 
@@ -67,7 +72,14 @@ def run(
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     with asyncio.Runner(loop_factory=new_event_loop) as runner:
         runner.run(
-            _run(config, node, wait_for_db=wait_for_db, is_unlisted=is_unlisted, on_start=on_start)
+            _run(
+                config,
+                node,
+                wait_for_db=wait_for_db,
+                is_unlisted=is_unlisted,
+                on_start=on_start,
+                watched_file=watched_file,
+            )
         )
 
 
@@ -77,7 +89,8 @@ async def _run(
     *,
     wait_for_db: bool = False,
     is_unlisted: bool = False,
-    on_start: Callable[[], None] | None = None,
+    on_start: Callable[[Store], Awaitable[None]] | None = None,
+    watched_file: WatchedFile | None = None,
 ) -> None:
     stop = asyncio.Event()  # set by a signal, or by `zmqchat drain`
     loop = asyncio.get_running_loop()
@@ -91,8 +104,11 @@ async def _run(
     def on_sighup() -> None:
         if install_sighup_handler().handle():
             stop.set()
-        elif certificate is not None:
+            return
+        if certificate is not None:
             certificate.reload()
+        if watched_file is not None:
+            loop.run_in_executor(None, watched_file.log_changes)
 
     certificate = load_certificate(config.tls)
     if config.acme.enabled:
@@ -101,7 +117,13 @@ async def _run(
         loop.add_signal_handler(number, on_signal)
     loop.add_signal_handler(signal.SIGHUP, on_sighup)
     run_once = functools.partial(
-        _run_incarnation, config, node, certificate, stop, is_unlisted=is_unlisted
+        _run_incarnation,
+        config,
+        node,
+        certificate,
+        stop,
+        is_unlisted=is_unlisted,
+        watched_file=watched_file,
     )
     watchdog_task = asyncio.ensure_future(_feed_watchdog(stop))
     try:
@@ -142,14 +164,21 @@ async def _run_incarnation(
     *,
     wait_for_db: bool,
     is_unlisted: bool,
-    on_start: Callable[[], None] | None = None,
+    on_start: Callable[[Store], Awaitable[None]] | None = None,
+    watched_file: WatchedFile | None = None,
 ) -> bool:
     """Run the node until it stops; return True if the reason is a new epoch of the database."""
     async with running(
-        config, node, certificate, stop, wait_for_db=wait_for_db, is_unlisted=is_unlisted
+        config,
+        node,
+        certificate,
+        stop,
+        wait_for_db=wait_for_db,
+        is_unlisted=is_unlisted,
+        watched_file=watched_file,
     ) as instance:
         if on_start:
-            on_start()
+            await on_start(instance.services.store)
         is_moved = await _serve(instance, config, node, is_unlisted=is_unlisted)
         if instance.services.store.outdated.is_set() and not stop.is_set():
             log.warning("%s; %s is restarting, its clients reload", following.OUTDATED, node.name)
@@ -177,7 +206,7 @@ async def _serve(instance: RunningNode, config: Config, node: Node, *, is_unlist
     services = instance.services
     events = (services.stopping, services.store.outdated, instance.failed, instance.replaced)
     exit_conditions = {asyncio.ensure_future(event.wait()) for event in events}
-    join_task = asyncio.ensure_future(instance.join())
+    join_task = asyncio.ensure_future(_join(instance))
     moved_task = asyncio.ensure_future(_wait_until_moved(config, node)) if is_unlisted else None
     if moved_task:
         exit_conditions.add(moved_task)
@@ -193,6 +222,14 @@ async def _serve(instance: RunningNode, config: Config, node: Node, *, is_unlist
     finally:
         for task in (*exit_conditions, join_task):
             task.cancel()
+
+
+async def _join(instance: RunningNode) -> None:
+    """A node without peers joins at once, but its ready line must not blame a working forwarder."""
+    deadline = asyncio.get_running_loop().time() + FORWARDER_WAIT_S
+    await instance.join()
+    while instance.lacks_forwarder and asyncio.get_running_loop().time() < deadline:  # noqa: ASYNC110
+        await asyncio.sleep(0.02)
 
 
 async def _wait_until_moved(config: Config, node: Node) -> Literal[True]:

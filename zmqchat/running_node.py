@@ -11,6 +11,7 @@ from zmqchat.chat.cases import snooze_job
 from zmqchat.chat.chat import Chat
 from zmqchat.cluster.cluster import Cluster
 from zmqchat.config import Config
+from zmqchat.config.changes import WatchedFile
 from zmqchat.errors import CloseCode
 from zmqchat.features.installed import DATA, FEATURES, ROUTES
 from zmqchat.jobs import Jobs
@@ -69,6 +70,7 @@ class RunningNode:
         stopping: asyncio.Event,
         *,
         has_timers: bool,
+        watched_file: WatchedFile | None,
     ) -> None:
         self.record = record
         self.jobs = Jobs(store.health.job_ended, has_timers=has_timers)
@@ -87,7 +89,7 @@ class RunningNode:
         limiter = Limiter(config.limits, proxies, asyncio.get_running_loop().time, max_connections)
         outbound = Outbound(settings, store, cluster, tokens, clock.now_ms, self.jobs)
         outbound.mailer.on_recorded = chat.delivery_reporter.publish
-        monitor = NodeMonitor(settings, store, clock, chat, bus, certificate)
+        monitor = NodeMonitor(settings, store, clock, chat, bus, certificate, watched_file)
         self.services = Services(
             settings=settings,
             store=store,
@@ -124,11 +126,16 @@ class RunningNode:
         return self.services.cluster.peers.replaced_by
 
     @property
+    def lacks_forwarder(self) -> bool:
+        return not (self._bus.endpoint or any(self._bus.forwarders_up))
+
+    @property
     def ready_line(self) -> str:
         """The line to print after startup; `zmqchat up` waits for it and parses the URL."""
         names = ", ".join(forwarder.name for forwarder in self.services.config.forwarders)
         mesh = self._bus.endpoint or f"through {names}"
-        return f"{self.record.name} ready: {self.record.url} mesh {mesh}"
+        state = " (not connected)" if self.lacks_forwarder else ""
+        return f"{self.record.name} ready: {self.record.url} mesh {mesh}{state}"
 
     async def start(self, listeners: list[socket.socket]) -> None:
         """Connect to the peers and start serving read-only requests."""

@@ -11,6 +11,7 @@ import yaml
 
 from tests.cli.runner import NODES, TWO_NODES
 from tests.support.processes import ANY_PORT, ZMQCHAT, Process
+from zmqchat import __version__
 from zmqchat.cli.common import ERROR, SUCCESS
 
 # -- forwarder ----------------------------------------------------------------------------------
@@ -31,15 +32,18 @@ def forwarder(tmp_path: Path) -> Iterator[Process]:
 def test_forwarder_exits_cleanly_on_signal(forwarder: Process, number: signal.Signals) -> None:
     forwarder.send(number)
     assert forwarder.wait() == SUCCESS
-    assert len(forwarder.output.splitlines()) == 1
+    _, version, stop = forwarder.output.splitlines()
+    assert f"forwarder runs zmqchat {__version__} with no mesh key" in version
+    assert stop.endswith("forwarder has stopped")
 
 
 @pytest.mark.parametrize("from_file", [False, True])
 def test_forwarder_reports_port_in_use(forwarder: Process, tmp_path: Path, from_file: bool) -> None:
     port, other = forwarder.expect(READY).groups()
     addresses = {"xsub": f"tcp://127.0.0.1:{port}", "xpub": f"tcp://127.0.0.1:{other}"}
-    file = {"forwarders": [{"name": "f1", **addresses}], "nodes": [{"name": "n1", "http": "a:1"}]}
-    (tmp_path / "nodes.yaml").write_text(yaml.safe_dump(file | {"mesh": {"topology": "forwarder"}}))
+    (tmp_path / "nodes.yaml").write_text(
+        yaml.safe_dump({"forwarders": [{"name": "f1", **addresses}]})
+    )
     flags = [] if from_file else ["--xsub", addresses["xsub"], "--xpub", addresses["xpub"]]
     with Process(tmp_path / "log", (*ZMQCHAT, "forwarder", *flags), cwd=tmp_path) as second:
         assert second.wait() == ERROR
@@ -62,6 +66,7 @@ def test_only_node_runs_without_options_until_stopped(
     (tmp_path / "nodes.yaml").write_text(NODES)
     with Process(tmp_path / "log", NODE, cwd=tmp_path) as node:
         node.expect(NODE_READY)
+        assert "for a link, run: zmqchat user link super_admin\n" in node.output
         node.send(number)
         assert node.wait() == SUCCESS
         assert "Traceback" not in node.output
@@ -99,3 +104,4 @@ def test_unusable_database_is_reported(tmp_path: Path, database: str) -> None:
         (line,) = node.output.splitlines()
     assert line.startswith("zmqchat: ")
     assert str(tmp_path / database) in line
+    assert ("its folder does not exist" in line) is database.startswith("no/")

@@ -80,7 +80,7 @@ def test_commands_name_the_missing_topology(run, monkeypatch):
     checked = run("config", "check")
     assert (checked.code, checked.err) == (SUCCESS, [f"warning: {warning}"])
     assert warning in run("doctor").out
-    monkeypatch.setattr(processes, "_run_forwarder", lambda *_: None)
+    monkeypatch.setattr(processes, "_run_forwarder", lambda *_, **__: None)
     monkeypatch.setattr(processes, "install_sighup_handler", lambda: None)
     started = run("forwarder")
     assert started.code == SUCCESS

@@ -7,21 +7,24 @@ import logging
 import os
 import signal
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 import click
 import msgspec
 
-from zmqchat import config
+from zmqchat import __version__, config
 from zmqchat.cli import config_file, container
 from zmqchat.cli.common import (
     DEFAULT_FILE,
     config_option,
     load_config,
 )
+from zmqchat.cli.first_steps import plan_first_steps
 from zmqchat.config import image
+from zmqchat.config.changes import WatchedFile
 from zmqchat.config.joining import find_join_warnings, host_node_name, wait_for_host
+from zmqchat.config.one_machine import find_one_machine_values
 from zmqchat.log import configure_logging
 from zmqchat.process import (
     exit_with_parent,
@@ -79,6 +82,8 @@ def node(
         cfg = load_config(file, warnings, sources=sources)
     else:
         cfg = config.default_config(standalone_address, warnings=warnings)
+    path = None if standalone_address else file or config_file.find_file()
+    watched_file = WatchedFile(path, cfg) if path and path.is_file() else None  # not a pipe
     name = name or os.environ.get(config.NODE_VARIABLE)  # may come from the `environment` file
     if cfg.join.enabled:
         name = name or host_node_name()
@@ -92,6 +97,7 @@ def node(
         if "nodes" not in sources:  # only the default node, which may never run
             cfg = msgspec.structs.replace(cfg, nodes=[])
         cfg, process = config.add_node(cfg, name, http=http, url=url, mesh=mesh)
+        warnings += [text for text in find_one_machine_values(cfg) if text not in warnings]
     elif url is not None or mesh is not None:
         raise click.UsageError("--url and --mesh require --http, for a node that is not listed")
     else:
@@ -99,7 +105,8 @@ def node(
             cfg = config.default_config(f"127.0.0.1:{config_file.DEFAULT_PORT}")
         process = config.find_node(cfg, name)
     _set_up_logging(cfg.log, process.name, warnings)
-    on_start = _watch_creation(cfg, None if standalone_address else file or config_file.find_file())
+    # The image and `zmqchat up` print a link themselves.
+    on_start = plan_first_steps(cfg, path, explains_sign_in=not is_image_node and parent is None)
     container.warn_if_unreachable(process)
     if is_image_node:
         container.log_first_steps(cfg)
@@ -118,16 +125,8 @@ def node(
         wait_for_db=wait_for_db,
         is_unlisted=is_joining,
         on_start=on_start,
+        watched_file=watched_file,
     )
-
-
-def _watch_creation(cfg: config.Config, file: Path | None) -> Callable[[], None] | None:
-    """If the SQLite file is missing, return a function that logs its creation."""
-    path = config.sqlite_path(cfg.database)
-    if path is None or os.path.exists(path):  # noqa: PTH110 - never raises
-        return None
-    log, source = logging.getLogger("zmqchat.config"), config_file.describe_source(file)
-    return lambda: log.info("created a new database, %s (%s)", path, source)
 
 
 def _add_joining_node(
@@ -178,7 +177,7 @@ def forwarder(
         ):
             if value:
                 raise click.UsageError(f"{option} requires --xsub; in a file, set {key}")
-        cfg = load_config(file, warnings, may_be_new=True)
+        cfg = load_config(file, warnings, may_be_new=True, may_lack_nodes=True)
         if not cfg.forwarders:
             raise click.UsageError(
                 "no forwarders are configured: pass --xsub and --xpub, or list one under"
@@ -199,7 +198,7 @@ def forwarder(
     exit_with_parent(parent)
     notify_while_starting()
     _set_up_logging(log, process.name, warnings)
-    _run_forwarder(process, keys)
+    _run_forwarder(process, keys, is_standalone=parent is None)
 
 
 def _set_up_logging(log: config.Log, name: str, config_warnings: Sequence[str]) -> None:
@@ -209,12 +208,15 @@ def _set_up_logging(log: config.Log, name: str, config_warnings: Sequence[str]) 
         logging.getLogger("zmqchat.config").warning("%s", warning)
 
 
-def _run_forwarder(process: config.Forwarder, keys: Sequence[str]) -> None:
+def _run_forwarder(process: config.Forwarder, keys: Sequence[str], *, is_standalone: bool) -> None:
+    """Under `zmqchat up`, the same terminal shows the nodes' lines, which say more."""
     from zmqchat.mesh.forwarder import ForwarderProxy
     from zmqchat.mesh.keys import Keys
+    from zmqchat.mesh.peer_log import PeerLog, log
 
     raise_file_limit()
-    proxy = ForwarderProxy(process.xsub, process.xpub, Keys(keys))
+    peer_log = PeerLog() if is_standalone else None
+    proxy = ForwarderProxy(process.xsub, process.xpub, Keys(keys), peer_log)
     proxy.bind()
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, lambda _number, _frame: proxy.stop())
@@ -225,7 +227,12 @@ def _run_forwarder(process: config.Forwarder, keys: Sequence[str]) -> None:
 
     signal.signal(signal.SIGHUP, on_sighup)
     click.echo(f"{process.name} ready: xsub {proxy.xsub} xpub {proxy.xpub}")
+    if is_standalone:
+        key = f"the mesh key {config.fingerprint(keys[0])}" if keys else "no mesh key"
+        log.info("%s runs zmqchat %s with %s; waiting for nodes", process.name, __version__, key)
     proxy.run()
+    if is_standalone:
+        log.info("%s has stopped", process.name)
 
 
 @click.command()

@@ -1,9 +1,9 @@
 """`doctor` compares a node's configuration with the file."""
 
-from types import SimpleNamespace
-
 import pytest
+from msgspec.structs import replace
 
+from tests.support.node_statuses import HEALTHY
 from zmqchat import __version__
 from zmqchat.cli.diagnosis.doctor import check_node_config
 from zmqchat.config import default_config, shared_hashes
@@ -15,7 +15,7 @@ from zmqchat.config import default_config, shared_hashes
 )
 def test_hashes_are_compared_only_within_one_version(version, text, has_advice):
     config = default_config("127.0.0.1:0")
-    status = SimpleNamespace(version=version, config=shared_hashes(config) | {"limits": "other"})
+    status = replace(HEALTHY, version=version, config=shared_hashes(config) | {"limits": "other"})
     (finding,) = check_node_config(config, "n1", status)
     assert text in finding.text
     assert bool(finding.advice) is has_advice

@@ -61,8 +61,11 @@ def test_a_running_node_does_not_hide_the_cause(run, tmp_path):
         forwarder(Path("nodes.yaml"), [], [], is_swapped=True),
         Process(tmp_path / "node.log", (*ZMQCHAT, "node"), cwd=tmp_path) as node,
     ):
-        node.expect("n1 ready: .*")
+        node.expect(r"n1 ready: \S+ mesh through f1 \(not connected\)")
+        text = run("doctor").out
         findings = json.loads(run("doctor", "--json").out)
     cause, effect = (one["advice"] for one in findings if "f1 " in one["text"])
     assert cause.startswith("swap its --xsub and --xpub")
     assert effect == "fix the forwarder, see above"
+    (error,) = (line for line in text.splitlines() if line.startswith("error"))
+    assert "f1 has xsub and xpub swapped" in error

@@ -29,12 +29,16 @@ def test_nodes_reach_each_other_only_through_the_forwarder(tmp_path, tmp_path_fa
     with manual.start(start_forwarder, elsewhere) as forwarder:
         forwarder.expect("forwarder ready.*")
         with manual.start(start_n1) as n1, manual.start(start_n2) as n2:
-            n1.expect("n1 ready.*")
-            n2.expect("n2 ready.*")
+            n1.expect(f"n1 ready.* {manual.quote(PAGE, 'mesh through')}")
+            n2.expect(f"n2 ready.* {manual.quote(PAGE, 'mesh through')}")
+            forwarder.expect(f".* {manual.quote(PAGE, '127.0.0.1 is connected')}")
             wait_for_peers("1/1")
             forwarder.send(signal.SIGINT)
             assert forwarder.wait() == 0
             wait_for_peers("0/1")
+            problems = [line for line in manual.run(status).splitlines() if line.startswith("! ")]
+            lasting = [line for line in problems if " is slow: " not in line]
+            assert lasting == ["! forwarder f1 is not connected to n1, n2"]
             with manual.start(start_forwarder, elsewhere):
                 wait_for_peers("1/1")
     assert list(elsewhere.iterdir()) == []

@@ -4,30 +4,9 @@ from __future__ import annotations
 
 import msgspec
 
+from tests.support.node_statuses import HEALTHY
 from zmqchat.web.monitoring.cluster_status import find_problems
 from zmqchat.web.monitoring.health_report import ServiceHealth
-from zmqchat.web.monitoring.node_status import NodeStatus
-
-HEALTHY = NodeStatus(
-    version="1",
-    state="up",
-    config={},
-    customers=0,
-    agents=0,
-    memory_bytes=None,
-    cpu=0,
-    loop_lag=0,
-    commit_p95=None,
-    delivery_p95=None,
-    messages_per_second=0,
-    writes_waiting=0,
-    peer_health={},
-    forwarders={},
-    database=None,
-    clock_behind=0,
-    open_files=None,
-    file_limit=1,
-)
 
 
 def test_external_problems_are_reported() -> None:

@@ -51,6 +51,7 @@ class Finding(msgspec.Struct, frozen=True):
     subject: str  # the area checked, such as "database"
     text: str
     advice: str = ""
+    cause: str = ""  # the text of another finding that explains this one
 
 
 def ok_finding(subject: str, text: str) -> Finding:
@@ -215,6 +216,14 @@ def check_database(cfg: config.Config) -> Iterator[Finding]:
 
     try:
         overview = inspect_database(cfg.database)
+        if not (overview.is_current or dialect_from_url(cfg.database).exists()):
+            advice = (
+                "if no node has run yet, start one, which creates it. Otherwise correct its path in"
+                " nodes.yaml; if the file was deleted, leave the nodes running, and see"
+                " docs/operators/troubleshooting.md"
+            )
+            yield error_finding("database", f"{overview.database} does not exist yet", advice)
+            return
         if not overview.is_current:
             state, advice = "missing or outdated", "run zmqchat db migrate"
             if overview.schema is SchemaState.NEWER:
@@ -361,7 +370,10 @@ def check_forwarders(cfg: config.Config) -> Iterator[Finding]:
                 text = (
                     f"{forwarder.name} is not responding at {endpoint}: {error.strerror or error}"
                 )
-                advice = f"start or restart it: zmqchat forwarder --name {forwarder.name}"
+                advice = (
+                    f"start or restart it: zmqchat forwarder --name {forwarder.name}; if it is"
+                    " running, compare its ready line with this address, and check the firewall"
+                )
                 yield error_finding("forwarder", text, advice)
                 break
         else:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
+from msgspec.structs import replace
 
 from zmqchat import __version__, config
 from zmqchat.cli.common import DEFAULT_FILE, ERROR, SUCCESS, config_option, load_config, write_json
@@ -25,15 +26,19 @@ from zmqchat.cli.diagnosis.checks import (
     ok_finding,
     warning_finding,
 )
+from zmqchat.cli.diagnosis.finding_causes import NOT_READY, UNAPPLIED, link_causes
 from zmqchat.cli.diagnosis.image_checks import check_image_defaults
 from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
-from zmqchat.cli.diagnosis.ops import fetch_status
+from zmqchat.cli.diagnosis.ops import fetch_status, summarize_effects
 from zmqchat.cli.diagnosis.service_checks import check_services
 from zmqchat.cli.server.layout import ServerLayout
+from zmqchat.config.changes import describe_changes
 from zmqchat.config.image import lacks_url
+from zmqchat.config.one_machine import GUIDE
 from zmqchat.errors import ConfigError
 
 if TYPE_CHECKING:
+    from zmqchat.web.monitoring.cluster_status import ClusterStatus
     from zmqchat.web.monitoring.node_status import NodeStatus
 
 MIN_FILE_LIMIT = 4096  # below this, file descriptors are the first resource to run out
@@ -54,14 +59,20 @@ def doctor(file: Path | None, json: bool) -> int:
         write_json(findings)
     else:
         for finding in findings:
-            verdict = click.style(f"{finding.verdict.name.lower():8}", _COLOURS[finding.verdict])
-            click.echo(f"{verdict} {_format_finding(finding)}")
+            if not finding.cause:
+                _print_finding(finding, [one for one in findings if one.cause == finding.text])
     return ERROR if any(finding.verdict is Verdict.ERROR for finding in findings) else SUCCESS
 
 
-def _format_finding(finding: Finding) -> str:
-    advice = f"\n{'':9}-> {finding.advice}" if finding.advice else ""
-    return f"{finding.subject}: {finding.text}{advice}"
+def _print_finding(finding: Finding, effects: Sequence[Finding]) -> None:
+    has_error = any(one.verdict is Verdict.ERROR for one in effects)
+    verdict = Verdict.ERROR if has_error else finding.verdict
+    label = click.style(f"{verdict.name.lower():8}", _COLOURS[verdict])
+    click.echo(f"{label} {finding.subject}: {finding.text}")
+    if effects:
+        click.echo(f"{'':9}{summarize_effects([one.text for one in effects])}")
+    if finding.advice:
+        click.echo(f"{'':9}-> {finding.advice}")
 
 
 def run_checks(file: Path | None) -> list[Finding]:
@@ -70,7 +81,7 @@ def run_checks(file: Path | None) -> list[Finding]:
 
     warnings: list[str] = []
     try:
-        cfg = load_config(file, warnings)
+        cfg = load_config(file, warnings, may_lack_nodes=True)
     except ConfigError as error:
         advice = "correct it; zmqchat config default describes every key"
         return [error_finding("configuration", line, advice) for line in str(error).splitlines()]
@@ -84,6 +95,9 @@ def run_checks(file: Path | None) -> list[Finding]:
     findings += checks.check_messengers(cfg)
     file = file or find_file() or DEFAULT_FILE
     findings += checks.check_secrets(cfg, file)
+    if cfg.is_only_for_forwarders:
+        mesh = replace(cfg.mesh, topology="forwarder")
+        return [*findings, *checks.check_forwarders(replace(cfg, mesh=mesh))]
     findings += checks.check_store_client(cfg)
     findings += checks.check_certificate_file(cfg)
     findings += checks.check_database(cfg)
@@ -96,16 +110,20 @@ def run_checks(file: Path | None) -> list[Finding]:
     findings += check_moved_files(cfg)
     findings += check_offsite_bucket(cfg, server if is_server else None)
     services = check_services(cfg)
-    findings += list(_check_nodes(cfg, findings, services))
+    cluster = fetch_status(cfg)
+    findings += list(_check_nodes(cfg, cluster, findings, services))
     findings += services.values()
-    return findings
+    return link_causes(findings, cluster)
 
 
 # -- nodes --------------------------------------------------------------------------------------
 
 
 def _check_nodes(
-    cfg: config.Config, findings: list[Finding], services: Mapping[str, Finding]
+    cfg: config.Config,
+    cluster: ClusterStatus,
+    findings: list[Finding],
+    services: Mapping[str, Finding],
 ) -> Iterator[Finding]:
     """Report the problems that `zmqchat status` finds, with advice, and check each node.
 
@@ -114,9 +132,7 @@ def _check_nodes(
     from zmqchat.store.db.dialects.sqlite_rescue import ADVICE, REPLACED
     from zmqchat.web.monitoring.cluster_status import ProblemKind
     from zmqchat.web.monitoring.health_report import DISK_NAME
-    from zmqchat.web.monitoring.node_client import RequestFailure
 
-    cluster = fetch_status(cfg)
     names = {node.name for node in cluster.nodes}
     running = {node.name: node.status for node in cluster.nodes if node.status is not None}
     advice_by_kind = _ADVICE
@@ -127,7 +143,7 @@ def _check_nodes(
         if any(one.verdict is Verdict.ERROR for one in forwarders):
             advice_by_kind = _ADVICE | _BROKEN_FORWARDER_ADVICE
     for problem in cluster.problems:
-        if problem.kind is ProblemKind.DATABASE and REPLACED in problem.detail:
+        if REPLACED in problem.detail:
             yield error_finding("database", problem.text, ADVICE)
             continue
         if problem.kind is ProblemKind.DATABASE and problem.subject not in names:
@@ -144,9 +160,7 @@ def _check_nodes(
         if service is not None and service.verdict is not Verdict.OK:
             continue
         make_finding = error_finding if problem.kind in _ERROR_KINDS else warning_finding
-        # The kernel still accepts connections for a hung process, so its requests time out.
-        is_hung = problem.reason == RequestFailure.TIMEOUT
-        advice = _HANG_ADVICE if is_hung else advice_by_kind[problem.kind]
+        advice = _ADVICE_BY_REASON.get(problem.reason or "") or advice_by_kind[problem.kind]
         yield make_finding("cluster", problem.text, advice.format(problem.subject))
     for name, status in running.items():
         yield from _check_node(cfg, name, status)
@@ -195,10 +209,16 @@ _ERROR_KINDS = frozenset(
         "setting",
     }
 )
-_HANG_ADVICE = (
-    "check its machine and network. If the process is hung, zmqchat up and systemd restart it"
-    " after 20 s. Otherwise, end it with kill -9 and run: zmqchat node --name {}"
-)
+_ADVICE_BY_REASON = {  # by `RequestFailure`
+    # The kernel still accepts connections for a hung process, so its requests time out.
+    "timeout": "check its machine and network. If the process is hung, zmqchat up and systemd"
+    " restart it after 20 s. Otherwise, end it with kill -9 and run: zmqchat node --name {}",
+    "other_database": "compare the key database in zmqchat config show on both machines, then"
+    f" restart {{}}. Machines cannot share an SQLite file; see {GUIDE}",
+    "unregistered": "run zmqchat db status on the machine of {}, and check its network",
+    "loopback_mesh": "set each node's mesh to its machine's address in the network, then restart"
+    f" the nodes; see {GUIDE}",
+}
 _BROKEN_FORWARDER_ADVICE = dict.fromkeys(("forwarder", "unheard"), "fix the forwarder, see above")
 _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "database": "run zmqchat db status on the node's machine; messages are queued for the database",
@@ -206,7 +226,8 @@ _ADVICE = {  # {} is the name of the node, forwarder or webhook
     " if it is running, check its log and whether its url or internal_url is reachable",
     "refused": "upgrade the node if it is outdated; all nodes must have the same ZMQCHAT_SECRET",
     "forwarder": "check those nodes' mesh keys, their entry for {}, and the firewall",
-    "unheard": "check the mesh keys, and check that the node can reach the mesh endpoints",
+    "unheard": "check that the nodes reach each other's mesh port through the firewall, and that"
+    " they have the same mesh keys, if any",
     "twice": "give every node a unique name: zmqchat node --name; only one machine may run {}",
     "stranger": "give the copy its own forwarder, cluster name and mesh key; if there is no copy,"
     " check that the named node reaches the database and the mesh",
@@ -230,7 +251,7 @@ _ADVICE = {  # {} is the name of the node, forwarder or webhook
 
 def _check_node(cfg: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
     if status.state == "up" and not status.is_ready:
-        text = f"{name} is not ready, /readyz returns 503: {status.database}"
+        text = f"{name} {NOT_READY}{status.database}"
         yield error_finding(
             "node", text, "proxies will not route clients to it; see above for the cause"
         )
@@ -250,17 +271,20 @@ def _check_node(cfg: config.Config, name: str, status: NodeStatus) -> Iterator[F
 
 
 def check_node_config(cfg: config.Config, name: str, status: NodeStatus) -> Iterator[Finding]:
-    """Compare a node's configuration with the file. Another version may hash it differently."""
-    if status.version != __version__:
+    """Compare a node's configuration with its own file, and with this command's file."""
+    differing: list[str] = []
+    if status.version == __version__:
+        hashes = config.shared_hashes(cfg)
+        differing = sorted(key for key in hashes if status.config.get(key) != hashes[key])
+    else:  # another version may hash it differently
         text = f"{name}: not compared, since it runs {status.version} and this is {__version__}"
         yield ok_finding("configuration", text)
-        return
-    local_hashes = config.shared_hashes(cfg)
-    if changed_keys := sorted(
-        key for key in local_hashes if status.config.get(key) != local_hashes[key]
-    ):
-        text = f"{name} is running with a different configuration: {', '.join(changed_keys)}"
-        yield warning_finding("configuration", text, "restart the node to apply nodes.yaml")
+    advice = "restart the node to apply nodes.yaml"
+    if status.is_file_invalid:
+        text = f"the configuration file of {name} {describe_changes([], is_invalid=True)}"
+        yield warning_finding("configuration", text, "run zmqchat config check on its machine")
+    if sections := sorted({*differing, *status.changed_sections}):
+        yield warning_finding("configuration", f"{name} {UNAPPLIED}{', '.join(sections)}", advice)
 
 
 def _check_file_limit(name: str, open_files: int, limit: int) -> Finding:

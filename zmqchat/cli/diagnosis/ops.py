@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import collections
 import datetime
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import TYPE_CHECKING
 
 import click
@@ -28,6 +29,7 @@ from zmqchat.cli.diagnosis.nodes import (
     query_nodes,
 )
 from zmqchat.cli.diagnosis.service_checks import read_health
+from zmqchat.config.changes import describe_changes
 from zmqchat.config.joining import host_node_name
 from zmqchat.errors import StartError
 from zmqchat.process import describe_build
@@ -67,12 +69,19 @@ def status(cfg: config.Config, watch: bool, json: bool) -> int:
 
 def fetch_status(cfg: config.Config) -> ClusterStatus:
     """Query the status of all nodes."""
+    from zmqchat.web.monitoring.causes import with_causes
+
+    return with_causes(_collect_status(cfg))
+
+
+def _collect_status(cfg: config.Config) -> ClusterStatus:
     import asyncio
 
+    from zmqchat.cli.diagnosis.addresses import explain_addresses
     from zmqchat.web.monitoring.cluster_status import ClusterProblem, ProblemKind, collect_status
     from zmqchat.web.monitoring.node_client import RequestFailure
 
-    nodes, auth_header, problem = find_targets(cfg)
+    nodes, auth_header, problem = targets = find_targets(cfg)
     has_hold = not problem and _has_restore_hold(cfg)
     cluster = asyncio.run(
         collect_status(
@@ -89,7 +98,7 @@ def fetch_status(cfg: config.Config) -> ClusterStatus:
         )
         return msgspec.structs.replace(cluster, problems=[idle, *cluster.problems])
     if not problem:
-        return cluster
+        return explain_addresses(cfg, targets, cluster)
     cluster = explain_unlocated(cfg, cluster)
     if any(one.reason == RequestFailure.UNAUTHENTICATED for one in cluster.problems):
         problem += missing_secret_hint()
@@ -112,9 +121,14 @@ def _print_status(cluster: ClusterStatus) -> None:
     from zmqchat.web.monitoring.cluster_status import ProblemKind
 
     for problem in cluster.problems:
-        click.secho(f"! {problem.text}", fg="red", bold=True)
+        if not problem.cause:
+            click.secho(f"! {problem.text}", fg="red", bold=True)
+            if effects := [one.text for one in cluster.problems if one.cause == problem.text]:
+                click.echo(f"  {summarize_effects(effects)}")
     if not cluster.problems:
         click.secho(f"{cluster.cluster}: no problems", fg="green")
+    for note in _list_notes(cluster):
+        click.echo(f"note: {note}")
     unresponsive = {
         problem.subject
         for problem in cluster.problems
@@ -150,6 +164,22 @@ def _print_status(cluster: ClusterStatus) -> None:
             ("forwarder", "connected to"),
             [(name, ", ".join(nodes) or "no node") for name, nodes in forwarders.items()],
         )
+
+
+def summarize_effects(texts: Sequence[str]) -> str:
+    return f"also: {texts[0]}" + (f" (and {len(texts) - 1} more)" if texts[1:] else "")
+
+
+def _list_notes(cluster: ClusterStatus) -> Iterator[str]:
+    nodes_by_change = collections.defaultdict[tuple[str, bool], list[str]](list)
+    for report in cluster.nodes:
+        if node := report.status:
+            change = describe_changes(node.changed_sections, is_invalid=node.is_file_invalid)
+            nodes_by_change[change, node.is_file_invalid].append(report.name)
+    for (change, is_invalid), names in nodes_by_change.items():
+        advice = "run zmqchat config check there" if is_invalid else "restart to apply it"
+        if change:
+            yield f"the configuration file of {', '.join(names)} {change}; {advice}"
 
 
 def _status_row(report: NodeReport, unresponsive: Collection[str]) -> Sequence[str]:

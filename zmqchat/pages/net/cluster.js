@@ -36,6 +36,7 @@
  * @property {string} subject a node or forwarder
  * @property {string} detail
  * @property {string} text a complete description, in English
+ * @property {string | null} [cause] the text of another problem that explains this one
  *
  * @typedef {object} ClusterStatus
  * @property {ClusterProblem[]} troubles (API field name) the problems, most severe first

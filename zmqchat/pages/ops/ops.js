@@ -72,8 +72,8 @@ const otherNodesNotice = byId("elsewhere", HTMLElement);
 const filter = byId("find", HTMLInputElement);
 const problemList = new KeyedList(byId("troubles", HTMLElement), {
   getKey: (/** @type {ClusterProblem} */ { kind, subject }) => `${kind} ${subject}`,
-  make: () => make("li"),
-  update: (row, problem) => setText(row, describeProblem(problem)),
+  make: () => make("li", "", make("span"), make("small")),
+  update: updateProblem,
 });
 const nodeTable = new KeyedList(byId("nodes", HTMLElement), {
   getKey: (/** @type {NodeReport} */ { name }) => name,
@@ -154,7 +154,7 @@ function render() {
   byId("ops", HTMLElement).hidden = false;
   const { nodes: reports, troubles: problems } = status;
   const statuses = reports.flatMap((node) => (node.status === null ? [] : [node.status]));
-  problemList.show(problems);
+  problemList.show(problems.filter(({ cause }) => !cause));
   byId("well", HTMLElement).hidden = problems.length > 0; // the "no problems" message
   const customers = statuses.reduce((total, status) => total + status.customers, 0);
   byId("totals", HTMLElement).replaceChildren(
@@ -331,6 +331,17 @@ async function confirmAndRun(question, confirmLabel, action) {
   } catch (error) {
     setText(resultLabel, describeError(error));
   }
+}
+
+/**
+ * @param {HTMLElement} row
+ * @param {ClusterProblem} problem
+ */
+function updateProblem(row, problem) {
+  const [first, ...others] = (status?.troubles ?? []).filter(({ cause }) => cause === problem.text);
+  const [title, effects] = row.querySelectorAll("span, small");
+  setText(title, describeProblem(problem));
+  setText(effects, first ? describeProblem(first) + (others.length ? ` (+${others.length})` : "") : "");
 }
 
 /** @param {ClusterProblem} problem */

@@ -23,6 +23,11 @@ def has_happened(transactions: Transactions) -> bool:
     return True
 
 
+def is_known(database: Database) -> bool:
+    """Like `has_happened`, without storing the result."""
+    return bool(key_values.get(database, _KEY)) or _has_evidence(database)
+
+
 def record(database: Database) -> None:
     """Store an admin's sign-in, in an open transaction."""
     key_values.put(database, _KEY, "yes")

@@ -18,6 +18,7 @@ from zmqchat.store.db.transactions import OPERATOR
 from zmqchat.timeouts import scaled
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.monitoring import cluster_status
+from zmqchat.web.monitoring.causes import with_causes
 from zmqchat.web.monitoring.node_client import NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
 from zmqchat.web.rest.handler import check_user_name
@@ -128,16 +129,16 @@ class ClusterStatusHandler(OpsHandler):
         urgency=Urgency.CHAT,
     )
     async def get(self) -> None:
-        config = self.services.config
-        self.respond(
-            await cluster_status.collect_status(
-                config,
-                self.live_nodes(),
-                self.make_token(),
-                timeout_s=NODE_TIMEOUT_S,
-                read_services=lambda: self.services.monitor.health.report.health,
-            )
+        monitor = self.services.monitor
+        cluster = await cluster_status.collect_status(
+            self.services.config,
+            self.live_nodes(),
+            self.make_token(),
+            timeout_s=NODE_TIMEOUT_S,
+            listed=(await monitor.read_file()).node_names,  # as the commands see it
+            read_services=lambda: monitor.health.report.health,
         )
+        self.respond(with_causes(cluster))
 
 
 class NodeSessionsHandler(OpsHandler):

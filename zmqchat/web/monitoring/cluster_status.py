@@ -98,6 +98,7 @@ class ClusterProblem(msgspec.Struct, frozen=True):
     detail: str
     text: str
     reason: str | None = None  # why the request to the node failed; see `RequestFailure`
+    cause: str | None = None  # the text of another problem that explains this one
 
     @classmethod
     def create(cls, kind: ProblemKind, subject: str, detail: str) -> ClusterProblem:
@@ -129,20 +130,22 @@ async def collect_status(
     authorization: str,
     *,
     timeout_s: float = TIMEOUT_S,
+    listed: Iterable[str] | None = None,
     restore_hold: bool = False,
     read_services: Callable[[], Iterable[ServiceHealth]] = tuple,
 ) -> ClusterStatus:
     """Request the status of each node in ``nodes``.
 
-    Configured nodes that are missing from ``nodes`` are reported as not running. If
-    ``restore_hold`` is true, an unconfirmed restore is listed even if no node reports it.
-    ``read_services`` supplies the health of outside services if no node does.
+    The ``listed`` nodes, by default those of ``config``, are reported as not running if ``nodes``
+    lacks them. If ``restore_hold`` is true, an unconfirmed restore is listed even if no node
+    reports it. ``read_services`` supplies the health of outside services if no node does.
     """
     responses = await request_all(nodes, PATH, authorization, timeout_s=timeout_s, tls=config.tls)
     responses = _discard_ambiguous(responses)
     reports = sorted(map(_make_report, responses), key=lambda report: report.name)
     problems = [_request_problem(response) for response in responses if response.problem]
-    missing = {node.name for node in config.nodes} - {report.name for report in reports}
+    listed = (node.name for node in config.nodes) if listed is None else listed
+    missing = set(listed) - {report.name for report in reports}
     problems += [
         ClusterProblem(ProblemKind.NOT_RESPONDING, name, "not running", f"{name} is not running")
         for name in missing

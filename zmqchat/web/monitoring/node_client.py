@@ -29,12 +29,15 @@ TARGET_HEADER = "X-Zmqchat-Target"  # the name of the node that a request is mea
 
 
 class RequestFailure(enum.StrEnum):
-    """The reasons for a failed request that get advice of their own."""
+    """The reasons for not reaching a node that get advice of their own."""
 
     TIMEOUT = "timeout"
     UNREACHABLE = "unreachable"
     WRONG_NODE = "wrong_node"  # the address leads to another node
     UNAUTHENTICATED = "unauthenticated"
+    OTHER_DATABASE = "other_database"
+    UNREGISTERED = "unregistered"  # it runs, but cannot write to its database
+    LOOPBACK_MESH = "loopback_mesh"  # it announces an endpoint that only its own machine reaches
 
 
 class NodeResponse(NamedTuple):

@@ -16,6 +16,7 @@ from prometheus_client import Histogram, ProcessCollector
 from zmqchat import __version__
 from zmqchat.chat.chat import Chat
 from zmqchat.config import shared_hashes
+from zmqchat.config.changes import FileState, WatchedFile
 from zmqchat.config.site_hours import is_open
 from zmqchat.errors import StoreUnavailable
 from zmqchat.mesh.bus import Bus
@@ -88,6 +89,8 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     secret_changed_at: int | None = None  # when the cluster secret was replaced without a rotation
     node_urls: dict[str, str] = {}  # the known nodes, for commands while the database is down
     strangers: str = ""  # the nodes whose frames it ignores, with the likely cause
+    changed_sections: list[str] = []  # of its nodes.yaml, since it started
+    is_file_invalid: bool = False  # it could not start with that file now
 
 
 class _Sample(NamedTuple):
@@ -111,6 +114,7 @@ class NodeMonitor:
         chat: Chat,
         bus: Bus,
         certificate: Certificate | None = None,
+        watched_file: WatchedFile | None = None,
     ) -> None:
         config, own = settings.file_config, chat.cluster.peers.own
         self.last_checks: dict[str, str | None] = {}  # the last result of `run_checks`
@@ -121,6 +125,7 @@ class NodeMonitor:
         self._forwarder_monitor = ForwarderMonitor()
         self._clock_jumps = ClockJumpDetector()
         self._certificate = certificate
+        self._watched_file = watched_file
         self._settings = settings
         self._store = store
         self._clock = clock
@@ -187,7 +192,8 @@ class NodeMonitor:
         chat, cluster, now = self._chat, self._chat.cluster, self._take_sample()
         recent, oldest = self._samples[-min(RATE_WINDOW_S, len(self._samples))], self._samples[0]
         elapsed = max(now.taken_at - recent.taken_at, TICK_S)
-        problems, duplicate_instance, _ = await asyncio.gather(
+        file, problems, duplicate_instance, _ = await asyncio.gather(
+            self.read_file(),
             self._database_problems(DATABASE_TIMEOUT_S),
             self._find_duplicate_instance(),
             self.health.refresh(DATABASE_TIMEOUT_S),
@@ -235,7 +241,15 @@ class NodeMonitor:
             secret_changed_at=report.secret_changed_at,
             node_urls={r.name: r.internal_url or r.url for r in cluster.peers.live_records()},
             strangers=cluster.describe_strangers(),
+            changed_sections=file.changed_sections,
+            is_file_invalid=file.is_invalid,
         )
+
+    async def read_file(self) -> FileState:
+        """Compare nodes.yaml with the configuration that the node started with."""
+        if self._watched_file is None:
+            return FileState([node.name for node in self._settings.file_config.nodes], [])
+        return await asyncio.to_thread(self._watched_file.read_state)
 
     async def _find_duplicate_instance(self) -> str:
         own = self._chat.cluster.peers.own
