@@ -25,6 +25,11 @@ def require_server_setup():
         pytest.skip("needs root, and a checkout that other accounts can read")
 
 
+def test_guide_puts_two_nodes_on_two_machines(tmp_path):
+    require_program("openssl")
+    run_isolated(tmp_path, "tests.system.hosts.two_machines")
+
+
 def test_guide_leads_from_one_machine_to_three(tmp_path):
     require_server_setup()
     run_isolated(tmp_path, "tests.system.hosts.guide")
