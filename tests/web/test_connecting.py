@@ -10,6 +10,7 @@ from typing import Any
 from unittest import mock
 
 import pytest
+from tornado.websocket import websocket_connect
 
 from tests.support.accounts import PASSWORD, address_for, ask, connected_at
 from tests.support.client import DESK, V1, OriginalClient, V1Client, socket_address, until
@@ -18,7 +19,7 @@ from tests.web.one_node import GENEROUS, one_node
 from tests.web.raw_sockets import raw_connection
 from tests.web.world import world
 from zmqchat.chat.sessions.hub import MAX_OUTBOX_EVENTS
-from zmqchat.config import SessionRules
+from zmqchat.config import Auth, SessionRules
 from zmqchat.errors import CloseCode
 from zmqchat.protocol.client_events import PROOF_PREFIX, Key, Role
 from zmqchat.running_node import RunningNode
@@ -213,3 +214,12 @@ async def test_slow_recheck_does_not_close_an_unblocked_customer(tmp_path: Path)
         assert chat.hub.customers == ["u1"]
         for client in (desk, customer):
             await client.close()
+
+
+async def test_socket_without_a_ticket_is_told_where_to_get_one(tmp_path: Path) -> None:
+    async with one_node(tmp_path, auth=Auth(mode="accounts")) as node:
+        socket = await websocket_connect(socket_address(node.record.url, "u1"))
+        assert await socket.read_message() is None
+        socket.close()
+    assert socket.close_code == CloseCode.SIGN_IN_AGAIN
+    assert socket.close_reason.startswith("invalid or expired ticket; use getWebSocketAddress")

@@ -50,7 +50,8 @@ test("a visible page gives up a silent socket within ten seconds", async (contex
 test("bad input is refused with a code", async () => {
   const { tab } = await chatting();
   const { send, rate, stop } = tab.client;
-  assert.throws(() => new exported.Client({ url: "chat.test" }), { code: "bad_argument" });
+  const noScheme = { code: "bad_argument", message: /add http:\/\// };
+  assert.throws(() => new exported.Client({ url: "localhost:8001" }), noScheme);
   assert.throws(() => send(" "), { code: "empty_message" });
   assert.throws(() => send("é".repeat(32_769)), { code: "message_too_large" });
   assert.throws(() => send("a", { file: "a.png" }), { code: "bad_argument" });

@@ -39,7 +39,7 @@ const MAX_TEAM_LENGTH = 64;
 export function checkOptions(options) {
   const urls = [options?.url].flat();
   const areUrls = urls.length > 0 && urls.every((url) => /^https?:\/\/[^/\s?#]+\/?$/i.test(url));
-  expect(areUrls, "url", "an address without a path, such as https://chat.example.com");
+  expect(areUrls, "url", "an address without a path; add http:// or https:// if it is missing");
   expect(["function", "undefined"].includes(typeof options.getToken), "getToken", "a function");
   checkNames(options, ["url", "site", "name", "getToken", "storage"]);
   return urls;
