@@ -135,8 +135,10 @@ VALUES: dict[ValueFormat, tuple[str, dict[str, str]]] = {
 # URLs and e-mail addresses, options, variables, paths of a URL, commands and paths of keys.
 _CODE = re.compile(
     r"\S+://\S*[\w\]]|https?://|\S+@[\w.]+\w|--[a-z]+|ZMQCHAT_\w+|(?<!\S)/[a-z/]+|\[::\]|(?<= )\*"
-    r"|\bzmqchat [a-z]+|(?<![\w./-])[a-z]+\.(?:(?:mode|topology) [a-z]+|[a-z_]+)(?![\w/-]|\.\w)"
+    r"|\bzmqchat (?:model download|[a-z]+(?:-[a-z]+)*)"
+    r"|(?<![\w./-])[a-z]+\.(?:(?:mode|topology) [a-z]+|[a-z_]+)(?![\w/-]|\.\w)"
 )
+_QUOTED = re.compile(r"(?<!\w)'`?([\w.]+)`?'(?!\w)")  # a value, as descriptions quote it
 _PAGE = re.compile(r"docs/(\w+/([\w-]+\.md))")
 
 
@@ -233,9 +235,11 @@ def _default(key: KeySpec) -> str:
 
 def _description(key: KeySpec) -> str:
     """Return the meaning of a key with code in backticks and links to other pages."""
-    description = _markdown(key.description.replace("``", "`"))
+    description = _QUOTED.sub(r"`\1`", _markdown(key.description.replace("``", "`")))
     for option in get_args(key.value_type) if get_origin(key.value_type) is Literal else ():
-        description = re.sub(rf"(?<![\w`.]){option}(?![\w`])", f"`{option}`", description, count=1)
+        if option != "all" and f"`{option}`" not in description:  # a bare "all" is plain English
+            word = rf"(?<![\w`.]){option}(?![\w`])"
+            description = re.sub(word, f"`{option}`", description, count=1)
     return description
 
 
