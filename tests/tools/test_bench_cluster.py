@@ -1,5 +1,6 @@
 """The arithmetic of scripts/bench-cluster, and a tiny run."""
 
+import json
 import subprocess
 import sys
 from collections import defaultdict
@@ -25,7 +26,8 @@ def test_the_idle_cost_is_subtracted_but_an_untouched_desks_polls_count():
     names += ("desk_requests", "desk_bytes", "untouched_requests")
     idle = dict.fromkeys(names, 200) | {"seconds": 20}
     used = dict.fromkeys(names, 500) | {"seconds": 10}
-    costs = net_costs(used, idle, units=4)
+    costs = net_costs(used, idle, units=4, nodes=2)
+    assert (costs["total_cpu_ms_each"], costs["cpu_ms_each_per_node"]) == (200, 50)
     assert (costs["cpu_ms_each"], costs["idle_cores"]) == (100, 0.01)
     assert costs["untouched_requests_each"] == 125
 
@@ -57,7 +59,15 @@ def test_unfinished_work_counts_with_its_time_so_far():
     ]
     figures = summarize(records, start=100, window_s=20, end=160)
     assert (figures["held"], figures["delivery_p95_s"]) == (1, 59)
-    assert (figures["caught_up_s"], figures["new_chats_percent"]) == (60, 50)
+    assert (figures["gap_max_s"], figures["new_chats_percent"]) == (59, 50)
+
+
+@pytest.mark.parametrize(("is_silent", "expected"), [(False, (2, 3)), (True, (7, 8))])
+def test_a_gap_begins_with_the_disconnect_unless_the_node_is_silent(is_silent, expected):
+    times = ((103, 106), (105, 107), (107, 108))
+    records = [{"kind": "catch_up", "at": at, "end": end, "user": at} for at, end in times]
+    figures = summarize(records, start=100, window_s=20, end=160, is_silent=is_silent)
+    assert (figures["gap_p50_s"], figures["gap_max_s"]) == expected
 
 
 def test_the_calm_after_a_storm_does_not_improve_its_figures():
@@ -102,6 +112,7 @@ def test_sizing_adds_the_conversations_to_the_idle_cost():
         ("sparse", "1 per second"),
         ("shared", "per open desk"),
         ("teams", "6 agents against 4"),
+        ("installations", "teams_mariadb"),
         ("notes", "statements per note"),
         ("messages", "CPU ms per message"),
         ("views", "per page view"),
@@ -114,6 +125,16 @@ def test_a_scenario_prints_its_row(only, row, tmp_path):
     if not find_chromium():
         pytest.skip("chromium is missing")
     assert row in run_quickly(only, tmp_path)
+
+
+@pytest.mark.large
+def test_a_distant_database_delays_an_answer_by_several_round_trips(tmp_path):
+    for needed in (databases, simulated_desks):
+        if not needed.is_installed():
+            pytest.skip(needed.MISSING)
+    run_quickly("distance", tmp_path, f"--json={tmp_path / 'runs.json'}")
+    (run,) = json.loads((tmp_path / "runs.json").read_text())
+    assert run["distance_20"]["answer_p50_ms"] > 5 * 20
 
 
 @pytest.mark.large
@@ -151,8 +172,8 @@ async def test_an_ageing_cluster_forgets_all_conversations_and_repeats_nothing(t
     assert "| old cases among them | 0 | 0 | 0 | - |" in list(ageing_table(result))
 
 
-def run_quickly(only, folder):
-    options = ("--quick", "--alone", f"--only={only}", f"--folder={folder}")
+def run_quickly(only, folder, *more):
+    options = ("--quick", "--alone", f"--only={only}", f"--folder={folder}", *more)
     command = (sys.executable, "-m", "tests.tools.bench.cluster", *options)
     done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=3 * PATIENCE_S)
     assert done.returncode == 0, done.stderr

@@ -71,7 +71,10 @@ class BrowserDesk:
             case "click", button:
                 if not await page.is_visible(f"#{button}") and button in MENU_OF:
                     await page.click(MENU_OF[button])
+                self.clicked_at = time.monotonic()
                 await page.click(f"#{button}")
+            case "getSendTime", _:
+                return self.clicked_at  # Playwright may report the frame after its delivery
             case "fill", field, text:
                 await page.fill(f"#{field}", text)
             case ("awaitDraft",):

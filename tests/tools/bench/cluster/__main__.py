@@ -22,7 +22,7 @@ from tests.tools.bench.cluster.storms.run import StormPlan
 from tests.tools.bench.workspace import workspace
 
 _QUICK = Plan(runs=1, seconds=1, nodes=2, team_size=2, teams=3)
-_QUICK = _QUICK._replace(untouched=5, chats=5, closed=2, warm_up=200)
+_QUICK = _QUICK._replace(untouched=5, chats=5, distant_messages=4, closed=2, warm_up=200)
 _QUICK = _QUICK._replace(conversations=4, sqlite_agents=2, mails=2, ageing=QUICK_AGEING)
 _QUICK_STORMS = StormPlan(desks=4, widgets=8, storm_teams=2, storm_chats=2)
 _QUICK = _QUICK._replace(storms=_QUICK_STORMS._replace(storm_seconds=4, surge_seconds=4))

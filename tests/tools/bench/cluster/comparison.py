@@ -25,7 +25,8 @@ _RECONNECT_TITLES = {
     "net_desk_requests": "desks' requests, less the calm load",
     "net_statements": "statements, less the calm load",
     "net_cpu_s": "CPU seconds of nodes and database, less the calm load",
-    "caught_up_s": "seconds until all desks have caught up",
+    "gap_p50_s": "seconds from a desk's loss of its node to its finished replay or reload, median",
+    "gap_max_s": "the same, longest",
 }
 STORM_TITLES = {
     **_RECONNECT_TITLES,

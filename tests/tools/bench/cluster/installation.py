@@ -11,7 +11,7 @@ import shutil
 import sqlite3
 import subprocess
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple, Self, TypeVar
 
@@ -25,6 +25,7 @@ from tests.tools.bench.cluster import sqlite_statements, staff
 from tests.tools.bench.cluster.simulated_desks import Desk, run_desks
 from tests.tools.bench.load import Figures, settle
 from tests.tools.bench.servers import BenchError
+from tests.tools.faults.links import HOST, Network, RequestFault, Way
 
 T = TypeVar("T")
 
@@ -49,6 +50,7 @@ class Shape(NamedTuple):
     absent: int = 0  # further accounts, without a desk
     closed: int = 0  # earlier conversations per team
     waiting: int = 0  # per team; they get no answer
+    distance_ms: int | None = None  # added to each round trip to the database server, by a relay
 
     @property
     def desks(self) -> int:
@@ -128,13 +130,16 @@ class Installation:
     async def running(self, folder: Path, **keys: Any) -> AsyncIterator[Self]:
         """``keys`` go to nodes.yaml."""
         create_staff(self.build, self.shape, self._url)
-        self.cluster = ClusterProcesses(
-            folder,
-            nodes=self.shape.nodes,
-            own_argv=self._node_command,
-            **self._settings() | keys,
-        )
-        with self.cluster, self._server.connection(self._url.rpartition("/")[2]) as self._link:
+        with (
+            self._route_to_database() as url,
+            ClusterProcesses(
+                folder,
+                nodes=self.shape.nodes,
+                own_argv=self._node_command,
+                **self._settings(url) | keys,
+            ) as self.cluster,
+            self._server.connection(self._url.rpartition("/")[2]) as self._link,
+        ):
             await self._add_history()
             async with contextlib.AsyncExitStack() as stack:
                 count = math.ceil(self.shape.desks / DESKS_PER_PROCESS)
@@ -200,8 +205,22 @@ class Installation:
             return self.build.command((*counting, *argv[len(ZMQCHAT) :]))
         return self.build.command(argv[1:])
 
-    def _settings(self) -> dict[str, Any]:
-        settings: dict[str, Any] = {"database": self._url, "auth": {"mode": "accounts"}}
+    @contextlib.contextmanager
+    def _route_to_database(self) -> Iterator[str]:
+        """Yield the URL for the nodes."""
+        if self.shape.distance_ms is None:
+            yield self._url
+            return
+        assert isinstance(self._server, Server)
+        address = f"{HOST}:{self._server.port}"
+        delay = RequestFault(Way.OUT, self.shape.distance_ms / 1000)
+        with Network() as network:
+            relay = network.link(address)
+            relay.choose_fault = lambda _data: delay
+            yield self._url.replace(address, relay.address)
+
+    def _settings(self, url: str) -> dict[str, Any]:
+        settings: dict[str, Any] = {"database": url, "auth": {"mode": "accounts"}}
         if self.mailbox:
             mailbox = self.mailbox.settings(since="2020-01-01", conversation_per="thread")
             settings["mailboxes"] = [mailbox]

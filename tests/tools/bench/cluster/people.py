@@ -127,12 +127,17 @@ class People:
         await desk("see", "log", text)
 
     async def answer(self, desk: Desk, customer: ChatCustomer) -> None:
+        """The latency is from socket to socket, so it excludes the simulated page's delays."""
         text = self._make_text()
         await desk("fill", "text", text)
         await asyncio.sleep(PAUSE_S)
-        sent_at = time.monotonic()
+        clicked_at = time.monotonic()
         await desk("click", "send")
-        self.latencies["answer"].append(await customer.time_of(text) - sent_at)
+        received_at = await customer.time_of(text)
+        sent_at = await desk("getSendTime", text)
+        if not clicked_at <= sent_at <= received_at:
+            raise BenchError(f"the desk has another clock: {clicked_at=} {sent_at=} {received_at=}")
+        self.latencies["answer"].append(received_at - sent_at)
         await customer.report(Key.READ, seq=customer.seqs[-1])
 
     async def note(self, desk: Desk) -> None:

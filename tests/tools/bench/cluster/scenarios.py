@@ -34,10 +34,12 @@ from tests.tools.bench.settings import Settings
 
 EVERYDAY = ("sqlite", "mariadb", "next", "steady", "burst")
 NAMES = (*EVERYDAY, "shared", "notes", "messages", "sparse", "views", "teams", *FAILOVERS, "surge")
-KNOWN = (*NAMES, "ageing")  # which runs only on request
+KNOWN = (*NAMES, "installations", "distance", "ageing")  # these run only on request
+DISTANCES_MS = (0, 2, 20)  # round trips to the database
 PEERS = (Build("socketio_search"), Build("socketio_spaced"))
 SPARSE_PER_S = 1  # messages; too few to share a commit or a read
 _NOTES_PER_S = 4
+_DISTANT_CHATS = 4
 _MIN_IDLE_S = 5  # the interval of the recovery poll
 
 
@@ -56,6 +58,7 @@ class Plan(NamedTuple):
     mails: int = 8  # per turn of ``next``
     untouched: int = 40
     chats: int = 20  # for notes and messages
+    distant_messages: int = 16  # per turn of ``distance``; half of them are answers
     closed: int = 60  # per team: more than a desk loads, so a returning customer is new to it
     waiting: int = 0
     warm_up: int = Settings().warm_up  # messages before ``steady`` and ``burst``
@@ -77,6 +80,10 @@ class Plan(NamedTuple):
     @property
     def messages_per_s(self) -> int:
         return 2 * self.chats
+
+    @property
+    def one_queue(self) -> Shape:
+        return Shape(1, self.sqlite_agents, closed=self.closed, waiting=self.waiting)
 
     def in_teams(self, teams: int) -> Shape:
         agents = teams * self.team_size
@@ -158,14 +165,14 @@ class ClusterBench:
             "sparse": self._sparse,
             "views": self._views,
             "teams": self._teams,
+            "installations": self._installations,
+            "distance": self._distance,
         }
         async with self._stack:
             await by_name[name]()
 
     async def _sqlite(self) -> None:
-        plan = self._plan
-        shape = Shape(1, plan.sqlite_agents, closed=plan.closed, waiting=plan.waiting)
-        started = await self._start(shape, mail=self._start_mail(), on_sqlite=True)
+        started = await self._start(self._plan.one_queue, mail=self._start_mail(), on_sqlite=True)
         await self._measure(self._conversations("one_node", started))
 
     async def _mariadb(self) -> None:
@@ -201,6 +208,31 @@ class ClusterBench:
         large = await self._start(shape, () if plan.all_large else [CHECKOUT], mail)
         loads = self._conversations("teams_small", small)
         loads += self._conversations("teams_large", large)
+        await self._measure(loads)
+
+    async def _installations(self) -> None:
+        """Each differs from the previous one in a single respect."""
+        plan, mail = self._plan, self._start_mail()
+        two_teams = plan.in_teams(2)
+        loads = []
+        for name, shape, on_sqlite in (
+            ("one_node", plan.one_queue, True),
+            ("teams_sqlite", two_teams._replace(nodes=1), True),
+            ("teams_mariadb", two_teams._replace(nodes=1), False),
+            ("teams_small", two_teams, False),
+            ("teams_large", plan.in_teams(plan.teams), False),
+        ):
+            started = await self._start(shape, [CHECKOUT], mail, on_sqlite=on_sqlite)
+            loads += self._conversations(name, started)
+        await self._measure(loads)
+
+    async def _distance(self) -> None:
+        """All variants have a relay, so that only its delay differs."""
+        count = self._plan.distant_messages
+        loads = []
+        for ms in DISTANCES_MS:
+            started = await self._start(Shape(1, _DISTANT_CHATS, distance_ms=ms))
+            loads += [(f"distance_{ms}", Messages(one, count, SPARSE_PER_S)) for one in started]
         await self._measure(loads)
 
     async def _notes(self) -> None:

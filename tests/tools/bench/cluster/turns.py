@@ -70,16 +70,19 @@ async def _measure(load: Load, turn: asyncio.Lock, runs: int, idle_s: float) -> 
         await load.finish()
         after = await read()
         measured.append((_subtract(after, before), units, _describe_turn(load, busy)))
-    return [net_costs(used, dict(idle), units) | more for used, units, more in measured]
+    nodes = load.installation.shape.nodes
+    return [net_costs(used, dict(idle), units, nodes) | more for used, units, more in measured]
 
 
-def net_costs(used: Figures, idle: Figures, units: int) -> Figures:
+def net_costs(used: Figures, idle: Figures, units: int, nodes: int) -> Figures:
     """The cost per unit, less what an idle cluster uses in the same time."""
     per_s = {name: value / idle["seconds"] for name, value in idle.items()}
     net = {name: used[name] - per_s[name] * used["seconds"] for name in _COSTS}
     return {
         "count": units,
         **{f"{name}_each": cost / units for name, cost in net.items()},
+        "total_cpu_ms_each": (net["cpu_ms"] + net["database_cpu_ms"]) / units,
+        "cpu_ms_each_per_node": net["cpu_ms"] / units / nodes,
         "untouched_requests_each": used["untouched_requests"] / units,  # with their polls
         "idle_cores": per_s["cpu_ms"] / 1000,
         "idle_database_cores": per_s["database_cpu_ms"] / 1000,

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { runInThisContext } from "node:vm";
 import { createGlobals, fire } from "./dom.mjs";
 import { Network } from "./network.mjs";
+import { now } from "./now.mjs";
 
 const POLL_MS = 20;
 const QUIET_MS = 100;
@@ -33,11 +34,6 @@ function compile(bundle, names) {
   const body = bundle.replaceAll(/\bimport\(/g, "importTexts(");
   const source = `"use strict"; async ({${names}}) => {${body}; return $use}`;
   return runInThisContext(source, { filename: "page-desk.js" });
-}
-
-/** Seconds on the clock of Python's `time.monotonic`. */
-export function now() {
-  return Number(process.hrtime.bigint()) / 1e9;
 }
 
 async function until(condition) {
@@ -169,6 +165,11 @@ export class Desk {
       count = network.pending > 0 ? -1 : network.sent.length;
       await sleep(QUIET_MS);
     } while (count !== network.sent.length);
+  }
+
+  /** Return when the page first passed the message with this text to its socket. */
+  getSendTime(text) {
+    return this.network.sendTimes.get(text);
   }
 
   listSent() {

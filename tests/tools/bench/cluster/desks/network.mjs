@@ -3,11 +3,13 @@
 import { once } from "node:events";
 import { Agent, request } from "node:http";
 import { gunzipSync } from "node:zlib";
+import { now } from "./now.mjs";
 import { WebSocket } from "./packages.mjs";
 
 export class Network {
   /** Each request as "METHOD path?query", and each event as "EVENT key". */
   sent = [];
+  sendTimes = new Map(); // of messages, by text
   receivedBytes = 0; // by WebSocket
   failures = 0; // requests that timed out or met an overloaded node
   connects = 0;
@@ -34,7 +36,9 @@ export class Network {
       }
 
       send(text) {
-        network.sent.push(`EVENT ${JSON.parse(text).key}`);
+        const { key, data } = JSON.parse(text);
+        network.sent.push(`EVENT ${key}`);
+        if (data?.msg && !network.sendTimes.has(data.msg)) network.sendTimes.set(data.msg, now());
         super.send(text);
       }
     }

@@ -28,10 +28,13 @@ def count_cores(used: Figures) -> Figures:
     return {f"{name}_cores": used[f"{name}_cpu_s"] / used["seconds"] for name in names}
 
 
-def summarize(records: Sequence[Record], start: float, window_s: float, end: float) -> Figures:
+def summarize(
+    records: Sequence[Record], start: float, window_s: float, end: float, *, is_silent: bool = False
+) -> Figures:
     """Whatever is unfinished at ``end`` counts with its time so far.
 
     Percentiles and shares cover the arrivals of the first ``window_s``, however long a build takes.
+    A desk's gap begins with its disconnect, but at ``start`` if its node has been silent since.
     """
     by_kind = defaultdict(list)
     for record in records:
@@ -49,7 +52,7 @@ def summarize(records: Sequence[Record], start: float, window_s: float, end: flo
         return 100 * sum(served) / max(len(served), 1)
 
     connected = [one for one in by_kind["message"] if one["connected"]]
-    caught_up_at = max((one.get("end", end) for one in by_kind["catch_up"]), default=start)
+    gaps = [one | {"at": start} if is_silent else one for one in by_kind["catch_up"]]
     return {
         "held": sum(one.get("end", end) - one.get("acked", end) > HELD_S for one in connected),
         "sent_while_connected": len(connected),
@@ -60,7 +63,8 @@ def summarize(records: Sequence[Record], start: float, window_s: float, end: flo
         "disconnected_desks": len({one["user"] for one in by_kind["catch_up"]}),
         "replayed_desks": len({one["user"] for one in by_kind["replay"]}),
         "reloaded_desks": len({one["user"] for one in by_kind["reload"]}),
-        "caught_up_s": caught_up_at - start,
+        "gap_p50_s": duration(gaps, 0.5),
+        "gap_max_s": duration(gaps),
         "desk_requests": len(by_kind["desk_request"]),
         "failed_desk_requests": sum(one["failed"] for one in by_kind["desk_request"]),
         "new_chats": len(early("new_chat")),

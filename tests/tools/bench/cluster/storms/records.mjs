@@ -1,6 +1,6 @@
 /** What happened in this process. A record begins `at` a time, and has an `end` once it is over. */
 
-import { now } from "../desks/desk.mjs";
+import { now } from "../desks/now.mjs";
 
 export { now };
 export const KEY = { WELCOME: 0, MESSAGE: 3, ACK: 5, RESUME: 9, DESK: 16, LISTS: 29 };

@@ -39,6 +39,7 @@ class StormPlan(NamedTuple):
     surge_seconds: float = 45
     surge_factor: float = 3
     heal_seconds: float = 120
+    net_costs: bool = True  # they need a measurement of the calm load after each failover
 
 
 class Storms(contextlib.AsyncExitStack):
@@ -85,7 +86,7 @@ class Storms(contextlib.AsyncExitStack):
         await asyncio.sleep(_LEAD_S)
         self._log(f"measuring {build.label(name)}")
         figures = await self._observe(name, stage)
-        if not self._is_surge:
+        if self._plan.net_costs and not self._is_surge:
             figures |= subtract_calm(figures, await self._observe_calm(stage))
         await stage.set_rates()
         if stage.proxy and (errors := stage.proxy.take_errors()):
@@ -140,7 +141,7 @@ class Storms(contextlib.AsyncExitStack):
             used = _read_used(stage, before)
         if name == "freeze":
             stage.nodes.kill(victim)
-        return summarize(records, start, window_s, end) | {
+        return summarize(records, start, window_s, end, is_silent=name == "freeze") | {
             "failed_checks": sum(not check.result() for check in checks),
             "reassigned": stage.count_reassigned() - reassigned,
             "unfinished": len(unfinished),

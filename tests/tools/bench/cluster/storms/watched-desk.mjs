@@ -12,12 +12,18 @@ const ESSENTIAL = [
   /^\/api\/(conversation-count|me|notifications)$/,
 ];
 
-/** Lasts from a disconnect until each essential load that the desk then makes has succeeded once. */
+/**
+ * Lasts from a disconnect until the last response to a RESUME. Without a complete replay, it lasts
+ * until each essential load that the desk makes has succeeded once.
+ */
 class CatchUp {
+  isReplayed = false;
+  isReloading = false;
   #loaded = new Set();
   #pending = new Set();
   #isWelcomed = false;
   #lastAt;
+  #resumedAt;
   #timer;
 
   constructor(user) {
@@ -26,9 +32,12 @@ class CatchUp {
 
   reset(isWelcomed) {
     this.#isWelcomed = isWelcomed;
+    this.isReplayed = false;
+    this.isReloading = false;
     this.#loaded.clear();
     this.#pending = new Set();
     this.#lastAt = now();
+    this.#resumedAt = now();
     this.#finishWhenQuiet();
   }
 
@@ -47,6 +56,7 @@ class CatchUp {
       if (pending !== this.#pending || (isEssential && !isLoaded) || !pending.delete(name)) return;
       if (isLoaded) this.#loaded.add(name);
       if (isEssential) this.#lastAt = now();
+      if (name.startsWith("RESUME")) this.#resumedAt = now();
       this.#finishWhenQuiet();
     };
   }
@@ -56,7 +66,9 @@ class CatchUp {
     clearTimeout(this.#timer);
     this.record.pending = [...this.#pending];
     if (this.#pending.size > 0 || !this.#isWelcomed) return;
-    this.#timer = setTimeout(() => Object.assign(this.record, { end: this.#lastAt }), QUIET_MS);
+    this.#timer = setTimeout(() => {
+      this.record.end = this.isReplayed && !this.isReloading ? this.#resumedAt : this.#lastAt;
+    }, QUIET_MS);
   }
 }
 
@@ -157,9 +169,12 @@ export class WatchedDesk {
 
   #onResumed({ conversation, complete }) {
     this.#resumes.get(`RESUME ${conversation ?? ""}`)?.(true);
+    if (!this.#catchUp) return;
+    if (!complete) this.#catchUp.isReloading = true;
     if (conversation) return;
+    this.#catchUp.isReplayed = complete;
     if (complete) count("replay", { user: this.#user });
-    else this.#catchUp?.expectReload();
+    else this.#catchUp.expectReload();
   }
 
   #onMessage({ msg }) {
@@ -168,8 +183,10 @@ export class WatchedDesk {
   }
 
   async #fetch(fetch, url, options) {
-    if (this.#catchUp && !this.#catchUp.record.end && isFullLoad(url))
+    if (this.#catchUp && !this.#catchUp.record.end && isFullLoad(url)) {
+      this.#catchUp.isReloading = true;
       count("reload", { user: this.#user });
+    }
     const onOutcome = this.#catchUp?.onLoad(nameLoad(url));
     let response;
     try {
