@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
+from unittest import mock
+
+from click.testing import CliRunner
 
 from tests.support.processes import ROOT
 from tests.tools.bench.report import summary
-from tests.tools.performance import tables
+from tests.tools.performance import __main__ as command
+from tests.tools.performance import parts, tables
 
 
 def test_a_table_has_rounded_medians_and_ranges():
@@ -21,6 +26,20 @@ def test_only_the_marked_paragraph_is_replaced():
     assert tables.replace_marked(page.format("| a |\n| b |"), {"speed": "new"}) == page.format(
         "new"
     )
+
+
+def test_a_repeated_command_measures_only_the_part_that_failed(tmp_path, monkeypatch):
+    good = mock.Mock(return_value=[{"good": {"lost": 0}}])
+    flaky = mock.Mock(side_effect=[[{"flaky": {"lost": count}}] for count in (1, 0)])
+    monkeypatch.setattr(parts, "PARTS", {"speed": flaky, "faults": good})
+    monkeypatch.setattr(command, "_git", lambda *_: "")
+    monkeypatch.setattr(command, "workspace", lambda _: contextlib.nullcontext(tmp_path))
+    arguments = (str(tmp_path), "--only=speed", "--only=faults")
+    first, second = (CliRunner().invoke(command.main, arguments) for _ in range(2))
+    assert (first.exit_code, second.exit_code) == (1, 0)
+    assert "flaky: lost 1 to 1" in first.stderr
+    assert re.search(r"faults +[\d.]+ min", second.stderr)
+    assert (flaky.call_count, good.call_count) == (2, 1)
 
 
 def test_the_command_writes_every_table_of_the_page():

@@ -9,6 +9,7 @@ import statistics
 import subprocess
 import sys
 from collections.abc import Callable, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 from typing import NamedTuple
@@ -33,14 +34,22 @@ SETTINGS = Settings(seconds=3)
 
 
 class Folders(NamedTuple):
-    """Where a part puts its files."""
+    """Where a part finds and puts its files."""
 
-    kept: Path  # for the generated stores and the compiled build
+    compiled: Path
+    stores: Path
     scratch: Path
 
 
-def compile_build(kept: Path) -> Build:
-    folder = kept / "compiled"
+def prepare(compiled: Path, stores: Path) -> None:
+    """Compile the build and generate the large database, side by side, unless they exist."""
+    with ThreadPoolExecutor() as pool:
+        compiling = pool.submit(_compile_once, compiled)
+        history_file(stores, CONVERSATIONS)
+        compiling.result()
+
+
+def _compile_once(folder: Path) -> Build:
     if not (complete := folder / "complete").exists():
         shutil.rmtree(folder, ignore_errors=True)
         install_release(folder, ZMQCHAT_COMPILE="1")
@@ -49,7 +58,7 @@ def compile_build(kept: Path) -> Build:
 
 
 def speed(folders: Folders) -> list[Run]:
-    builds = [CHECKOUT, compile_build(folders.kept), *PEERS]
+    builds = [CHECKOUT, _compile_once(folders.compiled), *PEERS]
     return alternate(("steady", "windowed"), builds, SETTINGS, folders.scratch, RUNS)
 
 
@@ -67,7 +76,7 @@ def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
 
 
 def searches(folders: Folders) -> list[Run]:
-    store = history_file(folders.kept, CONVERSATIONS)
+    store = history_file(folders.stores, CONVERSATIONS)
     return [{"sqlite": _time_queries(f"sqlite:///{store}")} for _ in range(RUNS)]
 
 
@@ -123,8 +132,8 @@ def _inject(seed: int, folder: Path) -> Figures:
 
 
 PARTS: dict[str, Callable[[Folders], list[Run]]] = {
-    "teams": partial(cluster, ("teams",)),
-    "one-node": partial(cluster, ("sqlite",)),
+    "installations": partial(cluster, ("installations",)),
+    "distance": partial(cluster, ("distance",)),
     "further-loads": partial(cluster, ("messages", "views")),
     "failovers": partial(cluster, FAILOVERS),
     "uptime": partial(cluster, ("ageing",)),

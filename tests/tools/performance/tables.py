@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from tests.support.processes import ROOT
 from tests.tools.bench.cluster.ageing.run import OLD, RESTARTED, YOUNG
 from tests.tools.bench.cluster.comparison import STORM_TITLES, sizing_table
-from tests.tools.bench.cluster.scenarios import Plan
+from tests.tools.bench.cluster.scenarios import DISTANCES_MS, Plan
 from tests.tools.bench.cluster.storms.run import StormPlan
 from tests.tools.bench.report import Summary
 
@@ -31,10 +31,13 @@ def _row(title: str, scenarios: Sequence[str], figure: str, unit: str = "") -> S
 
 # The simulated people need as much CPU time as the servers. With the benchmark's usual load, two
 # slow cores are saturated, and the figures then describe the simulation.
-PLAN = Plan(rate=0.5, storms=StormPlan(desks=50, widgets=200))
-_SIZES = ("one_node", "teams_small", "teams_large")
+PLAN = Plan(rate=0.5, storms=StormPlan(desks=50, widgets=200, net_costs=False))
+_ON_SQLITE = ("one_node", "teams_sqlite")
+_ON_MARIADB = ("teams_mariadb", "teams_small", "teams_large")
+_SIZES = (*_ON_SQLITE, *_ON_MARIADB)
 _MESHES = ("direct", "forwarder")
 _AGE, _AGES = PLAN.ageing.age, (YOUNG, OLD, RESTARTED)
+_GAP = "from an inbox's loss of its node to the end of its replay or reload"
 FAILOVERS = ("kill", "restart", "freeze")
 
 TABLES: dict[str, Rows] = {
@@ -49,32 +52,44 @@ TABLES: dict[str, Rows] = {
         (
             "Installation",
             f"{PLAN.sqlite_agents} agents, one node, SQLite",
-            "50 agents, four nodes, MariaDB",
-            "500 agents, four nodes, MariaDB",
+            "50 agents in teams",
+            "With MariaDB",
+            "On four nodes",
+            "500 agents",
         ),
-        _row("from agent to customer, median", _SIZES, "answer_p50_ms", "ms"),
+        _row("from the agent's socket to the customer's, median", _SIZES, "answer_p50_ms", "ms"),
         _row("nodes' CPU time per conversation", _SIZES, "cpu_ms_each with range", "ms"),
+        _row("the same per node, on average", _SIZES, "cpu_ms_each_per_node", "ms"),
         (
             "database's CPU time per conversation",
-            "included",
-            "{teams_small.database_cpu_ms_each} ms",
-            "{teams_large.database_cpu_ms_each} ms",
+            *("included" for _ in _ON_SQLITE),
+            *(f"{{{size}.database_cpu_ms_each}} ms" for size in _ON_MARIADB),
         ),
+        _row("total CPU time per conversation", _SIZES, "total_cpu_ms_each", "ms"),
         _row("memory per node", _SIZES, "mb_per_node", "MB"),
     ),
     "costs": (
-        ("Further load", "Cost for the nodes"),
+        ("Further load", "Cost"),
         (
             f"a message with typing and read marks, at {PLAN.messages_per_s} per second",
             "{messages.cpu_ms_each} ms of CPU time",
         ),
         ("a page view of a signed-in customer", "{views.cpu_ms_each} ms of CPU time"),
         ("an idle connection", "{connects.kib_per_connection} KiB of memory"),
+        *(
+            (
+                f"a round trip of {ms} ms to MariaDB",
+                f"{{distance_{ms}.answer_p50_ms}} ms from socket to socket, "
+                "instead of {distance_0.answer_p50_ms} ms",
+            )
+            for ms in DISTANCES_MS[1:]
+        ),
     ),
     "failovers": (
         ("The node is", "Killed", "Restarted", "Frozen"),
         _row("from *Send* to the other screen, p95", FAILOVERS, "delivery_p95_s with range", "s"),
-        _row("until all inboxes have caught up", FAILOVERS, "caught_up_s with range", "s"),
+        _row(f"{_GAP}, median", FAILOVERS, "gap_p50_s with range", "s"),
+        _row("the same, longest", FAILOVERS, "gap_max_s with range", "s"),
         _row(STORM_TITLES["new_chats_percent"], FAILOVERS, "new_chats_percent"),
         _row("chats that were reassigned", FAILOVERS, "reassigned with range"),
     ),
