@@ -2,8 +2,7 @@
  * Display names by account. Unlike account names, display names are not unique.
  *
  * @typedef {import("../client/protocol.js").Names} Names
- * @typedef {{firstName: string, picture: string | null}} PublicProfile The agent details that are
- *   visible to customers.
+ * @typedef {import("../client/protocol.js").PublicProfile} PublicProfile
  */
 
 import { metaContent } from "../ui/dom.js";

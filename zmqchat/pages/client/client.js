@@ -22,6 +22,8 @@ import { checkOnWake } from "./wake.js";
 /** @typedef {import("./public/state.js").State} State */
 /** @typedef {import("./public/state.js").Message} Message */
 /** @typedef {import("./public/state.js").Unsent} Unsent */
+/** @typedef {import("./protocol.js").ServerEvent} ServerEvent */
+/** @typedef {import("./protocol.js").ClientEvent} ClientEvent */
 
 // The methods are arrow functions, so that they work unbound and through a framework's proxy.
 export class Client {

@@ -3,7 +3,8 @@
  *
  * A test checks the numbers against zmqchat/protocol/client_events.py and zmqchat/errors.py.
  *
- * Property names are those on the wire, and cannot change.
+ * Property names are those on the wire, and cannot change. The npm package exports `ServerEvent` and
+ * `ClientEvent`, so other people's programs rely on the types that these contain.
  *
  * @typedef {object} Message A stored message, as sent in MESSAGE events and history pages.
  * @property {string} id
@@ -46,7 +47,7 @@
  * @property {string | null} continue token for continuing this login after a reconnect
  * @property {string} user
  * @property {string} displayName
- * @property {"customer" | "agent" | "admin"} role
+ * @property {"customer" | "agent" | "admin" | "bot"} role
  * @property {string | null} renewal an agent's bearer token for any node, null for customers
  * @property {boolean} [upgraded] for staff: whether every node has release 0.6 or later
  * @property {boolean} acceptsLooking whether this session may send the LOOKING event, which
@@ -55,6 +56,7 @@
  * @property {boolean} deskHere whether an agent is available
  * @property {number | null} [lastSeq] for customers: the newest message; later ones arrive as events
  * @property {number | null} [customerReadSeq] for customers: their read mark
+ * @property {boolean} [acceptsLists] for desks: whether the node accepts LISTS
  * @property {Checkpoint} [checkpoint] for desks, if the node can replay events
  * @property {number} pingIntervalMs
  * @property {string} databaseEpoch changes when the database is replaced, invalidating all seqs
@@ -67,6 +69,7 @@
  * @property {string} createTime
  * @property {boolean} duplicate
  * @property {string} [msg] the stored text, if it has a masked card number
+ * @property {boolean} [interim] whether the message is a bot's notice
  *
  * @typedef {object} ErrorData `data` of ERROR.
  * @property {string} code
@@ -209,6 +212,7 @@
  * @property {number} lastSeq
  * @property {number} customerReadSeq
  * @property {number} deskReadSeq
+ * @property {number} [unread] the messages after `deskReadSeq`, except withdrawn ones
  * @property {number[]} [withdrawnSeqs] the withdrawn messages after `deskReadSeq`
  * @property {Message | null} lastMessage
  * @property {string} updatedAt
@@ -216,7 +220,7 @@
  * @property {string | null} [failure] why the last message, an answer, was not delivered
  * @property {boolean} [unconfirmed] whether the last message, an answer, may not have arrived
  * @property {Message | null} [question] the message before an automatic reply
- * @property {{here: boolean, windowEndTime: string | null, closingTime: string | null, leftAgoMs?: number}} [queue]
+ * @property {{here: boolean, windowEndTime: string | null, closingTime: string | null, leftAgoMs?: number} | null} [queue]
  * @property {string} [subject] "" unless the conversation is one e-mail thread
  * @property {string} [contact] the address of an e-mail conversation
  * @property {string} cursor
@@ -282,6 +286,125 @@
  * @property {number} time
  * @property {string} settings
  * @property {number} hintTime
+ *
+ * @typedef {{firstName: string, picture: string | null}} PublicProfile The agent details that are
+ *   visible to customers.
+ *
+ * @typedef {object} Activity `data` of TYPING.
+ * @property {string} conversation
+ * @property {string} user
+ * @property {boolean} typing
+ * @property {boolean} [viewing] only for agents
+ * @property {string} [displayName] only for agents
+ * @property {PublicProfile} [profile] only for customers
+ *
+ * @typedef {object} ResumedHead A changed conversation, in the response to RESUME with `since`.
+ * @property {string} conversation
+ * @property {number} seq
+ * @property {number} customerRead
+ * @property {number} deskRead
+ * @property {string} updatedAt
+ * @property {Case} case
+ *
+ * @typedef {object} Replayed `data` of RESUME for a desk, after the events that it missed.
+ * @property {boolean} complete
+ * @property {boolean} missed
+ * @property {Names} displayNames
+ * @property {string[]} here
+ * @property {Record<string, number>} [leftAgoMs]
+ * @property {string[]} scheduled
+ * @property {boolean} hasOwnScheduled
+ *
+ * @typedef {object} DeliveryReport `data` of DELIVERY.
+ * @property {string} conversation
+ * @property {number} seq
+ * @property {string} channel its kind
+ * @property {string} state
+ * @property {string | null} reason
+ * @property {number} attempts
+ * @property {string} time
+ *
+ * @typedef {[team: string | null, assignee: string | null, channel: string, labels: number[],
+ *   isUrgent: boolean, count: number]} CountGroup
+ * @typedef {{list: string, complete: boolean, groups: CountGroup[] | null}} CountChange
+ *
+ * @typedef {object} ListsChange `data` of LISTS.
+ * @property {Head} [row]
+ * @property {string | null} [displayName]
+ * @property {CountChange} [counts]
+ * @property {string} [rulesVersion]
+ * @property {string} [scheduled] a conversation whose scheduled answers have changed
+ * @property {string} [replied] a conversation whose e-mail got a reply that is stored elsewhere
+ * @property {boolean} [missed] whether a `replied` may have been lost
+ *
+ * @typedef {object} OutgoingMessage `data` of a MESSAGE that a client sends.
+ * @property {string} msg
+ * @property {string} sender
+ * @property {string} receiver
+ * @property {string} [clientId]
+ * @property {string} [file] an upload's id
+ * @property {Partial<Record<RouteField, string>>} [route]
+ * @property {number} [replyTo]
+ * @property {number} [replyRoute]
+ * @property {boolean} [formatted]
+ * @property {boolean} [generated]
+ * @property {string[]} [buttons]
+ * @property {boolean} [wantsPerson]
+ * @property {boolean} [interim]
+ * @property {boolean} [startDone]
+ *
+ * @typedef {"site" | "page" | "language" | "team" | "browserLanguage" | "shownLanguage"} RouteField
+ */
+
+/**
+ * @template {keyof typeof KEY} Name
+ * @template Data
+ * @typedef {{key: (typeof KEY)[Name], data: Data}} EventOf
+ */
+
+/**
+ * @typedef {EventOf<"WELCOME", Welcome>
+ *   | ({key: typeof KEY.OPEN} & PresenceChange)
+ *   | ({key: typeof KEY.CLOSE} & PresenceChange)
+ *   | EventOf<"MESSAGE", Message>
+ *   | EventOf<"RE_OPEN", {node: string, createTime: string}>
+ *   | EventOf<"ACK", Ack>
+ *   | EventOf<"ERROR", ErrorData>
+ *   | EventOf<"TYPING", Activity>
+ *   | EventOf<"READ", ReadMark>
+ *   | EventOf<"RESUME", ResumeResult | Replayed | {heads: ResumedHead[], time: number, complete: boolean}>
+ *   | EventOf<"DRAIN", {node: string, url: string, afterMs: number}>
+ *   | EventOf<"ERASED", Erased>
+ *   | EventOf<"PING", Partial<Checkpoint>>
+ *   | EventOf<"CASE", CaseChange>
+ *   | EventOf<"TEAM", {here: string[], gone: string[]}>
+ *   | EventOf<"DESK", {here: boolean}>
+ *   | EventOf<"RATE", RatingState>
+ *   | EventOf<"ANNOUNCEMENT", Announcement>
+ *   | EventOf<"CUSTOMER", {conversation: string, displayName: string}>
+ *   | EventOf<"HIDDEN", {conversation: string | null}>
+ *   | EventOf<"QUEUE", {ahead: number | null}>
+ *   | EventOf<"NOTIFICATION", {unread: number}>
+ *   | EventOf<"EDIT", Message>
+ *   | EventOf<"DELIVERY", DeliveryReport>
+ *   | EventOf<"SET_ASIDE", {new: number}>
+ *   | EventOf<"STORAGE", {available: boolean}>
+ *   | EventOf<"DRAFTS", {conversation: string, drafts: {user: string, agent: string, since: string}[]}>
+ *   | EventOf<"LISTS", ListsChange>
+ *   | EventOf<"ONLINE", {list: OnlineList | null}>
+ * } ServerEvent An event that a node sends.
+ *
+ * @typedef {EventOf<"MESSAGE", OutgoingMessage>
+ *   | EventOf<"TYPING", {typing: boolean, viewing?: boolean, conversation?: string}>
+ *   | EventOf<"READ", {conversation: string, seq: number}>
+ *   | EventOf<"RESUME", {conversation: string, after: number, marks?: boolean}
+ *       | {since: number, settings?: string, hintTime?: number, holds?: Record<string, [number, number, number]>}>
+ *   | {key: typeof KEY.PING, data?: Record<string, never>}
+ *   | EventOf<"RATE", {rating: "good" | "bad", msg?: string}>
+ *   | EventOf<"LOOKING", {looking: boolean}>
+ *   | EventOf<"LISTS", {rows?: boolean, online?: boolean, counts?: ("waiting" | "mine")[], checkpoints?: boolean}>
+ *   | {key: typeof KEY.ONLINE, data?: Record<string, never>}
+ * } ClientEvent An event that a client sends.
  */
 
 export const SUBPROTOCOL = "zmqchat.v1";

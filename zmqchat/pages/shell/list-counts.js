@@ -2,9 +2,8 @@
  * The lengths of lists, from LISTS events. The node counts groups of conversations that no filter
  * can tell apart, so the page adds them up for any filter. See chat/lists/counts.py.
  *
- * @typedef {[team: string | null, assignee: string | null, channel: string, labels: number[],
- *   isUrgent: boolean, count: number]} Group
- * @typedef {{list: string, complete: boolean, groups: Group[] | null}} CountChange
+ * @typedef {import("../client/protocol.js").CountChange} CountChange
+ * @typedef {import("../client/protocol.js").CountGroup} CountGroup
  */
 
 export class ListCounts {
@@ -45,7 +44,7 @@ export class ListCounts {
   }
 }
 
-/** @param {Group} group return the filters that it matches */
+/** @param {CountGroup} group return the filters that it matches */
 function listTraits([team, assignee, channel, labels, isUrgent]) {
   return [
     `team:${team ?? ""}`,

@@ -1,11 +1,6 @@
 /**
  * Follows the rows and counts that the node sends as LISTS events. A row is requested only if it
  * does not arrive, because every desk would otherwise ask after the same event.
- *
- * @typedef {object} ListsEvent
- * @property {import("../../client/protocol.js").Head} [row]
- * @property {string | null} [displayName]
- * @property {import("../../shell/list-counts.js").CountChange} [counts]
  */
 
 import { KEY } from "../../client/protocol.js";
@@ -60,7 +55,7 @@ export class ListFeed {
     requestStarted.emit(this.#inbox.include([...online.keys()].slice(-limit)));
   }
 
-  /** @param {ListsEvent} event */
+  /** @param {import("../../client/protocol.js").ListsChange} event */
   onEvent({ row, displayName, counts }) {
     if (counts) this.#inbox.counts.apply(counts);
     if (!row) return;

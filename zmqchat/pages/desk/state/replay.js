@@ -3,15 +3,7 @@
  * ordinary events, before the response.
  *
  * @typedef {import("../../client/protocol.js").Checkpoint} Checkpoint
- *
- * @typedef {object} Replayed the response; see `Replayed` in protocol/server_events.py
- * @property {boolean} complete
- * @property {boolean} missed
- * @property {import("../../client/protocol.js").Names} displayNames
- * @property {string[]} here
- * @property {Record<string, number>} [leftAgoMs]
- * @property {string[]} scheduled
- * @property {boolean} hasOwnScheduled
+ * @typedef {import("../../client/protocol.js").Replayed} Replayed
  *
  * @typedef {object} ChangedRows a replay has the newest state of a row, but not the steps to it
  * @property {string[]} withMessages
