@@ -1,16 +1,21 @@
 """The npm package, as a front-end developer installs it."""
 
 import json
+import re
 import shutil
 import subprocess
 import time
 
 import jwt
+import msgspec
 import pytest
 
 from tests.pages.client.nodes import shop_nodes
 from tests.support.browser.sites import SECRET
+from tests.support.manual import Manual
 from tests.support.processes import PATIENCE_S, ROOT
+from zmqchat.protocol import cases, client_events, delivery, server_events
+from zmqchat.store.db.records import ConversationHead, QueueDetails
 from zmqchat.store.messages import customer_profile
 from zmqchat.web.assets.bundle import client_script
 
@@ -47,6 +52,46 @@ chat.subscribe(({ messages }) => messages[0].agent.length);
 // @ts-expect-error
 await import("zmqchat-client/connection.js");
 """
+EVENTS = """
+import type { ClientEvent, ServerEvent } from "zmqchat-client";
+type Received<Key> = Extract<ServerEvent, { key: Key; data: unknown }>["data"];
+type Sent<Key> = Extract<ClientEvent, { key: Key }>["data"];
+type Fields<Type> = Type extends unknown ? keyof Type : never;
+// @ts-expect-error
+({ key: 11, data: {} }) satisfies ServerEvent;
+// @ts-expect-error
+({ key: 16, data: { here: "yes" } }) satisfies ServerEvent;
+// @ts-expect-error
+({ key: 3, data: { msg: "Hello" } }) satisfies ClientEvent;
+"""
+# The node's structs, by the type that must have each of their fields.
+STRUCTS = {
+    "Received<0>": server_events.Welcome,
+    "Extract<ServerEvent, { key: 1 }>": server_events.PresenceChange,
+    "Received<3>": client_events.Message,
+    "Received<3>['file']": client_events.File,
+    "Received<5>": server_events.Ack,
+    "Received<7>['profile']": server_events.PublicProfile,
+    "Received<9>": server_events.Replayed,
+    "Extract<Received<9>, { heads: unknown }>['heads'][0]": server_events.Head,
+    "Received<13>": server_events.Checkpoint,
+    "Received<14>['case']": cases.Case,
+    "Received<14>['entry']": cases.Entry,
+    "Received<18>": client_events.Announcement,
+    "Received<25>": delivery.DeliveryReport,
+    "Received<28>['drafts'][0]": server_events.DraftAuthor,
+    "Received<29>['row']": ConversationHead,
+    "NonNullable<Received<29>['row']>['queue']": QueueDetails,
+    "Received<30>['list']": server_events.OnlineSnapshot,
+    "Sent<3>": client_events.Send,
+    "Sent<3>['route']": cases.Route,
+    "Sent<7>": client_events.Typing,
+    "Sent<8>": client_events.MarkRead,
+    "Sent<9>": client_events.ResumeFields,
+    "Sent<17>": client_events.Rate,
+    "Sent<22>": client_events.Looking,
+    "Sent<29>": client_events.FollowLists,
+}
 CHAT = """
 import { Client } from "zmqchat-client";
 const chat = new Client({ url: process.argv[2], site: "shop" });
@@ -98,11 +143,34 @@ def test_import_gives_only_the_client_and_has_no_side_effects(project, module):
     run(project, "node", "import.js", module)
 
 
-def test_types_compile_strictly(project):
-    (project / "typed.ts").write_text(TYPED)
+def compile_strictly(project, *arguments):
     tsc = ROOT / ".venv/javascript/node_modules/.bin/tsc"
     options = ("--strict", "--noEmit", "--skipDefaultLibCheck", "--module", "nodenext")
-    run(project, tsc, *options, "typed.ts")
+    run(project, tsc, *options, *arguments)
+
+
+def test_types_compile_strictly(project):
+    (project / "typed.ts").write_text(TYPED)
+    (example,) = Manual(project).blocks("docs/reference/javascript.md", "ts")
+    (project / "example.ts").write_text(example)
+    shutil.copy(ROOT / "docs/agent-client/agent.js", project)
+    compile_strictly(project, "--allowJs", "--checkJs", "typed.ts", "example.ts", "agent.js")
+
+
+def test_event_types_match_the_node_and_the_manual(project):
+    keys = [key.value for key in client_events.Key]
+    lines = [EVENTS, f"({keys}) satisfies (ServerEvent | ClientEvent)['key'][];"]
+    for name, struct in STRUCTS.items():
+        fields = [field.encode_name for field in msgspec.structs.fields(struct)]
+        lines.append(f"({fields}) satisfies Fields<{name}>[];")
+    manual = (ROOT / "docs/reference/protocol.md").read_text(encoding="utf-8")
+    events = re.findall(r'^([<>]) (\{"key".*)', manual, re.MULTILINE)
+    complete = [(way, text) for way, text in events if not re.search("[{,]…", text)]
+    assert len(complete) > 40
+    for way, text in complete:
+        lines.append(f"({text}) satisfies {'ServerEvent' if way == '<' else 'ClientEvent'};")
+    (project / "events.ts").write_text("\n".join(lines), encoding="utf-8")
+    compile_strictly(project, "events.ts")
 
 
 @pytest.fixture(scope="module")
