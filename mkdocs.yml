@@ -85,6 +85,7 @@ nav:
       - docs/developers/wordpress.md
       - docs/developers/websocket.md
       - docs/developers/javascript.md
+      - docs/developers/agent-client.md
       - docs/developers/rest-api.md
       - docs/developers/examples.md
       - docs/developers/tokens.md
@@ -104,6 +105,7 @@ nav:
       - docs/operators/manual-install.md
       - docs/operators/two-nodes.md
       - docs/operators/forwarder.md
+      - docs/operators/two-machines.md
       - docs/operators/mesh.md
       - docs/operators/several-machines.md
       - docs/operators/three-machines.md
