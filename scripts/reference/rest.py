@@ -48,6 +48,7 @@ Some refusals have details in `data`, such as the current case or a setting's `p
 schema `Refusal`.
 
 **Cross-origin requests** are allowed from the origin of a node, and from `allowed_origins`.
+They carry no cookies, so an agent's own page [needs a proxy](../developers/agent-client.md).
 The pages of a [listed website](protocol.md#call-from-your-website) may call the operations that are
 marked *also from listed websites*.
 

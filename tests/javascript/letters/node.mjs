@@ -1,4 +1,4 @@
-/** The node's side of letters, as docs/reference/protocol.md describes it. */
+/** The node's side of letters, as docs/reference/outgoing-mail.md describes it. */
 
 import { Refused } from "../../../zmqchat/pages/client/rest.js";
 

@@ -34,7 +34,8 @@ class NotificationsHandler(ApiHandler):
     async def get(self) -> None:
         """Return up to 100 unread and 30 read notifications, newest first.
 
-        [NOTIFICATION](protocol.md#23-notification) reports changes, and describes the fields.
+        [NOTIFICATION](protocol.md#23-notification) reports changes. The inbox's rules describe
+        [the fields](inbox-rules.md#fields-of-a-notification).
         With `grouped=1`, the handover of a colleague's work is one notification.
         """
         store = self.services.store

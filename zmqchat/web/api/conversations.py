@@ -135,10 +135,11 @@ class ConversationsHandler(ApiHandler):
         that are assigned to the caller and not done, and `snoozed` those that are snoozed.
 
         `order=queue` implies `waiting`, uses [the desk's order](../owners/queue.md#the-order), and
-        fills each row's `queue`. Only this order takes `team` and `assignee` (empty
-        for none), `channel` (`chat`, `email`, `telegram` and so on), and `conversation`, which can
-        be repeated 50 times. A row whose place changes between two pages can be missed or
-        repeated. `rulesVersion` changes with the targets and opening hours, and so do deadlines.
+        fills each row's [`queue`](inbox-rules.md#rows-of-the-queue). Only this order takes `team`
+        and `assignee` (empty for none), `channel` (`chat`, `email`, `telegram` and so on), and
+        `conversation`, which can be repeated 50 times. A row whose place changes between two pages
+        can be missed or repeated. `rulesVersion` changes with the targets and opening hours, and so
+        do deadlines.
 
         That order uses each case's `deadline`. With `deadlines=adjusted`, it prefers
         `adjustedDeadline`, as the desk does.

@@ -74,13 +74,13 @@ class DeliveryHandler(ApiHandler):
         scope=Scope.READ,
     )
     async def get(self, user: str) -> None:
-        """`states` has the newest 500 [delivery states](protocol.md#delivery-states), oldest first.
+        """`states` has the newest 500 [states](outgoing-mail.md#delivery-states), oldest first.
 
         `mail.status` is `ready` if unread answers are e-mailed, and otherwise `no_address`,
         `bad_address`, `unsubscribed`, `off` or `failing`.
 
-        `channel` says [where the next answer goes](protocol.md#channels), and is null if there is
-        only the chat. `sent` has the recipients of the newest 200 e-mails from mailboxes.
+        `channel` says [where the next answer goes](outgoing-mail.md#channels), and is null if
+        there is only the chat. `sent` has the recipients of the newest 200 e-mails from mailboxes.
         """
         self.respond(await _read_overview(self.services, await self.checked_conversation(user)))
 

@@ -3,8 +3,9 @@
 A request without an Origin header is not a cross-site request. A node on a loopback address can be
 reached by several host names, and a page opened under one of them may use any of the others.
 
-The nodes' own origins and ``allowed_origins`` may call everything. An origin that only sites list
-is restricted to those sites' customers: a script on a shop's page must never reach the desk.
+The nodes' own origins and ``allowed_origins`` may call every operation, though CORS carries no
+cookies. An origin that only sites list is restricted to those sites' customers: a script on a
+shop's page must never reach the desk.
 
 The image's node may lack a public URL. Its only own origin is then the one that a request is for.
 """

@@ -36,7 +36,7 @@ class LettersHandler(messages.SenderHandler):
     async def post(self) -> None:
         """It is a scheduled message for ten seconds, or until `deliverAt`.
 
-        [The protocol](protocol.md#letters) describes files, forwards and Undo.
+        [Letters](outgoing-mail.md#letters) describes files, forwards and Undo.
         """
         services = self.services
         body = self.parse_body(NewLetter)
