@@ -21,6 +21,7 @@ const TIMEOUT_MS = 20_000;
 const SIGNED_OUT = {
   /** @type {"signed out" | "connecting" | "online"} */
   status: "signed out",
+  node: "", // the name of the socket's node
   error: "",
   /** @type {string[]} conversations, in the order of the queue */
   waiting: [],
@@ -170,7 +171,7 @@ export class Agent {
     switch (event.key) {
       case KEY.WELCOME: // load only now, so that every later change arrives as an event
         this.#welcome = event.data;
-        this.#update({ status: "online" });
+        this.#update({ status: "online", node: event.data.node });
         this.open(this.#state.open);
         return this.#loadWaiting();
       case KEY.MESSAGE:
