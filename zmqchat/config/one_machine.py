@@ -50,7 +50,7 @@ def _list_problems(config: Config) -> Iterator[str]:
     if sqlite_path(config.database):
         yield (
             "database: the nodes are on different machines, so each would have its own SQLite file"
-            " and a separate inbox; use MariaDB or MySQL"
+            " and a separate inbox; use MariaDB or MySQL, also in ZMQCHAT_DATABASE if that is set"
         )
     if config.mesh.topology == "direct":
         if names := [node.name for node in config.nodes if is_loopback_endpoint(node.mesh)]:

@@ -37,6 +37,10 @@ CASES = {
         [node("n3", f1=True), node("n3", f1=True), node("n1 n2", mesh="b", f1=False)],
         {"config n3": 4},
     ),
+    "of two nodes that differ, the one with a forwarder is right": (
+        [node("n2", mesh="b", f1=False), node("n1", f1=True)],
+        {"config n1": 3},
+    ),
     "a forwarder stops during a key rotation": (
         [node(f1=False), node(f1=False), node(mesh="b", f1=False)],
         {"config n3": 0, "forwarder f1": 0},

@@ -219,6 +219,10 @@ _ADVICE_BY_REASON = {  # by `RequestFailure`
     "loopback_mesh": "set each node's mesh to its machine's address in the network, then restart"
     f" the nodes; see {GUIDE}",
 }
+_COMPARE_ADVICE = (
+    "compare that section in zmqchat config show on the machines; it includes variables and the"
+    " mesh keys' fingerprints. Correct the wrong one, then restart its node"
+)
 _BROKEN_FORWARDER_ADVICE = dict.fromkeys(("forwarder", "unheard"), "fix the forwarder, see above")
 _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "database": "run zmqchat db status on the node's machine; messages are queued for the database",
@@ -245,7 +249,7 @@ _ADVICE = {  # {} is the name of the node, forwarder or webhook
     "commits": "check the database disk",
     "deliveries": "check the database disk, and the CPU load on the node's machine",
     "version": "finish the upgrade: restart the older nodes",
-    "config": "copy the same nodes.yaml to all machines, then restart the node",
+    "config": _COMPARE_ADVICE,
 }
 
 
@@ -279,7 +283,8 @@ def check_node_config(cfg: config.Config, name: str, status: NodeStatus) -> Iter
     else:  # another version may hash it differently
         text = f"{name}: not compared, since it runs {status.version} and this is {__version__}"
         yield ok_finding("configuration", text)
-    advice = "restart the node to apply nodes.yaml"
+    is_edit = set(differing) <= set(status.changed_sections)  # or its machine has another file
+    advice = "restart the node to apply nodes.yaml" if is_edit else _COMPARE_ADVICE
     if status.is_file_invalid:
         text = f"the configuration file of {name} {describe_changes([], is_invalid=True)}"
         yield warning_finding("configuration", text, "run zmqchat config check on its machine")

@@ -58,7 +58,9 @@ def _list_links(findings: Sequence[Finding], cluster: ClusterStatus) -> Iterator
         if start := _WARNINGS.get(problem.reason or ""):
             yield from ((problem.text, text) for text in select("configuration", start))
         elif problem.kind is ProblemKind.FORWARDER:
-            yield from ((problem.text, text) for text in select("forwarder", f"{problem.subject} "))
+            # If a node's own configuration is the cause, this machine's check fails by it too.
+            for text in select("forwarder", f"{problem.subject} "):
+                yield (text, problem.cause) if problem.cause else (problem.text, text)
         elif problem.kind is ProblemKind.DATABASE:
             not_ready = select("node", f"{problem.subject} {NOT_READY}")
             yield from ((text, problem.text) for text in not_ready)

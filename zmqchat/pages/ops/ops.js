@@ -339,7 +339,7 @@ async function confirmAndRun(question, confirmLabel, action) {
  */
 function updateProblem(row, problem) {
   const [first, ...others] = (status?.troubles ?? []).filter(({ cause }) => cause === problem.text);
-  const [title, effects] = row.querySelectorAll("span, small");
+  const [title, effects] = /** @type {NodeListOf<HTMLElement>} */ (row.querySelectorAll("span, small"));
   setText(title, describeProblem(problem));
   setText(effects, first ? describeProblem(first) + (others.length ? ` (+${others.length})` : "") : "");
 }
@@ -349,5 +349,6 @@ function describeProblem(problem) {
   // The kind "silent" covers both unresponsive and stopped nodes. Stopped nodes are not listed.
   const isRegistered = status?.nodes.some(({ name }) => name === problem.subject);
   const isStopped = problem.kind === "silent" && !isRegistered;
-  return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { ...problem });
+  const { subject, detail, text } = problem;
+  return t(isStopped ? "ops.stopped" : PROBLEM_KEYS[problem.kind], { subject, detail, text });
 }

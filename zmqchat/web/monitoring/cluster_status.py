@@ -215,7 +215,8 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
     """Find problems on the nodes that responded.
 
     Each node's version and configuration are compared with the most common ones; the first node
-    wins a tie. Missing connections to unresponsive nodes are not reported separately.
+    that has a forwarder wins a tie. Missing connections to unresponsive nodes are not reported
+    separately.
     """
     for name, status in nodes.items():
         if status.database:
@@ -289,10 +290,11 @@ def _find_mismatches(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem
     # hashes that this version has too.
     configs = [status.config for status in nodes.values() if status.version == version]
     sections = sorted({section for config in configs for section in config})
+    voters = sorted(nodes.values(), key=lambda status: not any(status.forwarders.values()))
     expected = {}
     for key in sections:
         candidates = {config.get(key, "") for config in configs}
-        votes = (status.config.get(key, "") for status in nodes.values())
+        votes = (status.config.get(key, "") for status in voters)
         expected[key] = _most_common(vote for vote in votes if vote in candidates)
     for name, status in nodes.items():
         if status.version != version:
