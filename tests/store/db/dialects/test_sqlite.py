@@ -46,7 +46,7 @@ print(turns)
 @pytest.mark.parametrize(
     ("url", "message"),
     [
-        ("sqlite:///{folder}/missing/chat.db", "missing/chat.db.migrate: No such file"),
+        ("sqlite:///{folder}/missing/chat.db", "missing/chat.db: its folder does not exist"),
         ("sqlite:///{folder}/folder", "folder: unable to open database file"),
         ("sqlite:///{folder}/text.db", "text.db: file is not a database"),
         ("sqlite:///:memory:", "expected a file path"),
