@@ -9,9 +9,10 @@ import pytest
 import zmq
 
 from tests.mesh.buses import ANY_PORT, KEYS
-from tests.support.processes import wait_until
+from tests.support.processes import PATIENCE_S, wait_until
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
+from zmqchat.mesh.links import open_monitor
 from zmqchat.mesh.peer_log import BURST_LINES, PeerLog
 from zmqchat.mesh.socket_options import open_socket
 
@@ -117,27 +118,29 @@ def running(keys):
         thread.join()
 
 
-def connect(stack, keys, endpoints):
-    context = stack.enter_context(zmq.Context())
-    for kind, endpoint in endpoints.items():
-        peer = stack.enter_context(open_socket(context, kind))
-        if keys:
-            keys.configure_client(peer, 0)
-        peer.connect(endpoint)
+def knock_until(text, caplog, keys, endpoints):
+    """Connect again and again, as a node does: only the side that closes first learns the cause."""
+
+    def knock():
+        with zmq.Context() as context, contextlib.ExitStack() as stack:
+            monitors = []
+            for kind, endpoint in endpoints.items():
+                peer = stack.enter_context(open_socket(context, kind))
+                if keys:
+                    keys.configure_client(peer, 0)
+                monitors.append(stack.enter_context(open_monitor(peer, zmq.Event.DISCONNECTED)))
+                stack.callback(peer.monitor, None, 0)
+                peer.connect(endpoint)
+            assert all(monitor.poll(PATIENCE_S * 1000) for monitor in monitors)
+        return text in caplog.text
+
+    wait_until(knock, text, state=lambda: caplog.text)
 
 
 @pytest.mark.parametrize("keys", [NO_KEYS, KEYS], ids=["open", "with keys"])
 def test_libzmq_reveals_swapped_endpoints(caplog, keys):
     with running(keys) as proxy:
-
-        def try_swapped():
-            with contextlib.ExitStack() as stack:
-                connect(stack, keys, {zmq.PUB: proxy.xpub, zmq.SUB: proxy.xsub})
-                with contextlib.suppress(AssertionError):  # a node would try again too
-                    wait_until(lambda: "swapped" in caplog.text, "", state=str, within_s=1.5)
-            return "swapped" in caplog.text
-
-        wait_until(try_swapped, "the warning", state=lambda: caplog.text)
+        knock_until("swapped", caplog, keys, {zmq.PUB: proxy.xpub, zmq.SUB: proxy.xsub})
 
 
 def test_real_port_checks_are_counted_but_not_logged(caplog):
@@ -151,9 +154,8 @@ def test_real_port_checks_are_counted_but_not_logged(caplog):
 
 
 def test_a_forwarder_without_a_key_says_so(caplog):
-    with running(NO_KEYS) as proxy, contextlib.ExitStack() as stack:
-        connect(stack, KEYS, {zmq.PUB: proxy.xsub, zmq.SUB: proxy.xpub})
-        wait_until(lambda: "this process has none" in caplog.text, "it", state=lambda: caplog.text)
+    with running(NO_KEYS) as proxy:
+        knock_until("this process has none", caplog, KEYS, {zmq.SUB: proxy.xpub})
 
 
 def test_a_rejected_key_is_no_swap(caplog):

@@ -5,7 +5,8 @@ after HANDSHAKE_IVL, so a connection that outlives this belongs to a peer. Port 
 probes of `zmqchat doctor` end earlier, and are never logged.
 
 For a peer with the wrong socket type, the monitor reports only ACCEPTED and DISCONNECTED (observed
-with 4.3.5). A node with swapped endpoints causes that on both ports.
+with 4.3.5). A node with swapped endpoints causes that on both ports. Without keys, the peer often
+closes first, which looks like a port check; but a node tries several times per second.
 """
 
 from __future__ import annotations
@@ -24,7 +25,7 @@ import zmq
 log = logging.getLogger("zmqchat.forwarder")
 
 SETTLE_S = 2.0  # longer than HANDSHAKE_IVL
-SWAP_WINDOW_S = 5.0
+SWAP_WINDOW_S = 30.0
 # Each subject gets this many lines at once, and then one per interval.
 BURST_LINES = 6
 LINE_INTERVAL_S = 60.0
@@ -96,7 +97,8 @@ class PeerLog:
         xsub, xpub = (self._count_peers(port, now) for port in self._ports.values())
         for address in sorted({*self._machines, *xsub, *xpub}):
             self._update(address, _Links(xsub[address], xpub[address]), now)
-        is_swapped = all(now - one.wrong_type_at < SWAP_WINDOW_S for one in self._ports.values())
+        ages = [now - port.wrong_type_at for port in self._ports.values()]
+        is_swapped = max(ages) < SWAP_WINDOW_S and min(ages) < SETTLE_S
         if is_swapped and now - self._swap_logged_at >= LINE_INTERVAL_S:
             self._swap_logged_at = now
             log.warning(
