@@ -339,7 +339,7 @@ async function confirmAndRun(question, confirmLabel, action) {
  */
 function updateProblem(row, problem) {
   const [first, ...others] = (status?.troubles ?? []).filter(({ cause }) => cause === problem.text);
-  const [title, effects] = /** @type {NodeListOf<HTMLElement>} */ (row.querySelectorAll("span, small"));
+  const [title, effects] = /** @type {HTMLElement[]} */ ([...row.children]);
   setText(title, describeProblem(problem));
   setText(effects, first ? describeProblem(first) + (others.length ? ` (+${others.length})` : "") : "");
 }
