@@ -47,7 +47,7 @@ function interceptOnce(part, disturb) {
   };
 }
 
-const showsStatus = (expected) => shows(() => status.textContent, expected);
+const showsStatus = (expected) => shows(() => status.textContent.replace(/n[12]$/, "NODE"), expected);
 const showsWaiting = (...names) =>
   shows(() => waiting.children.flatMap((button) => button.textContent ?? []), names);
 const lines = [];
@@ -60,7 +60,7 @@ await showsStatus("signed out");
 submit("sign-in", { name: "anna", password: "wrong" });
 await shows(() => /wrong/.test(error.textContent), true);
 submit("sign-in", { name: "anna", password });
-await showsStatus("online");
+await showsStatus("online on NODE");
 
 const zoe = await newCustomer("Zoé");
 await zoe.say("Hello");
@@ -115,7 +115,7 @@ page.sockets.at(-1).close();
 await zoe.say("Thank you");
 await submit("answer", { text: "Bye" });
 await showsLines("Customer: Thank you", "anna: Bye");
-await showsStatus("online");
+await showsStatus("online on NODE");
 assert.equal((await zoe.history()).length, lines.length);
 
 await askPython("start n1");
