@@ -47,7 +47,9 @@ def await_copy(cluster, name):
 @pytest.mark.parametrize("change", CHANGES)
 async def test_manual_recovers_every_acknowledged_message(tmp_path, change):
     with ClusterProcesses(tmp_path, keep_ports=True) as cluster:
-        async with Client.connect(cluster.urls[0], Name("ann"), timeout=PATIENCE_S) as ann:
+        # The usual retries have random delays, and can run out before the nodes have stopped.
+        options = {"timeout": PATIENCE_S, "retries": 1000}
+        async with Client.connect(cluster.urls[0], Name("ann"), **options) as ann:
             await ann.send("acknowledged")
             change_files(cluster, change)
             copies = [await_copy(cluster, name) for name in cluster.nodes]
