@@ -47,7 +47,8 @@ function interceptOnce(part, disturb) {
   };
 }
 
-const showsStatus = (expected) => shows(() => status.textContent.replace(/n[12]$/, "NODE"), expected);
+const showsStatus = (expected) =>
+  shows(() => status.textContent.replace(/n[12]$/, "NODE"), expected);
 const showsWaiting = (...names) =>
   shows(() => waiting.children.flatMap((button) => button.textContent ?? []), names);
 const lines = [];
