@@ -20,6 +20,7 @@ from zmqchat.mesh.authenticator import Authenticator
 from zmqchat.mesh.bus import Bus, BusCounts, Peer
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
+from zmqchat.mesh.peer_log import PeerLog
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import (
@@ -290,10 +291,13 @@ def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
 
 @contextlib.contextmanager
 def running_forwarder(
-    xsub: str = ANY_PORT, xpub: str = ANY_PORT, keys: Keys = NO_KEYS
+    xsub: str = ANY_PORT,
+    xpub: str = ANY_PORT,
+    keys: Keys = NO_KEYS,
+    peer_log: PeerLog | None = None,
 ) -> Iterator[ForwarderProxy]:
     """Run a forwarder in a thread; fail if it does not stop."""
-    forwarder = ForwarderProxy(xsub, xpub, keys)
+    forwarder = ForwarderProxy(xsub, xpub, keys, peer_log)
     forwarder.bind()
     thread = threading.Thread(target=forwarder.run)
     thread.start()

@@ -3,14 +3,12 @@
 import contextlib
 import logging
 import socket
-import threading
 
 import pytest
 import zmq
 
-from tests.mesh.buses import ANY_PORT, KEYS
+from tests.mesh.buses import KEYS, running_forwarder
 from tests.support.processes import PATIENCE_S, wait_until
-from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.links import open_monitor
 from zmqchat.mesh.peer_log import BURST_LINES, PeerLog
@@ -104,18 +102,8 @@ def test_swapped_endpoints_get_a_line_per_minute(caplog):
     assert all("xsub and xpub swapped" in line for line in caplog.messages)
 
 
-@contextlib.contextmanager
 def running(keys):
-    peer_log = PeerLog()
-    proxy = ForwarderProxy(ANY_PORT, ANY_PORT, keys, peer_log)
-    proxy.bind()
-    thread = threading.Thread(target=proxy.run)
-    thread.start()
-    try:
-        yield proxy
-    finally:
-        proxy.stop()
-        thread.join()
+    return running_forwarder(keys=keys, peer_log=PeerLog())
 
 
 def knock_until(text, caplog, keys, endpoints):
