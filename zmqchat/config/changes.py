@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import logging
 import time
@@ -24,6 +25,11 @@ class FileState(NamedTuple):
     changed_sections: list[str]
     is_invalid: bool = False
 
+    @classmethod
+    def of(cls, config: Config) -> FileState:
+        """Return the state of a file that has exactly this configuration."""
+        return cls([node.name for node in config.nodes], [])
+
 
 def describe_changes(sections: list[str], *, is_invalid: bool) -> str:
     """Complete a sentence about the file; return "" if its values are unchanged."""
@@ -39,6 +45,15 @@ class WatchedFile:
         self._path = path.absolute()
         self._config = config
         self._last: tuple[list[float], FileState] | None = None
+        self._reading: asyncio.Future[FileState] | None = None
+
+    async def get_state(self, timeout_s: float) -> FileState:
+        """Return the last known state if the disk is slow. A stuck read holds only one thread."""
+        if self._reading is None or self._reading.done():
+            self._reading = asyncio.get_running_loop().run_in_executor(None, self.read_state)
+        if (await asyncio.wait([reading := self._reading], timeout=timeout_s))[0]:
+            return reading.result()
+        return self._last[1] if self._last else FileState.of(self._config)
 
     def read_state(self) -> FileState:
         """Blocking. /ops asks every second, so a recent result serves until the file is written."""
@@ -60,10 +75,10 @@ class WatchedFile:
         try:
             current = load(self._path)
         except ConfigError:
-            return FileState([node.name for node in self._config.nodes], [], is_invalid=True)
+            return FileState.of(self._config)._replace(is_invalid=True)
         changed = [
             section
             for section in Config.__struct_fields__
             if getattr(current, section) != getattr(self._config, section)
         ]
-        return FileState([node.name for node in current.nodes], sorted(changed))
+        return FileState.of(current)._replace(changed_sections=sorted(changed))

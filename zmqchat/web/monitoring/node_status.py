@@ -40,6 +40,7 @@ LAG_WINDOW_S = 15  # longer than the Prometheus scrape interval
 RATE_WINDOW_S = 5
 LATENCY_WINDOW_S = 60
 DATABASE_TIMEOUT_S = scaled(1.0)  # shorter than the timeout for status requests
+FILE_TIMEOUT_S = scaled(0.5)
 READY_TIMEOUT_S = scaled(2.0)
 
 # Fixed, because programs may compare it. It is unrelated to `nodes.FeatureLevel`.
@@ -248,8 +249,8 @@ class NodeMonitor:
     async def read_file(self) -> FileState:
         """Compare nodes.yaml with the configuration that the node started with."""
         if self._watched_file is None:
-            return FileState([node.name for node in self._settings.file_config.nodes], [])
-        return await asyncio.to_thread(self._watched_file.read_state)
+            return FileState.of(self._settings.file_config)
+        return await self._watched_file.get_state(FILE_TIMEOUT_S)
 
     async def _find_duplicate_instance(self) -> str:
         own = self._chat.cluster.peers.own
