@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import logging
 import time
 from pathlib import Path
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from zmqchat.config.loading import load
 from zmqchat.config.schema import Config
 from zmqchat.errors import ConfigError
+
+if TYPE_CHECKING:
+    from asyncio import Future
 
 log = logging.getLogger("zmqchat.config")
 
@@ -45,10 +47,12 @@ class WatchedFile:
         self._path = path.absolute()
         self._config = config
         self._last: tuple[list[float], FileState] | None = None
-        self._reading: asyncio.Future[FileState] | None = None
+        self._reading: Future[FileState] | None = None
 
     async def get_state(self, timeout_s: float) -> FileState:
         """Return the last known state if the disk is slow. A stuck read holds only one thread."""
+        import asyncio  # every command imports this module, and most need no event loop
+
         if self._reading is None or self._reading.done():
             self._reading = asyncio.get_running_loop().run_in_executor(None, self.read_state)
         if (await asyncio.wait([reading := self._reading], timeout=timeout_s))[0]:
