@@ -13,6 +13,10 @@ from zmqchat.config.schema import Config
 from zmqchat.config.sections.network import Node
 
 GUIDE = "docs/operators/two-machines.md"
+# `zmqchat doctor` recognises these two warnings by their start.
+SEPARATE_DATABASES = "database: the nodes are on different machines"
+UNREACHABLE_NODES = "nodes: other machines cannot reach"
+_UNREACHABLE_FORWARDERS = "forwarders: other machines cannot reach"
 
 
 def find_one_machine_values(config: Config) -> Iterator[str]:
@@ -49,20 +53,20 @@ def _count_hosts(addresses: Iterable[Address | None]) -> int:
 def _list_problems(config: Config) -> Iterator[str]:
     if sqlite_path(config.database):
         yield (
-            "database: the nodes are on different machines, so each would have its own SQLite file"
+            f"{SEPARATE_DATABASES}, so each would have its own SQLite file"
             " and a separate inbox; use MariaDB or MySQL, also in ZMQCHAT_DATABASE if that is set"
         )
     if config.mesh.topology == "direct":
         if names := [node.name for node in config.nodes if is_loopback_endpoint(node.mesh)]:
-            yield _describe_loopback("nodes", "mesh", names)
+            yield _describe_loopback(UNREACHABLE_NODES, "mesh", names)
     elif names := [
         one.name
         for one in config.forwarders
         if is_loopback_endpoint(one.xsub) or is_loopback_endpoint(one.xpub)
     ]:
-        yield _describe_loopback("forwarders", "xsub and xpub", names)
+        yield _describe_loopback(_UNREACHABLE_FORWARDERS, "xsub and xpub", names)
     if names := [node.name for node in config.nodes if _is_only_on_loopback(node)]:
-        yield _describe_loopback("nodes", "http", names)
+        yield _describe_loopback(UNREACHABLE_NODES, "http", names)
 
 
 def is_loopback_endpoint(endpoint: str) -> bool:
@@ -75,8 +79,8 @@ def _is_only_on_loopback(node: Node) -> bool:
     return node.http_address.is_loopback and not (node.url or node.internal_url)
 
 
-def _describe_loopback(section: str, keys: str, names: list[str]) -> str:
+def _describe_loopback(start: str, keys: str, names: list[str]) -> str:
     return (
-        f"{section}: other machines cannot reach {', '.join(names)} at a loopback address;"
+        f"{start} {', '.join(names)} at a loopback address;"
         f" set {keys} to the machine's address in the network"
     )

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from zmqchat.cli.diagnosis.checks import Finding, Verdict
+from zmqchat.config.one_machine import SEPARATE_DATABASES, UNREACHABLE_NODES
 
 if TYPE_CHECKING:
     from zmqchat.web.monitoring.cluster_status import ClusterStatus
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
 NOT_READY = "is not ready, /readyz returns 503: "
 UNAPPLIED = "is running with a different configuration: "
 # The start of the file's warning that predicts a problem, by `RequestFailure`.
-_WARNINGS = {"other_database": "database: the nodes", "loopback_mesh": "nodes: other machines"}
+_WARNINGS = {"other_database": SEPARATE_DATABASES, "loopback_mesh": UNREACHABLE_NODES}
 
 
 def link_causes(findings: Sequence[Finding], cluster: ClusterStatus) -> list[Finding]:
