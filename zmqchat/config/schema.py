@@ -92,11 +92,11 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     mail: Mail = Mail()
     mailboxes: Annotated[
         list[MailboxConfig],
-        "E-mail addresses whose mail arrives at the desk; see docs/owners/mailboxes.md.",
+        "E-mail addresses whose mail arrives in the inbox; see docs/owners/mailboxes.md.",
     ] = []
     messengers: Annotated[
         list[MessengerConfig],
-        "Messenger accounts whose messages arrive at the desk; see docs/owners/messengers.md.",
+        "Messenger accounts whose messages arrive in the inbox; see docs/owners/messengers.md.",
     ] = []
     messenger_urls: Annotated[
         dict[str, str],

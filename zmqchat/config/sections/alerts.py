@@ -40,7 +40,7 @@ class TeamStep(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class Alerts(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Alerts about customers who are waiting while no agent is at the desk.
+    """Alerts about customers who are waiting while no agent is in the inbox.
 
     See docs/owners/alerts.md.
     """

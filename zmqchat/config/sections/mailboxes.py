@@ -65,7 +65,7 @@ _TENANT = ValueFormat(
 
 
 class MailboxConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """An e-mail address whose mail arrives at the desk; see docs/owners/mailboxes.md."""
+    """An e-mail address whose mail arrives in the inbox; see docs/owners/mailboxes.md."""
 
     id: Annotated[
         str,

@@ -12,7 +12,7 @@ from zmqchat.config.key_specs import EDITABLE
 
 
 class OrdersConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Shows a customer's orders on the desk; see docs/developers/orders.md."""
+    """Shows a customer's orders in the inbox; see docs/developers/orders.md."""
 
     url: Annotated[
         str | None,
