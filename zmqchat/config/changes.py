@@ -51,7 +51,7 @@ class WatchedFile:
 
     async def get_state(self, timeout_s: float) -> FileState:
         """Return the last known state if the disk is slow. A stuck read holds only one thread."""
-        import asyncio  # every command imports this module, and most need no event loop
+        import asyncio  # noqa: PLC0415 - every command imports this module, and most need no loop
 
         if self._reading is None or self._reading.done():
             self._reading = asyncio.get_running_loop().run_in_executor(None, self.read_state)
