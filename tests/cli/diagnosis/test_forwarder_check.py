@@ -69,3 +69,13 @@ def test_a_running_node_does_not_hide_the_cause(run, tmp_path):
     assert effect == "fix the forwarder, see above"
     (error,) = (line for line in text.splitlines() if line.startswith("error"))
     assert "f1 has xsub and xpub swapped" in error
+
+
+def test_a_file_with_only_forwarders_needs_no_database(run):
+    file = Path("nodes.yaml")
+    with forwarder(file, [], [], is_swapped=False):
+        file.write_text(file.read_text().splitlines()[-1])
+        findings = json.loads(run("doctor", "--json").out)
+    assert {one["verdict"] for one in findings} == {"fine"}
+    assert "f1 is reachable" in findings[-1]["text"]
+    assert "error    forwarder: f1 " in run("doctor").out
