@@ -75,6 +75,15 @@ def cluster(names: Sequence[str], folders: Folders) -> list[Run]:
     return bench.runs
 
 
+def failovers(folders: Folders) -> list[Run]:
+    """The cluster benchmark only reports a storm that did not heal; here it is a fault."""
+    runs = cluster(FAILOVERS, folders)
+    for figures in (figures for run in runs for figures in run.values()):
+        has_no_gap = not figures["disconnected_desks"]
+        figures["errors"] = figures["unfinished"] + figures["script_errors"] + has_no_gap
+    return runs
+
+
 def searches(folders: Folders) -> list[Run]:
     store = history_file(folders.stores, CONVERSATIONS)
     return [{"sqlite": _time_queries(f"sqlite:///{store}")} for _ in range(RUNS)]
@@ -135,7 +144,7 @@ PARTS: dict[str, Callable[[Folders], list[Run]]] = {
     "installations": partial(cluster, ("installations",)),
     "distance": partial(cluster, ("distance",)),
     "further-loads": partial(cluster, ("messages", "views")),
-    "failovers": partial(cluster, FAILOVERS),
+    "failovers": failovers,
     "uptime": partial(cluster, ("ageing",)),
     "speed": speed,
     "connections": connections,

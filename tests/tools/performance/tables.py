@@ -32,17 +32,17 @@ def _row(title: str, scenarios: Sequence[str], figure: str, unit: str = "") -> S
 # The simulated people need as much CPU time as the servers. With the benchmark's usual load, two
 # slow cores are saturated, and the figures then describe the simulation.
 PLAN = Plan(rate=0.5, storms=StormPlan(desks=50, widgets=200, net_costs=False))
-_ON_SQLITE = ("one_node", "teams_sqlite")
+_ON_SQLITE = ("one_node", "one_queue", "teams_sqlite")
 _ON_MARIADB = ("teams_mariadb", "teams_small", "teams_large")
 _SIZES = (*_ON_SQLITE, *_ON_MARIADB)
 _MESHES = ("direct", "forwarder")
 _AGE, _AGES = PLAN.ageing.age, (YOUNG, OLD, RESTARTED)
-_GAP = "from an inbox's loss of its node to the end of its replay or reload"
+_GAP = "an inbox's gap from disconnect to replay"
 FAILOVERS = ("kill", "restart", "freeze")
 
 TABLES: dict[str, Rows] = {
     "speed": (
-        ("Messages per CPU second", "Burst", "Steady", "Median latency when steady"),
+        ("Messages per CPU second", "Burst", "Steady", "Socket to socket when steady, median"),
         _speed("zmqchat", ""),
         _speed("zmqchat, compiled", "compiled_"),
         _speed("Node.js", "socketio_search_"),
@@ -52,7 +52,8 @@ TABLES: dict[str, Rows] = {
         (
             "Installation",
             f"{PLAN.sqlite_agents} agents, one node, SQLite",
-            "50 agents in teams",
+            "50 agents",
+            "In teams",
             "With MariaDB",
             "On four nodes",
             "500 agents",
@@ -65,7 +66,8 @@ TABLES: dict[str, Rows] = {
             *("included" for _ in _ON_SQLITE),
             *(f"{{{size}.database_cpu_ms_each}} ms" for size in _ON_MARIADB),
         ),
-        _row("total CPU time per conversation", _SIZES, "total_cpu_ms_each", "ms"),
+        _row("both together", _SIZES, "total_cpu_ms_each", "ms"),
+        _row("cores that the nodes also use when idle", _SIZES, "idle_cores"),
         _row("memory per node", _SIZES, "mb_per_node", "MB"),
     ),
     "costs": (

@@ -211,12 +211,13 @@ class ClusterBench:
         await self._measure(loads)
 
     async def _installations(self) -> None:
-        """Each differs from the previous one in a single respect."""
+        """Each differs from the previous one in one respect. The history grows with the teams."""
         plan, mail = self._plan, self._start_mail()
         two_teams = plan.in_teams(2)
         loads = []
         for name, shape, on_sqlite in (
             ("one_node", plan.one_queue, True),
+            ("one_queue", two_teams._replace(nodes=1, teams=1), True),
             ("teams_sqlite", two_teams._replace(nodes=1), True),
             ("teams_mariadb", two_teams._replace(nodes=1), False),
             ("teams_small", two_teams, False),

@@ -24,6 +24,7 @@ _MESSAGES_PER_CHAT_S = 0.5
 _LEAD_S = 3  # of ordinary load, in which the proxy also finds a restarted node
 _MIN_UPTIME_S = 12  # a node replays no gap that may have begun before its own start
 _NOTICE_S = 11  # until every page has had a ping fail
+_VERDICT_INTERVAL_S = 30  # a page follows at most one verdict in this time
 _POLL_S = 0.5
 
 
@@ -54,6 +55,7 @@ class Storms(contextlib.AsyncExitStack):
         self._log = log
         self._is_surge = is_surge
         self._stages: dict[Build, StormStage] = {}
+        self._next_freeze_at: dict[Build, float] = {}
         self._capacity = 0.0  # of the first build, so that all get the same load
         self._chats = min(plan.storm_chats, plan.desks)
         teams = min(plan.storm_teams, plan.desks)
@@ -81,6 +83,8 @@ class Storms(contextlib.AsyncExitStack):
         else:
             await self._work_shift(stage)
             ready_at = stage.nodes.last_start_at + _MIN_UPTIME_S
+            if name == "freeze":
+                ready_at = max(ready_at, self._next_freeze_at.get(build, 0))
             await asyncio.sleep(max(0, ready_at - _LEAD_S - time.monotonic()))
         await stage.set_rates(**self._calm)
         await asyncio.sleep(_LEAD_S)
@@ -166,6 +170,7 @@ class Storms(contextlib.AsyncExitStack):
         elif name == "freeze":
             stage.nodes.send(victim, signal.SIGSTOP)
             await asyncio.sleep(_NOTICE_S)
+            self._next_freeze_at[stage.build] = time.monotonic() + _VERDICT_INTERVAL_S
         elif name == "restart":
             await asyncio.to_thread(stage.nodes.stop, victim)
             await stage.nodes.start_missing()
