@@ -54,7 +54,8 @@ def _list_problems(config: Config) -> Iterator[str]:
     if sqlite_path(config.database):
         yield (
             f"{SEPARATE_DATABASES}, so each would have its own SQLite file"
-            " and a separate inbox; use MariaDB or MySQL, also in ZMQCHAT_DATABASE if that is set"
+            " and a separate inbox; use MariaDB or MySQL, also in ZMQCHAT_DATABASE if the shell or"
+            " the file named environment sets it"
         )
     if config.mesh.topology == "direct":
         if names := [node.name for node in config.nodes if is_loopback_endpoint(node.mesh)]:

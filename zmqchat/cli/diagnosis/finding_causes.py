@@ -45,6 +45,7 @@ def _list_links(findings: Sequence[Finding], cluster: ClusterStatus) -> Iterator
         return [one.text for one in failed if one.subject == subject and one.text.startswith(start)]
 
     names = {node.name for node in cluster.nodes}
+    unedited = [one.name for one in cluster.nodes if one.status and not one.status.changed_sections]
     # The command's own database problem is the first error of `check_database` here.
     errors = (one.text for one in findings if one.verdict is Verdict.ERROR)
     own_error = next((text for text in errors if text in select("database")), "")
@@ -67,6 +68,8 @@ def _list_links(findings: Sequence[Finding], cluster: ClusterStatus) -> Iterator
             yield from ((text, problem.text) for text in not_ready)
         elif problem.kind is ProblemKind.CONFIG:
             unapplied = select("configuration", f"{problem.subject} {UNAPPLIED}")
+            # On that node's machine, it is the correct nodes that differ from the command's file.
+            unapplied += [f"{name} {UNAPPLIED}{problem.detail}" for name in unedited]
             yield from ((text, problem.text) for text in unapplied)
     first_by_sections: dict[str, str] = {}  # several nodes have missed the same edit
     for text in select("configuration"):

@@ -167,7 +167,8 @@ def _print_status(cluster: ClusterStatus) -> None:
 
 
 def summarize_effects(texts: Sequence[str]) -> str:
-    return f"also: {texts[0]}" + (f" (and {len(texts) - 1} more)" if texts[1:] else "")
+    more = f" (and {len(texts) - 1} more; --json lists them)" if texts[1:] else ""
+    return f"also: {texts[0]}{more}"
 
 
 def _list_notes(cluster: ClusterStatus) -> Iterator[str]:
