@@ -86,6 +86,8 @@ def main():
     config = config.replace(quote("mesh: {keys_file: mesh.keys}"), forwarders)
     restart_with(config)
     forwarder.expect(f".* {quote('10.0.0.1 is connected')}, with 1 node")
+    # A peer that leaves before it was logged counts as a port check.
+    forwarder.expect(r".* 10\.0\.0\.2 is connected, with 1 node")
     wait_for_status(first)
 
     first.run(f"cd /opt/chat; {quote('zmqchat drain n2')}")
