@@ -51,7 +51,8 @@ def test_the_command_writes_every_table_of_the_page():
 
 def test_the_readme_repeats_the_measured_figures():
     page = tables.PAGES[0].read_text()
-    delay = re.search(r"to the other screen, p95[^|]*\| ([\d.]+) ", page)[1]
+    failovers = re.search(r"to the other screen, p95.*", page)[0]
+    delay = max(re.findall(r"\| ([\d.]+) ", failovers), key=float)
     cost = re.search(r"nodes' CPU time per conversation \| (\d+) ", page)[1]
     readme = (ROOT / "README.md").read_text()
     assert f"reach the other screen within {delay} s" in readme
