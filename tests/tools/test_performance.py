@@ -51,9 +51,12 @@ def test_the_command_writes_every_table_of_the_page():
 
 def test_the_readme_repeats_the_measured_figures():
     page = tables.PAGES[0].read_text()
-    failovers = re.search(r"to the other screen, p95.*", page)[0]
-    delay = max(re.findall(r"\| ([\d.]+) ", failovers), key=float)
-    cost = re.search(r"nodes' CPU time per conversation \| (\d+) ", page)[1]
+
+    def medians(label):
+        return re.findall(r"\| ([\d.]+) ", re.search(rf"{label} (\|.*)", page)[1])
+
+    killed, _, frozen = medians("to replay, median")
     readme = (ROOT / "README.md").read_text()
-    assert f"reach the other screen within {delay} s" in readme
-    assert f"costs {cost} ms of CPU time" in readme
+    assert f"back on another after {killed} s" in readme
+    assert f"takes {frozen} s, and {medians('the same, longest')[2]} s for the last" in readme
+    assert f"costs {medians('CPU time per conversation')[1]} ms of CPU time" in readme

@@ -68,15 +68,18 @@ TABLES: dict[str, Rows] = {
         ),
         _row("both together", _SIZES, "total_cpu_ms_each", "ms"),
         _row("cores that the nodes also use when idle", _SIZES, "idle_cores"),
-        _row("memory per node", _SIZES, "mb_per_node", "MB"),
+        _row("memory of the largest node", _SIZES, "mb_per_node", "MB"),
     ),
     "costs": (
         ("Further load", "Cost"),
         (
             f"a message with typing and read marks, at {PLAN.messages_per_s} per second",
-            "{messages.cpu_ms_each} ms of CPU time",
+            "{messages.cpu_ms_each} ms of CPU time, on four nodes together",
         ),
-        ("a page view of a signed-in customer", "{views.cpu_ms_each} ms of CPU time"),
+        (
+            "a page view of a signed-in customer",
+            "{views.cpu_ms_each} ms of CPU time, on two nodes together",
+        ),
         ("an idle connection", "{connects.kib_per_connection} KiB of memory"),
         *(
             (
