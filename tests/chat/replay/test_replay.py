@@ -219,6 +219,20 @@ async def test_an_edit_that_commits_a_minute_late_is_replayed(tmp_path):
             assert [one["data"]["msg"] for one in desk.of(Key.EDIT)] == ["[withdrawn]"]
 
 
+async def test_the_limit_on_edits_counts_messages_and_not_their_versions(tmp_path, monkeypatch):
+    monkeypatch.setattr("zmqchat.chat.replay.changes.MAX_EDITED", 1)
+    async with open_desk(tmp_path) as (here, desk):
+        ann, ben = await write_to(here, "ann", "sales"), await write_to(here, "ben", "sales")
+        edits = here.node.services.chat.edits
+        async with edits.recheck.paused():
+            for text in ("A", "A tent", "A tent, please"):
+                await edits.change(identity_of(ann), ann, 1, text)
+            assert (await resume(desk))["complete"]
+            assert [one["data"]["msg"] for one in desk.of(Key.EDIT)] == ["A tent, please"]
+            await edits.change(identity_of(ben), ben, 1, "A stove")
+            assert not (await resume(desk))["complete"]
+
+
 async def test_a_replay_has_nothing_of_another_team(tmp_path):
     async with open_desk(tmp_path) as (here, desk):
         ann, ben = await write_to(here, "ann", "sales"), await write_to(here, "ben", "support")

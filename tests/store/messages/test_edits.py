@@ -47,7 +47,7 @@ async def test_edit_keeps_earlier_texts_and_can_be_repeated(db):
 
         ids = await store.read(earlier_texts.list_edited_ids, "u1", 1, 9)
         assert await store.read(earlier_texts.read_messages, ids, UNRESTRICTED) == [message]
-        assert {edit.version for edit in await store.read(earlier_texts.edited_since, 0)} == {1, 2}
+        assert [edit.version for edit in await store.read(earlier_texts.edited_since, 0)] == [2]
 
 
 async def test_refusals_name_their_cause(db, monkeypatch):

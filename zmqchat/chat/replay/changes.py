@@ -18,7 +18,7 @@ from zmqchat.store.messages import delivery_states, earlier_texts, scheduled, ve
 from zmqchat.store.messages.versions import RowVersion
 
 MAX_CHANGED = 5000
-MAX_EDITS = 100
+MAX_EDITED = 100  # messages
 EDIT_DELAY_MS = EDIT_LOOK_BACK_MS - LOOK_BACK_MS  # how much later than others an edit may commit
 
 
@@ -43,10 +43,10 @@ class Changes(NamedTuple):
 def read_changes(database: Database, since_ms: int, named: Collection[str]) -> Changes | None:
     """Return None if there are too many."""
     changed = versions.changed_since(database, since_ms, MAX_CHANGED + 1)
-    edits = earlier_texts.edited_since(database, since_ms - EDIT_DELAY_MS, MAX_EDITS + 1)
-    if len(changed) > MAX_CHANGED or len(edits) > MAX_EDITS:
+    edits = earlier_texts.edited_since(database, since_ms - EDIT_DELAY_MS, MAX_EDITED + 1)
+    if len(changed) > MAX_CHANGED or len(edits) > MAX_EDITED:
         return None
-    edited_ms = {edit.message: edit.at_ms + EDIT_DELAY_MS for edit in reversed(edits)}
+    edited_ms = {edit.message: edit.at_ms + EDIT_DELAY_MS for edit in edits}
     amendments = [
         Amendment(one.conversation, edit_frame(one), iso_time(edited_ms[int(one.id, 16)]))
         for ids in split_for_reading(edited_ms)

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import NamedTuple
 
+from peewee import fn
+
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import EarlierText, Message, iso_time
 from zmqchat.store.db.dialects.base import Database
@@ -58,10 +60,17 @@ def read_messages(database: Database, ids: Collection[int], viewer: Viewer) -> l
 
 
 def edited_since(database: Database, since_ms: int, limit: int | None = None) -> list[EditRef]:
-    """List edits since ``since_ms``, newest first. Polls must use `EDIT_LOOK_BACK_MS`."""
-    edit = MessageEditTable
+    """List the last edit of each message that was edited since ``since_ms``, newest first.
+
+    Readers send only the current text, so ``limit`` counts messages and not their versions.
+    Polls must use `EDIT_LOOK_BACK_MS`.
+    """
+    edit, later = MessageEditTable, MessageEditTable.alias()
+    is_later = (later.message == edit.message) & (later.version > edit.version)
+    is_last = ~fn.EXISTS(later.select(later.id).where(is_later))
     query = edit.select(ConversationTable.customer, edit.message, edit.version + 1, edit.at)
-    query = query.join(ConversationTable).where(edit.at >= since_ms).order_by(edit.at.desc())
+    query = query.join(ConversationTable).where(edit.at >= since_ms, is_last)
+    query = query.order_by(edit.at.desc())
     return [EditRef(*row) for row in fetch_rows(database, query.limit(limit))]
 
 
