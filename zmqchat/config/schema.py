@@ -122,7 +122,8 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         list[Annotated[str, NETWORK]],
         "IP addresses of monitoring systems, which may read /metrics and the details of /readyz"
         " without an account. The request must be for localhost, an IP address, or the host of a"
-        " node's url. A forwarded request is accepted only from a trusted proxy.",
+        " node's url. A forwarded request is accepted only from a trusted proxy, and if its address"
+        " lies in a network of trusted_proxies, only if operators lists it singly.",
     ] = msgspec.field(default_factory=lambda: ["127.0.0.1", "::1"])
     teams: Annotated[list[TeamConfig], "Teams of agents; see docs/owners/teams.md."] = []
     routing: Routing = Routing()

@@ -16,6 +16,7 @@ URL = "https://chat.example.com"
 @pytest.mark.cluster
 async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
     headers = {"Origin": URL, "X-Forwarded-For": "unknown", "X-Forwarded-Proto": "http"}
+    operators = ["127.0.0.1", "10.0.0.0/8"]
 
     async def forward(request):
         url = f"http://{node.record.http}{request.path}"
@@ -23,7 +24,7 @@ async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
             return web.Response(body=await response.read(), headers=response.headers)
 
     async with (
-        one_node(tmp_path, url=URL, trusted_proxies=["127.0.0.1"]) as node,
+        one_node(tmp_path, url=URL, trusted_proxies=["127.0.0.1"], operators=operators) as node,
         test_utils.RawTestServer(forward) as proxy,
     ):
         url = f"http://127.0.0.1:{proxy.port}"
@@ -38,4 +39,11 @@ async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
                 assert caplog.text.count("X-Forwarded-Proto") == 1
 
         headers |= {"X-Forwarded-For": "192.0.2.1:50000", "X-Forwarded-Proto": "https"}
+        assert await asyncio.to_thread(list, check_proxy_headers(url, Tls())) == []
+
+        headers["X-Forwarded-For"] = "10.0.0.1"  # a gateway in front of the proxy
+        (hidden,) = await asyncio.to_thread(list, check_proxy_headers(url, Tls()))
+        assert "from 127.0.0.1 arrived from 10.0.0.1, which is in operators" in hidden.text
+
+        headers["X-Forwarded-For"] = "127.0.0.1"  # the real address of this client
         assert await asyncio.to_thread(list, check_proxy_headers(url, Tls())) == []

@@ -177,6 +177,7 @@ async def test_only_operators_see_node_status(
         url = node.record.url
         metrics = await fetch(f"{url}/metrics", **headers)
         assert (metrics.code, json.loads(metrics.body)["error"]) == (403, "forbidden")
+        assert "scrape the nodes directly" in json.loads(metrics.body)["msg"]
         ready = await fetch(f"{url}/readyz", **headers)
         assert (ready.code, json.loads(ready.body)["data"]) == (200, "ready")
         node.services.cluster.drain()

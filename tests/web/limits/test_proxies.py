@@ -130,6 +130,29 @@ def test_operator_detection(peer: str, headers: dict[str, str], included: bool) 
     assert operators.is_operator(request(peer, **headers)) is included
 
 
+@pytest.mark.parametrize(
+    ("peer", "hops", "address"),
+    [
+        (PROXY, INNER, None),  # a gateway may have replaced the visitor's address
+        (PROXY, f"{PROXY}, {INNER}", None),
+        (PROXY, f"198.51.100.7, {INNER}", None),
+        (PROXY, f"10.0.0.5, {INNER}", None),
+        (PROXY, f"{INNER}, {PROXY}", None),
+        (INNER, "10.9.9.9", None),
+        (INNER, None, INNER),
+        (INNER, "198.51.100.7", "198.51.100.7"),
+        (INNER, f"192.0.2.1, 198.51.100.7, {PROXY}", "198.51.100.7"),
+        (INNER, f"198.51.100.7, 192.0.2.1, {PROXY}", None),
+        (INNER, "192.0.2.1, 10.0.0.5", "10.0.0.5"),
+    ],
+)
+def test_a_network_of_proxies_vouches_for_no_operator(peer, hops, address):
+    listed = [PROXY, "10.0.0.0/8", "10.0.0.5/32", "198.51.100.0/24"]
+    operators = Operators(listed, PROXIES, list, TOKENS, lambda: 0)
+    headers = {} if hops is None else {"X_Forwarded_For": hops}
+    assert operators.find_address(request(peer, **headers)) == address
+
+
 def test_a_command_is_an_operator_for_a_minute() -> None:
     """From any address and through any proxy, if it has the cluster's secret."""
     now_ms = [1_000_000]
