@@ -13,6 +13,11 @@ from tests.support.browser.sites import DENY_FRAMES, Website, Widget, open_page
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 SET_DARK = "(root, isDark) => root.toggleAttribute('dark', isDark)"
+# No test can press Android's Back. It requests the newest close watcher of the focused frame.
+RECORD_WATCHER = """window.CloseWatcher = class extends CloseWatcher {
+    constructor() { super(); window.watcher = this; }
+    destroy() { super.destroy(); window.watcher = null; }
+};"""
 
 
 def passes_axe_in_both_themes(page: Page, *frames: Frame) -> None:
@@ -82,9 +87,12 @@ def test_chat_fills_a_phone_screen(windows: Windows, shop: Website) -> None:
 def test_chat_is_usable_on_a_phone_with_large_text(
     windows: Windows, shop: Website, kind: str
 ) -> None:
-    """In portrait and landscape, with and without a keyboard, the frame has room to write."""
+    """In portrait and landscape, with and without a keyboard, the frame has room to write.
+
+    Android's Back then closes the chat from inside the frame.
+    """
     windows.context = {"viewport": {"width": 844, "height": 390}, **TOUCH}
-    script = DENY_FRAMES + (LARGE_TEXT if kind == "text" else "")
+    script = DENY_FRAMES + RECORD_WATCHER + (LARGE_TEXT if kind == "text" else "")
     widget = open_page(windows, shop.origin + shop.page(), script=script)
     widget.launcher.tap()
     widget.is_new()
@@ -92,6 +100,14 @@ def test_chat_is_usable_on_a_phone_with_large_text(
     assert widget.iframe.bounding_box() == {"x": 0, "y": 0, "width": 844, "height": 390}
     can_write(widget.page, widget.frame, ZOOMS[kind])
     expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport(ratio=1)
+
+    frame = widget.iframe.element_handle().content_frame()
+    for _ in ("a new frame", "a running frame"):
+        frame.wait_for_function("() => window.watcher", polling=50)
+        frame.evaluate("watcher.requestClose()")
+        expect(widget.iframe).to_be_hidden()
+        frame.wait_for_function("() => !window.watcher", polling=50)  # Back is the page's again
+        widget.launcher.tap()
 
 
 def test_widget_is_accessible(windows: Windows, shop: Website) -> None:
