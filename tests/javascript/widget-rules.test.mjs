@@ -63,20 +63,37 @@ test("a copy of the script finds its node, but a proxy stays one", () => {
   for (const src of [`${SHOP}/widget.js`, "https://chat.example/chat.js"])
     assert.equal(read(src).origin, new URL(src).origin);
   assert.equal(read(copies[2]).storageOrigin, SHOP); // its visitors keep their chats
-  assert.deepEqual(
-    [read("").options, read("", { site: "a" }).options],
-    [{ boot: "manual" }, { site: "a" }],
-  );
   assert.equal(readTag({ src: "", dataset: {} }, [], SHOP).origin, "");
+});
+
+test("a tag without a site waits for boot, except on a node's own page", () => {
+  const decide = (...tag) => [read(...tag).options.boot, read(...tag).isStripped];
+  for (const src of ["", `${SHOP}/a.js`, `${NODE}/widget.js`, "https://cdn.example/a.js"]) {
+    assert.deepEqual(decide(src), ["manual", true], src);
+    assert.deepEqual(decide(src, { site: "a" }), [undefined, false], src);
+    assert.deepEqual(decide(src, { boot: "manual" }), ["manual", false], src); // `boot` names it
+  }
+  assert.deepEqual(decide(`${SHOP}/widget.js`), [undefined, false]);
 });
 
 /** An open chat. The site takes the focus back this often: at once, or in a timer. */
 function openChat(t, state, panelChanges = {}) {
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
   const chat = { isOpen: true, isPhone: false, hasFocus: false, atOnce: 0, later: 0, ...state };
-  const page = { location: { pathname: "/a" }, scrollY: 70 };
+  const page = Object.assign(new EventTarget(), { location: { pathname: "/a" }, scrollY: 70 });
+  if (!chat.isOldBrowser) {
+    page.navigation = Object.assign(new EventTarget(), { currentEntry: { key: 1 } });
+  }
   page.scrollTo = ({ top }) => (page.scrollY = top);
-  page.addEventListener = (_type, listener) => (page.pop = listener);
+  /** Fire the events of Back or Forward ("traverse"), of a router ("push") or of a "fragment". */
+  page.go = (kind, pathname) => {
+    page.location.pathname = pathname;
+    if (page.navigation) page.navigation.currentEntry.key += 1;
+    const navigationType = kind === "traverse" ? kind : "push";
+    const change = Object.assign(new Event("currententrychange"), { navigationType });
+    page.navigation?.dispatchEvent(change);
+    if (kind !== "push") page.dispatchEvent(new Event("popstate"));
+  };
   const panel = { open: false, showModal: () => (panel.open = true), ...panelChanges };
   panel.close = () => (panel.open = chat.hasFocus = false);
   panel.focus = () => {
@@ -125,6 +142,43 @@ for (const [title, state, isModal] of [
   });
 }
 
+test("a dialog that a later listener of the click closes leaves the page usable", async (t) => {
+  const { chat, panel, wait } = openChat(t, { atOnce: Infinity });
+  await null; // microtasks run between the listeners of a real click
+  chat.atOnce = 0;
+  wait();
+  assert.deepEqual([chat.isOpen, panel.open, chat.hasFocus], [true, false, true]);
+});
+
+test("a <dialog> that closes after an animation frees the page", (t) => {
+  const { chat, page, panel, wait } = openChat(t, { atOnce: Infinity });
+  const closeDialog = (changes) => {
+    wait();
+    Object.assign(chat, changes);
+    page.dispatchEvent(new Event("close"));
+    wait();
+    return [chat.isOpen, panel.open, chat.hasFocus];
+  };
+  assert.deepEqual(closeDialog({}), [true, true, true]); // another one is still open
+  assert.deepEqual(closeDialog({ atOnce: 0 }), [true, false, true]);
+  assert.deepEqual(closeDialog({ hasFocus: false }), [true, false, false]);
+});
+
+for (const trap of ["atOnce", "later"]) {
+  for (const isGone of [false, true]) {
+    const outcome = isGone ? "frees the page once a trap is gone" : "closes a trapped chat";
+    test(`a click on the backdrop ${outcome}: ${trap}`, async (t) => {
+      const { chat, panel, wait } = openChat(t, { [trap]: Infinity });
+      wait();
+      if (isGone) chat[trap] = 0;
+      panel.onclick({ target: panel });
+      await null;
+      wait();
+      assert.deepEqual([chat.isOpen, panel.open], [isGone, false]);
+    });
+  }
+}
+
 test("a site that opens the chat and takes the focus back at once keeps it", async (t) => {
   const { chat, wait } = openChat(t, {});
   chat.hasFocus = false;
@@ -154,30 +208,36 @@ for (const state of [{ isPhone: true }, { atOnce: Infinity }]) {
     assert.ok(panel.open);
     wait();
     modality.update(true, true);
-    page.pop();
-    wait();
+    page.go("traverse", "/b");
     assert.ok(!chat.isOpen);
   });
 }
 
-test("a navigation closes a modal chat, but its own link or a new query does not", (t) => {
-  const { chat, page, panel, wait } = openChat(t, { isPhone: true });
-  page.pop();
-  wait();
-  page.location.search = "?variant=2";
-  wait();
-  assert.ok(chat.isOpen);
-  page.location.pathname = "/b";
-  page.scrollY = 0;
-  wait();
-  assert.deepEqual([chat.isOpen, panel.open, page.scrollY], [false, false, 0]);
-});
+for (const isOldBrowser of [false, true]) {
+  const browser = `${isOldBrowser ? "without" : "with"} the Navigation API`;
 
-test("a new entry with the same path closes it too, where the browser reports one", (t) => {
-  const { chat, page, wait } = openChat(t, { isPhone: true });
-  wait();
-  page.navigation = { currentEntry: { key: "second" } };
-  wait();
+  test(`Back closes a modal chat, but its own link does not, ${browser}`, (t) => {
+    const { chat, page, panel, wait } = openChat(t, { isPhone: true, isOldBrowser });
+    page.go("fragment", "/a");
+    wait();
+    page.go("push", "/contact");
+    wait();
+    assert.deepEqual([chat.isOpen, panel.open], [true, true]);
+    page.scrollY = 0;
+    page.go("traverse", "/b");
+    assert.deepEqual([chat.isOpen, panel.open, page.scrollY], [false, false, 0]);
+  });
+
+  test(`Back leaves a chat beside the page open, ${browser}`, (t) => {
+    const { chat, page } = openChat(t, { isOldBrowser });
+    page.go("traverse", "/b");
+    assert.ok(chat.isOpen);
+  });
+}
+
+test("Back to the same path closes a modal chat too, where the browser reports it", (t) => {
+  const { chat, page } = openChat(t, { isPhone: true });
+  page.go("traverse", "/a");
   assert.ok(!chat.isOpen);
 });
 

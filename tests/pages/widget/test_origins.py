@@ -33,7 +33,18 @@ def test_an_unlisted_origin_gets_an_explanation_and_no_chat(
 def test_unlisted_site_has_no_chat(context: BrowserContext, shop: Website) -> None:
     page = context.new_page()
     page.goto(shop.origin + shop.page('zmqchat("open")', data='data-site="other"'))
-    assert Widget(page).wait_for("error")[0]["code"] == "not_listed"
+    widget = Widget(page)
+    assert widget.wait_for("error")[0]["code"] == "not_listed"
+
+    with page.expect_console_message(lambda one: "the tag names no site, and" in one.text):
+        page.goto(shop.origin + shop.page('zmqchat("identify", { id: "42" })', data=""))
+    page.wait_for_function("() => !Array.isArray(zmqchat.q)")
+    expect(widget.launcher).to_have_count(0)
+    assert not any(key.endswith("/person") for key in widget.kept())
+    widget.call("boot")
+    widget.call("open")
+    assert widget.wait_for("error")[0] == {"code": "not_listed", "message": "the tag names no site"}
+    expect(widget.cover).to_contain_text("the chat's code names no site")
 
 
 SAY = """([from, type]) => {

@@ -6,6 +6,7 @@ from selenium.webdriver import ActionChains, Keys
 from selenium.webdriver.common.by import By
 from selenium.webdriver.support.ui import WebDriverWait
 
+from tests.pages.widget.focus import AFTER_SECOND_TRY
 from tests.support.browser import engines
 from tests.support.browser.sites import AGENT, shop_and_cluster
 from tests.support.browser.staff import Staff
@@ -79,7 +80,7 @@ def test_widget_and_desk_exchange_messages(tmp_path, engine):
         window.open_widget()
         window.has_cursor()
         window.toggle_widget(is_open=True)
-        browser.execute_script(OPEN_FROM_DIALOG)
+        browser.execute_script(f"{OPEN_FROM_DIALOG} return {AFTER_SECOND_TRY};")
         browser.switch_to.frame(window.in_widget(":modal iframe"))
         window.has_cursor()
         window.type("Order 4711")

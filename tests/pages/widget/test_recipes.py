@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import expect
 
+from tests.pages.widget.focus import AFTER_SECOND_TRY
 from tests.pages.widget.site_users import make_token
 from tests.support.browser.sites import STUB, Widget
 from tests.support.browser.traffic import wait_for
@@ -107,11 +108,7 @@ def test_turbo(windows, shop):
     windows.expect_outage()  # the browser logs the 401
 
     def visit():
-        script = """(url) => new Promise((resolve) => {
-            addEventListener("turbo:load", () => resolve());
-            Turbo.visit(url);
-        })"""
-        widget.page.evaluate(script, app.page())
+        widget.page.evaluate(VISIT, app.page())
 
     app = App(shop, "identifyUser", TURBO, option="title=on")
     app.user = "tom"
@@ -134,6 +131,8 @@ def test_turbo(windows, shop):
 
 PRODUCT = """<main style="height: 3000px"><input id="street"><table style="width: 560px"></table>
     <div id="trap" hidden><button id="ask">Ask</button></div>
+    <dialog id="help"><form method="dialog"><button onclick="zmqchat('open')">Chat</button></form>
+    </dialog><select id="country"></select><iframe id="card" title="Card number"></iframe>
     <button id="pay" style="position: fixed; top: 0">Pay</button></main>"""
 PAGE_STATE = """() => [location.href, history.length, history.state, document.title, scrollY,
     street.value, document.activeElement.id, document.body.outerHTML, window.pops]"""
@@ -142,6 +141,10 @@ TRAP = """() => {
     trap.hidden = false;
     window.lock = focusTrap.createFocusTrap(trap, { escapeDeactivates: false }).activate();
 }"""
+VISIT = """(url) => new Promise((resolve) => {
+    addEventListener("turbo:load", () => resolve());
+    Turbo.visit(url);
+})"""
 
 
 def test_the_page_stays_untouched_with_a_router_and_a_focus_trap(windows, shop):
@@ -164,21 +167,41 @@ def test_the_page_stays_untouched_with_a_router_and_a_focus_trap(windows, shop):
     expect(panel).to_be_hidden()
     assert page.evaluate(PAGE_STATE) == before
 
-    for leave in ("zmqchat('hide')", f"Turbo.visit('{app.page()}')", "history.back()"):
-        widget.call("open")
-        page.evaluate("new Promise((resolve) => setTimeout(resolve, 60))")  # after its own link
+    for leave in ("zmqchat('hide')", "history.back()"):
+        page.evaluate("zmqchat('open'); location.hash = 'chat'")  # as its own link may
+        page.evaluate(VISIT, app.page())
+        assert panel.evaluate(IS_MODAL)
         page.evaluate(leave)
         expect(panel).to_be_hidden()
         assert not panel.evaluate(IS_MODAL), leave
 
     frame = widget.iframe.element_handle()
     widget.call("open")
+    expect(widget.box).to_be_focused()
     page.set_viewport_size({"width": 1200, "height": 800})
     page.wait_for_function(f"(panel) => !({IS_MODAL})(panel)", arg=panel.element_handle())
+    for field in map(page.locator, ("#street", "#country", "#card")):
+        field.focus()
+        widget.call("open")
+        assert field.evaluate("(field) => document.activeElement === field")
+    for selector, options in (("#street", {"text": ""}), ("#pay", None)):
+        page.focus(selector)
+        widget.call("open", options)
+        expect(widget.box).to_be_focused()
+
+    widget.call("close")
+    page.evaluate("help.showModal(); zmqchat('open')")
+    page.mouse.click(5, 5)  # the backdrop
+    expect(panel).to_be_hidden()
+    page.click("#help button")
+    page.click("#pay")  # waits until the page takes input again
+    expect(panel).to_be_visible()
+
     widget.call("close")
     page.evaluate(TRAP)
     expect(page.locator("#ask")).to_be_focused()
     page.keyboard.press("Enter")
+    page.evaluate(AFTER_SECOND_TRY)
     expect(widget.box).to_be_focused()
     page.keyboard.type(" waterproof?")
     expect(widget.box).to_have_value("Is it waterproof?")
