@@ -20,7 +20,7 @@ import { t } from "../ui/i18n.js";
 import { sendRepeatable, enqueue, repeatWhileVisible, request } from "../shell/forms/api.js";
 import { formatSeconds, formatUpcoming } from "../shell/forms/formats.js";
 import { whenLoaded } from "../shell/forms/loading.js";
-import { announcePause } from "../shell/pause.js";
+import { pause } from "../shell/pause.js";
 import { refuseIfStale } from "../shell/forms/stale.js";
 
 const PATH = "/api/me/alerts";
@@ -144,7 +144,7 @@ export class PreferencesCard {
         return;
       }
       Object.assign(this.#seen, changes);
-      announcePause();
+      if (changes.pausedUntil !== undefined) pause.announce(changes.pausedUntil);
       field.showSaved();
     });
   }

@@ -1,18 +1,10 @@
-/** The pause of an agent's alerts, which her account stores. */
+/** Connects known-pause.js to the node and to the browser's other tabs. */
 
+import { serverNow } from "../client/clock.js";
 import { ownNode } from "../net/own-node.js";
 import { openBroadcast } from "./agent.js";
+import { KnownPause } from "./known-pause.js";
 
-export const pauseChanges = openBroadcast("zmqchat-pause");
+const fetchEnd = async () => (await ownNode.get("/api/me/alerts")).data.pausedUntil ?? 0;
 
-/** Report a changed pause to all pages of this browser. A channel gets none of its own messages. */
-export function announcePause() {
-  const channel = openBroadcast("zmqchat-pause");
-  channel?.postMessage(null);
-  channel?.close();
-}
-
-/** @returns {Promise<number>} milliseconds since 1970; 0 without a pause */
-export async function fetchPauseEnd() {
-  return (await ownNode.get("/api/me/alerts")).data.pausedUntil ?? 0;
-}
+export const pause = new KnownPause(fetchEnd, openBroadcast("zmqchat-pause"), serverNow);

@@ -62,13 +62,25 @@ def test_looking_and_away_follow_the_device_in_use(windows, staff):
 
 
 def test_reloaded_desk_shows_the_pause_and_no_premature_state(windows, staff):
+    """It also learns of a pause from another device, and notifies its browser's other tabs."""
+    ben, paused = staff.hire("Ben"), "Your alerts are paused until"
+    desk = staff.desk(windows, ben)
+    page, strip, other_tab = desk.page, desk.page.get_by_text(paused), desk.page.context.new_page()
+    with other_tab.expect_response("**/api/me/alerts"):
+        other_tab.goto(f"{staff.urls[0]}/desk")
+    staff.peer(windows, ben).request(
+        "/api/me/alerts", {"pausedUntil": int(time.time() + 3600) * 1000}
+    )
     windows.peers.customer(staff.urls[0], "Emma", "Hello?")
-    desk = staff.desk(windows, staff.hire("Ben"))
-    page, strip = desk.page, desk.page.get_by_text("Your alerts are paused until")
+    expect(strip).to_be_visible()
+    page.get_by_role("button", name="Resume alerts").click()
+    expect(other_tab.get_by_text(paused)).to_be_hidden()
     desk.select("Emma")
     page.locator("#away").click()
     page.get_by_role("option", name="Pause alerts for 1 hour").click()
     expect(strip).to_be_visible()
+    expect(other_tab.get_by_text(paused)).to_be_visible()
+    other_tab.close()
     page.add_init_script(RECORD_TEXTS)
     page.reload()
     expect(desk.selected).to_have_text("Emma")
