@@ -7,6 +7,7 @@ import { Inbox, QUEUE } from "../../zmqchat/pages/desk/state/inbox.js";
 import { ListRanges } from "../../zmqchat/pages/desk/state/list-ranges.js";
 import { Roster } from "../../zmqchat/pages/desk/state/roster.js";
 import { requestStarted } from "../../zmqchat/pages/desk/state/signals.js";
+import { STAY_MS } from "../../zmqchat/pages/shell/unattended.js";
 
 const settle = () => new Promise(setImmediate);
 const range = (first, last) => Array.from({ length: last - first + 1 }, (_, i) => `c${first + i}`);
@@ -67,7 +68,7 @@ function makeDesk(size, hooks) {
     await settle();
     return node.requestCount === before ? shown.rows : show(list, filter, selected, isNext);
   }
-  return { node, roster, inbox, show };
+  return { node, roster, inbox, paging, show };
 }
 
 test("a start is three parallel requests, and no list shows rows beyond a gap", async () => {
@@ -208,3 +209,22 @@ test("catching up requests each named row once, even if it is not listed", async
   await inbox.catchUp(["ann", "ann"]);
   assert.deepEqual(sizes, [50, 10, 1]);
 });
+
+for (const [title, online, now, pageCount] of [
+  ["until a connected customer is found", "c750", 1000, 2],
+  ["only if a connected customer is missing", "c990", 1000, 0],
+  ["only as far as they are recent", "c400", STAY_MS + 920, 1],
+]) {
+  test(`chats past the first page, which may be unattended, load ${title}`, async () => {
+    const { node, inbox, roster, paging } = makeDesk(1000);
+    await inbox.reload();
+    const presence = { people: new Map([[online, {}]]) };
+    const before = node.requestCount;
+    for (let renders = 0; renders < 10; renders += 1) {
+      paging.followUnattended({ roster, presence }, [], now);
+      await settle();
+    }
+    assert.equal(node.requestCount - before, pageCount);
+    assert.equal(roster.has(online), now < STAY_MS);
+  });
+}

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { groupRows, ListLayout } from "../../zmqchat/pages/desk/lists/list-layout.js";
-import { LONG_SILENCE_MS, STAY_MS } from "../../zmqchat/pages/desk/state/running-chats.js";
+import { LONG_SILENCE_MS } from "../../zmqchat/pages/desk/state/running-chats.js";
+import { predictLeftChats, STAY_MS } from "../../zmqchat/pages/shell/unattended.js";
 import { makeHead, makeTab, STAFF } from "./desk-tab.mjs";
 
 /** Tom's desk. `cases` begins with the oldest message. All customers are in the chat. */
@@ -81,6 +82,48 @@ test("an unattended chat stays as long as its customer does", async (t) => {
   leave("bob");
   list(2 * STAY_MS);
   assert.deepEqual(running.unattended, ["ann"]);
+});
+
+const GRACE_MS = 120_000; // as in chat/presence/availability.py
+const NO_TEAMS = { teams: [], restricted: false };
+const MAYA_LEAVES = { user: "maya", now: 1000 };
+
+for (const [title, state, unseenCount] of [
+  ["a chat that is still recent after her grace", { time: 1001 + GRACE_MS - STAY_MS }, 0],
+  ["a chat that gets too old during her grace", { time: 1000 + GRACE_MS - STAY_MS }, 1],
+  ["an old question", { time: -STAY_MS, author: null, waitingSince: "1969" }, 0],
+]) {
+  test(`the text before Away agrees with a colleague's desk on ${title}`, async (t) => {
+    const { list, running, queue, roster, team } = await makeDesk(t, {
+      ann: { ...MAYAS, ...state },
+    });
+    const predicted = predictLeftChats([roster.summary("ann")], team.all, NO_TEAMS, MAYA_LEAVES);
+    assert.deepEqual(predicted, { count: 1, unseenCount, hasColleague: true });
+    list(1000 + GRACE_MS);
+    assert.equal([...running.unattended, ...queue.waiting].length, 1 - unseenCount);
+  });
+}
+
+test("the text before Away counts only on colleagues who may see a chat", () => {
+  const members = { sales: ["maya"], repairs: ["maya", "tom"], audit: ["auditor"], empty: [] };
+  const teams = Object.entries(members).map(([id, users]) => ({
+    id,
+    members: users.map((user) => ({ user })),
+  }));
+  const findUnseen = (available, restricted = true) => {
+    const staff = [...STAFF, { user: "ada", role: "admin" }].map((one) => ({
+      ...one,
+      here: ["maya", "bot", available].includes(one.user),
+    }));
+    return [...Object.keys(members), null].filter((team) => {
+      const chat = { case: { team }, lastTime: new Date(0).toISOString() };
+      return predictLeftChats([chat], staff, { teams, restricted }, MAYA_LEAVES).unseenCount;
+    });
+  };
+  assert.deepEqual(findUnseen("tom"), ["sales"]);
+  assert.deepEqual(findUnseen("lea"), ["sales", "repairs"]);
+  assert.deepEqual([findUnseen("ada"), findUnseen("lea", false)], [[], []]);
+  assert.deepEqual(findUnseen(null), [...Object.keys(members), null]);
 });
 
 test("the order survives a reload during which rows arrive one by one", async (t) => {

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STAY_MS } from "../../zmqchat/pages/desk/state/running-chats.js";
 import { AlertRule, BACKGROUND_DELAY_MS } from "../../zmqchat/pages/shell/alert-rule.js";
+import { STAY_MS } from "../../zmqchat/pages/shell/unattended.js";
 import { Browser, pass } from "./alerts.mjs";
 import { makeHead, makeTab, STAFF } from "./desk-tab.mjs";
 

@@ -139,9 +139,9 @@ export class Api extends ChatApi {
     return (await this.request({ path: "/api/team" })).data;
   }
 
-  /** @returns {Promise<import("../client/protocol.js").TeamInfo[]>} */
+  /** @returns {Promise<import("../shell/unattended.js").TeamList>} */
   async teams() {
-    return (await this.request({ path: "/api/teams" })).data.teams;
+    return (await this.request({ path: "/api/teams" })).data;
   }
 
   /**

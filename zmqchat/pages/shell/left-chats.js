@@ -1,21 +1,24 @@
 /**
  * Says what happens to an agent's running chats, before she goes away or signs out.
  *
- * @typedef {{count: number, hasColleague: boolean}} LeftChats
+ * @typedef {import("./unattended.js").LeftChats} LeftChats
  */
 
 import { ownNode } from "../net/own-node.js";
 import { rethrowUnexpected } from "../client/rest.js";
+import { serverNow } from "../client/clock.js";
 import { t } from "../ui/i18n.js";
+import { predictLeftChats } from "./unattended.js";
 
 const TIMEOUT_MS = 2000; // a sign-out must not wait for this
 const MAX_CHATS = 100;
 const PAGE_SIZE = 500;
 
 /** @param {LeftChats} chats */
-export function describeLeftChats({ count, hasColleague }) {
+export function describeLeftChats({ count, unseenCount, hasColleague }) {
   if (count === 0) return "";
-  return `${t("away.running", { count })} ${t(hasColleague ? "away.passed_on" : "away.alone")}`;
+  const outlook = unseenCount ? t("away.unseen", { count: unseenCount }) : t("away.passed_on");
+  return `${t("away.running", { count })} ${hasColleague ? outlook : t("away.alone")}`;
 }
 
 /**
@@ -25,21 +28,22 @@ export function describeLeftChats({ count, hasColleague }) {
  */
 export async function fetchLeftChats(user) {
   try {
-    const [{ data: rows }, { data: team }, online] = await Promise.all([
+    const [{ data: rows }, { data: staff }, { data: teamList }, online] = await Promise.all([
       ownNode.get("/api/conversations", {
         query: { list: "mine", filter: "channel:chat", limit: MAX_CHATS },
         timeoutMs: TIMEOUT_MS,
       }),
       ownNode.get("/api/team", { timeoutMs: TIMEOUT_MS }),
+      ownNode.get("/api/teams", { timeoutMs: TIMEOUT_MS }),
       listOnline(),
     ]);
-    return {
-      count: rows.filter((row) => !row.case.snoozed && online.includes(row.conversation)).length,
-      hasColleague: team.some((one) => one.here && one.user !== user && one.role !== "bot"),
-    };
+    const chats = rows
+      .filter((row) => !row.case.snoozed && online.includes(row.conversation))
+      .map((row) => ({ case: row.case, lastTime: row.lastMessage?.createTime ?? row.updatedAt }));
+    return predictLeftChats(chats, staff, teamList, { user, now: serverNow() });
   } catch (error) {
     rethrowUnexpected(error);
-    return { count: 0, hasColleague: false };
+    return { count: 0, unseenCount: 0, hasColleague: false };
   }
 }
 

@@ -1,10 +1,14 @@
 """What only a browser shows. The rules are in tests/javascript/desk-running-chats.test.mjs."""
 
+import re
+
 import pytest
 from playwright.sync_api import expect
 
 from tests.pages.desk.lists.backlog import row
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.traffic import wait_for
+from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -39,6 +43,7 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     assert third.bounding_box() == place
     expect(row(page, held.user)).to_have_accessible_description("Unattended chats")
     expect(row(page, held.user).get_by_title("Maya")).to_be_visible()
+    expect(page).to_have_title(re.compile(r"^\(2\) 1 unattended · "))
     page.locator("#away").click()
     expect(page.locator("#status-hint")).to_contain_text("8 running chats. No colleague")
     page.keyboard.press("Escape")
@@ -51,3 +56,26 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     sound.click()
     expect(sound).to_be_hidden()
     is_accessible(page)
+
+    # The only available colleague may not see one of the chats.
+    admin = staff.peer(windows, staff.hire("Ada", role=Role.ADMIN))
+    admin.request("/api/settings/team/billing", {"changes": {"name": "Billing"}})
+    admin.request("/api/teams/billing/members", {"user": account, "member": True})
+    admin.request("/api/settings/routing/-", {"changes": {"visibility": "teams"}})
+    handover = {"act": "give", "team": "billing", "to": account, "seen": account}
+    admin.request(f"/api/conversations/{chats[0].user}/case", handover)
+    admin.request("/api/team", {"away": True})
+    staff.peer(windows, staff.hire("Ben"))
+    warning = "8 running chats. If you leave, 1 chat is not passed on"
+
+    def find_warning():
+        page.locator("#away").click()
+        hint = page.locator("#status-hint").inner_text()
+        page.keyboard.press("Escape")
+        return re.findall(warning, hint)
+
+    page.set_viewport_size({"width": 1366, "height": 650})
+    wait_for(page, 1, find_warning)
+    page.goto(f"{staff.urls[0]}/profile")
+    page.locator("#away").click()
+    expect(page.locator("#status-hint")).to_contain_text(warning)

@@ -38,7 +38,7 @@ import { LastingFilter } from "../state/lasting-filter.js";
 import { ListTotals } from "../state/list-totals.js";
 import { Namesakes } from "../state/namesakes.js";
 import { AgentQueue } from "../state/next.js";
-import { RunningChats, STAY_MS } from "../state/running-chats.js";
+import { RunningChats } from "../state/running-chats.js";
 import { RowRenderer } from "./rows.js";
 import { selectTab } from "./tabs.js";
 import { currentLocale, formatCount, t } from "../../ui/i18n.js";
@@ -243,7 +243,7 @@ export class Lists {
     const { waiting, others } = this.queue.findWaiting();
     this.running.update(serverNow(), selected);
     this.#followNext(waiting);
-    this.#followUnattended();
+    if (team) this.#paging.followUnattended(this.#sources, this.#totals.unreserved, serverNow());
     this.unloadedCount = this.#totals.countUnloaded(makeQuery("waiting", {}, this.#totals.unreserved), waiting) ?? 0;
     if (team) {
       const myQueue = makeQuery("waiting", { assignee: team.user });
@@ -396,15 +396,6 @@ export class Lists {
     follow(this.#totals.unreserved, fresh);
     follow([...this.#totals.unreserved, ...otherTeams.map(({ id }) => `-team:${id}`)], ofMyTeams);
     if (team) follow([`assignee:${team.user}`], fresh.filter((name) => this.queue.isMine(name)));
-  }
-
-  /** Load the recent chats that no available agent has. Events add only those that change. */
-  #followUnattended() {
-    const { inbox, roster, presence, team } = this.#sources;
-    if (!team) return;
-    const query = makeQuery("all", { status: "open", channel: "" }, this.#totals.unreserved);
-    if (!inbox.hasMore(query) || -(inbox.getEnd(query)?.[0] ?? 0) < serverNow() - STAY_MS) return;
-    if ([...presence.people.keys()].some((name) => !roster.has(name))) inbox.topUp(query);
   }
 
   /** Return the start of `snoozed`, and load what it lacks. */

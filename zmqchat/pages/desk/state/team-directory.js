@@ -6,6 +6,7 @@
  */
 
 import { Resource } from "../../net/resource.js";
+import { isOtherTeam } from "../../shell/unattended.js";
 import { conversationOpened } from "./signals.js";
 
 const MAX_AGE_MS = 30_000;
@@ -30,7 +31,12 @@ export class TeamDirectory {
 
   /** @returns {TeamInfo[]} */
   get all() {
-    return this.#resource.data ?? [];
+    return this.list.teams;
+  }
+
+  /** @returns {import("../../shell/unattended.js").TeamList} */
+  get list() {
+    return this.#resource.data ?? { teams: [], restricted: false };
   }
 
   get state() {
@@ -75,8 +81,7 @@ export class TeamDirectory {
    * @param {string | null} [id]
    */
   isOtherTeam(id, agent = this.#user) {
-    const members = this.#find(id)?.members ?? [];
-    return members.length > 0 && members.every(({ user }) => user !== agent);
+    return isOtherTeam(this.#find(id), agent);
   }
 
   /** @param {string | null} [id] */

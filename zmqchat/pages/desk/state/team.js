@@ -9,7 +9,7 @@
  */
 
 import { Resource } from "../../net/resource.js";
-import { STAY_MS } from "./running-chats.js";
+import { STAY_MS } from "../../shell/unattended.js";
 
 export class Team {
   /** @type {Map<string, Colleague>} colleagues by account */
@@ -58,14 +58,18 @@ export class Team {
     return this.#resource.error;
   }
 
+  /** @returns {Colleague[]} the team, with the current availability in `here` */
+  get all() {
+    return [...this.#colleagues.values()].map((one) => ({ ...one, here: this.#available.has(one.user) }));
+  }
+
   /**
    * @returns {Colleague[]} the team, excluding this agent and bots. Available colleagues come
    *   first, and their field `here` is true.
    */
   get others() {
-    return [...this.#colleagues.values()]
+    return this.all
       .filter(({ user, role }) => user !== this.#currentUser && role !== "bot")
-      .map((colleague) => ({ ...colleague, here: this.#available.has(colleague.user) }))
       .sort((left, right) => Number(right.here) - Number(left.here));
   }
 
