@@ -10,7 +10,8 @@ from playwright.sync_api import expect
 from tests.support.browser.pages import ADDRESSES, Windows, unpin
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic, wait_for
-from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.client_events import Key, Rate
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -60,6 +61,18 @@ def test_a_rating_comment_survives_a_lost_connection(windows: Windows, staff: St
 
     dead = traffic.wires[-1]
     comment("written before a reload", reload_and_send)
+
+    # After a newer rating from elsewhere, a lost comment waits for the customer.
+    dead = traffic.wires[-1]
+    traffic.lets_in = lambda wire, _event: wire is not dead
+    line.fill("overtaken")
+    customer.page.locator("#rating-save").click()
+    windows.peers.second_device(staff.urls[0], customer.identity).send(Rate(Rating.BAD, "newer"))
+    wait_for(customer, 1, lambda: [one for one in agent.received(Key.CASE) if "newer" in str(one)])
+    dead.close()
+    expect(customer.page.locator("#rating-words")).to_have_text("How did we do?")
+    expect(line).to_have_value("overtaken")
+    assert "overtaken" not in str(traffic.wires[-1].sent)
 
 
 def test_dismissed_rating_prompt_returns_only_after_a_new_message(

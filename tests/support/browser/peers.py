@@ -13,6 +13,7 @@ from tests.support.accounts import (
     Person,
     address_for,
     ask,
+    bearer,
     connected_at,
     cookie_of,
     data_of,
@@ -91,6 +92,10 @@ class Peers:
         peer = self._connect(url, Person(name, {}) if is_open else thread.wait(visitor(url, name)))
         peer.say(*texts)
         return peer
+
+    def second_device(self, url: str, identity: dict[str, Any]) -> Peer:
+        """Connect the customer of a page's `identity` again."""
+        return self._connect(url, bearer(identity["user"], identity["token"]))
 
     def absent_customer(self, url: str, name: str, text: str) -> None:
         """Write over REST, as a customer who is not in the chat."""
