@@ -14,6 +14,9 @@ from zmqchat.web.routes import routes_in
 
 pytestmark = pytest.mark.cluster
 
+# A sample, since `test_architecture.py` checks the imports of every feature.
+REMOVED_SINGLY = ("search", "email", "statistics")
+
 
 def with_dependents(name: str) -> list[str]:
     """Return a feature, and those that import it directly or indirectly."""
@@ -43,7 +46,7 @@ def paths_to_get(names: list[str]) -> list[str]:
     "names",
     [
         pytest.param(list(NAMES), id="all"),
-        *(pytest.param(with_dependents(name), id=name) for name in NAMES),
+        *(pytest.param(with_dependents(name), id=name) for name in REMOVED_SINGLY),
     ],
 )
 def test_node_chats_without_features(tmp_path, names):

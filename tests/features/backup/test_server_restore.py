@@ -240,26 +240,27 @@ def test_node_that_was_cut_off_cannot_write_after_the_first_deletion(shop):
         restore(shop.db.url, shop.file, report=try_to_write)
 
 
-@pytest.mark.parametrize("release", RELEASES)
-def test_earlier_releases_refuse_a_half_restored_database(shop, tmp_path, release):
-    unpack(release, tmp_path)
+def test_earlier_releases_refuse_a_half_restored_database(shop, tmp_path):
     nodes = 'auth: {mode: open}\nnodes: [{name: n1, http: "127.0.0.1:0"}]'
-    (tmp_path / "nodes.yaml").write_text(f"{nodes}\ndatabase: {shop.db.url}\n")
     interrupt_restore(shop.db.url, shop.file)
 
-    def read_refusal(*arguments):
+    def read_refusal(folder, *arguments):
         argv = (sys.executable, "-m", "zmqchat", *arguments)
-        done = subprocess.run(
-            argv, cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE_S
-        )
-        assert done.returncode
+        done = subprocess.run(argv, cwd=folder, capture_output=True, text=True, timeout=PATIENCE_S)
+        assert done.returncode, folder.name
         return done.stdout + done.stderr
 
-    knows_the_mark = release in RELEASES[6:]
-    cause = "is half restored" if knows_the_mark else "half_restored_run_the_restore_again"
-    assert cause in read_refusal("node", "--name", "n1")
-    if release != V0_1:  # it had no backups
-        assert (cause if knows_the_mark else "newer") in read_refusal("backup", "new")
+    for release in RELEASES:
+        folder = tmp_path / release
+        folder.mkdir()
+        unpack(release, folder)
+        (folder / "nodes.yaml").write_text(f"{nodes}\ndatabase: {shop.db.url}\n")
+        knows_the_mark = release in RELEASES[6:]
+        cause = "is half restored" if knows_the_mark else "half_restored_run_the_restore_again"
+        assert cause in read_refusal(folder, "node", "--name", "n1"), release
+        if release != V0_1:  # it had no backups
+            refusal = read_refusal(folder, "backup", "new")
+            assert (cause if knows_the_mark else "newer") in refusal, release
 
 
 def test_copy_of_a_killed_restore_is_deleted_by_the_next(tmp_path, monkeypatch):
