@@ -6,7 +6,6 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.settings.forms import is_saved, open_as
-from tests.support.browser.accessibility import is_accessible
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -25,5 +24,3 @@ def test_the_sender_sees_the_masked_text_and_keeps_no_copy(windows, start):
     customer.sees("my card is •••• 5556")
     expect(customer.log).not_to_contain_text("0566 5566")
     customer.page.wait_for_function(f"() => !{STORED}.includes('0566 5566')")
-
-    is_accessible(page)

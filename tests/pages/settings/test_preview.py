@@ -49,8 +49,7 @@ def test_preview_follows_typed_values_without_side_effects(windows, staff):
     expect(launcher).to_have_css("background-color", "rgb(0, 102, 51)")
     expect(page.locator("#reach")).to_be_visible()
     expect(page.get_by_text("We'll be back soon")).to_be_visible()
-    # Preloading would copy the launcher's style sheet into an inline style, which the CSP forbids.
-    passes_axe(page, preload=False)
+    passes_axe(page)
 
     show({}, open=False)
     expect(log).to_be_hidden()

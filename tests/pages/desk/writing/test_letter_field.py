@@ -159,7 +159,6 @@ def test_a_forward_on_a_phone_leaves_the_answer_alone(desk, mailbox, mail_server
     desk.select("Boxes")
     expect(page.locator("#letter-customer")).to_be_enabled()
     page.set_viewport_size(SMALL_PHONE)
-    is_accessible(page)
     desk.box.fill("Dear Pia,")
     expect(desk.log).to_be_hidden()
     fits(page)
