@@ -14,7 +14,7 @@ PARAMETERS = {
     "mailbox": "trade",
     "id": "draft-answer",
 }
-DAYS = "from=2026-12-20&to=2027-01-03"  # when the stores were written
+DAYS = "from=2026-12-20&to=2027-01-04"  # when the stores were written
 PERIODS = [DAYS, f"{DAYS}&counting=team"]
 FIGURES = ("conversations", "target", "unanswered", "wait")
 QUERIES = {

@@ -112,6 +112,9 @@ async def handle_mail(day):
     await day.receive_mail("oda", html, "Content-Type: text/html", "Reply-To: oda+7@home.example")
     await day.post("crm", "/api/customers/lou", fields={"Number": "C-90210"})
 
+    await day.receive_mail("pat", "Buy likes!", "Reply-To: pat+ads@home.example")
+    await day.act("root", "pat", "block")
+
     await day.receive_mail("jon", "We have moved.")  # the last text to be indexed
     await day.act("anna", "jon", "done", noAnswerNeeded=True)
 

@@ -28,6 +28,7 @@ from tests.compat.releases import (
     V0_7,
     V0_8,
     V0_9,
+    V0_10,
     unpack,
 )
 from tests.compat.write_stores import OBJECTS, UPGRADED_FROM, fill, restore, restore_bucket
@@ -52,7 +53,7 @@ from zmqchat.store.accounts import (
     scoped_tokens,
 )
 from zmqchat.store.cases import case_entries, cases, references, wait_marks
-from zmqchat.store.channels import addresses
+from zmqchat.store.channels import addresses, contacts
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects import dialect_from_url
@@ -118,6 +119,7 @@ CUSTOMERS[V0_9] = [
     "gil@home.example",
     "joy@home.example",
 ]
+CUSTOMERS[V0_10] = [*CUSTOMERS[V0_9], "Zed", "Zed"]
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
 Rows = dict[str, list[dict[str, Any]]]
@@ -364,6 +366,15 @@ async def test_buyers_envelopes_and_indexed_fields_of_0_9_are_readable(old: Old)
     assert (mails["Torn"].marks, mails["Torn"].omitted_pictures) == ("in_layout", 1)
 
 
+@pytest.mark.parametrize("old", [V0_10], indirect=True)
+async def test_a_block_of_0_10_covers_the_tagged_address_and_its_threads(old: Old) -> None:
+    async with store_of(old) as store:
+        threads = [one for one in await store.read(accounts.read) if one.display_name == "Zed"]
+        assert [one.disabled for one in threads] == [True, True]
+        assert await store.read(contacts.is_blocked, "zed+ads@home.example")
+        assert not await store.read(contacts.is_blocked, "zed@home.example")
+
+
 @pytest.mark.long
 async def test_the_last_release_works_with_newer_tables(
     make_db: Callable[[Path], TempDatabase], tmp_path: Path, garage
@@ -390,6 +401,7 @@ async def test_the_last_release_works_with_newer_tables(
         (V0_7, "features.backup", ["shipping"]),
         (V0_8, "features.backup", ["shipping"]),
         (V0_9, "features.backup", ["shipping"]),
+        (V0_10, "features.backup", ["shipping"]),
     ],
 )
 def test_a_released_backup_is_restored(

@@ -16,7 +16,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.compat.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, unpack
+from tests.compat.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, unpack
 from tests.store.stores import TempDatabase, TempMysql, TempSqlite
 from tests.support.buckets import Garage
 from tests.support.databases import MariaServer
@@ -24,7 +24,15 @@ from tests.support.databases import MariaServer
 STORES = Path(__file__).parent / "stores"
 OBJECTS = STORES / "objects"  # the encrypted moved files of all stores, in hexadecimal
 # These releases continue the database of an earlier one, as an upgraded installation does.
-UPGRADED_FROM = {V0_4: V0_3, V0_5: V0_4, V0_6: V0_5, V0_7: V0_6, V0_8: V0_7, V0_9: V0_8}
+UPGRADED_FROM = {
+    V0_4: V0_3,
+    V0_5: V0_4,
+    V0_6: V0_5,
+    V0_7: V0_6,
+    V0_8: V0_7,
+    V0_9: V0_8,
+    V0_10: V0_9,
+}
 # The stores have an unfinished download, which a node would request from the real WhatsApp.
 NO_MESSENGERS = {"whatsapp": "http://127.0.0.1:1"}
 

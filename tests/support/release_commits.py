@@ -10,4 +10,5 @@ RELEASES = (
     "1b357052",
     "f86e7c2b",
     "31dbc0ca",
+    "1ab9a7ae",
 )
