@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from http import HTTPStatus
 from pathlib import Path
 from typing import Literal
 from urllib.parse import urlsplit
@@ -20,10 +19,6 @@ from zmqchat.web.monitoring.node_client import NodeResponse, send_to_all
 
 # Not scaled: after a crash, a starting node waits this long for the port that it has just bound.
 TIMEOUT_S = 5.0
-# Upgrade from 0.9: it has the level of 0.8, so its nodes are suspects too. A public file clears
-# them, since a node tells its version only to operators. Afterwards, use `nodes.PREVIOUS_LEVEL`.
-_TRUSTED_LEVEL = nodes.FeatureLevel.RELEASE_0_10
-_FILE_SINCE_0_9 = "/pages/client/reconnect-delays.js"
 
 
 class _NodeIdentity(msgspec.Struct):
@@ -43,14 +38,15 @@ def refuse_old_nodes(config: Config) -> None:
 
     Call this before migrating. A crashed node is still registered, so a row proves nothing.
     """
-    suspects = _read_suspects(config.database, _TRUSTED_LEVEL)
+    suspects = _read_suspects(config.database)
     if not suspects:
         return
-    responses = _ask(config, suspects, "/readyz")
-    responding = [one.node for one in responses if _is_from_node(one, config.database)]
-    too_old = _without_0_9(config, responding)
+    requests = send_to_all(
+        suspects, "/readyz", {}, timeout_s=TIMEOUT_S, tls=config.tls, follow_redirects=False
+    )
+    responding = [one.node for one in asyncio.run(requests) if _is_from_node(one, config.database)]
     # Read again: an upgraded node may have started at the same address in the meantime.
-    running = [node for node in _read_suspects(config.database, _TRUSTED_LEVEL) if node in too_old]
+    running = [node for node in _read_suspects(config.database) if node in responding]
     if running:
         names = ", ".join(f"{node.name} at {node.request_url}" for node in running)
         raise StartError(
@@ -60,23 +56,7 @@ def refuse_old_nodes(config: Config) -> None:
         )
 
 
-def _ask(config: Config, suspects: list[NodeRecord], path: str) -> list[NodeResponse]:
-    return asyncio.run(
-        send_to_all(suspects, path, {}, timeout_s=TIMEOUT_S, tls=config.tls, follow_redirects=False)
-    )
-
-
-def _without_0_9(config: Config, suspects: list[NodeRecord]) -> list[NodeRecord]:
-    """Upgrade from 0.9: a node of its level is too old only if it says that it lacks the file."""
-    older = _read_suspects(config.database, nodes.PREVIOUS_LEVEL)
-    return [
-        one.node
-        for one in _ask(config, suspects, _FILE_SINCE_0_9)
-        if one.node in older or (not one.problem and one.data.status == HTTPStatus.NOT_FOUND)
-    ]
-
-
-def _read_suspects(url: str, level: nodes.FeatureLevel) -> list[NodeRecord]:
+def _read_suspects(url: str) -> list[NodeRecord]:
     """List the old nodes that are registered as running. Works with every released schema."""
     dialect = dialect_from_url(url)
     if not dialect.exists():
@@ -90,7 +70,7 @@ def _read_suspects(url: str, level: nodes.FeatureLevel) -> list[NodeRecord]:
         if not {"node", "setting"}.issubset(database.get_tables()):
             return []
         registered = [node for node in nodes.list_registered(database) if node.http]
-        old_names = nodes.list_outdated(database, level)
+        old_names = nodes.list_outdated(database, nodes.PREVIOUS_LEVEL)
     # A newer node with another name may have taken over the address of a crashed one.
     taken = {node.request_url for node in registered if node.name not in old_names}
     return [node for node in registered if node.name in old_names and node.request_url not in taken]
