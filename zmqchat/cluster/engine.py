@@ -304,7 +304,6 @@ class Engine:
             hash=self.own_log.hash,
             relays=self.members.choose_relays(now, self._rng.sample),
             has_database=self.has_database,
-            has_customer_hints=True,
         )
 
     def _next_health_check(self) -> float:
