@@ -5,7 +5,12 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Frame, Page, expect
 
-from tests.support.browser.accessibility import TARGET_PX, finish_animations, passes_axe
+from tests.support.browser.accessibility import (
+    COLOR_RULES,
+    TARGET_PX,
+    finish_animations,
+    passes_axe,
+)
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
 from tests.support.browser.phones import LARGE_TEXT, TOUCH, ZOOMS, can_write
 from tests.support.browser.sites import DENY_FRAMES, Website, Widget, open_page
@@ -21,13 +26,13 @@ RECORD_WATCHER = """window.CloseWatcher = class extends CloseWatcher {
 
 
 def passes_axe_in_both_themes(page: Page, *frames: Frame) -> None:
-    for scheme in ("dark", "light"):
+    for scheme, options in (("dark", {"runOnly": COLOR_RULES}), ("light", {})):
         page.emulate_media(color_scheme=scheme, reduced_motion="reduce")
         # The launcher reads the system's theme only at its start.
         page.locator("zmqchat-widget").evaluate(SET_DARK, scheme == "dark")
         for part in (page, *frames):
             part.wait_for_function(f"matchMedia('(prefers-color-scheme: {scheme})').matches")
-            passes_axe(part)
+            passes_axe(part, **options)
 
 
 def test_focus_moves_into_the_chat_and_back(windows: Windows, shop: Website) -> None:
