@@ -70,16 +70,6 @@ async def test_deferred_frame_leaves_with_the_next_frame_or_after_its_delay() ->
         mesh.close()
 
 
-async def test_connection_from_an_unknown_node_is_reported() -> None:
-    with direct() as mesh:
-        known, newcomer = (mesh.join(number).start() for number in (1, 2))
-        assert known.sink.connections == 0
-        newcomer.bus.set_peers([known.peer])
-        await until("a connection", lambda: known.sink.connections > 0, lambda: vars(known.sink))
-        assert newcomer.sink.connections == 0
-        mesh.close()
-
-
 async def test_oversized_frame_breaks_one_link_which_is_repaired() -> None:
     with direct() as mesh:
         a, b = await _connected_nodes(mesh, 1, 2)

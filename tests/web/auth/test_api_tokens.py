@@ -5,7 +5,16 @@ import json
 import pytest
 
 from tests.features.email.intake.shop import SALES, open_shop
-from tests.support.accounts import PASSWORD, Person, ask, bearer, cheap_hashes, data_of, error_of
+from tests.support.accounts import (
+    PASSWORD,
+    Person,
+    ask,
+    bearer,
+    cheap_hashes,
+    connected,
+    data_of,
+    error_of,
+)
 from tests.support.scoped_tokens import scoped
 from tests.web.admin_requests import ACCOUNTS, post
 from tests.web.teams import two_teams, write_to
@@ -66,6 +75,15 @@ async def test_tokens_of_all_kinds_are_revoked_singly(tmp_path, db):
             assert await revoke(here, "root", token) == 200
             assert [await status(here, one) for one in callers] == expected
         assert [one["id"] for one in await listed(here)] == [new["id"]]
+
+
+async def test_revoking_a_token_closes_its_socket(tmp_path):
+    async with world(tmp_path) as here:
+        socket = await connected(here.url, here["faq"])
+        (token,) = await listed(here)
+        assert await revoke(here, "root", token) == 200
+        await socket.ended()
+        assert socket.close_code == 4500
 
 
 async def test_refused_creations(tmp_path, monkeypatch):

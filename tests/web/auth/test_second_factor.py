@@ -18,6 +18,7 @@ from tests.support.accounts import (
     error_of,
     sign_in,
 )
+from tests.support.jobs import finish_woken_jobs
 from tests.support.passkeys import PRESENT, VERIFIED, SoftwarePasskey
 from tests.support.scoped_tokens import scoped
 from tests.web.one_node import GENEROUS, one_node
@@ -90,7 +91,9 @@ def test_rfc_6238_code_is_valid_for_three_steps():
 async def test_password_and_link_need_the_factor(tmp_path):
     async with world(tmp_path, SETTINGS) as here:
         store, other_device = here.node.services.store, await sign_in(here.url, "anna")
+        socket = await connected(here.url, other_device)
         setup, codes = await add_app(here)
+        await socket.ended()
         assert error_of(await post(here, "me", None, other_device)) == INVALID
         with pytest.raises(Refused, match=r"second factor.*zmqchat token create"):
             async with Client.connect([here.url], Account("anna", PASSWORD)):
@@ -140,8 +143,11 @@ async def test_password_reset_changes_nothing_without_the_factor(tmp_path):
         assert error_of(await post(here, SECOND, proofs["anna"])) == INVALID
         data_of(await post(here, "me", None, here["anna"]))
         stale = await first_step(here)
+        await finish_woken_jobs(here.node.jobs)
+        socket = await connected(here.url, here["anna"])
 
         assert data_of(await post(here, path, valid))["user"] == "anna"
+        await socket.ended()
         assert error_of(await answer(here, SECOND, stale, code="any")) == INVALID
         assert await first_step(here, name="anna", password=valid["password"])
 
@@ -187,13 +193,16 @@ async def test_scoped_tokens_work_while_all_staff_need_a_factor(tmp_path, monkey
 async def test_required_factor_and_reset(tmp_path):
     async with world(tmp_path, SETTINGS) as here:
         root, change = here["root"], {"changes": {"require_second_factor": ["agent"]}}
+        socket = await connected(here.url, here["anna"])
         data_of(await post(here, "settings/auth/-", change, root))
         await sign_in(here.url, "root")
         setup, rival = await first_step(here), await first_step(here)
         assert error_of(await answer(here, ENROL, setup, code="wrong")) == FAILED
+        await finish_woken_jobs(here.node.jobs)
         code, *_ = data_of(await answer(here, ENROL, setup, code=app_code(setup, 100)))[
             "recoveryCodes"
         ]
+        await socket.ended()
         assert error_of(await answer(here, ENROL, rival, code=app_code(rival, 100))) == INVALID
 
         done = await answer(here, SECOND, await first_step(here), code=code)

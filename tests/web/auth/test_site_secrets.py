@@ -19,7 +19,10 @@ async def test_new_secrets_and_policy_apply_at_once(tmp_path):
             token = jwt.encode({"iss": "blog", "sub": "7", "exp": time.time() + 60}, secret)
             return await ask(f"{here.url}/api/identity", body={"token": token})
 
-        await save("site/blog", changes={"origins": ["https://blog.example"]})
+        for origin in ("https://a.blog.example", "https://blog.example"):
+            await save("site/blog", changes={"origins": [origin]})
+            page = await ask(f"{here.url}/chat?site=blog")
+            assert f"frame-ancestors 'self' {origin}" in page.headers["Content-Security-Policy"]
         first = (await save("site/blog/secret"))["secret"]
         customer = bearer("blog:7", data_of(await identify(first))["token"])
         second = (await save("site/blog/secret"))["secret"]
