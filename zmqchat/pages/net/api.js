@@ -139,7 +139,7 @@ export class Api extends ChatApi {
     return (await this.request({ path: "/api/team" })).data;
   }
 
-  /** @returns {Promise<import("../shell/unattended.js").TeamList>} */
+  /** @returns {Promise<{teams: import("../client/protocol.js").TeamInfo[], restricted: boolean}>} */
   async teams() {
     return (await this.request({ path: "/api/teams" })).data;
   }
