@@ -97,14 +97,19 @@ async def test_last_frames_are_delivered_before_the_loss_of_their_link(kind):
         assert links_at_frame == [(2, True, False)]
 
 
-async def test_frame_is_read_although_a_change_of_peers_took_the_signal():
+@pytest.mark.parametrize("call", ["connect", "reconnect"])
+async def test_frame_is_read_although_a_call_on_the_socket_took_the_signal(call):
+    """The endpoint is invalid, so that no new connection signals again."""
     async with two_nodes(direct()) as (a, b):
         b.bus.publish_chat(chat(1))
         await a.gets_chat(b, 1)  # and so has read all earlier ones
         b.bus.publish_chat(chat(2))
         b.bus.publish_control(beat(1))  # sends the chat frame now
         block_until_signalled(a.bus._chat.reader)
-        a.bus.set_peers([b.peer, Peer(3, "n3", "no endpoint")])
+        if call == "connect":
+            a.bus.set_peers([b.peer, Peer(3, "n3", "no endpoint")])
+        else:
+            a.bus._chat.links._reconnect("no endpoint")
         await a.gets_chat(b, 2)
 
 
