@@ -96,10 +96,6 @@ async def running_site(folder: Path) -> AsyncIterator[Site]:
         yield Site(folder, here, there)
 
 
-async def wait_closed(client: Client, code: CloseCode) -> None:
-    await until(f"{code!r}", lambda: client.ended_with is code, lambda: client.ended_with)
-
-
 def erased(client: Client) -> list[str | None]:
     """The conversations in a client's ERASED events."""
     return [event["data"]["conversation"] for event in client.events if event["key"] == 12]
@@ -118,7 +114,7 @@ async def test_disabling_an_account_closes_its_sessions_on_all_nodes(tmp_path: P
         await site.disable("Ann")
         await site.disable("u1")
         for client in (*anns, customer):
-            await wait_closed(client, CloseCode.BANNED)
+            await client.wait_closed(CloseCode.BANNED)
         audit_entries = await site.audit_entries("session_closed")
         await site.rechecked()
         assert other.ended_with is None
@@ -133,11 +129,12 @@ async def test_account_change_triggers_a_recheck_on_other_nodes(tmp_path: Path) 
     async with running_site(tmp_path) as site:
         await site.add("Ann")
         anns = [await node.enter("Ann", agent=True) for node in (site.here, site.there)]
-        await site.rechecked()
+        for node in (site.here, site.there):
+            await node.finish_jobs()
         await site.here.store.write(accounts.disable_user, "Ann", by="root")
         site.here.notify_account_changed()
         for ann in anns:
-            await wait_closed(ann, CloseCode.BANNED)
+            await ann.wait_closed(CloseCode.BANNED)
 
 
 async def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> None:
@@ -147,9 +144,19 @@ async def test_write_by_a_disabled_user_triggers_a_recheck(tmp_path: Path) -> No
         customer = await site.here.enter("u1")
         await store.write(accounts.disable_user, "u1")
         site.here.delivery.handle_send(customer.session, _send("hello", "u1"))
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
         (error,) = [event for event in customer.events if event["key"] == 6]
         assert error["data"]["code"] == "disabled"
+
+
+async def test_write_by_an_erased_user_triggers_a_recheck(tmp_path: Path) -> None:
+    async with running_site(tmp_path) as site:
+        customer = await site.here.enter("u1")
+        await site.here.say(customer, "hello")
+        await site.there.store.write(privacy.erase, DATA, "u1", desk=DESK)
+        site.here.delivery.handle_send(customer.session, _send("again", "u1"))
+        await customer.wait_closed(CloseCode.BANNED)
+        assert erased(customer) == ["u1"]
 
 
 async def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
@@ -164,7 +171,7 @@ async def test_new_password_closes_older_sessions(tmp_path: Path) -> None:
         await site.here.store.write(accounts.set_password, "Ann", PASSWORD)
         new = await site.here.enter("Ann", agent=True, password_version=2)
         site.here.revocation.recheck.run_soon()
-        await wait_closed(old, CloseCode.SIGN_IN_AGAIN)
+        await old.wait_closed(CloseCode.SIGN_IN_AGAIN)
         await site.rechecked()
         assert (new.ended_with, open_mode.ended_with) == (None, None)
         (note,) = await site.audit_entries("session_closed")
@@ -182,7 +189,7 @@ async def test_sign_out_closes_only_sessions_of_that_sign_in(tmp_path: Path) -> 
         for node in halves:
             node.revocation.recheck.run_soon()
         for client in copies:
-            await wait_closed(client, CloseCode.SIGN_IN_AGAIN)
+            await client.wait_closed(CloseCode.SIGN_IN_AGAIN)
         await site.rechecked()
         assert (elsewhere.ended_with, visitor.ended_with) == (None, None)
         audit_entries = await site.audit_entries("session_closed")
@@ -223,7 +230,7 @@ async def test_changes_during_a_database_outage_are_found_later(
         assert customer.ended_with is None
         monkeypatch.setattr(site.here.store, "read", read)
         revocation.recheck.run_soon()
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
     assert caplog.text.count("cannot check for revoked sessions") == 1
 
 
@@ -238,7 +245,7 @@ async def test_erasure_notifies_pages_and_closes_sessions_on_all_nodes(tmp_path:
         await site.here.say(other, "I am u2")
         await desk.shows(["I am u1", "I am u2"])
         await site.erase("u1")
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
         assert erased(customer) == ["u1"]
         await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         await site.rechecked()
@@ -305,7 +312,7 @@ async def test_customer_never_appears_disabled_during_erasure(
         exclusive = Transactions.exclusive
         monkeypatch.setattr(Transactions, "exclusive", look)
         await site.erase("u1")
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
         assert erased(customer) == ["u1"]
 
 
@@ -316,7 +323,7 @@ async def test_erased_agent_is_disconnected(tmp_path: Path) -> None:
         ann = await site.here.enter("Ann", agent=True)
         desk = await site.here.enter(DESK)
         await site.erase("Ann")
-        await wait_closed(ann, CloseCode.BANNED)
+        await ann.wait_closed(CloseCode.BANNED)
         await until("the ERASED event", lambda: erased(desk) != [], lambda: desk.events)
         assert erased(desk) == [None]
 
@@ -328,7 +335,7 @@ async def test_erased_or_disabled_user_cannot_reconnect(tmp_path: Path) -> None:
         await site.add("u2", role=Role.CUSTOMER)
         await site.disable("u2")
         await site.erase("u1")
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
         for node in (site.here, site.there):
             for user, code in (("u1", ErrorCode.ERASED), ("u2", ErrorCode.DISABLED)):
                 with pytest.raises(Refused) as refused:
@@ -363,7 +370,7 @@ async def test_erasure_makes_a_running_resume_read_again(
         behind = desk.session.resuming
         behind |= {"u1": False, "u2": False}  # the state of a resume that waits for the client
         await site.erase("u1")
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
         assert behind == {"u1": True, "u2": False}
 
 
@@ -372,7 +379,7 @@ async def test_idle_node_does_not_recheck(tmp_path: Path) -> None:
         customer = await site.here.enter("u1")
         await site.add("u1", role=Role.CUSTOMER)
         await site.disable("u1")
-        await wait_closed(customer, CloseCode.BANNED)
+        await customer.wait_closed(CloseCode.BANNED)
         assert site.there.revocation.recheck_count == 0
 
 

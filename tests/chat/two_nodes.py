@@ -81,6 +81,18 @@ class Client:
             self.events.append(json.loads(piece[start : start + size]))
             piece = piece[start + size :]
 
+    def of(self, key: int) -> list[Any]:
+        """The data of all events with this key that the node has pushed."""
+        self._take()
+        return [event.get("data", event) for event in self.events if event["key"] == key]
+
+    async def wait_for(self, key: int, count: int = 1) -> list[Any]:
+        await until(f"{count} of {key!r}", lambda: len(self.of(key)) >= count, lambda: self.events)
+        return self.of(key)
+
+    async def wait_closed(self, code: CloseCode) -> None:
+        await until(f"{code!r}", lambda: self.ended_with is code, lambda: self.ended_with)
+
     def texts(self) -> list[str]:
         """The received messages, in order."""
         return [event["data"]["msg"] for event in self.events if event["key"] == 3]
@@ -121,6 +133,7 @@ class Node:
         self.bus = bus
         self._record = record
         self._loops = Tasks()
+        self.tasks: list[PeriodicTask] = []  # those that `repeat` has started
         self._sessions = 0
 
     def __getattr__(self, name: str):
@@ -131,6 +144,13 @@ class Node:
         part.has_timer = has_timer
         self._loops.spawn(jobs.repeat(lambda: [part]))
         self._loops.spawn(part.run())
+        self.tasks.append(part)
+
+    async def finish_jobs(self) -> None:
+        """Wait until no job is woken or running, so that only a new wake-up starts one."""
+        while any(task._wake.is_set() or task._one_run.locked() for task in self.tasks):
+            await jobs.finish_woken_jobs(self)
+        await asyncio.sleep(0)  # clients read in the next iteration
 
     @property
     def header(self) -> Header:

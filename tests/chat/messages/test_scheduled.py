@@ -142,3 +142,12 @@ async def test_a_message_that_was_cancelled_too_late_stays_a_duplicate(tmp_path:
         with pytest.raises(Refused, match=ErrorCode.DELIVERED.text):
             await here.scheduled.cancel(agent, "c1", final=True)
         assert (await here.scheduled.send(send, agent)).duplicate
+
+
+async def test_due_message_is_delivered_and_deleted_without_a_poll(tmp_path: Path) -> None:
+    async with two_nodes(tmp_path) as (here, there, _):
+        here.repeat(here.scheduled.recheck)
+        desk = await there.enter(DESK)
+        await here.scheduled.send(Send("due", "u1", DESK, "c1"), U1, now_ms())
+        await desk.shows(["due"])
+        await nothing_left(tmp_path)

@@ -55,3 +55,33 @@ async def test_a_changed_customer_is_numbered(tmp_path):
         here.hints.publish_customer("ann", "Ann")
         await until("CUSTOMER", lambda: Key.CUSTOMER in (e["key"] for e in program.events), str)
         assert here.bus.chat_oseq == 1
+
+
+@pytest.mark.parametrize(
+    ("publish", "key"),
+    [
+        (lambda hints: hints.publish_customer("ann", "Ann"), Key.CUSTOMER),
+        (lambda hints: hints.publish_drafts("ann", []), Key.DRAFTS),
+        (lambda hints: hints.publish_reply("ann"), Key.LISTS),
+    ],
+)
+async def test_hint_reaches_the_desks_of_both_nodes(tmp_path, publish, key):
+    async with two_nodes(tmp_path) as (here, there, _):
+        desks = [await node.enter("sam", agent=True) for node in (here, there)]
+        for desk, node in zip(desks, (here, there), strict=True):
+            desk.session.batcher = node.hub.batcher
+        program, customer = await there.enter("bot", agent=True), await there.enter("ann")
+        legacy = await there.enter("sam", agent=True, v1=False)
+        publish(here.hints)
+        for desk in desks:
+            assert len(await desk.wait_for(key)) == 1
+        assert bool(program.of(key)) == (key is Key.CUSTOMER)
+        assert customer.of(key) == legacy.of(key) == []
+        assert [hint.key for hint in there.hints.log.list_since(0)] == [key]
+
+
+def test_forgetting_a_silent_peer_leaves_only_the_past_in_doubt():
+    log = HintLog(0)
+    log.on_heartbeat(PEER, 1, 20_000)
+    log.forget(PEER, 29_000)
+    assert [log.has_received_all(since, 30_000, []) for since in (29_000, 29_001)] == [False, True]
