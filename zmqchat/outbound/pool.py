@@ -43,8 +43,9 @@ class ConnectionPool:
 
     @contextlib.contextmanager
     def making_room(self, origin: Origin) -> Iterator[None]:
-        """Wrap a new connection's first request. While that is overdue, no others are kept.
+        """Close an origin's idle connections if a new connection's first response is late.
 
+        Wrap that first request in this. No connection to the origin is pooled until it ends.
         Some servers accept a connection only when the previous one has been closed.
         """
 

@@ -84,7 +84,10 @@ def working_copy(file: Path, parent: Path | None = None) -> Iterator[Path]:
 
 
 def _delete_abandoned_copies(parent: Path, prefix: str, stack: contextlib.ExitStack) -> None:
-    """No erasure reaches the copy of a killed restore. Running ones share a lock on ``parent``."""
+    """Delete the database copies that killed restores have left, since erasure cannot reach them.
+
+    Running restores share a lock on ``parent``, and nothing is deleted while one holds it.
+    """
     stack.callback(os.close, lock := os.open(parent, os.O_RDONLY | os.O_DIRECTORY))
     with contextlib.suppress(BlockingIOError):
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -45,7 +45,10 @@ def _select_of_disabled() -> Any:
 
 @PreparedQuery
 def _select_of_customers() -> Any:
-    """Former agents are hard to find among the customers, so this starts from the queue."""
+    """Select the waiting cases whose assignee now has a customer's account.
+
+    This scans the queue, which is much shorter than the list of customers.
+    """
     table, user = ConversationTable, UserTable
     role = user.select(user.role).where(user.name == table.assignee)
     query = table.select(table.customer, table.assignee)

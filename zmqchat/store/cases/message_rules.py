@@ -87,7 +87,10 @@ def _answer_withdrawn(case: CaseState, event: events.AnswerWithdrawn, _now_ms: i
 
 
 def _answer_failed(case: CaseState, event: events.AnswerFailed, now_ms: int) -> Change:
-    """Unlike a withdrawn answer, it is also missed if it followed one that arrived."""
+    """Return the customer to the queue if the last answer fails.
+
+    Unlike a withdrawal, this also applies if an earlier answer was delivered.
+    """
     changed = waits.take_back(case, event.answer, event.next_answer)
     if event.next_answer is None and changed.waiting_since is None and not case.is_blocked:
         changed = waits.start(changed, now_ms)

@@ -154,7 +154,10 @@ def answered(wait: Wait, answer: Answer) -> Wait:
 
 
 def answer_last(case: CaseState, answer: Answer, asked_at: int | None = None) -> CaseState:
-    """Let an answer end the last wait, except for its part from a question at ``asked_at``."""
+    """Mark the last wait as answered.
+
+    If the customer asked again at ``asked_at``, the time from then on remains unanswered.
+    """
     *earlier, last = case.waits
     if asked_at is None or asked_at > last.ended_at:
         return replace(case, waits=(*earlier, answered(last, answer)))
