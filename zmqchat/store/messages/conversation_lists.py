@@ -96,9 +96,7 @@ def list_waiting(
     query = query.order_by(since, ConversationTable.id).limit(limit)
     if before is not None:
         from_ms, row_id = _resolve_cursor(database, before, since, viewer)
-        query = query.where(since >= from_ms)
-        if row_id is not None:
-            query = query.where((since > from_ms) | (ConversationTable.id > row_id))
+        query = _continue_after(query, (since, from_ms), (ConversationTable.id, row_id))
     return _read_heads(database, query, since, viewer)
 
 
@@ -120,10 +118,22 @@ def list_snoozed(
         match = _WAKE_CURSOR.fullmatch(before)
         if match is None:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"before: invalid cursor {before!r}")
-        from_ms = int(match[1])
-        query = query.where(wakes_at >= from_ms, (wakes_at > from_ms) | (table.customer > match[2]))
+        query = _continue_after(query, (wakes_at, int(match[1])), (table.customer, match[2]))
     heads = _read_heads(database, query, table.updated_at, viewer)
     return [replace(head, cursor=_wake_cursor(head)) for head in heads]
+
+
+def _continue_after(query: Any, time: tuple[Any, int], key: tuple[Any, object]) -> Any:
+    """Restrict an ascending list to the rows after a cursor, given as columns with their values.
+
+    Without a key's value, all rows of that time are repeated. The time has a condition of its own,
+    so that it can use an index.
+    """
+    (time_column, time_ms), (key_column, last_key) = time, key
+    query = query.where(time_column >= time_ms)
+    if last_key is None:
+        return query
+    return query.where((time_column > time_ms) | (key_column > last_key))
 
 
 def _wake_cursor(head: ConversationHead) -> str:
