@@ -32,7 +32,6 @@ import { sendRequest } from "../client/rest.js";
 
 export const EXCERPT_CHARS = 200; // of a message in a list, whose rows show one line
 
-const LIST_PAGE_SIZE = 500;
 const SEARCH_TIMEOUT_MS = 15_000; // a node runs searches one at a time
 
 export class Api extends ChatApi {
@@ -81,25 +80,6 @@ export class Api extends ChatApi {
   /** @param {string} agent a display name */
   async getPublicProfile(agent) {
     return (await this.request({ path: "/api/public-profile", query: { agent } })).data;
-  }
-
-  /**
-   * List all online users. Versions are specific to a node, and any node may respond.
-   * @returns {Promise<Omit<import("../client/protocol.js").OnlineList, "listVersion">>}
-   */
-  async listOnline() {
-    const names = [];
-    const unknown = [];
-    /** @type {Names} */
-    const displayNames = {};
-    for (let after = ""; ; after = names[names.length - 1]) {
-      const query = { after: after || undefined, limit: LIST_PAGE_SIZE };
-      const result = await this.request({ path: "/api/online", query });
-      names.push(...result.data);
-      unknown.push(...result.unknown);
-      Object.assign(displayNames, result.displayNames);
-      if (!result.hasMore) return { names, unknown, displayNames };
-    }
   }
 
   /**

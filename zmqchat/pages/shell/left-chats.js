@@ -4,6 +4,7 @@
  * @typedef {import("./unattended.js").LeftChats} LeftChats
  */
 
+import { listOnline } from "../net/online.js";
 import { ownNode } from "../net/own-node.js";
 import { rethrowUnexpected } from "../client/rest.js";
 import { serverNow } from "../client/clock.js";
@@ -12,7 +13,6 @@ import { predictLeftChats } from "./unattended.js";
 
 const TIMEOUT_MS = 2000; // a sign-out must not wait for this
 const MAX_CHATS = 100;
-const PAGE_SIZE = 500;
 
 /** @param {LeftChats} chats */
 export function describeLeftChats({ count, unseenCount, hasColleague }) {
@@ -35,27 +35,14 @@ export async function fetchLeftChats(user) {
       }),
       ownNode.get("/api/team", { timeoutMs: TIMEOUT_MS }),
       ownNode.get("/api/teams", { timeoutMs: TIMEOUT_MS }),
-      listOnline(),
+      listOnline(ownNode, { timeoutMs: TIMEOUT_MS }),
     ]);
     const chats = rows
-      .filter((row) => !row.case.snoozed && online.includes(row.conversation))
+      .filter((row) => !row.case.snoozed && online.names.includes(row.conversation))
       .map((row) => ({ case: row.case, lastTime: row.lastMessage?.createTime ?? row.updatedAt }));
     return predictLeftChats(chats, staff, teamList, { user, now: serverNow() });
   } catch (error) {
     rethrowUnexpected(error);
     return { count: 0, unseenCount: 0, hasColleague: false };
-  }
-}
-
-async function listOnline() {
-  /** @type {string[]} */
-  const names = [];
-  for (;;) {
-    const page = await ownNode.get("/api/online", {
-      query: { after: names.at(-1), limit: PAGE_SIZE },
-      timeoutMs: TIMEOUT_MS,
-    });
-    names.push(...page.data);
-    if (!page.hasMore) return names;
   }
 }

@@ -7,7 +7,7 @@ import { StaffApi } from "../../net/staff.js";
 import { Roster } from "../../team/roster.js";
 import { make, setText } from "../../ui/dom.js";
 import { formatList, t } from "../../ui/i18n.js";
-import { attempt, credentials, repeatWhileVisible } from "../../shell/forms/api.js";
+import { credentials, repeatWhileVisible } from "../../shell/forms/api.js";
 import { Card, getCard, getCards } from "../cards.js";
 import { slugify } from "../../shell/forms/formats.js";
 import { describeProblem } from "../problems.js";
