@@ -38,9 +38,9 @@ def write_version(source: Path, version: Version, day: date) -> None:
     )
     _replace(
         source / "SECURITY.md",
-        r"^\| [\d.]+ \| yes \|$",
-        f"| {version.major}.{version.minor} | yes |",
-        "row for the supported version",
+        r"^Only .+ is supported\b.*$",
+        f"Only the newest release of {version.major}.{version.minor} is supported.",
+        "line 'Only ... is supported'",
     )
     for page in (source / "README.md", *source.glob("docs/**/*.md")):
         text = page.read_text("utf-8")

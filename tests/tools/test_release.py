@@ -8,6 +8,7 @@ import shutil
 import subprocess
 import sys
 import tarfile
+from datetime import date
 from importlib.metadata import Distribution, distribution, version
 from pathlib import Path
 
@@ -16,7 +17,7 @@ from click import ClickException
 
 from scripts.releasing.dependencies import describe_dependencies
 from scripts.releasing.programs import git
-from scripts.releasing.versions import parse_version
+from scripts.releasing.versions import parse_version, write_version
 from tests.support.processes import ROOT
 
 FILES = {
@@ -87,6 +88,21 @@ def test_version_has_three_numbers(text):
         parse_version(text)
 
 
+def test_our_changelog_and_policy_take_two_releases(tmp_path):
+    changelog, policy = (
+        Path(shutil.copy(ROOT / name, tmp_path)) for name in ("CHANGELOG.md", "SECURITY.md")
+    )
+    (tmp_path / "zmqchat").mkdir()
+    for name in ("README.md", "zmqchat/__init__.py"):
+        (tmp_path / name).write_text(FILES[name])
+    for number in ("2.0", "2.1"):
+        if "## Unreleased" not in (text := changelog.read_text()):  # as just after a release
+            changelog.write_text(text.replace("\n## ", "\n## Unreleased\n\nMore.\n\n## ", 1))
+        write_version(tmp_path, parse_version(f"{number}.0"), date(2030, 1, 2))
+        assert f"\n## {number}.0 - 2030-01-02\n" in changelog.read_text()
+        assert f"\nOnly the newest release of {number} is supported.\n" in policy.read_text()
+
+
 @in_project
 @pytest.mark.parametrize(
     ("preparation", "arguments", "message"),
@@ -129,7 +145,7 @@ def test_release_is_tagged_and_can_be_rebuilt():
     assert done.returncode == 0, done.stderr
     assert git("describe", "--dirty") == "v2.0.0"
     assert re.search(r"## 2\.0\.0 - [\d-]{10}\n\n### Added", Path("CHANGELOG.md").read_text())
-    assert "| 2.0 | yes |" in Path("SECURITY.md").read_text()
+    assert "release of 2.0 is supported." in Path("SECURITY.md").read_text()
     assert "zmqchat-2.0.0.tar.gz" in Path("README.md").read_text()
     assert "| mdurl |" in Path("dist/2.0.0/DEPENDENCIES.md").read_text()
     with tarfile.open("dist/2.0.0/zmqchat-2.0.0.tar.gz") as sdist:
