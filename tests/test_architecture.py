@@ -79,6 +79,7 @@ ORDERS = {
         "case_deadlines",
         "cases",
         "bell",
+        "alert_pauses",
         "imports",
         "connected",
         "messages",

@@ -19,7 +19,7 @@ async def test_change_wakes_only_its_job_on_each_node(tmp_path):
     async with two_nodes(tmp_path) as (here, there, _):
         await here.settings.propagate_change()
         assert await take_woken(there) == ["reload the settings"]
-        for part in here.bell, here.edits, here.delivery_reporter:
+        for part in here.bell, here.pauses, here.edits, here.delivery_reporter:
             here.polls.run_on_all_nodes(part.recheck)
             assert await take_woken(here) == await take_woken(there) == [part.recheck.name]
 

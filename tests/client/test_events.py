@@ -78,8 +78,8 @@ def read(frame: bytes) -> Event | None:
     return decode(frame[2 if frame[1] < 126 else 4 :])
 
 
-# Nodes never send LOOKING, and this client requests neither LISTS nor ONLINE.
-@pytest.mark.parametrize("key", sorted(set(Key) - {Key.LOOKING, Key.LISTS, Key.ONLINE}))
+# Nodes never send LOOKING, and this client requests neither LISTS, ONLINE nor batches.
+@pytest.mark.parametrize("key", sorted(set(Key) - {Key.LOOKING, Key.LISTS, Key.ONLINE, Key.PAUSE}))
 def test_every_event_is_decoded(key: Key) -> None:
     """A new event needs an example here."""
     assert read(FRAMES[key]) is not None

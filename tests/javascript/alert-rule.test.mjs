@@ -137,7 +137,7 @@ test("many customers at once get only three notifications", async (t) => {
 
 test("another page sounds for a rising count, unless a desk is open or alerts are paused", async () => {
   const sounds = (count, hasDesk, isPaused) =>
-    isCountAlerting(1, count, { hasDesk: async () => hasDesk, isPaused: async () => isPaused });
+    isCountAlerting(1, count, { hasDesk: async () => hasDesk, isPaused: () => isPaused });
   const results = [sounds(2), sounds(1), sounds(2, true), sounds(2, false, true)];
   assert.deepEqual(await Promise.all(results), [true, false, false, false]);
 });

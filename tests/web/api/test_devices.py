@@ -2,10 +2,21 @@
 
 import pytest
 
-from tests.support.accounts import PASSWORD, Person, ask, connected, cookie_of, data_of, error_of
+from tests.support.accounts import (
+    PASSWORD,
+    Person,
+    address_for,
+    ask,
+    connected,
+    connected_at,
+    cookie_of,
+    data_of,
+    error_of,
+)
 from tests.web.admin_requests import post
 from tests.web.world import error_to, world
 from zmqchat.features.privacy.purge import DAY_MS
+from zmqchat.protocol.client_events import Key
 from zmqchat.store.notifications import alert_preferences
 from zmqchat.web.auth.device_label import device_label
 
@@ -71,6 +82,20 @@ async def test_removing_a_device_signs_out_only_that_device(tmp_path):
         assert len(data_of(await ask(here.url + DEVICES, anna))) == 1
         assert await error_to(at_desk, '{"key":22,"data":{"looking":true}}') == ""
         await at_desk.close()
+
+
+async def test_pause_is_sent_to_the_agents_desk_and_staff_page(tmp_path):
+    async with world(tmp_path) as here:
+        anna, end = here["anna"], here.node.services.clock.now_ms() + DAY_MS
+        pages = []
+        for query in ("&batch=1", "&batch=1&standby=1"):
+            pages.append(await connected_at(await address_for(here.url, anna) + query, anna))
+            await pages[-1].wait_for(Key.PAUSE)
+        await post(here, anna, ALERTS, {"pausedUntil": end})
+        for page in pages:
+            events = await page.wait_for(Key.PAUSE, 2)
+            assert [event["data"]["pausedUntil"] for event in events] == [None, end]
+            await page.close()
 
 
 async def test_alert_preferences(tmp_path):

@@ -392,6 +392,7 @@
  *   | EventOf<"DRAFTS", {conversation: string, drafts: {user: string, agent: string, since: string}[]}>
  *   | EventOf<"LISTS", ListsChange>
  *   | EventOf<"ONLINE", {list: OnlineList | null}>
+ *   | EventOf<"PAUSE", {pausedUntil: number | null}>
  * } ServerEvent An event that a node sends.
  *
  * @typedef {EventOf<"MESSAGE", OutgoingMessage>
@@ -444,6 +445,7 @@ export const KEY = Object.freeze({
   DRAFTS: 28,
   LISTS: 29,
   ONLINE: 30,
+  PAUSE: 31,
 });
 
 /** A TYPING event is repeated while the activity lasts, and expires otherwise. */

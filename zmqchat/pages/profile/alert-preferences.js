@@ -144,7 +144,7 @@ export class PreferencesCard {
         return;
       }
       Object.assign(this.#seen, changes);
-      if (changes.pausedUntil !== undefined) pause.announce(changes.pausedUntil);
+      if (changes.pausedUntil !== undefined) pause.set(changes.pausedUntil);
       field.showSaved();
     });
   }

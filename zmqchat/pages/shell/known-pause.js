@@ -1,30 +1,23 @@
 /**
- * What a page knows of the pause of an agent's alerts, which her account stores. The tabs of a browser
- * report a change to each other. No event reports one from another device, so an alert asks first.
+ * A page's copy of the pause of an agent's alerts, which her account stores. The node sends PAUSE to
+ * each new connection and after each change, so an alert asks nothing.
  */
 
 import { Resource } from "../net/resource.js";
 
-export const MAX_WAIT_MS = 2000; // a slow node must not cost an alert
-export const REUSE_MS = 2000; // less than the time between two sounds
-
 export class KnownPause {
   onChanged = () => {};
   #end;
-  #tabs;
   #now;
-  #lastCheck = { time: -Infinity, done: Promise.resolve() };
 
   /**
    * @param {() => Promise<number>} fetchEnd see `end`
-   * @param {BroadcastChannel | null} tabs
    * @param {() => number} now database time
    */
-  constructor(fetchEnd, tabs, now) {
+  constructor(fetchEnd, now) {
+    // A gap needs no reload, since the next connection gets the event.
     this.#end = new Resource(fetchEnd, () => this.onChanged(), { hasEvents: false });
-    this.#tabs = tabs;
     this.#now = now;
-    tabs?.addEventListener("message", () => this.#end.refresh());
   }
 
   /** Milliseconds since 1970; 0 without a pause. */
@@ -36,30 +29,13 @@ export class KnownPause {
     return this.end > this.#now();
   }
 
+  /** Call this before `set`. Upgrade from 0.10: only its nodes, which send no PAUSE, need the request. */
   load() {
     return this.#end.open("");
   }
 
-  /** Ask the node whether alerts are paused. If it is slow or unreachable, return the last result. */
-  async check() {
-    const time = this.#now();
-    if (Math.abs(time - this.#lastCheck.time) >= REUSE_MS)
-      this.#lastCheck = { time, done: this.#loadBriefly() };
-    await this.#lastCheck.done;
-    return this.isActive;
-  }
-
-  /** @param {number | null} end report that this page has stored it; null ends the pause */
-  announce(end) {
+  /** @param {number | null} end from PAUSE, or as this page has stored it; null ends the pause */
+  set(end) {
     this.#end.set("", end ?? 0);
-    this.#tabs?.postMessage(null);
-  }
-
-  /** @returns {Promise<void>} */
-  #loadBriefly() {
-    return new Promise((resolve) => {
-      this.load().then(resolve);
-      setTimeout(resolve, this.#end.error ? 0 : MAX_WAIT_MS);
-    });
   }
 }

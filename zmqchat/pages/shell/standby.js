@@ -23,6 +23,7 @@ import { byId, setText } from "../ui/dom.js";
 import { closeNotificationOf, closeNotifications } from "../ui/browser/notifications.js";
 import { leavePage, onDisabled } from "./agent.js";
 import { AwayStatus } from "./away.js";
+import { pause } from "./pause.js";
 import { watchTime } from "./relative-time.js";
 import { WaitingBadge } from "./waiting-badge.js";
 import { ownNode } from "../net/own-node.js";
@@ -76,6 +77,8 @@ export class Standby {
     } else if (key === KEY.TEAM) {
       away?.onTeamEvent(data.here);
       badge?.onTeamEvent([...data.here, ...data.gone]);
+    } else if (key === KEY.PAUSE) {
+      pause.set(data.pausedUntil);
     } else if (key === KEY.EDIT) {
       bell?.onEdit(data);
       closeNotificationOf(data);
@@ -128,6 +131,7 @@ export class Standby {
 function startAgentControls({ user }) {
   const away = new AwayStatus(ownNode, user);
   const badge = new WaitingBadge(user, (isAway) => away.adoptInitial(isAway));
+  pause.load();
   return { away, badge, bell: startLinkedBell(ownNode) };
 }
 

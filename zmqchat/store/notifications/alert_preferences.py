@@ -95,6 +95,18 @@ def get(database: Database, user: str) -> AlertPreferences:
     return _from_rows(_select_own(database, user)).get(user, AlertPreferences())
 
 
+@PreparedQuery
+def _select_pauses(now_ms: int) -> Any:
+    table = AlertPreferenceTable
+    query = table.select(UserTable.name, table.paused_until).join(UserTable)
+    return query.where(table.paused_until > now_ms)
+
+
+def read_pause_ends(database: Database, now_ms: int) -> dict[str, int]:
+    """Return the ends of the current pauses by account, without regard to quiet hours."""
+    return dict(_select_pauses(database, now_ms))
+
+
 def update(transactions: Transactions, /, user: str, **changes: Any) -> AlertPreferences:
     """Change the given fields of `AlertPreferences`; raise `Refused` for an unknown account."""
     database, table = transactions.database, AlertPreferenceTable

@@ -202,7 +202,10 @@ class OwnAlertsHandler(AuthHandler):
     async def post(self) -> None:
         """Send only the fields to change; `null` removes `pausedUntil` or `quietHours`."""
         changes, store = self._read_changes(), self.services.store
-        self._respond_with(await store.write(alert_preferences.update, self.caller.user, **changes))
+        preferences = await store.write(alert_preferences.update, self.caller.user, **changes)
+        if "paused_until" in changes:
+            self.services.chat.pauses.on_change()
+        self._respond_with(preferences)
 
     def _read_changes(self) -> dict[str, Any]:
         body, now_ms = self.parse_body(OwnAlertsChange), self.services.clock.now_ms()

@@ -62,7 +62,7 @@ def test_looking_and_away_follow_the_device_in_use(windows, staff):
 
 
 def test_reloaded_desk_shows_the_pause_and_no_premature_state(windows, staff):
-    """It also learns of a pause from another device, and notifies its browser's other tabs."""
+    """It also learns of a pause from another device, and other tabs learn of its own."""
     ben, paused = staff.hire("Ben"), "Your alerts are paused until"
     desk = staff.desk(windows, ben)
     page, strip, other_tab = desk.page, desk.page.get_by_text(paused), desk.page.context.new_page()
@@ -71,8 +71,9 @@ def test_reloaded_desk_shows_the_pause_and_no_premature_state(windows, staff):
     staff.peer(windows, ben).request(
         "/api/me/alerts", {"pausedUntil": int(time.time() + 3600) * 1000}
     )
-    windows.peers.customer(staff.urls[0], "Emma", "Hello?")
     expect(strip).to_be_visible()
+    expect(other_tab.get_by_text(paused)).to_be_visible()
+    windows.peers.customer(staff.urls[0], "Emma", "Hello?")
     page.get_by_role("button", name="Resume alerts").click()
     expect(other_tab.get_by_text(paused)).to_be_hidden()
     desk.select("Emma")

@@ -12,10 +12,11 @@ import { pause } from "../../shell/pause.js";
 
 export function activatePause() {
   byId("pause-end", HTMLElement).addEventListener("click", () => setPause(null));
+  // Upgrade from 0.10: its nodes send no PAUSE.
   document.addEventListener("visibilitychange", () => document.hidden || pause.load());
   pause.onChanged = render;
   watchLanguage(render);
-  watchTime(() => (isPaused() ? pause.load() : render())); // another device may have ended it
+  watchTime(render);
   pause.load();
 }
 
@@ -27,7 +28,7 @@ export function isPaused() {
 export async function setPause(pausedUntil) {
   try {
     await ownNode.changes.send("/api/me/alerts", { body: { pausedUntil }, repeat: "never" });
-    pause.announce(pausedUntil);
+    pause.set(pausedUntil);
   } catch (error) {
     showError(describeError(error));
   }
