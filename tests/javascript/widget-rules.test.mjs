@@ -86,12 +86,12 @@ function openChat(t, state, panelChanges = {}) {
   }
   page.scrollTo = ({ top }) => (page.scrollY = top);
   /** Fire the events of Back or Forward ("traverse"), of a router ("push") or of a "fragment". */
-  page.go = (kind, pathname) => {
+  page.go = (kind, pathname, { userInitiated = kind !== "push" } = {}) => {
+    const navigationType = kind === "traverse" ? kind : "push";
+    const event = Object.assign(new Event("navigate"), { navigationType, userInitiated });
+    page.navigation?.dispatchEvent(event);
     page.location.pathname = pathname;
     if (page.navigation) page.navigation.currentEntry.key += 1;
-    const navigationType = kind === "traverse" ? kind : "push";
-    const change = Object.assign(new Event("currententrychange"), { navigationType });
-    page.navigation?.dispatchEvent(change);
     if (kind !== "push") page.dispatchEvent(new Event("popstate"));
   };
   const panel = { open: false, showModal: () => (panel.open = true), ...panelChanges };
@@ -226,6 +226,14 @@ for (const isOldBrowser of [false, true]) {
     page.scrollY = 0;
     page.go("traverse", "/b");
     assert.deepEqual([chat.isOpen, panel.open, page.scrollY], [false, false, 0]);
+  });
+
+  test(`history.back() closes the chat only if it leaves the page, ${browser}`, (t) => {
+    const { chat, page, panel } = openChat(t, { isPhone: true, isOldBrowser });
+    page.go("traverse", "/a", { userInitiated: false }); // a drawer removes its entry
+    assert.deepEqual([chat.isOpen, panel.open], [true, true]);
+    page.go("traverse", "/b", { userInitiated: false });
+    assert.deepEqual([chat.isOpen, panel.open], [false, false]);
   });
 
   test(`Back leaves a chat beside the page open, ${browser}`, (t) => {

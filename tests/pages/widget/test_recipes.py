@@ -133,6 +133,7 @@ PRODUCT = """<main style="height: 3000px"><input id="street"><table style="width
     <div id="trap" hidden><button id="ask">Ask</button></div>
     <dialog id="help"><form method="dialog"><button onclick="zmqchat('open')">Chat</button></form>
     </dialog><select id="country"></select><iframe id="card" title="Card number"></iframe>
+    <input id="terms" type="checkbox"><input id="express" type="radio">
     <button id="pay" style="position: fixed; top: 0">Pay</button></main>"""
 PAGE_STATE = """() => [location.href, history.length, history.state, document.title, scrollY,
     street.value, document.activeElement.id, document.body.outerHTML, window.pops]"""
@@ -141,6 +142,13 @@ TRAP = """() => {
     trap.hidden = false;
     window.lock = focusTrap.createFocusTrap(trap, { escapeDeactivates: false }).activate();
 }"""
+OPEN_FROM_DRAWER = """() => new Promise((resolve) => {
+    addEventListener("popstate", () => resolve());
+    history.pushState(null, ""); // going back to an entry of Turbo's would start a visit
+    history.pushState(null, "", "#menu");
+    zmqchat("open");
+    history.back();
+})"""
 VISIT = """(url) => new Promise((resolve) => {
     addEventListener("turbo:load", () => resolve());
     Turbo.visit(url);
@@ -167,11 +175,12 @@ def test_the_page_stays_untouched_with_a_router_and_a_focus_trap(windows, shop):
     expect(panel).to_be_hidden()
     assert page.evaluate(PAGE_STATE) == before
 
-    for leave in ("zmqchat('hide')", "history.back()"):
-        page.evaluate("zmqchat('open'); location.hash = 'chat'")  # as its own link may
+    for leave in (lambda: widget.call("hide"), page.go_back):
+        page.evaluate(OPEN_FROM_DRAWER)
+        page.evaluate("location.hash = 'chat'")  # as its own link may
         page.evaluate(VISIT, app.page())
         assert panel.evaluate(IS_MODAL)
-        page.evaluate(leave)
+        leave()
         expect(panel).to_be_hidden()
         assert not panel.evaluate(IS_MODAL), leave
 
@@ -180,7 +189,7 @@ def test_the_page_stays_untouched_with_a_router_and_a_focus_trap(windows, shop):
     expect(widget.box).to_be_focused()
     page.set_viewport_size({"width": 1200, "height": 800})
     page.wait_for_function(f"(panel) => !({IS_MODAL})(panel)", arg=panel.element_handle())
-    for field in map(page.locator, ("#street", "#country", "#card")):
+    for field in map(page.locator, ("#street", "#country", "#card", "#terms", "#express")):
         field.focus()
         widget.call("open")
         assert field.evaluate("(field) => document.activeElement === field")
