@@ -7,12 +7,12 @@ import tomllib
 import pytest
 from babel import Locale
 
-from zmqchat.i18n.catalogues import LANGUAGE_FILES, choose_language, languages, read_catalogue
+from zmqchat.i18n.catalogues import choose_language, languages, list_language_files, read_catalogue
 
 
 @functools.cache
 def tables(language):
-    content = tomllib.loads(LANGUAGE_FILES[language].read_text(encoding="utf-8-sig"))
+    content = tomllib.loads(list_language_files()[language].read_text(encoding="utf-8-sig"))
     return {name: table for name, table in content.items() if isinstance(table, dict)}
 
 
@@ -32,7 +32,7 @@ def plural_categories(language):
     return categories
 
 
-@pytest.mark.parametrize("language", LANGUAGE_FILES)
+@pytest.mark.parametrize("language", list_language_files())
 def test_no_key_is_missing_or_unknown(language):
     names = list(tables("en"))
     assert list(tables(language)) in (names, names[: names.index("desk")])
@@ -42,7 +42,7 @@ def test_no_key_is_missing_or_unknown(language):
     assert languages()[language].direction == Locale.parse(language, sep="-").text_direction
 
 
-@pytest.mark.parametrize("language", LANGUAGE_FILES)
+@pytest.mark.parametrize("language", list_language_files())
 def test_placeholders_and_plural_categories_match(language):
     categories = plural_categories(language)
     for name, phrases in tables(language).items():
@@ -76,7 +76,7 @@ def find_texts(language, pattern):
     }
 
 
-@pytest.mark.parametrize("language", LANGUAGE_FILES)
+@pytest.mark.parametrize("language", list_language_files())
 def test_no_hint_ends_at_a_file_that_its_reader_cannot_open(language):
     assert find_texts(language, r"\w\.(md|py|toml)\b|README") == set()
     labels = {"look.site"}
@@ -85,7 +85,7 @@ def test_no_hint_ends_at_a_file_that_its_reader_cannot_open(language):
 
 
 def test_the_settings_show_the_reminder_that_customers_get():
-    for language in LANGUAGE_FILES:
+    for language in list_language_files():
         phrases = {key: text for table in tables(language).values() for key, text in table.items()}
         if "desk" in tables(language):
             assert phrases["closing.built_in"] == phrases["chat.reminder"]

@@ -15,13 +15,13 @@ from zmqchat.config import Auth, Site
 from zmqchat.config.loading import load
 from zmqchat.config.sections.outbound import Mail
 from zmqchat.errors import ConfigError
-from zmqchat.i18n.catalogues import LANGUAGE_FILES, languages, read_catalogue
+from zmqchat.i18n.catalogues import languages, list_language_files, read_catalogue
 from zmqchat.i18n.translator import Translator
 from zmqchat.protocol.customer_profile import Visit
 from zmqchat.protocol.names import name_problem
 from zmqchat.store.messages import customer_profile
 
-TRANSLATIONS = [tag for tag in LANGUAGE_FILES if tag != "en"]
+TRANSLATIONS = [tag for tag in list_language_files() if tag != "en"]
 
 
 async def get(node, path, browser):

@@ -9,8 +9,10 @@ import functools
 import logging
 from collections.abc import Collection, Iterable, Mapping
 from pathlib import Path
+from typing import Protocol, TypeVar
 
 from zmqchat.errors import ConfigError
+from zmqchat.folder_snapshot import FolderSnapshot
 from zmqchat.i18n.language_files import (
     Language,
     Phrase,
@@ -23,15 +25,52 @@ from zmqchat.i18n.language_files import (
 log = logging.getLogger(__name__)
 
 DEFAULT_LANGUAGE = "en"
-LANGUAGE_FILES = {
-    normalize_tag(file.stem): file for file in sorted(Path(__file__).parent.glob("[!.]*.toml"))
-}
+LANGUAGES_DIR = Path(__file__).parent
 
 CustomPhrases = Mapping[str, Mapping[str, Phrase]]  # overrides, by language tag and key
 
 _MAX_SUBTAGS = 4
 
 
+class _Cache(Protocol):
+    def cache_clear(self) -> None: ...
+
+
+_CacheT = TypeVar("_CacheT", bound=_Cache)
+_caches: list[_Cache] = []
+
+
+def cleared_with_languages(cache: _CacheT) -> _CacheT:
+    """Register a cached function whose results depend on the language files."""
+    _caches.append(cache)
+    return cache
+
+
+def refresh_languages() -> FolderSnapshot:
+    """Clear the registered caches if a language file has changed, and return the current files.
+
+    The texts are retained while English is missing, as it is while pip replaces the package.
+    """
+    if _take_snapshot().is_outdated() and (LANGUAGES_DIR / f"{DEFAULT_LANGUAGE}.toml").is_file():
+        for cache in _caches:
+            cache.cache_clear()
+    return _take_snapshot()
+
+
+@cleared_with_languages
+@functools.cache
+def _take_snapshot() -> FolderSnapshot:
+    return FolderSnapshot(LANGUAGES_DIR, (".toml",), recursive=False)
+
+
+@cleared_with_languages
+@functools.cache
+def list_language_files() -> Mapping[str, Path]:
+    """Return the language files by tag, including unusable ones."""
+    return {normalize_tag(file.stem): file for file in _take_snapshot().files}
+
+
+@cleared_with_languages
 @functools.cache
 def languages(catalogue: str = "common") -> Mapping[str, Language]:
     """Return the languages that have this catalogue, by tag."""
@@ -39,25 +78,29 @@ def languages(catalogue: str = "common") -> Mapping[str, Language]:
     return {tag: language for tag, language in usable.items() if catalogue in language.catalogues}
 
 
+@cleared_with_languages
 @functools.cache
 def _usable_languages() -> Mapping[str, Language]:
-    by_tag = {tag: read_language(file, _reporter(tag)) for tag, file in LANGUAGE_FILES.items()}
+    files = list_language_files()
+    by_tag = {tag: read_language(file, _reporter(tag)) for tag, file in files.items()}
     return {tag: language for tag, language in by_tag.items() if language is not None}
 
 
+@cleared_with_languages
 @functools.cache
 def read_catalogue(language: str, catalogue: str) -> Mapping[str, Phrase]:
     """Return a language's phrases by key; missing ones fall back to English."""
     english = None if language == DEFAULT_LANGUAGE else read_catalogue(DEFAULT_LANGUAGE, catalogue)
-    phrases = read_table(LANGUAGE_FILES[language], catalogue, english, _reporter(language))
+    phrases = read_table(list_language_files()[language], catalogue, english, _reporter(language))
     return {**(english or {}), **phrases}
 
 
+@cleared_with_languages
 @functools.cache
 def find_problems() -> tuple[str, ...]:
     """Read all language files completely, and describe each mistake."""
     problems: list[str] = []
-    for tag, file in LANGUAGE_FILES.items():
+    for tag, file in list_language_files().items():
         language = read_language(file, problems.append)
         for name in sorted(language.catalogues) if language else ():
             english = None if tag == DEFAULT_LANGUAGE else read_catalogue(DEFAULT_LANGUAGE, name)
@@ -79,6 +122,7 @@ def _reporter(language: str) -> Report:
 # -- matching -----------------------------------------------------------------------------------
 
 
+@cleared_with_languages
 @functools.cache
 def alias_groups() -> list[tuple[str, ...]]:
     """Return the groups of tags that select the same language file."""

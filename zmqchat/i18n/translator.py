@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 from zmqchat.i18n.catalogues import (
     CustomPhrases,
     choose_language,
+    cleared_with_languages,
     custom_phrases_for,
     languages,
     read_catalogue,
@@ -102,6 +103,7 @@ class StaffTranslator(Translator):
     _catalogue = "server"
 
 
+@cleared_with_languages
 @functools.cache
 def _locale(language: str) -> Locale:
     from babel import Locale, UnknownLocaleError  # noqa: PLC0415 - slow to import

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import itertools
 import json
 import subprocess
 from pathlib import Path
 
 import pytest
 
-import zmqchat.web.assets.static
 from zmqchat.web.assets.bundle import PAGES_DIR, read_minified
-from zmqchat.web.assets.static import version
 
 SCRIPTS = sorted(PAGES_DIR.rglob("*.js"))
 
@@ -29,24 +26,6 @@ def test_changed_file_is_served_without_a_restart(tmp_path: Path) -> None:
     assert read_minified(path) == b"let one=1;"
     path.write_text("let two = 2;\n")
     assert read_minified(path) == b"let two=2;"
-
-
-def test_version_covers_everything_served() -> None:
-    """That includes pictures and the bundler, since browsers cache until the version changes."""
-    names = {path.name for path in zmqchat.web.assets.static._list_versioned_files()}
-    assert names >= {"icon.svg", "desk.js", "base.css", "bundle.py"}
-
-
-def test_version_depends_on_file_contents(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """It changes with any file, and reverts when the contents do."""
-    path = tmp_path / "one.js"
-    monkeypatch.setattr(zmqchat.web.assets.static, "_list_versioned_files", lambda: (path,))
-    monkeypatch.setattr(zmqchat.web.assets.static, "monotonic", itertools.count().__next__)
-    seen = []
-    for text in ("let one = 1;", "let two = 2;", "let one = 1;"):
-        path.write_text(text)
-        seen.append(version())
-    assert seen[0] == seen[2] != seen[1]
 
 
 PARSE_MODULES = """

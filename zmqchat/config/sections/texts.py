@@ -13,6 +13,7 @@ from zmqchat.config.formats import IDENTIFIER
 from zmqchat.i18n.catalogues import (
     DEFAULT_LANGUAGE,
     CustomPhrases,
+    cleared_with_languages,
     find_language,
     languages,
     read_catalogue,
@@ -243,6 +244,7 @@ def _built_in_phrase(language: str, key: str) -> Phrase:
     return read_catalogue(language, _catalogues_by_key()[key])[key]
 
 
+@cleared_with_languages
 @functools.cache
 def _catalogues_by_key() -> dict[str, str]:
     # In reverse order, so that "common" takes precedence if a key is in several catalogues.

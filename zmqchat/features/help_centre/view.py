@@ -59,6 +59,7 @@ class HelpView:
         self.site = site = centre.site
         self.language = language
         self.origin = origin
+        self._version = version()  # before the texts, which this call may reload
         self.t = _HelpTranslator(language, site.language, custom=config.phrases)
         self.style = theme.site_style(site.look.colour, site.look.theme)
         self.home_path = addresses.home_path(site.name, language)
@@ -130,7 +131,7 @@ class HelpView:
             view=self,
             t=self.t,
             site=self.site,
-            version=version(),
+            version=self._version,
             title=title,
             dark_media=theme.DARK_MEDIA[self.site.look.theme],
             canonical=versions[best(self.language)] if versions else "",

@@ -6,7 +6,7 @@ import functools
 import re
 
 from zmqchat.config.formats import LANGUAGE
-from zmqchat.i18n.catalogues import languages
+from zmqchat.i18n.catalogues import cleared_with_languages, languages
 from zmqchat.protocol.search_text import fold_letters
 
 # A tag, its ISO 639-2 codes, and names. The language files add each language's own name.
@@ -41,6 +41,7 @@ def _to_key(name: str) -> str:
     return "-".join(re.findall(r"[^\s_()-]+", fold_letters(name[:60])))
 
 
+@cleared_with_languages
 @functools.cache
 def _tags_by_name() -> dict[str, str]:
     listed = {name: tag for tag, *names in map(str.split, _NAMES.split(";")) for name in names}

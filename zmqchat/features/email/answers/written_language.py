@@ -6,7 +6,7 @@ import functools
 import math
 import re
 
-from zmqchat.i18n.catalogues import languages, read_catalogue
+from zmqchat.i18n.catalogues import cleared_with_languages, languages, read_catalogue
 from zmqchat.i18n.language_files import plural_forms
 
 MAX_TEXT_CHARS = 300
@@ -44,6 +44,7 @@ def _score(grams: set[str], sample: str) -> float:
     return math.fsum(math.log(sample.count(gram) / len(sample) + _UNSEEN_SHARE) for gram in grams)
 
 
+@cleared_with_languages
 @functools.cache
 def _read_sample(code: str) -> str:
     phrases = (one for name in ("common", "mail") for one in read_catalogue(code, name).values())

@@ -20,7 +20,7 @@ from zmqchat.features.messengers.interface.updates import (
     Update,
 )
 from zmqchat.features.messengers.receiving.records import CleanUpdate, SourceAccount, Written
-from zmqchat.i18n.catalogues import choose_language, read_catalogue
+from zmqchat.i18n.catalogues import choose_language, cleared_with_languages, read_catalogue
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.protocol.customer_profile import clean_email
 from zmqchat.protocol.names import clean_name, is_blank, one_line
@@ -79,6 +79,7 @@ def _clean_message(store: Store, source: SourceAccount, update: NewMessage, key:
     )
 
 
+@cleared_with_languages
 @functools.lru_cache(maxsize=256)
 def _list_person_labels(language: str) -> set[str]:
     """Return "Talk to a person" in English and in a customer's language."""
