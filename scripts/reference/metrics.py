@@ -38,6 +38,7 @@ The label `kind` separates receiving (`mailbox`, `messenger`) from sending (`mai
 
 `zmqchat_http_request_seconds` has the labels `status`, such as `5xx`, and `route`. A route is a
 pattern such as `/desk/*`, or `unmatched`. The time includes a file's download, but not its upload.
+A read whose client has left is dropped, and counted as `4xx`.
 A request that is cut off for its size or a timeout may appear only in `zmqchat_limited_total`.
 """
 

@@ -153,7 +153,7 @@ class ConversationsHandler(ApiHandler):
         and `status:done`. A leading `-` negates it.
 
         `reserved=exclude` leaves out the conversations of the caller's colleagues who are available
-        or have only just left, and names them in `excludedAssignees`. Nodes before 0.7 ignore it.
+        or have only just left, and names them in `excludedAssignees`.
 
         `order=wake` implies `snoozed`, starts with the next to wake up, and takes neither `contact`
         nor `only`.
