@@ -3,12 +3,12 @@
 import asyncio
 
 import aiohttp
+import msgspec
 import pytest
 from aiohttp import test_utils, web
 
 from tests.web.one_node import one_node
 from zmqchat.cli.diagnosis.proxy_header_check import check_proxy_headers
-from zmqchat.config import Tls
 
 URL = "https://chat.example.com"
 
@@ -28,7 +28,9 @@ async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
         test_utils.RawTestServer(forward) as proxy,
     ):
         url = f"http://127.0.0.1:{proxy.port}"
-        address, scheme = await asyncio.to_thread(list, check_proxy_headers(url, Tls()))
+        address, scheme = await asyncio.to_thread(
+            list, check_proxy_headers(url, node.services.config)
+        )
         assert "limits per address are off" in address.text
         assert "cookies are not marked as secure" in scheme.text
         assert "X-Forwarded" not in caplog.text
@@ -39,11 +41,33 @@ async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
                 assert caplog.text.count("X-Forwarded-Proto") == 1
 
         headers |= {"X-Forwarded-For": "192.0.2.1:50000", "X-Forwarded-Proto": "https"}
-        assert await asyncio.to_thread(list, check_proxy_headers(url, Tls())) == []
+        assert await asyncio.to_thread(list, check_proxy_headers(url, node.services.config)) == []
 
         headers["X-Forwarded-For"] = "10.0.0.1"  # a gateway in front of the proxy
-        (hidden,) = await asyncio.to_thread(list, check_proxy_headers(url, Tls()))
+        (hidden,) = await asyncio.to_thread(list, check_proxy_headers(url, node.services.config))
         assert "from 127.0.0.1 arrived from 10.0.0.1, which is in operators" in hidden.text
 
         headers["X-Forwarded-For"] = "127.0.0.1"  # the real address of this client
-        assert await asyncio.to_thread(list, check_proxy_headers(url, Tls())) == []
+        assert await asyncio.to_thread(list, check_proxy_headers(url, node.services.config)) == []
+
+
+@pytest.mark.cluster
+@pytest.mark.parametrize("appends", [False, True])
+async def test_a_proxy_that_passes_on_a_forged_hop_is_reported(tmp_path, appends):
+    async def forward(request):
+        hops = request.headers.getall("X-Forwarded-For", []) + ["192.0.2.1"] * appends
+        headers = {"X-Forwarded-For": ", ".join(hops)} if hops else {}
+        url = f"http://{node.record.http}{request.path}"
+        async with aiohttp.request("GET", url, headers=headers) as response:
+            return web.Response(body=await response.read(), headers=response.headers)
+
+    async with (
+        one_node(tmp_path, trusted_proxies=["127.0.0.0/8"], operators=["10.0.0.5"]) as node,
+        test_utils.RawTestServer(forward) as proxy,
+    ):
+        url, config = f"http://127.0.0.1:{proxy.port}", node.services.config
+        assert await asyncio.to_thread(list, check_proxy_headers(url, config)) == []
+        # As if the command ran on a machine that is no proxy.
+        elsewhere = msgspec.structs.replace(config, trusted_proxies=[])
+        found = await asyncio.to_thread(list, check_proxy_headers(url, elsewhere))
+        assert ["pose as an operator" in one.text for one in found] == [True] * (not appends)
