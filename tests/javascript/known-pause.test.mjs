@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AlertRule, BACKGROUND_DELAY_MS, NO_INPUT_MS } from "../../zmqchat/pages/shell/alert-rule.js";
+import {
+  AlertRule,
+  BACKGROUND_DELAY_MS,
+  NO_INPUT_MS,
+} from "../../zmqchat/pages/shell/alert-rule.js";
 import { KnownPause } from "../../zmqchat/pages/shell/known-pause.js";
 import { Browser, pass } from "./alerts.mjs";
 
