@@ -67,3 +67,13 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluste
     page.wait_for_function(IS_ABOVE_KEYBOARD)
     expect(page.locator(".app-header")).to_be_hidden()
     expect(desk.bubble("Any news?")).to_be_in_viewport()
+
+    ben.say("One moment, please", to=emma.user)
+    desk.sees("One moment, please")
+    with staff.transactions() as transactions, transactions.write():
+        transactions.database.execute_sql("UPDATE message SET create_time = create_time - 180000")
+        transactions.database.execute_sql(
+            "UPDATE conversation SET updated_at = updated_at - 180000"
+        )
+    page = staff.desk(windows, account).page
+    expect(page.locator("#empty-pane")).to_contain_text("1 chat has fallen silent.")
