@@ -5,19 +5,23 @@ from __future__ import annotations
 import asyncio
 import functools
 import signal
+import socket
 import subprocess
 import sys
 import threading
+import uuid
 
 import pytest
 import zmq
 
+import zmqchat.process
 from tests.mesh.buses import ANY_PORT, KEYS, Mesh, Node, Stranger, chat, running_forwarder
 from tests.mesh.strangers import HUGE, bind_anywhere, raw_socket, watching_losses
 from tests.support.client import until
+from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S, thread_states, wait_until
 from zmqchat.errors import StartError
-from zmqchat.mesh.forwarder import ForwarderProxy
+from zmqchat.mesh.forwarder import ForwarderProxy, accepts_subscribers
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.zeromq import ForwardedBus
 
@@ -77,6 +81,56 @@ def test_stop_before_run_is_not_lost() -> None:
     thread.start()
     thread.join(PATIENCE_S)
     assert not thread.is_alive()
+
+
+def test_supervisor_hears_ready_once_and_heartbeats_repeatedly(monkeypatch) -> None:
+    require_linux()
+    zmqchat.process._ready.set()  # ends the startup heartbeats of an earlier test's command
+    name = f"zmqchat-test-{uuid.uuid4()}"
+    monkeypatch.setenv("NOTIFY_SOCKET", f"@{name}")
+    monkeypatch.setattr("zmqchat.mesh.forwarder.WAKE_INTERVAL_S", 0.01)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as supervisor:
+        supervisor.bind(f"\0{name}")
+        supervisor.settimeout(PATIENCE_S)
+        with running_forwarder():
+            states = [supervisor.recv(100) for _ in range(3)]
+    assert states == [b"READY=1", b"WATCHDOG=1", b"WATCHDOG=1"]
+
+
+def test_run_returns_only_after_its_thread_has_ended(monkeypatch) -> None:
+    run_proxy, has_returned, threads = ForwarderProxy._run_proxy, threading.Event(), []
+
+    def end_late(forwarder: ForwarderProxy) -> None:
+        threads.append(threading.current_thread())
+        run_proxy(forwarder)
+        has_returned.wait(0.2)
+
+    monkeypatch.setattr(ForwarderProxy, "_run_proxy", end_late)
+    forwarder = ForwarderProxy(ANY_PORT, ANY_PORT)
+    forwarder.bind()
+    forwarder.stop()
+    forwarder.run()
+    assert [thread.is_alive() for thread in threads] == [False]
+    has_returned.set()
+
+
+def test_failure_of_the_proxy_ends_run_with_its_error(monkeypatch) -> None:
+    def fail(*_sockets: zmq.SyncSocket) -> None:
+        raise zmq.ZMQError(zmq.EFAULT)
+
+    monkeypatch.setattr(zmq, "proxy", fail)
+    forwarder = ForwarderProxy(ANY_PORT, ANY_PORT)
+    forwarder.bind()
+    with pytest.raises(zmq.ZMQError):
+        forwarder.run()
+
+
+def test_only_the_xpub_accepts_subscribers_and_only_with_a_key() -> None:
+    with running_forwarder() as plain, running_forwarder(keys=KEYS) as locked:
+        assert accepts_subscribers(plain.xpub, NO_KEYS, PATIENCE_S)
+        assert not accepts_subscribers(plain.xsub, NO_KEYS, PATIENCE_S)
+        assert accepts_subscribers(locked.xpub, KEYS, PATIENCE_S)
+        assert not accepts_subscribers(locked.xpub, NO_KEYS, PATIENCE_S)
 
 
 @pytest.mark.parametrize("taken", ["xsub", "xpub"])
