@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 import unicodedata
 
+from zmqchat.protocol.signs import DIGITS
+
 # Diacritics that users omit when searching, and zero-width characters. Hindi vowel signs, Japanese
 # voicing marks and the like are kept, because they change the word.
 _IGNORED = re.compile(
@@ -20,11 +22,10 @@ _IGNORED = re.compile(
     "\ufe00-\ufe0f\U000e0100-\U000e01ef"  # variation selectors
     "]+"
 )
-_ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"  # each script's zero, which is followed by its digits 1 to 9
 _REPLACEMENTS = str.maketrans(
     {"ß": "ss", "ς": "σ", "ı": "i", "æ": "ae", "œ": "oe", "ø": "o", "ł": "l", "đ": "d", "ð": "d"}
     | {"þ": "th", "ħ": "h", "ی": "ي", "ى": "ي", "ک": "ك", "ة": "ه"}
-    | {chr(ord(zero) + digit): str(digit) for zero in _ZEROS for digit in range(10)}
+    | DIGITS
 )
 _NUMBER = re.compile("[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]")
 _SEPARATOR = re.compile("[^0-9]+")

@@ -3,24 +3,17 @@
  * checks that the two implementations agree.
  */
 
+import { DIGITS } from "./signs.js";
+
 // Invisible characters, and diacritics that users omit when searching.
 const IGNORED =
   /[\u00ad\u200b-\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe20-\ufe2f\u0591-\u05bd\u05bf\u05c1\u05c2\u05c4\u05c5\u05c7\u0610-\u061a\u0640\u064b-\u065f\u0670\u06d6-\u06dc\u06df-\u06e4\u06e7\u06e8\u06ea-\u06ed\ufe00-\ufe0f\u{e0100}-\u{e01ef}]+/gu;
-const ZERO_DIGITS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"; // the digit 0 of each supported script
 /** @type {Map<string, string>} */
 const REPLACEMENTS = new Map([
   ..."ß=ss ς=σ ı=i æ=ae œ=oe ø=o ł=l đ=d ð=d þ=th ħ=h ی=ي ى=ي ک=ك ة=ه"
     .split(" ")
     .map((pair) => /** @type {[string, string]} */ (pair.split("="))),
-  ...[...ZERO_DIGITS].flatMap((zero) =>
-    [..."0123456789"].map(
-      (digit) =>
-        /** @type {[string, string]} */ ([
-          String.fromCharCode(zero.charCodeAt(0) + Number(digit)),
-          digit,
-        ]),
-    ),
-  ),
+  ...DIGITS,
 ]);
 const PHONE_CANDIDATE = /[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]/g;
 const MIN_PHONE_DIGITS = 7;
