@@ -1,6 +1,7 @@
 """What only a browser shows. The rules are in tests/javascript/desk-running-chats.test.mjs."""
 
 import re
+import time
 
 import pytest
 from playwright.sync_api import expect
@@ -8,6 +9,7 @@ from playwright.sync_api import expect
 from tests.pages.desk.lists.backlog import row
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.traffic import wait_for
+from tests.support.waits import StoredWait, store_waits
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -31,6 +33,12 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     held = windows.peers.customer(staff.urls[0], "Held", "hi")
     maya = staff.link(staff.hire("Maya"))
     windows.peers.absent_agent(staff.urls[0], maya, "One moment, please", to=held.user)
+    now = int(time.time() * 1000) + 1
+    with staff.transactions() as transactions:  # newer rows push that chat off the first page
+        store_waits(transactions, [StoredWait(f"c{n}", now, now) for n in range(60)])
+        transactions.database.execute_sql(
+            "UPDATE conversation SET waiting_since = NULL WHERE id >= 1000"
+        )
     page = staff.desk(windows, account, prepare=lambda page: page.add_init_script(BLOCK_SOUND)).page
     expect(page.locator("#queue-group")).to_have_text("Your chats")
     expect(page.locator("#waiting-count")).to_have_text("1")
