@@ -1,4 +1,4 @@
-"""``conftest.py`` says which option is missing if it selects no test."""
+"""``conftest.py`` says which option is missing if it leaves tests out."""
 
 import subprocess
 import sys
@@ -30,11 +30,12 @@ NEEDS_ALL = "No test ran: large tests need --all."
         (MIXED, "planted/test_planted.py::test_long", [NEEDS_LONG]),
         (MIXED, "planted/test_planted.py::test_large --numprocesses=1", [NEEDS_ALL]),
         (ONLY_LONG, "planted", [NEEDS_LONG]),
-        (MIXED, "planted", []),
+        (MIXED, "planted --long", ["Left out: large tests need --all."]),
+        (MIXED, "planted/test_planted.py::test_quick", []),
     ],
-    ids=["a long test", "a large test in a worker", "a folder", "a quick test ran"],
+    ids=["a long test", "a large test in a worker", "a folder", "a part ran", "all ran"],
 )
-def test_an_empty_selection_names_the_missing_option(tmp_path, source, arguments, hints):
+def test_a_reduced_selection_names_the_missing_option(tmp_path, source, arguments, hints):
     (tmp_path / "planted").mkdir()
     (tmp_path / "planted/test_planted.py").write_text(source)
     target, *options = arguments.split()
@@ -42,5 +43,5 @@ def test_an_empty_selection_names_the_missing_option(tmp_path, source, arguments
     folders = (f"--rootdir={tmp_path}", f"--basetemp={tmp_path}/temp", tmp_path / target)
     argv = (sys.executable, "-m", "pytest", *rules, *options, *folders)
     done = subprocess.run(argv, cwd=ROOT, capture_output=True, text=True, timeout=PATIENCE_S)
-    assert done.returncode == (5 if hints else 0), done.stdout + done.stderr
-    assert [line for line in done.stdout.splitlines() if "No test ran" in line] == hints
+    assert done.returncode == (5 if "No test ran" in str(hints) else 0), done.stdout + done.stderr
+    assert [line for line in done.stdout.splitlines() if " tests need " in line] == hints
