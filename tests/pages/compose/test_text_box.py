@@ -7,7 +7,7 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.support.browser.ime import IME_KEY, InputMethod, are_guarded
+from tests.support.browser.ime import InputMethod, are_guarded
 from tests.support.browser.pages import CustomerPage, DeskPage, Windows
 from tests.support.browser.phones import PHONE, TOUCH
 from tests.support.browser.staff import Staff
@@ -24,15 +24,6 @@ def customer(windows: Windows, urls: list[str], request: pytest.FixtureRequest) 
     page.enter(request.node.name[:64])
     expect(page.box).to_be_focused()
     return page
-
-
-def press_enter(customer: CustomerPage, key_code: int = IME_KEY) -> None:
-    """Dispatch an Enter as Safari reports it, outside any composition."""
-    customer.box.evaluate(
-        """(box, keyCode) => box.dispatchEvent(new KeyboardEvent("keydown",
-            { key: "Enter", keyCode, bubbles: true, cancelable: true }))""",
-        key_code,
-    )
 
 
 def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
@@ -57,8 +48,8 @@ def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
     )
     for text in ("n", "ni", "ni h", "ni hao"):
         ime.compose(text)
-    ime.press_enter()
-    expect(customer.box).to_have_attribute("data-composing", "true")
+    ime.press("Enter")
+    expect(customer.box).not_to_have_attribute("data-composing", re.compile(""))
     expect(customer.box).to_have_value("ni hao")
     ime.commit("你好")
     expect(customer.box).to_have_value("你好")
@@ -67,38 +58,15 @@ def test_ime_enter_submits_no_form(windows: Windows, urls: list[str]) -> None:
     expect(customer.box).to_have_attribute("data-composing", "false")
     customer.sees("你好")
 
-
-def test_ime_enter_without_the_composing_flag_does_not_send(customer: CustomerPage) -> None:
-    # Safari ends the composition before the Enter that picks a candidate; it must not send.
-    sent_at_once = customer.box.evaluate(
-        """box => {
-            const enter = { key: "Enter", keyCode: 229, bubbles: true, cancelable: true };
-            box.dispatchEvent(new CompositionEvent("compositionstart"));
-            box.value = "ㄋㄧˇ";
-            box.dispatchEvent(new CompositionEvent("compositionend"));
-            box.dispatchEvent(new KeyboardEvent("keydown", enter));
-            return box.value === "";
-        }"""
-    )
-    assert sent_at_once is False
-    assert customer.texts() == []
-    # The page's rule is about 50 ms by the browser's clock.
-    customer.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
-    press_enter(customer)  # some builds keep reporting 229; this is a real Enter
-    customer.sees("ㄋㄧˇ")
-
-    # An Enter between start and end of a composition does not send, whatever its flags.
-    customer.box.evaluate(
-        """box => {
-            box.dispatchEvent(new CompositionEvent("compositionstart"));
-            box.value = "にほん";
-        }"""
-    )
-    press_enter(customer, key_code=13)
-    expect(customer.box).to_have_value("にほん")
-    customer.box.evaluate('box => box.dispatchEvent(new CompositionEvent("compositionend"))')
-    press_enter(customer, key_code=13)
-    customer.sees("にほん")
+    # One Enter ends Korean's last syllable, and then arrives again as an ordinary key.
+    ime.commit("안")
+    ime.compose("녕")
+    ime.press("Enter")
+    ime.commit("녕")
+    customer.box.press("Enter")
+    customer.sees("안녕")
+    expect(customer.box).to_have_value("")
+    assert customer.texts() == ["你好", "안녕"]
 
 
 # As Safari does it: the composition ends before its Enter, which has only the key code 229.
@@ -132,6 +100,18 @@ def test_ime_enter_chooses_no_saved_reply(windows: Windows, urls: list[str]) -> 
     desk.page.evaluate("() => new Promise((resolve) => { setTimeout(resolve, 60); })")
     desk.box.press("Enter")
     expect(desk.box).to_have_value("Tents are waterproof.")
+
+    # Escape cancels the candidates, not the note: its rest would go to the customer.
+    desk.box.fill("")
+    note_mode = desk.page.locator("#note-mode")
+    note_mode.click()
+    ime = InputMethod(desk.page)
+    ime.commit("这个客户")
+    ime.compose("hen ma")
+    ime.cancel_as_safari()
+    ime.commit("很难缠")
+    expect(desk.page.locator("#note-text")).to_have_value("这个客户很难缠")
+    expect(desk.page.locator("#note-text")).to_be_focused()
 
 
 def choose_enter(desk: DeskPage, choice: str) -> None:
@@ -203,6 +183,10 @@ def test_agent_can_make_enter_send_on_a_touch_screen(windows: Windows, staff: St
     desk.box.fill("three")
     desk.box.press("Enter")
     desk.sees("three")
+    InputMethod(desk.page).compose("four")  # as Android's keyboards do with every word
+    desk.box.press("Enter")
+    desk.sees("four")
+    expect(desk.box).to_have_value("")
 
 
 WITHOUT_SIZING = """const supports = CSS.supports;

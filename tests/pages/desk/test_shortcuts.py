@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.ime import InputMethod
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.search import SearchBox
 
@@ -100,10 +101,11 @@ def test_shortcuts_can_be_listed_and_disabled(desk: DeskPage) -> None:
     page.get_by_role("dialog").get_by_role("button", name="Close").click()
     expect(search.field).to_be_hidden()
 
-    compose = "(box, name) => box.dispatchEvent(new CompositionEvent(name, { bubbles: true }))"
-    desk.box.evaluate(compose, "compositionstart")
+    ime = InputMethod(page)
+    desk.box.focus()
+    ime.compose("ni")
     desk.box.press("Alt+j")
-    desk.box.evaluate(compose, "compositionend")
+    ime.compose("")
     expect(desk.selected).to_have_text(re.compile(" B$"))
     desk.page.get_by_role("button", name="Settings").click()
     desk.page.get_by_role("checkbox", name="Shortcuts").uncheck()

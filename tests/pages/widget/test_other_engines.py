@@ -8,6 +8,7 @@ from selenium.webdriver.support.ui import WebDriverWait
 
 from tests.pages.widget.focus import AFTER_SECOND_TRY
 from tests.support.browser import engines
+from tests.support.browser.ime import IMITATE
 from tests.support.browser.sites import AGENT, shop_and_cluster
 from tests.support.browser.staff import Staff
 from tests.support.processes import PATIENCE_S
@@ -58,6 +59,11 @@ class Window:
         self.sees(text)
         self.sees(receipt)
 
+    def compose(self, text, key):
+        """Return the focused field's text after a composition that ends with this key."""
+        script = f"return ({IMITATE})(document.activeElement, ...arguments)"
+        return self.browser.execute_script(script, text, key)
+
     def toggle_widget(self, *, is_open):
         self.browser.switch_to.default_content()
         launcher = self.in_widget(f"button[aria-expanded={str(is_open).lower()}]")
@@ -83,7 +89,10 @@ def test_widget_and_desk_exchange_messages(tmp_path, engine):
         browser.execute_script(f"{OPEN_FROM_DIALOG} return {AFTER_SECOND_TRY};")
         browser.switch_to.frame(window.in_widget(":modal iframe"))
         window.has_cursor()
-        window.type("Order 4711")
+        assert window.compose("订单", "Enter") == "订单"
+        assert window.compose("号", "Escape") == "订单号"
+        window.type("4711")
+        window.sees("订单号4711")
         ActionChains(browser).send_keys(Keys.ESCAPE).perform()
         browser.switch_to.default_content()
         window.until("the focus back", lambda: browser.execute_script(CLOSE_DIALOG))
@@ -95,6 +104,10 @@ def test_widget_and_desk_exchange_messages(tmp_path, engine):
         window.sees("Where is my parcel?")
         window.visible("#text").click()
         window.type("It left today.", receipt="Not read yet")
+        window.visible("#note-mode").click()
+        assert window.compose("这个", "Escape") == "这个"
+        assert window.compose("客户", "Enter") == "这个客户"
+        assert browser.switch_to.active_element.get_attribute("id") == "note-text"
 
         browser.get(page)  # the chat reopens by itself
         browser.switch_to.frame(window.in_widget("iframe"))

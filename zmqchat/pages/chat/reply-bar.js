@@ -27,8 +27,8 @@ export class ReplyBar {
       this.set(undefined);
       field.focus();
     });
-    form.addEventListener("keydown", ({ key, isComposing, defaultPrevented }) => {
-      if (key === "Escape" && this.seq && !isComposing && !defaultPrevented) this.#cancel.click();
+    form.addEventListener("keydown", ({ key, defaultPrevented }) => {
+      if (key === "Escape" && this.seq && !defaultPrevented) this.#cancel.click();
     });
   }
 

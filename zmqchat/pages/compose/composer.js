@@ -9,7 +9,6 @@
 
 import { setText } from "../ui/dom.js";
 import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnterAction } from "../ui/enter-key.js";
-import { watchComposition } from "../ui/ime.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
 import { toWellFormed } from "../client/protocol.js";
 import { t, watchLanguage } from "../ui/i18n.js";
@@ -63,9 +62,8 @@ export class Composer {
     this.#onDraft = onDraft;
     this.#resize = autoGrow(field);
     field.addEventListener("input", (event) => this.#onInput(/** @type {InputEvent} */ (event)));
-    const isComposing = watchComposition(field);
     field.addEventListener("keydown", (event) => {
-      if (!isSendKey(event) || isComposing(event)) return;
+      if (!isSendKey(event)) return;
       if (this.letter && !event.ctrlKey && !event.metaKey) return;
       event.preventDefault();
       if (!event.repeat) this.send();

@@ -11,7 +11,6 @@
  */
 
 import { make } from "../ui/dom.js";
-import { watchComposition } from "../ui/ime.js";
 import { Switch } from "../ui/switches.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
@@ -30,9 +29,8 @@ const enabled = new Switch("shortcuts", true);
  * @returns {() => void} updates the tooltips, whose texts follow the state of the conversation
  */
 export function activateShortcuts(commands, closePalette) {
-  const isComposing = watchComposition(document.documentElement);
   const onKey = (/** @type {KeyboardEvent} */ event) => {
-    if (!enabled.isOn || isComposing(event)) return;
+    if (!enabled.isOn) return;
     const pressed = getKeyCombo(event);
     const matches = commands.filter(({ keys }) => keys === pressed);
     const command = matches.find(isAvailable) ?? matches[0];

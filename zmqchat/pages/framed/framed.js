@@ -12,7 +12,6 @@ import { byId, make } from "../ui/dom.js";
 import { watchBackGesture } from "./back-gesture.js";
 import { Host, isInWidget } from "../customer/host.js";
 import { prefill } from "../customer/prefill.js";
-import { watchComposition } from "../ui/ime.js";
 import { languageSettings } from "../ui/language-choice.js";
 import { setFrameVisible } from "../ui/browser/visibility.js";
 import { HostedStorage } from "./host-storage.js";
@@ -112,12 +111,9 @@ function addCloseButton(host) {
   document.querySelector(".head")?.append(button);
   const close = () => host.post("close");
   button.addEventListener("click", close);
-  const isComposing = watchComposition(document.documentElement);
   /** @param {KeyboardEvent} event */
   const onEscape = (event) => {
-    if (event.key !== "Escape" || isComposing(event) || document.querySelector(OVERLAY_SELECTOR)) {
-      return;
-    }
+    if (event.key !== "Escape" || document.querySelector(OVERLAY_SELECTOR)) return;
     close();
   };
   addEventListener("keydown", onEscape, { capture: true }); // runs before an overlay can close

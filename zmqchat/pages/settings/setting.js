@@ -147,8 +147,8 @@ export class Setting {
     element.addEventListener("focusout", ({ relatedTarget }) => {
       if (!element.contains(/** @type {Node | null} */ (relatedTarget))) this.save();
     });
-    element.addEventListener("keydown", ({ key, target, isComposing }) => {
-      if (key !== "Enter" || isComposing || !(target instanceof HTMLInputElement)) return;
+    element.addEventListener("keydown", ({ key, target }) => {
+      if (key !== "Enter" || !(target instanceof HTMLInputElement)) return;
       this.#allowSending();
       this.save();
     });

@@ -42,7 +42,7 @@ export function watchEnterAction(onChanged) {
 }
 
 /**
- * Whether a key press means "send". The caller must check for IME composition.
+ * Whether a key press means "send".
  * @param {KeyboardEvent} event
  */
 export function isSendKey(event) {

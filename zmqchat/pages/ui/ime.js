@@ -1,36 +1,64 @@
 /**
- * Detects key events that belong to an input method editor (IME).
+ * Keeps the keys of an input method editor (IME) from every `keydown` handler of the page.
+ * Each page's bundle starts with this module (web/assets/bundle.py), so its listener is the first.
  *
- * Chrome and Firefox set `isComposing` on the Enter that picks a candidate. Safari ends the
- * composition before that Enter and only reports key code 229. Some Safari builds also report 229
- * for a later, real Enter, so that code is treated as IME input only right after a composition.
+ * A key that the IME has handled has the key code 229. Chromium and Firefox report it before the
+ * composition ends; Safari afterwards, without `isComposing`. A Korean IME ends its last syllable
+ * and then passes Enter on, as an ordinary key.
  */
 
+import { hasTouchKeyboard } from "./enter-key.js";
+
+const IME_KEY_CODE = 229;
+// Some Safari builds also report 229 for a later, real Enter.
 const SAFARI_ENTER_MS = 50;
 
+let endedAt = -Infinity;
+
+addEventListener("compositionend", ({ timeStamp }) => (endedAt = timeStamp), true);
+addEventListener("keydown", stopImeKey, true);
+
 /**
- * @param {HTMLElement | Document} field
- * @returns {(event: KeyboardEvent) => boolean} whether a key event is part of composing
+ * Whether an `input` event only shows a step towards a text, such as Pinyin. A search must wait.
+ * Korean has no such steps: its last syllable is the text itself, and stays in composition.
+ * @param {Event} event
  */
-export function watchComposition(field) {
-  let isActive = false;
-  let endedAt = -Infinity;
-  field.addEventListener("compositionstart", () => {
-    isActive = true;
-  });
-  field.addEventListener("compositionend", ({ timeStamp }) => {
-    isActive = false;
-    endedAt = timeStamp;
-  });
-  return (event) =>
-    event.isComposing ||
-    isActive ||
-    (event.keyCode === 229 && event.timeStamp - endedAt < SAFARI_ENTER_MS);
+export function isUnfinished(event) {
+  const { isComposing, data } = /** @type {InputEvent} */ (event);
+  return Boolean(isComposing) && !composesWords() && !/\p{sc=Hangul}/u.test(data ?? "");
 }
 
-// An Enter that picks a candidate must never submit a form.
-const isComposing = watchComposition(document);
-document.addEventListener("keydown", (event) => {
-  const isField = event.target instanceof HTMLInputElement;
-  if (isField && event.key === "Enter" && isComposing(event)) event.preventDefault();
-});
+/**
+ * Watch a field's text, except while it is unfinished.
+ * @param {HTMLElement} field
+ * @param {() => void} onTyped may be called twice for one change
+ */
+export function watchFinishedText(field, onTyped) {
+  field.addEventListener("input", (event) => isUnfinished(event) || onTyped());
+  field.addEventListener("compositionend", () => onTyped()); // no `input` follows in Chromium
+}
+
+/** @param {KeyboardEvent} event */
+function stopImeKey(event) {
+  if (!isImeKey(event)) return;
+  event.stopImmediatePropagation();
+  // The browser must neither close a dialog nor submit a form. The IME has had the key already.
+  const submits = event.key === "Enter" && event.target instanceof HTMLInputElement;
+  if (submits || event.key === "Escape") event.preventDefault();
+}
+
+/** @param {KeyboardEvent} event */
+function isImeKey({ key, keyCode, isComposing, timeStamp }) {
+  if (keyCode !== IME_KEY_CODE) return isComposing && !composesWords();
+  return isComposing || key !== "Enter" || timeStamp - endedAt < SAFARI_ENTER_MS;
+}
+
+/** On-screen keyboards compose ordinary words, and Android's send a real Enter in mid-word. */
+function composesWords() {
+  return hasTouchKeyboard() || /Android/.test(navigator.userAgent);
+}
+
+/** @param {HTMLElement} _field */
+export function watchComposition(_field) {
+  return isImeKey;
+}

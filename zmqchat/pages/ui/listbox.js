@@ -11,7 +11,6 @@
  */
 
 import { make } from "./dom.js";
-import { watchComposition } from "./ime.js";
 import { t } from "./i18n.js";
 
 /** @template {ListOption} T */
@@ -48,9 +47,8 @@ export class Listbox {
     element.addEventListener("mousedown", (event) => event.preventDefault()); // keep the focus
     control?.setAttribute("aria-controls", id);
     if (control instanceof HTMLInputElement) control.setAttribute("role", "combobox");
-    const isComposing = watchComposition(this.#control);
     // Listen in the capture phase, so that this runs before the field's own handlers.
-    this.#control.addEventListener("keydown", (e) => isComposing(e) || this.#onKey(e), true);
+    this.#control.addEventListener("keydown", (e) => this.#onKey(e), true);
   }
 
   /** @returns {T | null} */

@@ -4,7 +4,6 @@
 
 import { byId, make } from "./dom.js";
 import { getEnterAction, setEnterAction } from "./enter-key.js";
-import "./ime.js";
 import { setTheme, currentTheme } from "./theme.js";
 import { chooseLanguage, languages, t, currentLanguage, watchLanguage } from "./i18n.js";
 

@@ -40,6 +40,7 @@ def test_a_chinese_word_is_found_highlighted_and_opened(
     search.open()
     ime.compose("beijing")
     search.field.press("Enter")
+    search.field.press("Escape")  # the browser must not close the dialog
     expect(search.group("With Xaver").first).to_be_visible()
     expect(search.field).to_have_value("beijing")
     ime.commit("北京")

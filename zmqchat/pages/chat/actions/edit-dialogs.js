@@ -14,7 +14,6 @@ import { describeError } from "../../net/failures.js";
 import { toWellFormed } from "../../client/protocol.js";
 import { make, setText } from "../../ui/dom.js";
 import { isSendKey } from "../../ui/enter-key.js";
-import { watchComposition } from "../../ui/ime.js";
 import { t } from "../../ui/i18n.js";
 import { showError } from "../../ui/toasts.js";
 import { getCaption } from "../attachment.js";
@@ -42,9 +41,8 @@ export function openEditDialog(message, { submit, onClose }) {
       if (msg !== getCaption(message)) await submit({ act: "edit", msg, formatted });
     },
   });
-  const isComposing = watchComposition(field);
   field.addEventListener("keydown", (event) => {
-    if (!isSendKey(event) || isComposing(event)) return;
+    if (!isSendKey(event)) return;
     event.preventDefault();
     if (!event.repeat) saveButton.click();
   });

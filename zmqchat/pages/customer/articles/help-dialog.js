@@ -15,6 +15,7 @@ import { showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { watchFinishedText } from "../../ui/ime.js";
 
 const SEARCH_DELAY_MS = 500;
 
@@ -51,7 +52,7 @@ export class HelpDialog {
       event.preventDefault();
       this.#search();
     });
-    this.#query.addEventListener("input", () => {
+    watchFinishedText(this.#query, () => {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.#search(), SEARCH_DELAY_MS);
     });

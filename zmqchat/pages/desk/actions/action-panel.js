@@ -9,7 +9,6 @@
 
 import { make, setText } from "../../ui/dom.js";
 import { hasTouchKeyboard } from "../../ui/enter-key.js";
-import { watchComposition } from "../../ui/ime.js";
 import { Popover } from "../../ui/popover.js";
 import { showError } from "../../ui/toasts.js";
 import { describeActionError } from "./action-result.js";
@@ -52,9 +51,8 @@ export class ActionPanel {
     const { element } = this.#popover;
     element.setAttribute("aria-describedby", this.hint.id);
     this.button.addEventListener("click", () => this.send());
-    const isComposing = watchComposition(element);
     element.addEventListener("keydown", (event) => {
-      if (event.key !== "Enter" || event.shiftKey || isComposing(event)) return;
+      if (event.key !== "Enter" || event.shiftKey) return;
       if (event.target instanceof HTMLButtonElement) return;
       event.preventDefault();
       if (!event.repeat) this.send();

@@ -5,7 +5,6 @@ import { Refused, rethrowUnexpected } from "../../client/rest.js";
 import { make, setText } from "../../ui/dom.js";
 import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
-import { watchComposition } from "../../ui/ime.js";
 import { showError } from "../../ui/toasts.js";
 import { isSaving, whileSaving } from "../../ui/readiness.js";
 
@@ -71,10 +70,9 @@ export function openField({ row, button, label, hint, properties, seen, save, ..
   input.setAttribute("aria-label", label);
   problem.setAttribute("role", "alert");
 
-  const isComposing = watchComposition(input);
   form.addEventListener("keydown", (event) => {
     const isSaveKey = isMultiline && event.key === "Enter" && (event.ctrlKey || event.metaKey);
-    if (!(isSaveKey || event.key === "Escape") || isComposing(event)) return;
+    if (!isSaveKey && event.key !== "Escape") return;
     event.stopPropagation();
     if (isSaveKey) form.requestSubmit();
     else finish();

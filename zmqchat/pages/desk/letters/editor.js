@@ -78,7 +78,7 @@ export function activateEditor() {
   letterStore.onNotice((notice) => field.reopenRefused(notice));
   activateNotices();
   document.addEventListener("input", () => field.onTyped());
-  for (const type of ["keydown", "pointerdown"])
+  for (const type of ["keydown", "beforeinput", "pointerdown"])
     addEventListener(type, () => field.onPressed(), true);
   conversationOpened.subscribe(() => {
     undoHistory.clear();

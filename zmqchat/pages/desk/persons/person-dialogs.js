@@ -11,6 +11,7 @@ import { Resource } from "../../net/resource.js";
 import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { watchFinishedText } from "../../ui/ime.js";
 import { delivery, details, person } from "../components.js";
 import { kindName } from "../../shell/channel-kinds.js";
 import { getCustomerChannel } from "../conversation/channels.js";
@@ -74,14 +75,14 @@ export async function findCustomer(customer) {
   const candidates = new Resource(search, draw);
   let timer = 0;
   status.setAttribute("role", "status");
-  input.addEventListener("input", () => {
+  watchFinishedText(input, () => {
     clearTimeout(timer);
     candidates.close();
     draw();
     if (input.value.trim()) timer = window.setTimeout(() => candidates.open(input.value), SEARCH_DELAY_MS);
   });
   input.addEventListener("keydown", (event) => {
-    if (event.isComposing || !["Enter", "ArrowDown"].includes(event.key)) return;
+    if (!["Enter", "ArrowDown"].includes(event.key)) return;
     event.preventDefault();
     results.querySelector("button")?.focus();
   });

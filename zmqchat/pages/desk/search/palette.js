@@ -11,7 +11,7 @@
 
 import { nullIfNotFound } from "../../client/rest.js";
 import { byId, make, setText } from "../../ui/dom.js";
-import { watchComposition } from "../../ui/ime.js";
+import { watchFinishedText } from "../../ui/ime.js";
 import { t } from "../../ui/i18n.js";
 import { Listbox } from "../../ui/listbox.js";
 import { restoreCaret } from "../../ui/popover.js";
@@ -109,13 +109,7 @@ export class Palette {
       const query = this.#field.value.trim();
       if (this.isOpen && query !== this.#query) this.#find(query);
     };
-    this.#field.addEventListener("input", (event) => {
-      // Ignore unfinished IME input such as Pinyin, except on touch screens, whose keyboards also
-      // use composition for ordinary words.
-      const isComposing = event instanceof InputEvent && event.isComposing;
-      if (!isComposing || matchMedia("(pointer: coarse)").matches) update();
-    });
-    this.#field.addEventListener("compositionend", update);
+    watchFinishedText(this.#field, update);
     byId("search", HTMLFormElement).addEventListener("submit", (event) => {
       event.preventDefault();
       update();
@@ -125,10 +119,8 @@ export class Palette {
 
   #watchDialog() {
     const dialog = this.#dialog;
-    const isComposing = watchComposition(dialog);
     const onKey = (/** @type {KeyboardEvent} */ event) => {
       const { key, ctrlKey, metaKey } = event;
-      if (isComposing(event)) return;
       if (key === "ArrowDown" || key === "ArrowUp") {
         this.#hasSelected = !this.#listbox.element.hidden;
         this.#isOpenPending = false;

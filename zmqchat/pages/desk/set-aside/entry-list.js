@@ -11,6 +11,7 @@ import { showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
+import { watchFinishedText } from "../../ui/ime.js";
 import { Listbox } from "../../ui/listbox.js";
 import { makeSetAsideHit } from "../search/search-groups.js";
 import { fetchEntries, fetchNewEntries } from "./entries.js";
@@ -69,12 +70,12 @@ export class EntryList {
       },
     });
     this.#status.before(this.#listbox.element);
-    this.#field.addEventListener("input", () => {
+    watchFinishedText(this.#field, () => {
       clearTimeout(this.#timer);
       this.#timer = setTimeout(() => this.reload(), DEBOUNCE_MS);
     });
     this.#field.addEventListener("keydown", (event) => {
-      if (event.key !== "ArrowDown" || event.isComposing || !this.#listbox.selected) return;
+      if (event.key !== "ArrowDown" || !this.#listbox.selected) return;
       event.preventDefault();
       this.focus();
     });

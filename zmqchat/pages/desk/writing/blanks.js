@@ -19,7 +19,7 @@ export function selectBlank(field, from = 0) {
  */
 export function activateBlanks(field) {
   field.addEventListener("keydown", (event) => {
-    const isTab = event.key === "Tab" && !event.shiftKey && !event.isComposing && !event.defaultPrevented;
+    const isTab = event.key === "Tab" && !event.shiftKey && !event.defaultPrevented;
     if (isTab && selectBlank(field, field.selectionEnd)) event.preventDefault();
   });
 }

@@ -6,7 +6,6 @@
  */
 
 import { make } from "../../ui/dom.js";
-import { watchComposition } from "../../ui/ime.js";
 import { Listbox } from "../../ui/listbox.js";
 import { EMOJI } from "./emoji.js";
 import { replaceRange, watchSelection } from "../../shell/writing/field-edits.js";
@@ -69,9 +68,8 @@ export function activateEmojiPicker(field) {
   });
   watchSelection(field, () => list.selected && find().typed !== shownFor && close());
   field.addEventListener("blur", close);
-  const isComposing = watchComposition(field);
   const onKey = (/** @type {KeyboardEvent} */ event) => {
-    if (!list.selected || isComposing(event)) return;
+    if (!list.selected) return;
     if (event.key === "Tab" && !event.shiftKey) insert(list.selected.key);
     else if (event.key === "Escape") close();
     else return;

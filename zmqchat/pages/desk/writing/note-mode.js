@@ -15,7 +15,7 @@ export class NoteMode {
   constructor() {
     this.#button.addEventListener("click", () => this.switchTo(!this.isOn));
     this.#field.addEventListener("keydown", (event) => {
-      if (event.key !== "Escape" || event.isComposing) return;
+      if (event.key !== "Escape") return;
       event.preventDefault();
       this.switchTo(false);
     });

@@ -141,8 +141,8 @@ class GroupChatDialog {
     if (this.#card.version > 0 && !this.#card.inFile) {
       actions.append(button(t("form.delete"), () => this.#delete(), "quiet"));
     }
-    this.#dialog.addEventListener("keydown", ({ key, target, isComposing }) => {
-      if (key === "Enter" && !isComposing && target instanceof HTMLInputElement) save.click();
+    this.#dialog.addEventListener("keydown", ({ key, target }) => {
+      if (key === "Enter" && target instanceof HTMLInputElement) save.click();
     });
     return actions;
   }

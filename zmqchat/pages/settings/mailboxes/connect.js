@@ -62,7 +62,7 @@ export class ConnectPage {
       if (!this.#finishButton.hidden) this.#showUntested(); // a failure stays while it is corrected
     });
     fieldsCard.addEventListener("keydown", (event) => {
-      if (event.key !== "Enter" || event.isComposing || !(event.target instanceof HTMLInputElement)) return;
+      if (event.key !== "Enter" || !(event.target instanceof HTMLInputElement)) return;
       event.preventDefault();
       this.#testButton.focus(); // completes the field's change
       this.test();

@@ -43,8 +43,8 @@ export class Connection {
       if (this.#result.querySelector(".test-trouble")) this.#labelButton(); // a failure stays while it is corrected
       else this.#showUntested();
     });
-    element.addEventListener("keydown", ({ key, isComposing, target }) => {
-      if (key === "Enter" && !isComposing && target instanceof HTMLInputElement) this.#button.click();
+    element.addEventListener("keydown", ({ key, target }) => {
+      if (key === "Enter" && target instanceof HTMLInputElement) this.#button.click();
     });
     account.card.watch(() => this.#labelButton());
     guardUnload(() => this.#form.isEdited);

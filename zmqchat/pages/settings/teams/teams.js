@@ -70,8 +70,8 @@ function makeNewTeamField() {
   const add = button(t("routing.create"), create, "");
   const field = new Field(t("routing.new_name"), row(nameInput, add));
   nameInput.addEventListener("input", () => field.clear());
-  nameInput.addEventListener("keydown", ({ key, isComposing }) => {
-    if (key === "Enter" && !isComposing) add.click();
+  nameInput.addEventListener("keydown", ({ key }) => {
+    if (key === "Enter") add.click();
   });
   // The suffix makes the ID unique: with a reused ID, a new team would inherit the conversations
   // and webhook filters of a deleted one.

@@ -9,7 +9,7 @@ const START_TIMEOUT_MS = 3000; // while audio is blocked, `resume` never settles
 let context = null;
 let onChange = () => {};
 
-for (const name of ["pointerdown", "pointerup", "keydown"]) {
+for (const name of ["pointerdown", "pointerup", "keydown", "beforeinput"]) {
   addEventListener(name, unlockAudio, { capture: true });
 }
 

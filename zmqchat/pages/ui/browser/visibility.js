@@ -4,7 +4,7 @@
  */
 
 const ACTIVE_MS = 60_000; // how long the user counts as active after an input
-const INPUT_EVENTS = ["click", "keydown", "touchmove", "wheel"];
+const INPUT_EVENTS = ["click", "keydown", "beforeinput", "touchmove", "wheel"];
 
 let isFrameVisible = true;
 let lastInputAt = -Infinity;
