@@ -44,6 +44,29 @@ def test_plurals_and_names_of_languages(header, meanings):
     assert ",".join(" ".join(column).strip() for column in row.cells) == meanings
 
 
+@pytest.mark.parametrize(
+    ("header", "meanings"),
+    [
+        ("タイトル,本文,カテゴリー", "title,text,section"),
+        ("質問内容,回答(英語),回答者", "title,text en"),
+        ("標題,內容,語言", "title,text,language"),
+        ("中文标题,简体中文内容,中文(繁體)", "title zh,text zh,text zh-tw"),
+        ("السؤال,الإجابة,اللغة", "title,text,language"),
+        ("رقم السؤال,العنوان,النص بالإنجليزية", "title,text en"),
+    ],
+)
+def test_chinese_japanese_and_arabic_headings(header, meanings):
+    (row,) = read_rows(f"{header}\n1,2,3".encode(), "en", None, [])
+    assert ",".join(" ".join(column).strip() for column in row.cells) == meanings
+
+
+def test_translated_headings_change_no_file_that_is_readable_without_them():
+    warnings = []
+    (row,) = read_rows("標題,內容\ntitle,text,公開\na,b,是".encode(), "en", None, warnings)
+    assert row.cells == {("title", ""): "a", ("text", ""): "b"}
+    assert warnings == ["the column '公開' is ignored; to import it, name it 'public'"]
+
+
 def test_headings_and_warnings():
     warnings = []
     data = "ID,No.,Title (pt-BR),text_de,English,zh,fr title\n1,2,a,b,c,退货,d".encode("gbk")

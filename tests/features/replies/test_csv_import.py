@@ -38,6 +38,32 @@ def test_languages_by_name_and_code(shop):
     assert "'jp'" in warning
 
 
+def test_languages_and_answers_in_other_scripts(shop):
+    names = {"zh": "简体中文", "zh-tw": "中文 (繁体)", "en": "英語", "ja": "اليابانية"}
+    rows = (f"a,{tag},{name},はい" for tag, name in names.items())
+    assert load(shop, "名前,本文,言語,公開", *rows).articles == 1
+    assert stored(shop, "texts") == {"a": {tag: tag for tag in names}}
+
+
+@pytest.mark.parametrize(
+    ("header", "warns"),
+    [
+        ("title zh,title en", False),
+        ("title,title en", False),
+        ("name,title en,title zh", False),
+        ("title en,title zh", True),
+        ("title en,title", True),
+        ("title en,title de", True),
+    ],
+)
+def test_a_name_that_depends_on_the_order_of_titles_is_reported(shop, header, warns):
+    rows = (f"x,{row}" for row in ("a,b,c", "d,e,f"))
+    cells = header.count(",") + 2
+    report = load(shop, f"text,{header}", *(row[: 2 * cells] for row in rows), language="zh")
+    assert report.added == ["a", "d"]
+    assert ["'a', names the reply" in warning for warning in report.warnings] == [True] * warns
+
+
 @pytest.mark.parametrize(
     "sheet",
     [

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 from zmqchat.config import text_file
 from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.replies.csv_words import translate_words
 from zmqchat.features.replies.language_names import parse_language
 from zmqchat.i18n.catalogues import find_language, matching_tags
 from zmqchat.protocol.search_text import fold_letters
@@ -99,11 +100,10 @@ def read_rows(
     if len(data) > MAX_CSV_BYTES:
         raise too_large_error()
     text = re.sub(r"\r\r\n|\r\n?", "\n", _decode(data, language, encoding, warnings))
-    header, records = _find_header(text.lstrip("\ufeff").rstrip("\x1a"))
-    columns = _parse_header(header)
+    header, columns, records = _find_header(text.lstrip("\ufeff").rstrip("\x1a"))
     for heading, column in zip(header, columns, strict=True):
         if column is None and heading:
-            warnings.append(f"the column {heading[:40]!r} is ignored")
+            warnings.append(_describe_ignored(heading, columns))
         elif column and columns.count(column) > 1:
             raise _error(f"two columns have the meaning of {heading[:40]!r}; rename one")
     if tag := re.search("</(?:p|div|a|b|strong|li)>|<br ?/?>", text):
@@ -119,6 +119,13 @@ def read_rows(
     if next(records, None):
         raise _error(f"the file has more than {MAX_CSV_ROWS} rows")
     return rows
+
+
+def _describe_ignored(heading: str, columns: list[CsvColumn | None]) -> str:
+    meaning = _parse_heading(translate_words(heading))
+    usual = " ".join(meaning).strip() if meaning and meaning not in columns else ""
+    advice = f"; to import it, name it {usual!r}" if usual else ""
+    return f"the column {heading[:40]!r} is ignored{advice}"
 
 
 def too_large_error() -> Refused:
@@ -169,16 +176,21 @@ def _guess_code_page(data: bytes, language: str, warnings: list[str]) -> str:
 _Records = Iterator[tuple[int, list[str]]]
 
 
-def _find_header(text: str) -> tuple[list[str], _Records]:
-    """Find the separator, and skip any titles above the header."""
-    for separator in ",;\t|":
+def _find_header(text: str) -> tuple[list[str], list[CsvColumn | None], _Records]:
+    """Find the separator, and skip any titles above the header.
+
+    Headings are translated only if no header is found otherwise. A file that is readable without
+    them must keep its result, since a further column could rename or publish its replies.
+    """
+    for translates, separator in itertools.product((False, True), ",;\t|"):
         records = _read_records(text, separator)
         with contextlib.suppress(Refused):
             for _, cells in itertools.islice(records, _MAX_ROWS_ABOVE_HEADER):
-                columns = _parse_header(cells[:MAX_CSV_COLUMNS])
+                header = cells[:MAX_CSV_COLUMNS]
+                columns = _parse_header([*map(translate_words, header)] if translates else header)
                 fields = {column.field for column in columns if column}
                 if "text" in fields and fields & {"name", "title"}:
-                    return cells[:MAX_CSV_COLUMNS], records
+                    return header, columns, records
     raise _error('expected a header row with the columns "title" (or "name") and "text"')
 
 

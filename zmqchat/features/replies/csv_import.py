@@ -14,10 +14,12 @@ from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.features.replies import queries, rules, sections
 from zmqchat.features.replies.csv_file import TRANSLATED, CsvColumn, CsvRow, read_rows
 from zmqchat.features.replies.csv_grouping import RowGroups, apply_headings
+from zmqchat.features.replies.csv_words import translate_words
 from zmqchat.features.replies.language_names import parse_language
 from zmqchat.features.replies.records import Reply, ReplyAuthor, ReplyFields, Texts
 from zmqchat.i18n.catalogues import find_language
 from zmqchat.protocol.search_text import fold_letters
+from zmqchat.protocol.signs import fold_signs
 from zmqchat.store.db.transactions import Transactions
 
 MAX_PROBLEMS = 50
@@ -26,7 +28,9 @@ _MAX_ATTEMPTS = 3
 
 # Spreadsheets translate TRUE and FALSE.
 _YES = "yes y true 1 x ja wahr oui vrai si verdadero vero sim verdadeiro waar да истина 是"
+_YES += " 真 公开 公開 はい نعم"
 _NO = "no n false 0 nein falsch non faux falso nao nee onwaar нет ложь 否"
+_NO += " 假 不公开 不公開 非公開 いいえ لا"
 _BOOLEANS = dict.fromkeys(_YES.split(), True) | dict.fromkeys(_NO.split(), False)
 
 
@@ -93,15 +97,32 @@ def _apply_file(edit: queries.LibraryEdit, data: bytes, options: CsvOptions) -> 
 
 def _read(data: bytes, options: CsvOptions, report: CsvReport) -> list[CsvRow]:
     rows, language = [], _parse_language(options.language)
+    named_by_order = []
     for row in read_rows(data, language, options.encoding, report.warnings):
         with _reporting(report, row):
-            rows.append(_with_languages(row, language))
+            own = _parse_language(row.cells.pop(CsvColumn("language"), language))
+            if _is_named_by_order(row, own):
+                named_by_order.append(row)
+            rows.append(_with_languages(row, own))
+    for row in named_by_order[:1]:
+        report.warnings.append(
+            f"line {row.line}: the first of several titles, {row.title[:40]!r}, names the reply,"
+            ' here and in similar rows; to choose the names, add a column "name"'
+        )
     for tag in sorted({tag for row in rows for tag in row.translations("text")}):
         if not find_language(tag):
             report.warnings.append(
                 f"the chat has no language {tag!r}; check that this tag is right"
             )
     return rows
+
+
+def _is_named_by_order(row: CsvRow, language: str) -> bool:
+    """Whether the reply gets its name from another title than the main one, as that comes first."""
+    titles = row.translations("title")
+    if CsvColumn("name") in row.cells or not row.translations("text"):
+        return False
+    return len(set(titles.values())) > 1 and row.title != titles.get("", titles.get(language))
 
 
 def _group(edit: queries.LibraryEdit, rows: list[CsvRow], report: CsvReport) -> dict[str, CsvRow]:
@@ -137,14 +158,13 @@ def _invalid(field: str, expected: str, value: str) -> Refused:
 
 
 def _parse_language(text: str) -> str:
-    if (tag := parse_language(text)) is None:
+    if (tag := parse_language(text) or parse_language(translate_words(text))) is None:
         raise _invalid("language", LANGUAGE.expected, text)
     return tag
 
 
-def _with_languages(row: CsvRow, default: str) -> CsvRow:
+def _with_languages(row: CsvRow, language: str) -> CsvRow:
     """Give every title, text and section of a row its language."""
-    language = _parse_language(row.cells.pop(CsvColumn("language"), default))
     texts = row.translations("text")
     if texts and not texts.keys() & {"", language}:
         language = next(iter(texts))
@@ -174,7 +194,7 @@ def _to_fields(
     if fields.public and old and not old.public:
         _check_replaces_all(old, row.translations("text"))
     if sites := row.cells.get(CsvColumn("sites")):
-        fields.sites = re.findall(r"[^\s,;|]+", sites)
+        fields.sites = re.findall(r"[^\s,;|]+", fold_signs(sites))
         if unknown := set(fields.sites).difference(options.sites):
             raise _invalid("sites", "the name of a site", min(unknown))
     if questions := row.cells.get(CsvColumn("questions")):
