@@ -123,6 +123,7 @@ async def test_thanks_that_may_be_consent_reopens_the_case(db):
         ("I will check.", 10**12 + 10**7, "ok thank you", True),
         ("I will check.", 10**12 + 10**7, "thanks, and the poles", False),
         ("Shall I check?", 10**12 + 10**7, "ok thank you", False),
+        ("需要帮您查一下吗", 10**12 + 10**7, "好的，谢谢", False),
         ("I will check.", None, "ok thank you", False),
     ],
 )

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import re
 from collections.abc import Iterator, Sequence
 
 from zmqchat.features.proposals.grouping import group_similar, most_typical
@@ -17,6 +16,7 @@ from zmqchat.features.suggestions.model.embedder import Embedder, ModelUnavailab
 from zmqchat.features.suggestions.question_text import essence, keywords
 from zmqchat.features.suggestions.suggester import Suggester
 from zmqchat.features.suggestions.vectors.phrases import SMALL_TALK
+from zmqchat.store.cases.thanks import is_question
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.web.rest.services import Services
 
@@ -26,7 +26,6 @@ MAX_EMBEDDED = 300  # wordings: the most frequent, then the newest
 _MAX_CHECKED = 100
 _MIN_OVERLAP = 0.6
 _NEW_VISIT_MS = 60 * 60 * 1000
-_QUESTION_MARK = re.compile("[?？؟吗]")
 
 _Group = list[RecentMessage]  # the most typical message is first
 
@@ -58,7 +57,7 @@ def _terms(text: str) -> set[str]:
 
 
 def _questions(history: RecentHistory) -> Iterator[tuple[RecentMessage, set[str]]]:
-    """Later messages of a visit need a question mark: most of them answer the agent."""
+    """Later messages of a visit must be questions: most of them answer the agent."""
     small_talk = [set(), *map(_terms, SMALL_TALK)]
     written_at: dict[str, int] = {}
     for one in history.recent:
@@ -66,7 +65,7 @@ def _questions(history: RecentHistory) -> Iterator[tuple[RecentMessage, set[str]
         names = _terms(" ".join(find_introductions(text)))
         if (terms := _terms(text) - names) in small_talk or (names and len(terms) < 3):
             continue
-        if one.at - written_at.get(one.customer, 0) > _NEW_VISIT_MS or _QUESTION_MARK.search(text):
+        if one.at - written_at.get(one.customer, 0) > _NEW_VISIT_MS or is_question(text):
             yield one, terms
         written_at[one.customer] = one.at
 

@@ -10,6 +10,7 @@ from zmqchat.features.replies.csv_file import CsvColumn, CsvRow
 from zmqchat.features.replies.queries import LibraryEdit
 from zmqchat.features.replies.records import Texts
 from zmqchat.protocol.names import MAX_NAME_CHARS, clean_name, name_key, one_line, parse_name
+from zmqchat.store.cases.thanks import ends_with_question
 
 MAX_SAME_NAME = 100  # questions that would get the same name
 _NAME = CsvColumn("name")
@@ -39,8 +40,7 @@ def _has_titles_as_headings(edit: LibraryEdit, rows: list[CsvRow]) -> bool:
 
 def _as_heading(row: CsvRow, field: str) -> Texts:
     titles = row.translations(field)
-    is_question = row.title.endswith(("?", "\N{FULLWIDTH QUESTION MARK}", "؟"))
-    return titles if len(titles) == len(row.cells) and not is_question else {}
+    return titles if len(titles) == len(row.cells) and not ends_with_question(row.title) else {}
 
 
 class RowGroups:

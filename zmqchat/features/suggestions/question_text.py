@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from zmqchat.store.cases.thanks import is_thanks
+from zmqchat.store.cases.thanks import ends_with_question, is_question, is_thanks
 
 MAX_READ_CHARS = 6000
 MAX_QUESTION_BYTES = 240  # bytes are a better measure of the model's work than characters
@@ -45,8 +45,8 @@ FILLER = re.compile(
 _ADDRESS = re.compile(r"https?://[!-~]+|(?<![a-z0-9._+-])[a-z0-9._+-]++@[a-z0-9.-]+", re.IGNORECASE)
 _SENTENCE_END = re.compile(r"(?<=[.!?؟।])\s+|(?<=[。！？])|\n\n+")
 _CLAUSE_END = re.compile(rf"{_SENTENCE_END.pattern}|[,;،]\s+|[，；]")
-_ASKS = re.compile(
-    r"[?？؟请吗]|\b(?:please|could you|would like|wonder|need|bitte|möchte|voudrais|souhaite"
+_REQUEST = re.compile(
+    r"请|\b(?:please|could you|would like|wonder|need|bitte|möchte|voudrais|souhaite"
     r"|merci de|por favor)",
     re.IGNORECASE,
 )
@@ -84,7 +84,8 @@ def passages(text: str) -> list[str]:
     if len(sentences) == 1:  # without punctuation, the question is often at the end
         end = whole.encode()[-_MAX_PASSAGE_BYTES:].decode(errors="ignore")
         return [_shorten(whole, _MAX_PASSAGE_BYTES), end]
-    requests = sorted(filter(_ASKS.search, sentences), key=lambda one: one[-1] not in "?？؟")
+    requests = [one for one in sentences if is_question(one) or _REQUEST.search(one)]
+    requests.sort(key=ends_with_question, reverse=True)
     # The first sentence of an e-mail is its subject.
     best = dict.fromkeys([*requests[: MAX_PASSAGES - 1], *sentences[:2], sentences[-1], *sentences])
     return [_shorten(one, _MAX_PASSAGE_BYTES) for one in best][:MAX_PASSAGES]
@@ -93,7 +94,7 @@ def passages(text: str) -> list[str]:
 def asking_clause(passage: str) -> str:
     """Return the last question among several clauses, else the last one; "" if there is one."""
     clauses = [one for one in _CLAUSE_END.split(passage) if len(one.encode()) >= _MIN_CLAUSE_BYTES]
-    return max(reversed(clauses), key=lambda one: one[-1] in "?？؟") if len(clauses) > 1 else ""
+    return max(reversed(clauses), key=ends_with_question) if len(clauses) > 1 else ""
 
 
 def _body(text: str) -> str:

@@ -95,7 +95,7 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
     if is_template:  # it asks for any reply
         return True
     if not head.is_done:
-        return _has_question_mark(database, answers.where(message.seq >= last_seq))
+        return _has_question(database, answers.where(message.seq >= last_seq))
     closings = entry.select(entry.reason, entry.seq).where(
         entry.conversation == head.id, entry.kind == str(CaseAction.DONE)
     )
@@ -103,10 +103,10 @@ def _may_have_open_question(database: Database, head: HeadRow) -> bool:
     reason, seq = latest[0] if latest else (None, None)
     if reason == ClosingReason.INACTIVE:
         return True
-    return _has_question_mark(database, answers.where(message.seq > (seq or 0)))
+    return _has_question(database, answers.where(message.seq > (seq or 0)))
 
 
-def _has_question_mark(database: Database, texts: Any) -> bool:
+def _has_question(database: Database, texts: Any) -> bool:
     return any(is_question(msg) for (msg,) in fetch_rows(database, texts))
 
 

@@ -1,4 +1,4 @@
-"""Recognises messages that only say thanks or goodbye; see docs/owners/closing.md.
+"""Recognises questions, and messages that only say thanks or goodbye; see docs/owners/closing.md.
 
 A missed question is far worse than an extra "Thanks!" in the queue, so the whole message must
 consist of known phrases: any other word, digit, emoji or question mark makes it a real message.
@@ -13,6 +13,7 @@ import unicodedata
 from pathlib import Path
 
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.protocol.signs import fold_signs
 
 MAX_THANKS_CHARS = 120
 MAX_NAME_TOKENS = 6
@@ -24,6 +25,7 @@ _KANA_AND_HAN = r"\u3040-\u30ff\u3400-\u9fff"  # written without spaces: one tok
 # Spaces, punctuation and the skin tone modifiers of emoji.
 _IGNORED = r"\s.,!¡:;)~^'\u2019\u2013\u2014\u060c、。〜\U0001f3fb-\U0001f3ff-"
 _TOKEN = re.compile(rf"[^\W{_KANA_AND_HAN}]+|[^{_IGNORED}]")
+_ARABIC_LETTER = r"[\u0621-\u0652]"  # or a vowel mark
 
 Phrase = tuple[str, ...]
 
@@ -44,8 +46,13 @@ def is_thanks_mail(client_id: str | None) -> bool:
 
 
 def is_question(text: str) -> bool:
-    """Whether an agent's message asks something, to which "OK, thanks" could be the answer."""
-    return any(mark in text for mark in "?？\u061f")
+    """Whether a text has a question mark or a question word. `pages/ui/question.js` is the same."""
+    return _question_pattern().search(fold_signs(text)) is not None
+
+
+def ends_with_question(text: str) -> bool:
+    """Whether the question mark or word is last, unlike in a heading such as "How to order"."""
+    return _question_pattern(r"\Z").search(fold_signs(text)) is not None
 
 
 def may_be_thanks(text: str) -> bool:
@@ -102,11 +109,22 @@ def _tokenize(text: str) -> Phrase:
 @functools.cache
 def _load_phrases() -> dict[Phrase, bool]:
     """Map every known phrase to whether it ends a conversation."""
-    file = Path(__file__).with_name("thanks_phrases.toml")
-    languages = tomllib.loads(file.read_text(encoding="utf-8")).values()
     return {
         _tokenize(phrase): kind == "closing"
         for kind in ("neutral", "closing")
-        for lists in languages
-        for phrase in lists[kind].split(",")
+        for phrase in list_phrases(kind)
     }
+
+
+@functools.cache
+def _question_pattern(end: str = "") -> re.Pattern[str]:
+    """An Arabic word must be complete, and a Japanese ending before ら means "because"."""
+    words = "|".join(map(re.escape, list_phrases("asking")))
+    return re.compile(rf"(?:\?|(?<!{_ARABIC_LETTER})(?:{words})(?!{_ARABIC_LETTER}|ら)){end}")
+
+
+def list_phrases(kind: str) -> list[str]:
+    """Return all languages' phrases of one kind from ``thanks_phrases.toml``."""
+    file = Path(__file__).with_name("thanks_phrases.toml")
+    languages = tomllib.loads(file.read_text(encoding="utf-8")).values()
+    return [one.strip() for lists in languages if kind in lists for one in lists[kind].split(",")]

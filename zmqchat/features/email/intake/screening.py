@@ -9,6 +9,7 @@ from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake.sender_rules import SenderAction
 from zmqchat.features.email.reading.automatic import has_response_subject
 from zmqchat.features.email.reading.mail import Mail, MailKind
+from zmqchat.store.cases.thanks import is_question
 
 # A form can have its customer's subject, so "New order 17 has not arrived" must not match.
 _NOTICE_SUBJECT = re.compile(
@@ -108,5 +109,5 @@ def _is_notice(mail: Mail, own: OwnAddresses) -> bool:
         return False
     if not _is_ours(mail.sender.address, own):
         return bool(_PLATFORM_NOTICE.match(mail.subject))
-    is_order = "?" not in mail.subject and _NOTICE_SUBJECT.search(mail.subject)
+    is_order = not is_question(mail.subject) and _NOTICE_SUBJECT.search(mail.subject)
     return bool(is_order) or (mail.is_generated and _is_outgoing(mail, own))

@@ -20,10 +20,10 @@ from zmqchat.features.email.text.lines import Line, read_lines
 from zmqchat.features.email.text.quotes import compare_quotes
 from zmqchat.features.email.text.sent_texts import SentTexts, letters_of
 from zmqchat.features.email.text.signatures import (
-    NO_SIGNATURE,
     SENTENCE,
     find_repeated,
     is_name,
+    is_no_signature,
     read_words,
 )
 
@@ -228,7 +228,7 @@ def _mark_signatures(lines: list[Line], roles: list[_Role]) -> list[_Role]:
                 roles[run[-1]] = _Role.SIGNATURE
             for index in reversed(run[-_MAX_SIGNATURE_LINES:]):
                 line = lines[index]
-                if line.is_code or NO_SIGNATURE.search(line.text) or _is_sentence(line):
+                if line.is_code or is_no_signature(line.text) or _is_sentence(line):
                     break
                 # Without its space, the delimiter may be a rule that the sender typed.
                 is_first = is_after_quote and index == run[0]

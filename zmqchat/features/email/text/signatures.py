@@ -7,8 +7,10 @@ from collections.abc import Sequence
 
 from zmqchat.features.email.text import vocabulary
 from zmqchat.features.email.text.sent_texts import letters_of
+from zmqchat.store.cases.thanks import ends_with_question
 
-NO_SIGNATURE = re.compile(r"[?\uff1f\u061f](?:\s|\Z)|\Ap\.? ?s\b", re.IGNORECASE)
+_POSTSCRIPT = re.compile(r"p\.? ?s\b", re.IGNORECASE)
+_WORD_END = re.compile(r"\s|(?<=[\uff1f\u061f])")  # an ASCII question mark may be inside a link
 SENTENCE = re.compile(r"(?: [^\W\d_A-Z][\w']*+,?){3}| [a-z]{3,}+[.!]\Z|[\u3002\uff01]")
 MAX_WORDS_CHARS = 1000
 
@@ -56,6 +58,11 @@ def read_words(lines: Sequence[str], earlier: Sequence[Sequence[str]], names: st
     return words if is_typed else "👍"
 
 
+def is_no_signature(line: str) -> bool:
+    """Whether a line is a postscript or asks something, and so must stay visible."""
+    return bool(_POSTSCRIPT.match(line)) or any(map(ends_with_question, _WORD_END.split(line)))
+
+
 def find_repeated(lines: Sequence[str], other: Sequence[str], names: str) -> int:
     """Return where the details below the sender's name start, if ``other`` ends with the same.
 
@@ -65,7 +72,7 @@ def find_repeated(lines: Sequence[str], other: Sequence[str], names: str) -> int
     for line, old in zip(reversed(lines[1:]), reversed(other), strict=False):
         is_equal = _PICTURE_ID.sub("", line).split() == _PICTURE_ID.sub("", old).split()
         is_data = line.startswith("|") and line.count("|") > _MAX_BARS
-        if not is_equal or is_data or NO_SIGNATURE.search(line):
+        if not is_equal or is_data or is_no_signature(line):
             break
         same -= 1
     candidates = range(max(1, same - 1), len(lines))
@@ -91,7 +98,7 @@ def _find_signature(lines: Sequence[str], other: Sequence[str], names: str) -> i
     start, has_sentence = len(lines), False
     for index, old in zip(range(len(lines) - 1, 0, -1), reversed(other), strict=False):
         line = lines[index]
-        if (letters_of(line) or line) != (letters_of(old) or old) or NO_SIGNATURE.search(line):
+        if (letters_of(line) or line) != (letters_of(old) or old) or is_no_signature(line):
             break
         first = _NAME_END.split(line, 1)[0]
         # Any sentence starts with one capital, so a name that we don't know needs two.

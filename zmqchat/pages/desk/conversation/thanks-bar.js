@@ -5,11 +5,12 @@
 
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { isQuestion } from "../../ui/question.js";
 import { changeCase, markAsThanks } from "../actions/case-actions.js";
 import { chat, entries, isReadOnly, renderers, roster } from "../components.js";
 
-// A question mark, a number or a long text means that the customer has a new question.
-const NEW_QUESTION = /[?？؟\d]|.{60}/s;
+// Like a question, a number or a long text means that the customer has a new request.
+const NEW_REQUEST = /\p{Nd}|.{60}/su;
 
 const bar = byId("thanks", HTMLElement);
 const button = byId("thanks-correct", HTMLButtonElement);
@@ -44,7 +45,7 @@ function getOutcome() {
   if (roster.isDoneAfter(newest)) return "done";
   const later = chat.messages.filter(({ createTime }) => createTime > closedAt);
   const mayBeThanks = later.every(
-    ({ sender, msg }) => sender === chat.name && !NEW_QUESTION.test(msg),
+    ({ sender, msg }) => sender === chat.name && !isQuestion(msg) && !NEW_REQUEST.test(msg),
   );
   return later.length > 0 && mayBeThanks && current?.waitingSince ? "reopened" : null;
 }
