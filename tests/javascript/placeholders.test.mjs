@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { fillPlaceholders } from "../../zmqchat/pages/desk/writing/placeholders.js";
+import { fillPlaceholders, firstName } from "../../zmqchat/pages/desk/writing/placeholders.js";
 
 // Covers spelling variants, special characters in names, and unnamed customers.
 test("saved reply placeholders are filled", () => {
@@ -47,11 +48,16 @@ test("greetings are correct without a name", () => {
   }
 });
 
+test("a greeting shortens a name only where the given name is known", () => {
+  const file = new URL("../protocol/typed_examples/first_name.json", import.meta.url);
+  for (const [name, expected] of Object.entries(JSON.parse(readFileSync(file, "utf8")).greeting)) {
+    assert.equal(firstName(name), expected);
+  }
+});
+
 test("first names and fallbacks are filled", () => {
   const greetings = {
     "Emma Schmidt": "Hi Emma! Bye, Emma.",
-    "🌻 Anne-Marie Roy": "Hi Anne-Marie! Bye, Anne-Marie.",
-    "Dr. Lee": "Hi Dr. Lee! Bye, Dr. Lee.",
     "李 娜": "Hi 李 娜! Bye, 李 娜.",
     "Visitor 4693": "Hi there! Bye.",
     "": "Hi there! Bye.",

@@ -9,10 +9,13 @@
 
 import { removeName } from "./nameless.js";
 import { hasFormatting } from "../../chat/formatting/parse.js";
+import { foldSigns } from "../../ui/signs.js";
 
 const PLACEHOLDER = /[{｛]+\s*(?:(first[ _]*)?name|(agent))\s*(?:[|｜]([^{}｛｝]*))?[}｝]+/giu;
 // A generated name such as "Visitor 469315", in any language.
 const GENERATED_NAME = /^\p{L}+ ?\d{4,6}$|^\D*\d{6}\D*$/u;
+const TITLE_OR_FAMILY_NAME = /[.,]$|^(?:mrs?|ms|dr)$/i; // or an initial
+const OTHER_SCRIPT = /[^\P{L}\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Common}]/u;
 
 /**
  * @param {string} text
@@ -39,11 +42,11 @@ function withoutMarkers(name) {
 }
 
 /**
- * Return the first word of a name. If that word looks like a title, an initial or a family name,
- * return the full name.
+ * Return the name for a greeting: the first word if that is known to be a given name, and otherwise
+ * the full name. In other scripts, it may be the family name or half of a compound such as عبد الله.
  * @param {string} name
  */
-function firstName(name) {
+export function firstName(name) {
   const word = name.split(/\s+/).find((part) => /\p{L}/u.test(part)) ?? name;
-  return /[.,]$|^(?:mrs?|ms|dr)$|[\p{sc=Han}\p{sc=Hangul}]/iu.test(word) ? name : word;
+  return TITLE_OR_FAMILY_NAME.test(foldSigns(word)) || OTHER_SCRIPT.test(word) ? name : word;
 }
