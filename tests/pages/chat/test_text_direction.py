@@ -88,3 +88,9 @@ def test_bubbles_and_links_follow_the_text_direction(windows: Windows, urls: lis
         customer.sees(f"https://a.example {words}")
         link = customer.bubble(f"https://a.example {words}").get_by_role("link")
         assert link.evaluate(IS_ON_THE_RIGHT) is is_rtl
+    for text, is_rtl in {"DHL يصل غدا": True, "DHL means سريع": False}.items():
+        customer.box.fill(text)
+        box = customer.box.bounding_box()
+        customer.box.click(position={"x": box["width"] - 6, "y": box["height"] / 2})
+        starts_at_the_right = customer.box.evaluate("(field) => field.selectionStart <= 3")
+        assert starts_at_the_right is is_rtl, text

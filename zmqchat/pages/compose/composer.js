@@ -7,6 +7,7 @@
  * @typedef {{id: string, hasContent: boolean, send: () => unknown, save: () => void, addFiles: (files: File[]) => void}} Letter
  */
 
+import { applyFieldDirection } from "../ui/direction.js";
 import { setText } from "../ui/dom.js";
 import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnterAction } from "../ui/enter-key.js";
 import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
@@ -181,6 +182,7 @@ export class Composer {
     this.#previousText = this.text;
     if (this.text.trim() === "") this.origin = undefined;
     this.#updateButton();
+    applyFieldDirection(this.#field);
     this.#resize();
     const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());
     const isNearLimit = remaining < (1 - WARNING_FRACTION) * MAX_MESSAGE_BYTES;

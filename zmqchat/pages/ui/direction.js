@@ -103,6 +103,20 @@ export function markNumbers(text) {
  */
 export function markDirection(text) {
   if (!HAS_RTL.test(text)) return text;
-  const startsLeftToRight = !HAS_RTL.test(/\p{L}/u.exec(text)?.[0] ?? "");
-  return (startsLeftToRight && isMostlyRightToLeft(text) ? "\u200f" : "") + markNumbers(text);
+  return (hasMisleadingStart(text) ? "\u200f" : "") + markNumbers(text);
+}
+
+/**
+ * Correct the direction of a field whose text has changed. It has only one for all its lines, so
+ * the browser decides unless it would get a line of a right-to-left text wrong.
+ * @param {HTMLTextAreaElement} field
+ */
+export function applyFieldDirection({ value, classList }) {
+  const isMisread = value.split("\n").some(hasMisleadingStart);
+  classList.toggle("rtl", isMisread && isMostlyRightToLeft(value));
+}
+
+/** @param {string} text */
+function hasMisleadingStart(text) {
+  return HAS_RTL.test(text) && !HAS_RTL.test(/\p{L}/u.exec(text)?.[0] ?? "") && isMostlyRightToLeft(text);
 }

@@ -12,6 +12,7 @@ import { guardUnload } from "../../compose/unload-guard.js";
 import { OutcomeUnknown } from "../../net/changes.js";
 import { describeError } from "../../net/failures.js";
 import { toWellFormed } from "../../client/protocol.js";
+import { applyFieldDirection } from "../../ui/direction.js";
 import { make, setText } from "../../ui/dom.js";
 import { isSendKey } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
@@ -29,6 +30,8 @@ export function openEditDialog(message, { submit, onClose }) {
   const field = make("textarea");
   Object.assign(field, { value: getCaption(message), rows: 4, dir: "auto" });
   field.setAttribute("aria-label", t("edit.text"));
+  applyFieldDirection(field);
+  field.addEventListener("input", () => applyFieldDirection(field));
   guardUnload(() => field.isConnected && field.value !== getCaption(message));
   const saveButton = openMessageDialog({
     title: t("edit.title"),
