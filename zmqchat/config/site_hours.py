@@ -7,7 +7,7 @@ import functools
 
 import msgspec
 
-from zmqchat.config.opening_hours import open_periods
+from zmqchat.config.opening_hours import open_periods, parse_shifts
 from zmqchat.config.schema import Config
 from zmqchat.config.sections.support import Hours
 from zmqchat.protocol.names import get_customer_channel, get_customer_site
@@ -30,6 +30,21 @@ def site_hours(config: Config, site: str) -> Hours:
     )
     hours = site_specific if any(site_specific.week) else default
     return msgspec.structs.replace(hours, closed=[*default.closed, *site_specific.closed])
+
+
+def find_first_weekday(config: Config) -> int:
+    """Return the day on which the week begins, with 0 for Monday.
+
+    It follows the longest run of days on which no site opens. Without a single longest run, it is
+    Monday.
+    """
+    sites = [site.name for site in config.auth.sites] or [""]
+    days = zip(*(site_hours(config, site).week for site in sites), strict=True)
+    opens = [any(map(parse_shifts, hours)) for hours in days]
+    open_days = [day for day in range(7) if opens[day]]
+    gaps = {day: (day - open_days[index - 1]) % 7 for index, day in enumerate(open_days)}
+    candidates = [day for day, gap in gaps.items() if gap == max(gaps.values())]
+    return candidates[0] if len(candidates) == 1 else 0
 
 
 def site_open_periods(config: Config, site: str, at_ms: int) -> list[tuple[int, int]]:

@@ -139,7 +139,8 @@ def test_figures_open_their_conversations(windows, start_cluster):
 
 
 def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> None:
-    page = windows.page(f"{staff.urls[0]}/sign-in")
+    page = numbers(staff.desk(windows, staff.hire("Wanda", role=Role.ADMIN)))
+    expect(page.get_by_text("Within target today")).to_be_visible()
     weeks, changes, ratings = page.evaluate(
         """async () => {
             const { getNamedPeriod, getPreviousPeriod } =
@@ -148,9 +149,13 @@ def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> No
             const [sunday, tuesday] = [new Date(2027, 0, 3, 23), new Date(2027, 0, 5)];
             const change = (usualWaitMs) =>
                 metrics.describeChange(metrics.USUAL_WAIT, { usualWaitMs }, { usualWaitMs: 50e3 });
+            const weeks = ["0", "6"].flatMap((day) => {
+                document.querySelector("[name=zmqchat-first-weekday]").content = day;
+                return [getNamedPeriod("last-week", sunday),
+                        getPreviousPeriod(getNamedPeriod("this-week", tuesday))];
+            });
             return [
-                [getNamedPeriod("last-week", sunday),
-                 getPreviousPeriod(getNamedPeriod("this-week", tuesday))],
+                weeks,
                 [39e3, 70e3].map(change),
                 [8, 9].map((good) => metrics.formatMetric(metrics.SATISFACTION, { good, bad: 1 })),
             ];
@@ -159,6 +164,8 @@ def test_periods_are_computed_and_compared(windows: Windows, staff: Staff) -> No
     assert weeks == [
         {"from": "2026-12-21", "to": "2026-12-27"},
         {"from": "2026-12-28", "to": "2026-12-29"},
+        {"from": "2026-12-27", "to": "2027-01-02"},
+        {"from": "2026-12-27", "to": "2026-12-29"},
     ]
     assert changes == [
         {"detail": "11 s shorter", "trend": 1},

@@ -1,10 +1,11 @@
 /**
- * Ranges of calendar days. Dates are written as YYYY-MM-DD, and weeks start on Monday.
+ * Ranges of calendar days. Dates are written as YYYY-MM-DD.
  *
  * @typedef {{from: string, to: string}} Period both days are included
  */
 
 import { serverDate } from "../client/clock.js";
+import { getDayOfWeek } from "../shell/week-start.js";
 import { make } from "../ui/dom.js";
 import { currentLocale } from "../ui/i18n.js";
 
@@ -26,9 +27,9 @@ export function lastDays(count, now = serverDate()) {
  * @returns {Period} the period with this name; an unknown name means this week
  */
 export function getNamedPeriod(name, now = serverDate()) {
-  const thisWeek = lastDays(now.getDay() || 7, now);
-  const { from: monday } = thisWeek;
-  if (name === "last-week") return { from: addDays(monday, -7), to: addDays(monday, -1) };
+  const thisWeek = lastDays(getDayOfWeek(now), now);
+  const { from: firstDay } = thisWeek;
+  if (name === "last-week") return { from: addDays(firstDay, -7), to: addDays(firstDay, -1) };
   if (name === "4-weeks") return lastDays(4 * 7, now);
   if (name === "3-months") return lastDays(13 * 7, now);
   return thisWeek;

@@ -11,7 +11,7 @@ from tornado.template import Loader
 
 from zmqchat.config import Appearance, Config, Site
 from zmqchat.config.sections.limits import get_mail_file_limit
-from zmqchat.config.site_hours import site_open_periods
+from zmqchat.config.site_hours import find_first_weekday, site_open_periods
 from zmqchat.config.team_rules import page_parts
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.catalogues import languages
@@ -170,6 +170,7 @@ async def render_page(
         articles="yes" if await _may_have_articles(services, page) else "no",
         visits="yes" if services.config.support.visits else "no",
         openings=json.dumps(site_open_periods(services.config, site, services.clock.now_ms())),
+        first_weekday=find_first_weekday(services.config) if is_desk or page == "statistics" else 0,
     )
     handler.finish(text.replace(b'"/pages/', f'"{asset_origin}/pages/'.encode()))
 

@@ -10,6 +10,7 @@ import { serverDate, serverNow } from "../../client/clock.js";
 import { icon, make } from "../../ui/dom.js";
 import { Listbox } from "../../ui/listbox.js";
 import { names } from "../../chat/session.js";
+import { getDayOfWeek } from "../../shell/week-start.js";
 import { chat, delivery, lists } from "../components.js";
 import { ENDING_MS, getObstacle, getWindowEnd } from "../conversation/allowance.js";
 import { makeField } from "./action-panel.js";
@@ -108,12 +109,12 @@ function delayOption(label, delayMs) {
 
 /** @returns {TimeOption[]} */
 export function commonTimes() {
-  const daysToMonday = (8 - serverDate().getDay()) % 7 || 7;
+  const daysToNextWeek = 8 - getDayOfWeek(serverDate());
   return [
     delayOption(t("snooze.minutes"), 20 * MINUTE_MS),
     delayOption(t("snooze.hours"), 120 * MINUTE_MS),
     timeOption(t("snooze.tomorrow"), morningInDays(1)),
-    ...(daysToMonday > 1 ? [timeOption(t("snooze.next_week"), morningInDays(daysToMonday))] : []),
+    ...(daysToNextWeek > 1 ? [timeOption(t("snooze.next_week"), morningInDays(daysToNextWeek))] : []),
   ];
 }
 
