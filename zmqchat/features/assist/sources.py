@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Sequence
 
@@ -11,7 +10,7 @@ from zmqchat.features.assist.context import redact
 from zmqchat.features.assist.endpoint import ModelSession, estimate_tokens
 from zmqchat.features.assist.translation import ignoring_bad_output, translate
 from zmqchat.features.replies import words
-from zmqchat.features.replies.article_text import PLACEHOLDER, to_plain
+from zmqchat.features.replies.article_text import split_at_placeholders, to_plain
 from zmqchat.features.replies.library import Library, pick_language
 from zmqchat.features.replies.records import Reply
 from zmqchat.features.suggestions.question_text import essence, keywords
@@ -23,7 +22,6 @@ from zmqchat.web.rest.services import Services
 MAX_SOURCES = 6
 _MIN_WORD_SCORE = 0.15  # lower than the desk's, since the model can ignore a source
 _MIN_SOURCE_TOKENS = 40
-_SPACED_PLACEHOLDER = re.compile(f" ?{PLACEHOLDER.pattern}", PLACEHOLDER.flags)
 
 
 async def find(
@@ -55,7 +53,8 @@ def write(replies: Sequence[Reply], language: str, budget: int) -> list[str]:
         if budget < _MIN_SOURCE_TOKENS:
             break
         tag = pick_language(reply, language)
-        body = to_plain(_SPACED_PLACEHOLDER.sub("", reply.texts[tag]))
+        *parts, last = split_at_placeholders(reply.texts[tag])[::2]
+        body = to_plain("".join(part.removesuffix(" ") for part in parts) + last)
         share = budget if reply is replies[-1] else budget * 2 // 3
         text = redact(f"Source: {reply.title(tag)}\n{body}")
         texts.append(prompts.shorten(text, share - estimate_tokens("\n\n")) + "\n\n")

@@ -11,13 +11,15 @@ from typing import Literal
 import msgspec
 
 from zmqchat.protocol import formatted_text
+from zmqchat.protocol.signs import fold_signs
 from zmqchat.store.db.records import PICTURE_PATH
 
-# `pages/desk/writing/placeholders.js` fills in placeholders; the agent fills in blanks.
-PLACEHOLDER = re.compile(
-    r"[{｛]\s*(?:(?:first[ _]*)?name|agent)\s*(?:[|｜][^{}｛｝]*)?[}｝]", re.IGNORECASE
+# The desk fills in placeholders, and the agent blanks. Both patterns read folded text, and have
+# their counterparts in `pages/shell/replies/reply-text.js`.
+_PLACEHOLDER = re.compile(
+    r"(?<!\{)\{+\s*(?:(?:first[ _]*)?name|agent)\s*(?:\|[^{}]*)?\}+", re.IGNORECASE
 )
-BLANK = re.compile(r"\{\?[^{}\n]*\}")
+_BLANK = re.compile(r"\{\?[^{}\n]*\}")
 
 _HEADING = re.compile(r"## +(\S.*)")
 _PICTURE = re.compile(rf"!\[([^\[\]]*)\]\(({PICTURE_PATH}[0-9a-f]{{32}})\) *")
@@ -29,6 +31,32 @@ class Block(msgspec.Struct, frozen=True):
     kind: Literal["text", "heading", "picture"]
     text: str
     url: str = ""
+
+
+def split_at_placeholders(text: str) -> list[str]:
+    """Return the text around the placeholders at even indexes, and the placeholders at odd ones.
+
+    >>> split_at_placeholders("｛name｝，您好")
+    ['', '｛name｝', '，您好']
+    """
+    return _split(_PLACEHOLDER, text)
+
+
+def split_at_blanks(text: str) -> list[str]:
+    """Return the text around the blanks at even indexes, and the blanks at odd ones."""
+    return _split(_BLANK, text)
+
+
+def _split(pattern: re.Pattern[str], text: str) -> list[str]:
+    cuts = [cut for match in pattern.finditer(fold_signs(text)) for cut in match.span()]
+    return [text[start:end] for start, end in itertools.pairwise([0, *cuts, len(text)])]
+
+
+def replace_variable_parts(text: str, replacement: str) -> str:
+    """Replace the placeholders and blanks."""
+    for split in (split_at_placeholders, split_at_blanks):
+        text = replacement.join(split(text)[::2])
+    return text
 
 
 def to_blocks(text: str) -> list[Block]:

@@ -12,7 +12,7 @@ import unicodedata
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 
-from zmqchat.features.replies.article_text import BLANK, PLACEHOLDER, to_plain
+from zmqchat.features.replies.article_text import replace_variable_parts, to_plain
 from zmqchat.features.replies.records import Reply
 from zmqchat.protocol.search_text import fold_letters
 
@@ -83,7 +83,7 @@ def _searched_texts(reply: Reply) -> _Searched:
 
 
 def _weigh_terms(titles: Sequence[str], texts: Sequence[str]) -> dict[str, float]:
-    text = BLANK.sub(" ", PLACEHOLDER.sub(" ", "\n".join(map(to_plain, texts))))
+    text = replace_variable_parts("\n".join(map(to_plain, texts)), " ")
     counts = Counter(split(text) + _IDEOGRAPH.findall(text))
     title = "\n".join(titles)
     weights = {term: 0.6 if count == 1 else 0.7 for term, count in counts.items()}

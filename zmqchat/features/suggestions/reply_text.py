@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Sequence
 
 from zmqchat.features.replies import words
-from zmqchat.features.replies.article_text import BLANK, PLACEHOLDER, to_plain
+from zmqchat.features.replies.article_text import replace_variable_parts, to_plain
 from zmqchat.features.replies.library import pick_language
 from zmqchat.features.replies.records import Reply
 
@@ -19,7 +19,7 @@ _INDEXED_TERMS = 6  # the rarest of each text
 
 def fixed_text(text: str) -> str:
     """Return the beginning of a text, without formatting and the parts that are filled in."""
-    return BLANK.sub("", PLACEHOLDER.sub("", to_plain(text[:MAX_COMPARED_CHARS])))
+    return replace_variable_parts(to_plain(text[:MAX_COMPARED_CHARS]), "")
 
 
 class ReplyMatcher:

@@ -1,6 +1,6 @@
 /** Blanks such as `{?order number}`, which the agent fills in after inserting a saved reply. */
 
-import { BLANK } from "../../shell/replies/reply-text.js";
+import { findBlank } from "../../shell/replies/reply-text.js";
 
 /**
  * Select the next blank, so that typing replaces it.
@@ -8,9 +8,9 @@ import { BLANK } from "../../shell/replies/reply-text.js";
  * @returns {boolean} whether there is one
  */
 export function selectBlank(field, from = 0) {
-  const match = BLANK.exec(field.value.slice(from));
-  if (match) field.setSelectionRange(from + match.index, from + match.index + match[0].length);
-  return match !== null;
+  const blank = findBlank(field.value, from);
+  if (blank) field.setSelectionRange(blank.start, blank.end);
+  return blank !== null;
 }
 
 /**

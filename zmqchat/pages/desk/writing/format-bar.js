@@ -1,6 +1,6 @@
 /** Offers the formats while text is selected in the answer field. */
 
-import { BLANK } from "../../shell/replies/reply-text.js";
+import { findBlank } from "../../shell/replies/reply-text.js";
 import { watchSelection } from "../../shell/writing/field-edits.js";
 import { makeFormatButtons } from "../../shell/writing/formats.js";
 import { make } from "../../ui/dom.js";
@@ -18,7 +18,8 @@ export function activateFormatBar(field) {
   const update = (/** @type {EventTarget | null} */ focused) => {
     const hasFocus = focused === field || (focused instanceof Node && bar.contains(focused));
     const selected = field.value.slice(field.selectionStart, field.selectionEnd);
-    bar.hidden = !hasFocus || selected.replace(BLANK, "") === "";
+    const { start, end } = findBlank(selected) ?? { start: 0, end: 0 };
+    bar.hidden = !hasFocus || end - start === selected.length; // nothing or only a blank is selected
   };
   watchSelection(field, () => update(document.activeElement));
   for (const element of [field, bar]) {

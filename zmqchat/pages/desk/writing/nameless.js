@@ -3,7 +3,9 @@
  * name. The words here are rules for the reply's language, not texts of the page.
  */
 
-const NAME = String.raw`[{｛]+\s*(?:first[ _]*)?name[\s|｜]*[}｝]+`; // without a fallback
+import { replacePlaceholders } from "../../shell/replies/reply-text.js";
+
+const NAME = String.raw`\{name\}`; // `removeName` writes each name without a fallback like this
 // Words before a name that cannot stand alone.
 const TITLES = [
   "dear|mrs?|ms|mx|miss|dr",
@@ -48,7 +50,10 @@ const HONORIFICS = [
  * @param {string} language
  */
 export function removeName(text, language) {
-  return HONORIFICS.reduce((result, [pattern, word]) => result.replace(pattern, word), text)
+  const uniform = replacePlaceholders(text, ({ kind, fallback, typed }) =>
+    kind === "agent" || fallback ? typed : "{name}",
+  );
+  return HONORIFICS.reduce((result, [pattern, word]) => result.replace(pattern, word), uniform)
     .replace(LEADING_NAME, (_match, indent, next) => indent + toCapital(next, language))
     .replace(INLINE_NAME, "");
 }

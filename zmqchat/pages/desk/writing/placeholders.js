@@ -9,9 +9,9 @@
 
 import { removeName } from "./nameless.js";
 import { hasFormatting } from "../../chat/formatting/parse.js";
+import { replacePlaceholders } from "../../shell/replies/reply-text.js";
 import { foldSigns } from "../../ui/signs.js";
 
-const PLACEHOLDER = /[{｛]+\s*(?:(first[ _]*)?name|(agent))\s*(?:[|｜]([^{}｛｝]*))?[}｝]+/giu;
 // A generated name such as "Visitor 469315", in any language.
 const GENERATED_NAME = /^\p{L}+ ?\d{4,6}$|^\D*\d{6}\D*$/u;
 const TITLE_OR_FAMILY_NAME = /[.,]$|^(?:mrs?|ms|dr)$/i; // or an initial
@@ -25,10 +25,10 @@ const OTHER_SCRIPT = /[^\P{L}\p{sc=Latin}\p{sc=Greek}\p{sc=Cyrillic}\p{sc=Common
 export function fillPlaceholders(text, { name, agent }, language = "") {
   const isKnown = name !== "" && !GENERATED_NAME.test(name);
   const template = isKnown ? text : removeName(text, language);
-  return template.replace(PLACEHOLDER, (_match, isFirstName, isAgent, fallback = "") => {
-    if (isAgent) return agent;
-    if (!isKnown) return fallback.trim();
-    return withoutMarkers(isFirstName ? firstName(name) : name);
+  return replacePlaceholders(template, ({ kind, fallback }) => {
+    if (kind === "agent") return agent;
+    if (!isKnown) return fallback;
+    return withoutMarkers(kind === "first name" ? firstName(name) : name);
   });
 }
 

@@ -1,18 +1,47 @@
 /**
- * The text of a reply: formatted text with blanks, and with headings and pictures on separate
- * lines. The rules are those of features/replies/article_text.py.
+ * The text of a reply: formatted text with placeholders and blanks, and with headings and pictures
+ * on separate lines. The rules are those of features/replies/article_text.py.
  *
  * @typedef {{kind: "text" | "heading" | "picture", text: string, url?: string}} Block
  */
 
 import { MARK, plainText, RULE } from "../../chat/formatting/parse.js";
+import { foldSigns } from "../../ui/signs.js";
 
-export const BLANK = /\{\?[^{}\n]*\}/;
+const PLACEHOLDER = /\{+\s*(?:(first[ _]*)?name|(agent))\s*(?:\|([^{}]*))?\}+/giu;
+const BLANK = /\{\?[^{}\n]*\}/;
 const HEADING = /^## +(\S.*)$/;
 const PICTURE = /^!\[([^[\]]*)\]\((\/api\/pictures\/[0-9a-f]{32})\) *$/;
 const TYPED_STRIKE = /\x60[^\x60]+\x60|https?:\/\/\S+|~{3,}|(~~[^\s~](?:(?:~?[^~])*?[^\s~])??~~)/g;
 const CODE_START = /^\x60{3}[A-Za-z0-9+#-]* *$/;
 const CODE_END = "\x60".repeat(3);
+
+/**
+ * @param {string} text
+ * @returns {{start: number, end: number} | null} the first blank, such as `{?order number}`
+ */
+export function findBlank(text, from = 0) {
+  const match = BLANK.exec(foldSigns(text.slice(from)));
+  return match && { start: from + match.index, end: from + match.index + match[0].length };
+}
+
+/**
+ * @param {string} text
+ * @param {(placeholder: {kind: "name" | "first name" | "agent", fallback: string, typed: string}) => string} replace
+ */
+export function replacePlaceholders(text, replace) {
+  let [result, end] = ["", 0];
+  for (const match of foldSigns(text).matchAll(PLACEHOLDER)) {
+    const [folded, isFirstName, isAgent, { length } = ""] = match;
+    result += text.slice(end, match.index);
+    end = match.index + folded.length;
+    const typed = text.slice(match.index, end);
+    const close = folded.indexOf("}");
+    const kind = isAgent ? "agent" : isFirstName ? "first name" : "name";
+    result += replace({ kind, fallback: typed.slice(close - length, close).trim(), typed });
+  }
+  return result + text.slice(end);
+}
 
 /**
  * @param {string} text

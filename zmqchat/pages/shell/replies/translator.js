@@ -8,6 +8,7 @@ import { make, setText, truncate } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { getConnected, onConnectedChange } from "../connected.js";
 import { liveRegion } from "../forms/parts.js";
+import { foldSigns } from "../../ui/signs.js";
 import { describeModelError, MODEL_LIMITS } from "../model-requests.js";
 import { removeMarks } from "./reply-text.js";
 
@@ -111,8 +112,8 @@ export class Translator {
       ...MODEL_LIMITS,
     });
     const { text, unsupported } = data;
-    const dropped =
-      original.match(NAMES_AND_PICTURES)?.filter((part) => !text.includes(part)) ?? [];
+    const parts = foldSigns(original).match(NAMES_AND_PICTURES) ?? [];
+    const dropped = parts.filter((part) => !foldSigns(text).includes(part));
     return { text, doubts: [...unsupported, ...dropped] };
   }
 
