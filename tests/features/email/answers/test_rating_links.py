@@ -221,3 +221,13 @@ async def test_the_thumbs_use_the_customers_language(rating_shop):
         assert "lang=" not in text_of(letter)
         assert await reply(shop, letter, f"Danke!\n\n{HEADER}{text_of(letter)}") == "Danke!"
         data_of(await rate(shop, token_of(letter)))
+
+
+async def test_quoted_thumbs_with_their_former_label_are_no_new_text(rating_shop):
+    async with rating_shop() as shop:
+        await reply(shop, await send(shop), "您好，我的订单还没有到，请问可以帮我查一下吗？")
+        letter = await send(shop)
+        assert "👎 没帮助" in text_of(letter)
+        for label in ("没帮助", "不太有"):
+            quote = text_of(letter).replace("没帮助", label)
+            assert await reply(shop, letter, f"谢谢！\n\n{HEADER}{quote}") == "谢谢！"

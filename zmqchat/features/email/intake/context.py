@@ -29,6 +29,8 @@ from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.web.rest.services import Services
 
 _LINKS = ChatLinks("https://-", "https://-", "")  # links are not compared
+# Replies still quote mails with the labels that these had before.
+_FORMER_THUMBS = {"👎 没帮助": "不太有", "👎 沒幫助": "不太有"}
 
 
 async def read_context(
@@ -86,6 +88,9 @@ async def _rebuild(
         message_id="",
     )
     texts = [next(one for one in mail.walk() if not one.is_multipart()).get_content()]
+    for thumb, label in _FORMER_THUMBS.items():
+        if label in reply:
+            texts[0] = texts[0].replace(thumb, f"👎 {label}")
     if not sent.is_reply:
         asked = (one for one in reversed(recent) if not one.agent and one.seq < answers[0].seq)
         texts += [t("answer_mail.question"), *(_shorten(one.msg) for one in asked)]
