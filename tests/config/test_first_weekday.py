@@ -5,6 +5,7 @@ import re
 import msgspec
 import pytest
 
+from tests.config.loading import GOOD
 from tests.settings.admin import admin_node
 from tests.support.accounts import ask
 from zmqchat.config import Config
@@ -19,7 +20,9 @@ def closed_on(days):
 
 def first_day(hours, *sites):
     entries = [{"name": f"site{index}", "hours": one} for index, one in enumerate(sites)]
-    config = msgspec.convert({"support": {"hours": hours}, "auth": {"sites": entries}}, Config)
+    config = msgspec.convert(
+        GOOD | {"support": {"hours": hours}, "auth": {"sites": entries}}, Config
+    )
     return DAYS[find_first_weekday(config)]
 
 
