@@ -12,7 +12,7 @@ from zmqchat.errors import CloseCode, may_reconnect
 from zmqchat.protocol.client_events import PROOF_PREFIX, PROTOCOL_V1, Key
 from zmqchat.protocol.file_types import FILE_TYPES
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS
-from zmqchat.web.assets.bundle import PAGE_CATALOGUES
+from zmqchat.web.assets.bundle import PAGE_CATALOGUES, page_script
 from zmqchat.web.assets.widget_bundle import card_script, widget_script
 
 SCRIPTS = sorted(PAGES.rglob("*.js"))
@@ -51,6 +51,19 @@ def matches(pattern: re.Pattern[str]) -> list[tuple[Path, str]]:
 
 def test_no_script_interprets_text_as_markup() -> None:
     assert matches(SINKS) == []
+
+
+@pytest.mark.parametrize("page", HTML)
+def test_each_page_starts_with_the_input_method_listener(page: str) -> None:
+    start = f'"{page}/{page}.js":async()=>{{await $use("ui/ime.js");'
+    assert start in page_script(page, "").decode()
+
+
+def test_the_widget_has_no_text_field_on_the_host_page() -> None:
+    """Its key handlers run without ui/ime.js, which would take the keys from the site's own."""
+    fields = matches(re.compile(r'"(?:input|textarea)"|contentEditable'))
+    assert fields
+    assert [path for path, _ in fields if path.is_relative_to(PAGES / "widget")] == []
 
 
 @pytest.mark.long

@@ -22,7 +22,7 @@ export async function loadSite({ origin, shop, secret, subnet }) {
   const frame = await download(`/chat?${query}`);
   const assets = [...new Set(frame.match(/\/pages\/[^"]+\.(?:js|css)/g))];
   const bundle = await download(assets.find((path) => /page-framed.*\.js$/.test(path)));
-  const modules = bundle.replace(/await \$use\("[^"]+"\);\s*$/, "");
+  const modules = bundle.replace(/await \$use\("framed\/framed\.js"\);\s*$/, "");
   const source = `"use strict"; ({fetch, WebSocket, location, globalThis}) => {${modules}; return $use}`;
   const givesWay = (await download("/widget.js")).includes("waitMs");
   return { origin, shop, secret, subnet, query, assets, givesWay, run: runInThisContext(source) };
