@@ -57,8 +57,3 @@ function isImeKey({ key, keyCode, isComposing, timeStamp }) {
 function composesWords() {
   return hasTouchKeyboard() || /Android/.test(navigator.userAgent);
 }
-
-/** @param {HTMLElement} _field */
-export function watchComposition(_field) {
-  return isImeKey;
-}

@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.ime import InputMethod
 from tests.support.browser.pages import Windows
 from tests.support.browser.staff import Staff
 
@@ -82,7 +83,21 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     desk.box.evaluate("box => box.setSelectionRange(4, 4)")
     desk.page.keyboard.type("/gre\n")
     expect(desk.box).to_have_value("Hi, Γεια! Bye")
-    for ordinary in ("red/gre", "red / gre", "5 /zq"):
+    ime = InputMethod(desk.page)
+    desk.box.fill("您好，")
+    ime.compose("／")
+    ime.commit("／")
+    ime.compose("g r")  # Apple's Pinyin shows spaces
+    ime.commit("gre")
+    desk.box.press("Enter")
+    expect(desk.box).to_have_value("您好， Γεια!")
+    desk.box.fill("Hi, ")
+    desk.page.keyboard.type("/")
+    ime.compose("gre ")
+    expect(listed.first).to_contain_text("greeting")
+    ime.commit("gre ")  # a finished space ends the search
+    expect(listed).to_have_count(0)
+    for ordinary in ("red/gre", "5 /zq"):
         desk.box.clear()
         desk.page.keyboard.type(f"{ordinary}\n")
         xiu.sees(ordinary)

@@ -8,6 +8,7 @@
 import { make } from "../../ui/dom.js";
 import { Listbox } from "../../ui/listbox.js";
 import { EMOJI } from "./emoji.js";
+import { startsWithSlash } from "./slash.js";
 import { replaceRange, watchSelection } from "../../shell/writing/field-edits.js";
 
 const QUERY = /(?:^|[\s(\p{Extended_Pictographic}\ufe0f])[:：]([a-z][a-z_]+|\+1)$/iu;
@@ -62,7 +63,7 @@ export function activateEmojiPicker(field) {
   };
   field.addEventListener("input", () => {
     const { typed, found } = find();
-    if (found.length === 0 || field.value.startsWith("/")) return close(); // "/" finds replies
+    if (found.length === 0 || startsWithSlash(field.value)) return close(); // "/" finds replies
     shownFor = typed;
     list.show(found.map(makeOption));
   });

@@ -10,8 +10,6 @@ import { t } from "../../ui/i18n.js";
 import { chat, getMentionable, noteForm, replies } from "../components.js";
 import { selectBlank } from "./blanks.js";
 
-const REPLY_SEARCH = /^[/／、][^/\n]{0,30}$/;
-
 export class InternalTextGuard {
   #notice = byId("internal", HTMLElement);
   #noteButton = byId("internal-note", HTMLElement);
@@ -34,7 +32,7 @@ export class InternalTextGuard {
     const { text } = chat.composer;
     const isMention = hasMention(text);
     const checked = this.#isContinued ? [text, this.#blockedText] : [text];
-    const isSearch = checked.some((one) => REPLY_SEARCH.test(one.trim()) || replies.endsWithSearch(one));
+    const isSearch = checked.some((one) => replies.isSearch(one));
     const hasBlank = selectBlank(byId("text", HTMLTextAreaElement));
     const isBlocked = text !== this.#confirmedText && (isMention || isSearch || hasBlank);
     const unfinished = hasBlank ? "composer.has_blank" : "composer.is_command";

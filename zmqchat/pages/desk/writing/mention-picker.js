@@ -11,7 +11,6 @@
 
 import { staffName } from "../../shell/staff-name.js";
 import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
-import { watchComposition } from "../../ui/ime.js";
 import { Listbox } from "../../ui/listbox.js";
 import { fold } from "../../ui/search-text.js";
 import { formatList, t } from "../../ui/i18n.js";
@@ -44,8 +43,7 @@ export class MentionPicker {
     field.setAttribute("aria-autocomplete", "list");
     field.addEventListener("input", () => this.#suggest());
     for (const type of ["blur", "click"]) field.addEventListener(type, () => this.close());
-    const isComposing = watchComposition(field);
-    field.addEventListener("keydown", (event) => isComposing(event) || this.#onKey(event), true);
+    field.addEventListener("keydown", (event) => this.#onKey(event), true);
     this.close();
   }
 

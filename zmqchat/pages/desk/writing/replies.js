@@ -13,11 +13,10 @@ import { byId, icon, make } from "../../ui/dom.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
-import { watchComposition } from "../../ui/ime.js";
-import { makeMatcher } from "../../ui/search-text.js";
 import { t } from "../../ui/i18n.js";
 import { fillPlaceholders } from "./placeholders.js";
 import { chooseLanguage } from "./reply-language.js";
+import { filterReplies, findSlash, isReplySearch, startsWithSlash } from "./slash.js";
 import { activateBlanks, selectBlank } from "./blanks.js";
 import { plainText } from "../../chat/formatting/parse.js";
 import { fetchReplies, titleOf } from "../../shell/replies/library.js";
@@ -25,10 +24,6 @@ import { toMessage } from "../../shell/replies/reply-text.js";
 import { Listbox } from "../../ui/listbox.js";
 
 const SAMPLE_CHARS = 300;
-const SLASH = /^[/／、]/; // the slash key's output varies by layout and IME
-const SLASH_IN_TEXT = /[\s,，、。！？][/／]$/; // not that of a link, a date or "and/or"
-const SLASH_WORD = /^[/／]\S*$/;
-const TRAILING_SEARCH = /\s[/／](\p{L}+)\s*$/u;
 
 export class ReplyPicker {
   #field;
@@ -47,7 +42,6 @@ export class ReplyPicker {
   /** @type {{before: string, after: string, value: string, query: string, hasSlash?: boolean} | null} a search within the text */
   #search = null;
   #isEnterPending = false; // Enter was pressed while the replies were loading
-  #isComposing;
 
   /**
    * @param {Api} api
@@ -71,11 +65,16 @@ export class ReplyPicker {
     this.#onInserted = onInserted;
     this.#openEditor = openEditor;
     activateBlanks(field);
-    this.#isComposing = watchComposition(field);
     field.addEventListener("beforeinput", () => this.#dropStaleSearch());
     field.addEventListener("input", (event) => {
-      this.#onInput();
-      if (event instanceof InputEvent && SLASH.test(event.data ?? "")) this.#openAtSlash();
+      const { data, inputType, isComposing } = /** @type {InputEvent} */ (event);
+      this.#onInput(isComposing ?? inputType === "insertCompositionText"); // older Safari has only the type
+      if (data && startsWithSlash(data)) this.#openAtSlash(data);
+    });
+    // In Chromium, no input event follows the end of a composition.
+    field.addEventListener("compositionend", () => {
+      this.#updateSearch();
+      if (!this.#isSearching) this.#hide();
     });
     field.addEventListener("blur", () => this.#hide());
     field.addEventListener("keydown", (event) => this.#onKey(event), { capture: true });
@@ -101,13 +100,9 @@ export class ReplyPicker {
     this.#field.setSelectionRange(selectionStart, selectionEnd);
   }
 
-  /**
-   * Whether the text ends with a search for a saved reply, such as "Yes. /ref" for "refund".
-   * @param {string} text
-   */
-  endsWithSearch(text) {
-    const query = TRAILING_SEARCH.exec(text)?.[1];
-    return query !== undefined && this.#replies.some(({ name }) => makeMatcher(query)(name));
+  /** @param {string} text */
+  isSearch(text) {
+    return isReplySearch(text, this.#replies);
   }
 
   /**
@@ -126,17 +121,20 @@ export class ReplyPicker {
   #open() {
     const { value, selectionStart, selectionEnd } = this.#field;
     this.#field.focus();
-    if (SLASH.test(value)) return this.#onInput();
+    if (startsWithSlash(value)) return this.#onInput();
     this.#search = { before: value.slice(0, selectionStart), after: value.slice(selectionEnd), value, query: "" };
     this.#isEnterPending = false;
     this.#applyFilter();
     this.#saved.open("");
   }
 
-  #openAtSlash() {
+  /** @param {string} typed the text that was just inserted before the cursor */
+  #openAtSlash(typed) {
     const { value, selectionStart: end } = this.#field;
-    if (this.#isSearching || !SLASH_IN_TEXT.test(value.slice(0, end))) return;
-    this.#search = { before: value.slice(0, end - 1), after: value.slice(end), value, query: value[end - 1], hasSlash: true };
+    const start = findSlash(value.slice(0, end));
+    const isNew = this.#search?.hasSlash ? start > this.#search.before.length : !this.#isSearching;
+    if (!isNew || start < 0 || start !== end - typed.length) return;
+    this.#search = { before: value.slice(0, start), after: value.slice(end), value, query: typed, hasSlash: true };
     this.#applyFilter();
     this.#saved.open("");
   }
@@ -146,25 +144,26 @@ export class ReplyPicker {
     if (this.#search && this.#search.value !== this.#field.value) this.#hide();
   }
 
-  #updateSearch() {
+  /** An unfinished composition ends no search: Apple's Pinyin shows spaces between syllables. */
+  #updateSearch(isComposing = false) {
     if (!this.#search) return;
     const [{ before, after, hasSlash }, { value }] = [this.#search, this.#field];
     const rest = value.slice(before.length);
-    const isSearch = value.startsWith(before) && rest.endsWith(after) && !SLASH.test(value);
+    const isSearch = value.startsWith(before) && rest.endsWith(after) && !startsWithSlash(value);
     const query = rest.slice(0, rest.length - after.length);
-    const hasEnded = hasSlash && !SLASH_WORD.test(query);
+    const hasEnded = hasSlash && (isComposing ? !startsWithSlash(query) : findSlash(before + query) !== before.length);
     this.#search = isSearch && !hasEnded ? { ...this.#search, value, query } : null;
   }
 
-  #onInput() {
+  #onInput(isComposing = false) {
     this.#isEnterPending = false;
-    this.#updateSearch();
+    this.#updateSearch(isComposing);
     const text = this.#field.value;
     // An empty list may be outdated, and Enter would then send the search text.
-    if (SLASH.test(text) && text.length === 1 && this.#replies.length === 0) this.#saved.close();
+    if (startsWithSlash(text) && text.length === 1 && this.#replies.length === 0) this.#saved.close();
     this.#applyFilter();
-    const isFirstSearch = this.#saved.key === null && (SLASH.test(text) || TRAILING_SEARCH.test(text));
-    if (isFirstSearch || (SLASH.test(text) && text.length === 1)) this.#saved.open("");
+    const isFirstSearch = this.#saved.key === null && (startsWithSlash(text) || findSlash(text.trimEnd()) >= 0);
+    if (isFirstSearch || (startsWithSlash(text) && text.length === 1)) this.#saved.open("");
   }
 
   get #replies() {
@@ -172,7 +171,7 @@ export class ReplyPicker {
   }
 
   get #isSearching() {
-    return this.#search !== null || SLASH.test(this.#field.value);
+    return this.#search !== null || startsWithSlash(this.#field.value);
   }
 
   #onLoaded() {
@@ -187,17 +186,12 @@ export class ReplyPicker {
     if (!this.#isSearching) return this.#hide();
     showLoadState(this.#loadState, this.#saved, t("replies.title"));
     if (this.#saved.state !== "loaded") return;
-    const query = (this.#search?.query ?? this.#field.value).replace(SLASH, "").trim();
-    const matches = makeMatcher(query);
-    const matchesName = (/** @type {Reply} */ { name, titles }) => matches(name, ...Object.values(titles));
-    if (this.#search?.hasSlash) {
-      // It may be ordinary text, such as "5 /day", so only a reply's name takes over Enter.
-      const named = this.#suggestedFirst().filter(matchesName);
-      return named.length > 0 ? this.#show(named) : this.#list.show([]);
-    }
-    const hits = this.#suggestedFirst().filter((reply) => matchesName(reply) || matches(...Object.values(reply.texts)));
-    hits.sort((left, right) => Number(matchesName(right)) - Number(matchesName(left)));
-    if (hits.length > 0 || query === "") this.#show(hits);
+    const query = this.#search?.query ?? this.#field.value;
+    const isInText = this.#search?.hasSlash ?? false;
+    const hits = filterReplies(this.#suggestedFirst(), query, isInText);
+    const isEmpty = query.slice(startsWithSlash(query) ? 1 : 0).trim() === "";
+    if (hits.length > 0 || (isEmpty && !isInText)) this.#show(hits);
+    else if (isInText) this.#list.show([]); // Enter sends
     else if (this.#search) this.#list.show([{ key: "close", label: t("replies.no_match") }]); // Enter must not send
     else this.#hide(); // ordinary text, not a search
   }
@@ -239,7 +233,7 @@ export class ReplyPicker {
     this.#dropStaleSearch();
     const search = this.#search;
     this.#hide();
-    if (SLASH.test(this.#field.value)) this.#setText("");
+    if (startsWithSlash(this.#field.value)) this.#setText("");
     if (!search?.query) return;
     this.#setText(search.before + search.after);
     this.#field.setSelectionRange(search.before.length, search.before.length);
@@ -247,7 +241,6 @@ export class ReplyPicker {
 
   /** @param {KeyboardEvent} event */
   #onKey(event) {
-    if (this.#isComposing(event)) return;
     if (event.key === "Enter" && this.#isSearching && this.#saved.key !== null && this.#saved.state !== "loaded") {
       this.#isEnterPending = true;
       event.preventDefault();

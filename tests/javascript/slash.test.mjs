@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import {
+  filterReplies,
+  findSlash,
+  isReplySearch,
+  startsWithSlash,
+} from "../../zmqchat/pages/desk/writing/slash.js";
+
+const REPLIES = [
+  { name: "terms", titles: {}, texts: { en: "No refund without a receipt." } },
+  { name: "refund", titles: { ar: "استرداد" }, texts: { en: "It is on its way." } },
+  { name: "发票", titles: {}, texts: { zh: "请提供抬头和税号。" } },
+  { name: "微信", titles: {}, texts: { zh: "请扫码。" } },
+  { name: "14 days", titles: {}, texts: { en: "You have two weeks." } },
+];
+
+// The text, the picker's search in it, and whether the guard holds it back.
+const EXAMPLES = [
+  ["/unknown words", "/unknown words", true],
+  ["／发票", "／发票", true],
+  ["、发票", "、发票", true],
+  ["/no/refund", "/no/refund", true],
+  ["/etc/hosts", "/etc/hosts", false],
+  ["／ｅｔｃ／ｈｏｓｔｓ", "／ｅｔｃ／ｈｏｓｔｓ", false],
+  ["Yes. /ref", "/ref", true],
+  ["Yes. /ref \n", null, true],
+  ["Yes,/ref", "/ref", true],
+  ["Yes!/14", "/14", true],
+  ["Ｙｅｓ！／１４", "／１４", true],
+  ["Yes. /", "/", true],
+  ["您好，/发票", "/发票", true],
+  ["订单123。／发", "／发", true],
+  ["😀　/天，/发票", "/发票", true],
+  ["见https://shop.example，/发票", "/发票", true],
+  ["مرحبا،/استرداد", "/استرداد", true],
+  ["نعم؟/١٤", "/١٤", true],
+  ["5 /month", "/month", false],
+  ["Keep the /receipt", "/receipt", false],
+  ["Yes. /ref is a word", null, false],
+  ["支付宝/微信", null, false],
+  ["支付宝／微信", null, false],
+  ["支付宝、微信", null, false],
+  ["exchange/refund", null, false],
+  ["exchange / refund", null, false],
+  ["1/14 ١/١٤", null, false],
+  ["Dear Mr./Ms", null, false],
+  ["https://shop.example/refund", null, false],
+  ["https://shop.example/?/refund", null, false],
+];
+
+test("the picker and the guard find the same search", () => {
+  for (const [text, search, isHeld] of EXAMPLES) {
+    const slash = startsWithSlash(text) ? 0 : findSlash(text);
+    assert.equal(slash < 0 ? null : text.slice(slash), search, text);
+    assert.equal(isReplySearch(text, REPLIES), isHeld, text);
+  }
+});
+
+test("names come first, and only they count within a text", () => {
+  const find = (isInText) => filterReplies(REPLIES, "／ref", isInText).map(({ name }) => name);
+  assert.deepEqual([find(false), find(true)], [["refund", "terms"], ["refund"]]);
+});
