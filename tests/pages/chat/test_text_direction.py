@@ -54,13 +54,20 @@ MEASURE = """async ([text, parts, html, plain]) => {
 
 @pytest.mark.parametrize("language", ["en", "ar"])
 def test_words_and_numbers_are_in_order_everywhere(windows, urls, language):
-    page = windows.customer(f"{urls[0]}/?lang={language}").page
+    page = windows.page(f"{urls[0]}/?lang={language}")
     page.locator("#name").wait_for()
     for place, source in PLACES.items():
         for text, parts in TEXTS.items():
             values = [text, parts[::-1], directed_html(text), directed_text(text)]
             shown = page.evaluate(MEASURE.replace("PLACE", source), values)
             assert shown == parts, f"{json.dumps(text)} in a {place}"
+    # A refusal's English cause follows its translated sentence, and keeps its own order.
+    sentence = {"en": "valid", "ar": "صالحة"}[language]
+    cause = ["expected", "got", "'"]
+    parts = [sentence, *cause, "!"] if language == "en" else [*cause, "!", sentence]
+    text = "invalid argument: expected yes, got 'ربما غدا أو بعد غد'!"
+    source = "make('p', '', (await load('net/failures')).describeErrorCode('bad_argument', text))"
+    assert page.evaluate(MEASURE.replace("PLACE", source), [text, parts[::-1], "", ""]) == parts
 
 
 IS_ON_THE_RIGHT = """(link) => {

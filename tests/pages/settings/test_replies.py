@@ -14,6 +14,15 @@ from tests.support.browser.traffic import route_once
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+PROBLEM_IN_CHINESE = """async () => {
+  const load = (name) => import(`/pages/${name}.js`);
+  await (await load("ui/i18n")).chooseLanguage("zh");
+  const problem = { path: "size", reason: "invalid", message: "look: size: expected a number" };
+  const { Refused } = await load("client/rest");
+  const error = new Refused("", "invalid_setting", { problems: [problem] });
+  return (await load("settings/problems")).describeProblem(error);
+}"""
+
 
 def stored(page, name):
     replies = page.evaluate("fetch('/api/replies').then((answer) => answer.json())")["data"]
@@ -142,6 +151,7 @@ def test_a_spreadsheet_is_checked_and_imported_on_a_phone(windows, staff):
     is_accessible(page)
     click(page, "All texts")
     expect(page.get_by_role("button", name="Sizes")).to_be_focused()
+    assert page.evaluate(PROBLEM_IN_CHINESE) == "无法保存此值。 look: size: expected a number"
 
 
 def test_a_question_to_tap_is_linked_to_an_article(windows, staff):

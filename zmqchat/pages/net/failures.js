@@ -1,12 +1,13 @@
 /**
- * User-facing error messages. The server's texts are meant for operators and are only a fallback.
+ * User-facing error messages. The server's English text is shown if no translation names the cause.
  */
 
 import { OutcomeUnknown, refusedRepeats } from "./changes.js";
 import { isProxyRefusal, ProxyRefused, RateLimited, Refused, QueryTimeout, Unreachable } from "../client/rest.js";
-import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i18n.js";
+import { isRightToLeft } from "../ui/dom.js";
+import { t, translateIfKnown } from "../ui/i18n.js";
 
-const BAD_ARGUMENT = "bad_argument";
+const VAGUE_CODES = ["bad_argument", "invalid_setting"]; // only the server's text names the cause
 
 /**
  * The text for each `reason`. A field's name cannot choose one: `to` is a date or an address.
@@ -38,7 +39,7 @@ export function describeError(error) {
   if (!(error instanceof Refused)) throw error;
   if (isProxyRefusal(error)) return describeProxyRefusal(error);
   const key = error.reason && REASON_TEXTS[error.reason];
-  return (key && translateIfKnown(key)) || describeErrorCode(error.code, error.message, error.field);
+  return (key && translateIfKnown(key)) || describeErrorCode(error.code, error.message);
 }
 
 /** @param {Refused} error */
@@ -51,13 +52,22 @@ function describeProxyRefusal(error) {
 /**
  * @param {string} code
  * @param {string} text the server's error text
- * @param {string | null} [field] the invalid argument
  */
-export function describeErrorCode(code, text, field) {
+export function describeErrorCode(code, text) {
   const message = translateIfKnown(`refused.${code}`);
-  if (code !== BAD_ARGUMENT || message === null) return message ?? text;
-  const detail = currentLanguage() === DEFAULT_LANGUAGE ? text : field; // the server writes English
-  return detail ? `${message}: ${detail}` : message;
+  if (message === null) return markEnglish(text);
+  // The server's text begins with the English for `message`.
+  const cause = VAGUE_CODES.includes(code) && text?.replace(/^invalid (argument|setting)(: |$)/, "");
+  if (!cause) return message;
+  return `${message}${/\p{P}$/u.test(message) ? "" : ":"} ${markEnglish(cause)}`;
+}
+
+/**
+ * Make a server's text read from left to right, also if most of it is a quoted Arabic value.
+ * @param {string} text
+ */
+export function markEnglish(text) {
+  return text && isRightToLeft() ? `\u2066${text}\u2069` : text;
 }
 
 /**

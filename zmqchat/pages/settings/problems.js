@@ -1,10 +1,10 @@
 /** Describes rejected values, conflicting edits by two admins, and delivery test results. */
 
 import { codeBlock, panel, row } from "../shell/forms/parts.js";
-import { describeError } from "../net/failures.js";
+import { describeError, describeErrorCode } from "../net/failures.js";
 import { Refused } from "../client/rest.js";
 import { make } from "../ui/dom.js";
-import { currentLanguage, DEFAULT_LANGUAGE, t, translateIfKnown } from "../ui/i18n.js";
+import { t, translateIfKnown } from "../ui/i18n.js";
 import { formatTimeAgo } from "../shell/forms/formats.js";
 import { DAYS } from "./hours/week.js";
 
@@ -25,7 +25,7 @@ export function describeProblem(error, explanations = {}) {
     (problem.reason === "invalid" ? translateIfKnown(`invalid.${problem.path}`) : null) ??
     translateIfKnown(`invalid.${problem.reason}.${key}`) ??
     translateIfKnown(`invalid.${problem.reason === "invalid" ? key : problem.reason}`) ??
-    (currentLanguage() === DEFAULT_LANGUAGE ? String(problem.message) : t("refused.bad_argument"));
+    describeErrorCode("invalid_setting", problem.message);
   if (!problem.entry) return text;
   const invalidEntry = t("invalid.entry", { entry: problem.entry });
   return `${invalidEntry} ${text}`;

@@ -11,6 +11,7 @@
  * @property {{line: number, message: string}[]} problems
  */
 
+import { markEnglish } from "../../net/failures.js";
 import { openDialog } from "../../ui/dialog.js";
 import { make, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -73,9 +74,9 @@ export async function importReplies(mainLanguage) {
 
 /** @param {Report} report */
 function describe({ added, changed, unchanged, articles, warnings, problems }) {
-  if (problems.length > 0) return problems.slice(0, MAX_LISTED).map((problem) => make("p", "problem", t("csv.problem", problem)));
+  if (problems.length > 0) return problems.slice(0, MAX_LISTED).map(({ line, message }) => make("p", "problem", t("csv.problem", { line, message: markEnglish(message) })));
   const counts = { added: added.length, changed: changed.length, unchanged: unchanged.length, articles };
   const names = [...changed, ...added];
   const sample = [...names.slice(0, MAX_LISTED), ...(names.length > MAX_LISTED ? ["…"] : [])].join(" · ");
-  return [make("strong", "", t("csv.summary", counts)), hint(sample), ...warnings.map((text) => make("p", "reply-flag", text))];
+  return [make("strong", "", t("csv.summary", counts)), hint(sample), ...warnings.map((text) => make("p", "reply-flag", markEnglish(text)))];
 }
