@@ -103,7 +103,7 @@ def test_every_spacing_is_masked(number):
             assert mask_card_numbers(f"a {written}, b") == f"a •••• {number[-4:]}, b", written
 
 
-@pytest.mark.parametrize("zero", ["０", "٠", "۰", "०"])
+@pytest.mark.parametrize("zero", ["０", "٠", "۰", "०", "𝟎", "᥆"])
 def test_digits_of_other_scripts_are_masked(zero):
     script = {ord("0") + value: ord(zero) + value for value in range(10)}
     room = "12".translate(script)
@@ -166,6 +166,30 @@ def test_lists_of_sizes_stay():
 @pytest.mark.parametrize("kind", NEVER_MASKED)
 def test_other_numbers_stay(kind):
     assert masked_share(NEVER_MASKED[kind], 1000) == 0
+
+
+@pytest.mark.parametrize(
+    ("details", "masked"),
+    [
+        ("，12/29，123", "，••/••，•••"),
+        ("、１２／２９、１２３。", "、••／••、•••。"),
+        ("، ١٢/٢٩، ١٢٣", "، ••/••، •••"),
+        ("　ＣＶＶ：123です", "　ＣＶＶ：•••です"),
+        ("，有效期12/29，安全码123", "，有效期••/••，安全码•••"),
+        (" セキュリティコード：123です", " セキュリティコード：•••です"),
+        (" رمز الأمان ١٢٣ شكرا", " رمز الأمان ••• شكرا"),
+        ("，共123元", "，共123元"),
+    ],
+)
+def test_details_are_masked_between_the_signs_of_other_keyboards(details, masked):
+    assert mask_card_numbers(VISA + details) == f"•••• 1111{masked}"
+
+
+@pytest.mark.parametrize("before", ["", "4006381333931，" * 200])
+@pytest.mark.parametrize("separator", "／＿－．。٫−")
+def test_separators_of_other_keyboards_are_read(before, separator):
+    text = f"{before}卡号：{grouped(VISA, 4, separator)}！"
+    assert mask_card_numbers(text) == f"{before}卡号：•••• 1111！"
 
 
 def test_most_long_numbers_stay():

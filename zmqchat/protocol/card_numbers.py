@@ -14,6 +14,8 @@ import re
 from collections.abc import Iterator
 from typing import Final
 
+from zmqchat.protocol.signs import fold_signs
+
 MASK: Final = "•••• "  # not asterisks, which formatted text would interpret
 MAX_CHECKED_DIGITS = 2000  # in a text with more, every number in the shape of a card is masked
 _MAX_COMPARED_CHARS = 2000
@@ -36,8 +38,8 @@ _MIN_DIGITS, _MAX_DIGITS = min(_PREFIXES), max(_PREFIXES)
 _LUHN_DOUBLES = bytes.maketrans(b"0123456789", b"0246813579")
 
 _SPACES = r"\s\u00ad\u061c\u200b-\u200f\u202a-\u202e\u2060-\u2069\ufeff"  # also invisible marks
-_DASHES = r"\-_\u2010-\u2015\u2212\u30fc\ufe63\uff0d"
-_DOTS = r".\u00b7\u066b\u3002\u30fb\uff0e"
+_DASHES = r"\-_\u30fc"  # the patterns read folded text, which has no other dashes and dots
+_DOTS = r".\u00b7\u30fb"
 # Only single characters repeat possessively: Python before 3.11.5 mismatches such groups.
 _SPACE = f"[{_SPACES}]{{0,8}}+"
 _SEPARATORS = f"[{_SPACES}{_DASHES}{_DOTS}/+*]"
@@ -47,7 +49,7 @@ _GAP = f"(?:{_SEPARATORS}{{0,8}}+|{_SEPARATORS}{{0,8}}{_QUOTE_MARKS})"
 
 _MANY_DIGITS = re.compile(rf"\d(?:(?:%20|{_GAP})\d){{{_MIN_DIGITS - 1}}}")
 _TOO_MANY_DIGITS = re.compile(rf"(?:\D*+\d){{{MAX_CHECKED_DIGITS + 1}}}")
-_FOREIGN_DIGIT = re.compile(r"[^\D0-9]")
+_RARE_DIGIT = re.compile(r"[^\D0-9]")  # one that `fold_signs` leaves, such as a mathematical one
 _NUMBER = re.compile(r"\d+")
 
 _LATER_GROUPS = (
@@ -72,10 +74,11 @@ _EXPIRY = rf"{_MONTH} ?[/.-]? ?(?:20)?[2-4]\d"
 _TAIL = re.compile(rf"{_GAP}(?:{_EXPIRY}(?:{_GAP}\d{{3,4}})?|\d{{3}}(?:{_GAP}{_EXPIRY})?)(?!\d)")
 _ONE_DETAIL = re.compile(rf"{_GAP}(?:{_MONTH}[2-4]\d|\d{{1,3}})")
 _LONG_CVC = re.compile(rf"{_GAP}\d{{4}}(?!\d)")  # American Express
+_CVC_NAME = "cv[cvn]|cid|csc|security code|安全[码碼]|セキュリティー?コード|رمز ال[أا]مان"
 # An expiry date or a CVC that stands apart. A bare number counts only where no word follows it.
 _DETAIL = re.compile(
     rf"\D{{1,20}}({_MONTH} ?/ ?(?:20)?\d\d)(?![/.]?\d)"
-    r"|\D{0,20}(?:cv[cvn]|cid|csc|security code)2?\W{0,4}(\d{3,4})(?!\d)"
+    rf"|\D{{0,20}}(?:{_CVC_NAME})2?\W{{0,4}}(\d{{3,4}})(?!\d)"
     rf"|[\s,;|/-]{{1,3}}(\d{{3,4}})(?=[ .\r]{{0,3}}$| \d{{3,4}}$|\W{{1,3}}{_MONTH}/)",
     re.IGNORECASE | re.MULTILINE,
 )
@@ -102,11 +105,12 @@ def mask_card_numbers(text: str) -> str:
     >>> mask_card_numbers("Order 20240517, card 4111 1111 1111 1111 12/29 CVC 123")
     'Order 20240517, card •••• 1111 ••/•• CVC •••'
     """
+    folded = fold_signs(text)
     if len(text) > MAX_CHECKED_DIGITS and _TOO_MANY_DIGITS.match(text):
-        return _CARD_SHAPE.sub(lambda match: MASK + _last_four(match[0]), text)
-    if not _MANY_DIGITS.search(text):
+        return _mask_card_shapes(text, folded)
+    if not _MANY_DIGITS.search(folded):
         return text
-    plain = _normalize(text)
+    plain = _normalize(folded)
     spans = _join_overlaps(plain, sorted({*_find_card_grouping(plain), *_find_other(plain)}))
     parts, position = [], 0
     for index, (start, end) in enumerate(spans):
@@ -133,6 +137,14 @@ def is_same_text(first: str, second: str) -> bool:
     return first == mask_card_numbers(second) or mask_card_numbers(first) == second
 
 
+def _mask_card_shapes(text: str, folded: str) -> str:
+    parts, position = [], 0
+    for match in _CARD_SHAPE.finditer(folded):
+        parts += [text[position : match.start()], MASK, _last_four(text[slice(*match.span())])]
+        position = match.end()
+    return "".join(parts) + text[position:]
+
+
 def _last_four(number: str) -> str:
     return "".join(_NUMBER.findall(number[-200:]))[-4:]
 
@@ -140,8 +152,8 @@ def _last_four(number: str) -> str:
 def _normalize(text: str) -> str:
     """Return a text of the same length, with ASCII digits and without IBANs or shipment numbers."""
     if not text.isascii():
-        text = _FOREIGN_DIGIT.sub(lambda match: str(int(match[0])), text)
-    text = text.replace("%20", "   ").replace("\xa0", " ")
+        text = _RARE_DIGIT.sub(lambda match: str(int(match[0])), text)
+    text = text.replace("%20", "   ")
     chars = list(_SHIPMENT_NUMBER.sub(lambda match: "x" * len(match[0]), text))
     for start, end in _find_ibans(text):
         chars[start:end] = "x" * (end - start)
