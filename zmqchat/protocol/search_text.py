@@ -31,6 +31,14 @@ _NUMBER = re.compile("[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]")
 _SEPARATOR = re.compile("[^0-9]+")
 MIN_PHONE_DIGITS = 7  # minimum total number of digits for joining adjacent numbers
 
+# The scripts in which a word or a name can end without a space: Thai, Lao and those of East Asia.
+UNSPACED = "\u0e00-\u0eff\u3000-\ud7ff\U00020000-\U0003ffff"
+# Shorter parts stay together, or 5月1日 would find 1月5日.
+_BEFORE_SCRIPT_CHANGE = re.compile(
+    f"[{UNSPACED}]{{2}}(?=[0-9a-z]{{3}})|[0-9a-z]{{3}}(?=[{UNSPACED}]{{2}})"
+)
+_OPTIONAL_SPACE = re.compile(f"([{UNSPACED}]) +(?=[{UNSPACED}])")
+
 # Unicode normalization is quadratic in the number of unordered combining marks, and holds the GIL.
 # Text is therefore normalized in chunks, split before a non-combining character where possible.
 CHUNK = re.compile(r"(?s).{30,100}?(?=[\0-\x7f\u4e00-\u9fff])|.{1,100}")
@@ -50,6 +58,24 @@ def fold_letters(text: str) -> str:
     if text.isascii():
         return text.lower()
     return "".join(map(_fold_chunk, CHUNK.findall(text)))
+
+
+def separate_scripts(folded: str) -> str:
+    """Put a space between a word of an `UNSPACED` script and a number or a Latin word.
+
+    >>> separate_scripts("订单66321")
+    '订单 66321'
+    """
+    return _BEFORE_SCRIPT_CHANGE.sub(r"\g<0> ", folded)
+
+
+def drop_optional_spaces(folded: str) -> str:
+    """Remove the spaces within an `UNSPACED` script, as people do who type a name.
+
+    >>> drop_optional_spaces("鈴木 一郎 jr")
+    '鈴木一郎 jr'
+    """
+    return _OPTIONAL_SPACE.sub(r"\1", folded)
 
 
 def _fold_chunk(chunk: str) -> str:

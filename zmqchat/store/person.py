@@ -10,7 +10,7 @@ import msgspec
 
 from zmqchat.protocol.customer_profile import is_email
 from zmqchat.protocol.mentions import parse_mentions
-from zmqchat.protocol.search_text import fold, fold_letters
+from zmqchat.protocol.search_text import drop_optional_spaces, fold, fold_letters
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.audit_log import ENDED_BY
@@ -56,6 +56,7 @@ class Identifiers:
         numbers = {text for text in fields if sum(map(str.isdigit, text)) >= MIN_NUMBER_DIGITS}
         names = {name, self._display_name, edits.replaced_name, handle, handle.lstrip("@")} - {""}
         terms = {fold(text) for text in (*names, *emails, *numbers)}
+        terms |= set(map(drop_optional_spaces, terms))
         # An account name such as "shop:42" counts only as a whole, and so does an outside id.
         self._terms = terms | ({fold(address)} - {""})
         has_name = self._display_name != name

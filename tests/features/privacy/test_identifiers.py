@@ -37,6 +37,7 @@ def transactions(tmp_path: Path) -> Iterator[Transactions]:
         ),
         ("İpek Straße", ["ipek", "STRASSE", "ＩＰＥＫ ｓｔ"], ["ipeks", "street"]),
         ("王小明", ["王小", "王小明的订单"], ["王", "订单"]),
+        ("鈴木 一郎", ["鈴木一郎", "鈴木一", "鈴木一郎 交換"], ["鈴木二郎", "交換"]),
         ("Özlem Çelik", ["Frau Çelik", "çelik, özlem refund"], ["Frau Celika", "refund"]),
         ("e", ["e"], ["e mail", "refund"]),
     ],

@@ -1,5 +1,8 @@
 """The desk's matching: typed and pasted forms, names first, and unchanged default results."""
 
+import json
+from pathlib import Path
+
 import pytest
 
 from tests.features.search.plain_filter import TIMES, Conversation, Text, store_all
@@ -12,6 +15,7 @@ from zmqchat.features.search.terms import parse_query
 
 DEFAULT = "/api/conversation-search"
 WIDE = f"{DEFAULT}?matching=wide"
+EXAMPLES = Path(__file__).parents[2] / "protocol/typed_examples/search.json"
 # The name, the subject and the messages, oldest conversation first.
 SHOP = (
     ("ann tent", "Order 10482 damaged", "A hole", "Send a voucher"),
@@ -116,6 +120,26 @@ async def test_names_are_found_in_their_usual_spellings(tmp_path, db, monkeypatc
         await fill(here, [(name, "Order", "My tent") for name in names])
         assert {q: tuple(sorted(await find(here, q))) for q in expected} == expected
         assert await find(here, "mueller", path=DEFAULT) == [1]
+
+
+@pytest.mark.parametrize("few_rows", [1, 2000])
+async def test_scripts_without_spaces_need_none(tmp_path, db, monkeypatch, few_rows):
+    monkeypatch.setattr(scope, "FEW_ROWS", few_rows)
+    examples = json.loads(EXAMPLES.read_text(encoding="utf-8"))
+    names, texts = examples["names"], examples["texts"]
+    rows = [(one["text"], "Order", "My tent") for one in names]
+    rows += [("Ann", "Order", one["text"]) for one in texts]
+    async with two_teams(tmp_path, database=db.url) as here:
+        await fill(here, rows)
+        for number, example in enumerate(names + texts):
+            queries = [*example["hits"], *example["misses"]]
+            for more in ("", " order"):
+                found = [q for q in queries if number in await find(here, q + more)]
+                assert found == list(example["hits"])
+        assert await find(here, "鈴木一郎 订单66321") == []
+        assert await find(here, '"订单66321"') == []
+        assert await find(here, "鈴木一郎", path=DEFAULT) == []
+        assert await find(here, "订单66321", path=DEFAULT) == []
 
 
 @pytest.mark.parametrize("few_rows", [1, 2000])

@@ -114,6 +114,18 @@ def make_variant_test(word: str, letters: str) -> NameTest:
     return NameTest(condition, [candidates.where(has_letter)])
 
 
+def make_split_test(splits: list[tuple[str, str]], *, is_whole: bool) -> NameTest:
+    """Match a name in which one word ends with a split's first part, and one has the second."""
+    table, end = UserWordTable, "0" if is_whole else MAX_CHAR
+    has_parts = any_of(
+        [(table.word == first) & NAME_SOURCE.has_word(rest, rest + end) for first, rest in splits]
+    )
+    has_space = any_of([fn.INSTR(UserTable.display_name, one) > 0 for one in " \u00a0\u3000"])
+    names = table.select(_conversation_id(UserTable.name)).join(UserTable)
+    names = names.where(table.word.in_([first for first, _ in splits]), has_space, has_parts)
+    return NameTest(has_row(names.where(UserTable.name == ConversationTable.customer)), [names])
+
+
 def make_phone_test(digits: str) -> NameTest:
     """Also match within a number in the name or handle, which may begin with a country code."""
     word = UserWordTable.word

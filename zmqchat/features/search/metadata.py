@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 from zmqchat.features.search import customer_scopes, scope
 from zmqchat.features.search.customer_scopes import OWN_CHANNEL, NameTest
 from zmqchat.features.search.customers import strip_separators
-from zmqchat.features.search.name_variants import NameVariants
+from zmqchat.features.search.name_variants import NameVariants, list_splits
 from zmqchat.features.search.scope import all_of, has_id, has_row, read_ids_if_few
 from zmqchat.features.search.spellings import may_contain
 from zmqchat.features.search.terms import APOSTROPHES, SearchTerm
@@ -142,5 +142,7 @@ def _make_word_test(word: str, variants: NameVariants, *, is_whole: bool) -> Nam
     tests = [customer_scopes.make_name_test(form, is_whole=is_whole) for form in forms]
     if not is_whole:
         tests += [customer_scopes.make_variant_test(*variant) for variant in variants.find(word)]
+    if splits := list_splits(word):
+        tests.append(customer_scopes.make_split_test(splits, is_whole=is_whole))
     candidates = [query for test in tests for query in test.candidates]
     return NameTest(scope.any_of([test.condition for test in tests]), candidates)

@@ -3,6 +3,8 @@
 The index has Müller as ``muller``, and O'Brien as ``o'brien``. So ``mueller`` also tries ``muller``
 in names with an "ü", and ``obrien`` tries an apostrophe or a hyphen after each letter. In the other
 direction, ``müller`` also tries ``mueller``, and ``o'brien`` tries ``obrien``.
+
+It has 鈴木 一郎 as two words, so ``鈴木一郎`` also tries a space after each character.
 """
 
 from __future__ import annotations
@@ -16,18 +18,19 @@ from typing import NamedTuple
 from zmqchat.features.search.customers import strip_separators
 from zmqchat.features.search.terms import APOSTROPHES
 from zmqchat.features.search.word_index import MAX_CHAR
-from zmqchat.protocol.search_text import fold
+from zmqchat.protocol.search_text import UNSPACED, fold
 from zmqchat.store.db.dialects.base import Database
 
 MIN_CHARS = 3
 MAX_DIGRAPHS = 3  # per word; each doubles its variants
-MAX_FIRST_PART_CHARS = 10  # before an omitted apostrophe or hyphen
+MAX_FIRST_PART_CHARS = 10  # before an omitted apostrophe, hyphen or space
 
 _LETTERS = {"ae": "ä", "oe": "öø", "ue": "ü", "aa": "å"}
 _TO_DIGRAPHS = {ord(letter): pair for pair, letters in _LETTERS.items() for letter in letters}
 _DIGRAPH = re.compile("|".join(_LETTERS))
 _JOINERS = APOSTROPHES + "-"
 _JOINER = re.compile(f"[{_JOINERS}]")
+_OMITTED_SPACE = re.compile(f"(?<=[{UNSPACED}])(?=[{UNSPACED}])")
 
 
 class Variant(NamedTuple):
@@ -63,6 +66,16 @@ class NameVariants:
         bounds = [bound for word, _ in variants for bound in (word, word + MAX_CHAR)]
         (flags,) = self._database.execute_sql(f"SELECT {probes}", bounds).fetchall()
         return list(itertools.compress(variants, flags))
+
+
+def list_splits(word: str) -> list[tuple[str, str]]:
+    """Return the ways to read a folded word as two parts of a name.
+
+    >>> list_splits("王小明"), list_splits("ann")
+    ([('王', '小明'), ('王小', '明')], [])
+    """
+    gaps = _OMITTED_SPACE.finditer(word[: MAX_FIRST_PART_CHARS + 1])
+    return [(word[: gap.start()], word[gap.start() :]) for gap in gaps]
 
 
 def _list_variants(word: str, with_digraphs: str) -> Iterator[Variant]:

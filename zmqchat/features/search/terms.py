@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from zmqchat.features.search.query import ADDRESS, CONTROL, MAX_TEXT_CHARS, QUOTES
 from zmqchat.protocol.ngrams import MAX_CHARS, SHORT_TERM, SearchQuery, split_runs
-from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, fold_letters
+from zmqchat.protocol.search_text import MIN_PHONE_DIGITS, UNSPACED, fold_letters, separate_scripts
 
 MAX_PHONE_DIGITS = 12  # without the prefix
 MAX_PASTED_TERMS = 6  # in a query of more than `MAX_CHARS`; each can cost a search
@@ -27,7 +27,7 @@ _PHONE = re.compile(rf"(?<!\S)(?:tel:)?(?!{_DATE})\(?([+0][0-9 ()./\u2010-\u2015
 # Country codes have three digits, except for these of one or two (ITU-T E.164).
 _COUNTRY = "[17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|[2-9].."
 _PHONE_PREFIX = re.compile(rf"^(?:\+|00)(?:{_COUNTRY})0?|^0(?!0)")
-_WORD_CHAR = r"[^\W_\u0e00-\u0eff\u3000-\ud7ff]"  # of the scripts that end words with spaces
+_WORD_CHAR = rf"[^\W_{UNSPACED}]"  # of the scripts that end words with spaces
 
 
 class SearchTerm(NamedTuple):
@@ -110,8 +110,8 @@ def _parse_words(text: str) -> Iterator[SearchTerm]:
     for word in _PHONE.sub(_drop_phone_prefix, text).split():
         if SHORT_TERM.fullmatch(word):
             yield _make_term(word, re.escape(word))
-        elif split_runs(word):
-            yield _make_term(word)
+        elif runs := split_runs(separate_scripts(word)):
+            yield SearchTerm(word, SearchQuery(tuple(runs)))
 
 
 def _drop_phone_prefix(number: re.Match[str]) -> str:
@@ -120,5 +120,5 @@ def _drop_phone_prefix(number: re.Match[str]) -> str:
     return digits if count and MIN_PHONE_DIGITS <= len(digits) <= MAX_PHONE_DIGITS else number[0]
 
 
-def _make_term(text: str, *patterns: str) -> SearchTerm:
-    return SearchTerm(text, SearchQuery(tuple(split_runs(text)), tuple(map(re.compile, patterns))))
+def _make_term(text: str, pattern: str) -> SearchTerm:
+    return SearchTerm(text, SearchQuery(tuple(split_runs(text)), (re.compile(pattern),)))

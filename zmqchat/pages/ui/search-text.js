@@ -17,6 +17,10 @@ const REPLACEMENTS = new Map([
 ]);
 const PHONE_CANDIDATE = /[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]/g;
 const MIN_PHONE_DIGITS = 7;
+// The scripts in which a word or a name can end without a space.
+const UNSPACED = "[\u0e00-\u0eff\u3000-\ud7ff\u{20000}-\u{3ffff}]";
+const BEFORE_SCRIPT_CHANGE = new RegExp(`${UNSPACED}{2}(?=[0-9a-z]{3})|[0-9a-z]{3}(?=${UNSPACED}{2})`, "gu");
+const OPTIONAL_SPACE = new RegExp(`(${UNSPACED}) +(?=${UNSPACED})`, "gu");
 
 /**
  * @param {string} text
@@ -45,7 +49,7 @@ function compactPhone(number) {
  */
 export function tokenize(query) {
   const folded = foldLetters(query);
-  const words = folded.match(/[\p{L}\p{M}\p{N}\p{So}]+/gu) ?? [];
+  const words = folded.replace(BEFORE_SCRIPT_CHANGE, "$& ").match(/[\p{L}\p{M}\p{N}\p{So}]+/gu) ?? [];
   // Without a longer word, as in "3.5" or "C++", the punctuation counts.
   const isLiteral = words.every((word) => /^\w$/.test(word)) && /[a-z0-9\p{Sc}]/u.test(folded);
   return [...new Set(isLiteral ? folded.match(/\S+/g) : words)];
@@ -57,7 +61,10 @@ export function tokenize(query) {
  */
 export function makeMatcher(query) {
   const words = tokenize(query);
-  return (...texts) => texts.map(fold).some((text) => words.every((word) => text.includes(word)));
+  return (...texts) =>
+    texts
+      .map((text) => fold(text).replace(OPTIONAL_SPACE, "$1"))
+      .some((text) => words.every((word) => text.includes(word)));
 }
 
 /**
@@ -79,6 +86,9 @@ export function matchRanges(text, query) {
   for (const { 0: number, index = 0 } of letters.matchAll(PHONE_CANDIDATE)) {
     if (compactPhone(number) === number) continue;
     for (const { index: offset = 0 } of number.matchAll(/[^0-9]/g)) separators.add(index + offset);
+  }
+  for (const { 0: gap, 1: before, index = 0 } of letters.matchAll(OPTIONAL_SPACE)) {
+    for (let offset = before.length; offset < gap.length; offset++) separators.add(index + offset);
   }
   const searchable = units.filter((_, index) => !separators.has(index));
   const folded = searchable.map(({ unit }) => unit).join("");
