@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import datetime
+import json
+from pathlib import Path
 
 import pytest
 
-from zmqchat.config.opening_hours import open_periods, parse_shifts
+from zmqchat.config.opening_hours import normalize_hours, open_periods, parse_shifts
 from zmqchat.config.sections.support import Hours
 
 OFFICE = ["9:00-17:00"] * 5 + ["", ""]
@@ -83,12 +85,18 @@ def test_invalid_shift_is_rejected(text: str) -> None:
         ("9.30 – 17.30", "9:30-17:30"),
         ("9h-12h30; 14h-18h", "9:00-12:30, 14:00-18:00"),
         ("9 to 12 and 13 to 17", "9:00-12:00, 13:00-17:00"),
-        ("９：００－１７：００", "9:00-17:00"),
+        ("9㏂-5㏘", "9:00-17:00"),
         ("Closed", "closed"),
     ],
 )
 def test_alternative_shift_spellings(text: str, meaning: str) -> None:
     assert parse_shifts(text) == parse_shifts(meaning) is not None
+
+
+def test_the_digits_and_signs_of_any_keyboard_are_read() -> None:
+    file = Path(__file__).parents[1] / "protocol/typed_examples/hours.json"
+    examples = json.loads(file.read_text(encoding="utf-8"))
+    assert {typed: normalize_hours(typed) for typed in examples} == examples
 
 
 def test_weekdays_is_default_for_monday_to_friday() -> None:

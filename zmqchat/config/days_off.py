@@ -7,10 +7,13 @@ import re
 import unicodedata
 from collections.abc import Iterable
 
+from zmqchat.protocol.signs import fold_signs
+
 MAX_RANGE_DAYS = 366
 
 _LEAP_YEAR = 2000  # used to compute with yearly dates
-_SEPARATOR = re.compile(r"\.\.(?!\.)|[–—]| - | to | until |(?<=-\d\d)/(?=\d{4}-)")
+_RANGE_DASH = re.compile("[–—]")  # folding would make it the hyphen within a date
+_SEPARATOR = re.compile(r"\.\.(?!\.)| - | to | until |(?<=-\d\d)/(?=\d{4}-)")
 _DAY_PATTERNS = (
     re.compile(r"(?P<year>\d{4})[-./](?P<month>\d\d?)[-./](?P<day>\d\d?)"),
     re.compile(r"(?P<day>\d\d?)\. ?(?P<month>\d\d?)\. ?(?P<year>\d{4})?"),
@@ -26,7 +29,9 @@ def normalize_days_off(text: str) -> str:
     ('2026-12-24..2027-01-02', '05-01')
     """
     days = []
-    for part in _SEPARATOR.split(unicodedata.normalize("NFKC", text)):
+    # Existing configurations may have forms that only NFKC reads, such as ‥ for two dots.
+    ends = _RANGE_DASH.split(unicodedata.normalize("NFKC", text))
+    for part in (one for end in ends for one in _SEPARATOR.split(fold_signs(end))):
         match = next(filter(None, (day.fullmatch(part.strip()) for day in _DAY_PATTERNS)), None)
         if match is None:
             return text

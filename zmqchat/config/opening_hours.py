@@ -15,6 +15,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
 
 from zmqchat.config.days_off import expand_days_off
+from zmqchat.protocol.signs import fold_signs
 
 _DAY_MINUTES = 24 * 60
 LOOKAHEAD_DAYS = 15  # periods are listed for this long, and then up to the next open day
@@ -22,7 +23,7 @@ MAX_LOOKAHEAD_DAYS = 500
 
 # 9:00-17:00, 9.30 – 17.30, 9am-5pm, 9 to 17
 _TIME = r"(\d{1,2})(?:[:.h]([0-5]\d)|h)?\s*([ap])?\.?(?:m\.?)?"
-_SHIFT = re.compile(rf"{_TIME}\s*(?:[-–—]|to|until)\s*{_TIME}")
+_SHIFT = re.compile(rf"{_TIME}\s*(?:-|to|until)\s*{_TIME}")
 
 
 class Shift(NamedTuple):
@@ -34,7 +35,8 @@ class Shift(NamedTuple):
 
 def parse_shifts(text: str) -> list[Shift] | None:
     """Parse shifts such as ``9:00-12:30, 13:30-17:00`` or ``closed``; return None if invalid."""
-    text = unicodedata.normalize("NFKC", text).strip().lower()
+    # Existing configurations may have forms that only NFKC reads, such as ㏂.
+    text = fold_signs(unicodedata.normalize("NFKC", text)).strip().lower()
     if text in ("", "closed"):
         return []
     shifts = []

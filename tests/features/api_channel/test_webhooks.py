@@ -16,7 +16,7 @@ from zmqchat.outbound.http import HttpResponse
 
 async def test_answers_fit_the_declared_capabilities(tmp_path):
     declared = {"max_text": "100", "max_buttons": "2", "file_types": "image/*, application/pdf"}
-    async with bridged(tmp_path, declared | {"window_hours": "24", "quota": "9"}) as shop:
+    async with bridged(tmp_path, declared | {"window_hours": "２４", "quota": "٩"}) as shop:
         ann, sentence = await shop.question(), "word " * 15 + "end."
         can = (await shop.delivery(ann))["channel"]["capabilities"]
         assert (can["windowS"], can["quota"], can["edits"]) == (86_400, 9, False)

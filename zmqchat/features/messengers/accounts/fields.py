@@ -11,6 +11,7 @@ from typing import NamedTuple
 from zmqchat.config import Config, formats
 from zmqchat.config.sections.messengers import MAX_VALUE_CHARS, VALUE, parse_secrets
 from zmqchat.features.messengers.interface.kinds import MessengerKind, SetupField
+from zmqchat.protocol.signs import fold_signs
 from zmqchat.settings.editing import INTERNAL_ADDRESS_MESSAGE, is_internal
 from zmqchat.settings.sections import Card
 
@@ -33,7 +34,7 @@ def generate(field: SetupField) -> str:
 
 def extract_value(field: SetupField, pasted: str) -> str:
     """Drop the text around a value, if exactly one long word has the field's format."""
-    text = pasted.strip()
+    text = (fold_signs(pasted) if field.type == "number" else pasted).strip()
     if not field.pattern or re.fullmatch(field.pattern, text, re.ASCII):
         return text
     words = {word for word in text.split() if len(word) >= _MIN_EXTRACTED_CHARS}

@@ -9,9 +9,9 @@
  * @typedef {{minutes: number, isAmbiguous: boolean, is24Hour: boolean}} Time
  */
 
-import { currentLocale } from "../../ui/i18n.js";
+import { foldSigns } from "../../ui/signs.js";
 
-export const RANGE_SEPARATOR = /\s*(?:[-–—]|to|until)\s*/i;
+const RANGE_SEPARATOR = /\s*(?:-|to|until)\s*/i;
 const TIME_PATTERN = /^(\d\d?)(?:[:.h]?([0-5]\d)|h)?\s*(?:([ap])\.?(?:m\.?)?)?$/;
 const HOUR = 60;
 const NOON = 12 * HOUR;
@@ -27,7 +27,7 @@ export function parseDay(text) {
   /** @type {Period[]} */
   const breaks = [];
   let isMerged = false;
-  for (const periodText of text.split(/[,;&]|\band\b/)) {
+  for (const periodText of foldSigns(text).split(/[,;&]|\band\b/)) {
     const period = parsePeriod(periodText, periods[0]);
     if (period === null) return { hours: text, breaks: [], isMerged: false, isOvernight: false };
     const [start, end] = period;
@@ -53,9 +53,10 @@ export function parseDay(text) {
 /**
  * Format a time with the user's 12-hour or 24-hour clock, in a form that `parseDay` accepts.
  * @param {number} minutes
+ * @param {string | undefined} locale
  */
-export function formatTime(minutes) {
-  const clock = new Intl.DateTimeFormat(currentLocale(), { hour: "numeric" });
+export function formatTime(minutes, locale) {
+  const clock = new Intl.DateTimeFormat(locale, { hour: "numeric" });
   if (!clock.resolvedOptions().hour12) return format24Hour(minutes).padStart(5, "0");
   const time = format24Hour(minutes % NOON).replace(/^0/, "12");
   return `${time} ${minutes % DAY < NOON ? "AM" : "PM"}`;
@@ -64,11 +65,20 @@ export function formatTime(minutes) {
 /**
  * Return the two times of a stored period for display. Incomplete input stays as typed.
  * @param {string} text
+ * @param {string | undefined} locale
  */
-export function toDisplayTimes(text) {
-  const texts = text.trim().split(RANGE_SEPARATOR);
+export function toDisplayTimes(text, locale) {
+  const typed = text.trim();
+  const texts = foldSigns(typed).split(RANGE_SEPARATOR);
   const times = texts.flatMap((timeText) => parseTime(timeText) ?? []);
-  return times.length === 2 ? times.map(({ minutes }) => formatTime(minutes)) : texts;
+  if (times.length === 2) return times.map(({ minutes }) => formatTime(minutes, locale));
+  const dash = RANGE_SEPARATOR.exec(foldSigns(typed));
+  return dash ? [typed.slice(0, dash.index), typed.slice(dash.index + dash[0].length)] : [typed];
+}
+
+/** @param {string} text */
+export function isRange(text) {
+  return RANGE_SEPARATOR.test(foldSigns(text));
 }
 
 /** @param {number} minutes */
@@ -83,7 +93,7 @@ function format24Hour(minutes) {
  * @returns {Period | null}
  */
 function parsePeriod(text, earliest) {
-  const [from, to, ...extra] = text.normalize("NFKC").trim().split(RANGE_SEPARATOR).map(parseTime);
+  const [from, to, ...extra] = text.trim().split(RANGE_SEPARATOR).map(parseTime);
   if (!from || !to || extra.length > 0 || from.minutes === DAY) return null;
   if (from.is24Hour && from.minutes > NOON && to.is24Hour) to.isAmbiguous = false; // 20:00-10:00
   const start = from.minutes + (startsAfterNoon(from, to, earliest) ? NOON : 0);

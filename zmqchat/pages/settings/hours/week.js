@@ -7,8 +7,8 @@
 import { input, notifyChange, switchControl, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
 import { button, iconButton, liveRegion, setAriaLabel } from "../../shell/forms/parts.js";
 import { make, setText } from "../../ui/dom.js";
-import { t } from "../../ui/i18n.js";
-import { formatTime, parseDay, RANGE_SEPARATOR, toDisplayTimes } from "./shop-times.js";
+import { currentLocale, t } from "../../ui/i18n.js";
+import { formatTime, isRange, parseDay, toDisplayTimes } from "./shop-times.js";
 
 /** The setting path of each day's hours. */
 export const DAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"].map((day) => `hours.${day}`);
@@ -70,13 +70,13 @@ export function shiftControl() {
     get() {
       const times = inputs.map((field) => field.value.trim());
       return (
-        times.find((time) => RANGE_SEPARATOR.test(time)) ??
+        times.find(isRange) ??
         (times.some(Boolean) ? times.join("-") : "")
       );
     },
     /** @param {string} shift */
     set(shift) {
-      const times = toDisplayTimes(shift);
+      const times = toDisplayTimes(shift, currentLocale());
       inputs.forEach((field, index) => {
         if (field.value !== times[index]) field.value = times[index] ?? "";
       });
@@ -176,7 +176,8 @@ export function dayControl(name, inherited, suggest) {
  */
 export function explainDay({ breaks, isMerged, isOvernight }) {
   const notes = breaks.map(([start, end]) => {
-    return t("hours.break_added", { start: formatTime(start), end: formatTime(end) });
+    const locale = currentLocale();
+    return t("hours.break_added", { start: formatTime(start, locale), end: formatTime(end, locale) });
   });
   if (isMerged) notes.push(t("hours.merged"));
   if (isOvernight) notes.push(t("hours.overnight"));
