@@ -101,7 +101,9 @@ async def test_password_and_link_need_the_factor(tmp_path):
 
         challenge = await first_step(here)
         assert error_of(await answer(here, SECOND, challenge, code=app_code(setup, 99))) == FAILED
-        done = await answer(here, SECOND, challenge, code=" ".join(app_code(setup, 100)))
+        keyboards = zip("0٠۰０٠٠", app_code(setup, 100), strict=True)
+        typed = " ".join(chr(ord(zero) + int(digit)) for zero, digit in keyboards)
+        done = await answer(here, SECOND, challenge, code=typed)
         data_of(await post(here, "me", None, Person("anna", {"Cookie": cookie_of(done)})))
         assert error_of(await answer(here, SECOND, challenge, code=codes[0])) == INVALID
 

@@ -9,7 +9,6 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import secrets
-import unicodedata
 from collections.abc import Callable, Iterator
 from typing import Annotated
 
@@ -19,6 +18,7 @@ from tornado.httputil import HTTPServerRequest
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.errors import ErrorCode, Limited, Refused
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.signs import fold_signs
 from zmqchat.protocol.tokens import BadToken, Purpose, Tokens, UserToken
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.accounts import accounts, factors
@@ -53,8 +53,8 @@ class FactorAnswer(msgspec.Struct):
     passkey: WebAuthnJson | None = None
 
     def __post_init__(self) -> None:
-        """Accept spaces and full-width digits."""
-        self.code = "".join(unicodedata.normalize("NFKC", self.code).split())
+        """Accept spaces and the digits of other keyboards."""
+        self.code = "".join(fold_signs(self.code).split())
 
 
 class FactorRequired(Refused):
