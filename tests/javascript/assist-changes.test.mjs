@@ -49,5 +49,6 @@ test("a second summary keeps the warnings of the first while its text stays", ()
 
 test("numbers and links are found literally", () => {
   assert.deepEqual(findRanges("30 13 3", "3"), [[6, 7]]);
+  assert.deepEqual(findRanges("٣٠ ١٣ ٣", "٣"), [[6, 7]]);
   assert.deepEqual(findRanges("a.example/?(", "a.example/?("), [[0, 12]]);
 });

@@ -7,7 +7,7 @@ import pytest
 from tests.features.persons.customers import customers
 from tests.features.proposals.conversations import ANSWERS, CHINESE_ANSWERS, make_up, store_all
 from tests.store.stores import draft, opened
-from zmqchat.features.proposals import answers, history, messages
+from zmqchat.features.proposals import answers, history, messages, personal_text
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import customer_profile
@@ -52,6 +52,11 @@ async def test_one_person_as_several_guests(db, clue):
             elif clue == "question":
                 await store_all(store, [draft(one, "我的订单48213呢")])
         assert await proposed(store) == []
+
+
+@pytest.mark.parametrize("number", ["Ａ－４８２１", "٤٨٢١٣"])
+def test_numbers_of_other_keyboards_are_masked(number):
+    assert personal_text.mask(f"订单{number}，３天到") == "订单{?}，３天到"
 
 
 async def test_data_that_every_recipient_shares(db):

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 
 from zmqchat.protocol.formatted_text import MARK
+from zmqchat.protocol.signs import fold_signs
 
 MAX_FINDINGS = 50
 
@@ -27,8 +27,9 @@ _AFTER_LINK = f".,;:!?)'*_`~|»«“”…،؟।{MARK}"
 _LINK_PARTS = re.compile(r"(?:https?://|mailto:)?(?:www\.)?([^/?#]*)(.*)", re.IGNORECASE)
 
 _LIST_MARKER = re.compile(r"^ *\d[.)] ", re.MULTILINE)
+# This reads the text as typed: folding would join a list such as 38、39 to one number.
 _NUMBER = re.compile(r"\d+(?:[.,\u066b\uff0e]\d+|[ '\u2019\u066c\u00a0\u202f]\d{3}(?!\d))*")
-_AMOUNT = re.compile(r"([1-9]\d{0,2}(?:,\d\d)*(?:\D\d{3})+|\d+)(?:[.,\u066b\uff0e](\d+))?")
+_AMOUNT = re.compile(r"([1-9]\d{0,2}(?:,\d\d)*(?:\D\d{3})+|\d+)(?:[.,](\d+))?")
 
 
 def find_unsupported(text: str, source: str, untrusted: str = "") -> list[str]:
@@ -62,7 +63,7 @@ def _find_numbers(text: str) -> list[str]:
 
 def _values(number: str) -> set[str]:
     """Return the value of an amount, or those of the parts of a date or a version."""
-    number = "".join(str(unicodedata.decimal(one, one)) for one in number)
+    number = fold_signs(number)
     if (amount := _AMOUNT.fullmatch(number)) is None:
         return {part.lstrip("0") for part in re.split(r"\D", number)}
     whole, fraction = re.sub(r"\D", "", amount[1]).lstrip("0"), (amount[2] or "").rstrip("0")

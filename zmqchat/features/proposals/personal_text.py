@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+from zmqchat.protocol.signs import fold_signs
+
 GAP = "{?}"
 
 _HAN = "[\u3400-\u9fff]"
@@ -43,9 +45,11 @@ def find_identifiers(text: str) -> list[str]:
     >>> find_identifiers("Order A-4821 of 3 May, 订单48213号, ann@example.com.")
     ['A-4821', '48213', 'ann@example.com']
     """
-    if not _IDENTIFYING.search(text):
+    folded = fold_signs(text)
+    if not _IDENTIFYING.search(folded):
         return []
-    return list(filter(_IDENTIFYING.search, _ASCII_RUN.findall(text)))
+    runs = _ASCII_RUN.finditer(folded)
+    return [text[run.start() : run.end()] for run in runs if _IDENTIFYING.search(run[0])]
 
 
 def find_introductions(text: str) -> list[str]:

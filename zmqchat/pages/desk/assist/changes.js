@@ -16,6 +16,8 @@
  * @typedef {ModelOutput & {kind: "draft" | "translation", before: Answer}} Change
  */
 
+import { foldSigns } from "../../ui/signs.js";
+
 /** @param {Answer} answer */
 export function getChange({ origin }) {
   return /** @type {Change | undefined} */ (origin?.change);
@@ -123,8 +125,8 @@ export function listUnsupported(output, text) {
  * @param {string} item
  */
 export function findRanges(text, item) {
-  const pattern = new RegExp(`(^|\\D)${item.replace(/\W/g, "\\$&")}(?!\\d)`, "g");
-  return [...text.matchAll(pattern)].map((match) => [
+  const pattern = new RegExp(`(^|\\D)${foldSigns(item).replace(/\W/g, "\\$&")}(?!\\d)`, "g");
+  return [...foldSigns(text).matchAll(pattern)].map((match) => [
     match.index + match[1].length,
     match.index + match[0].length,
   ]);
