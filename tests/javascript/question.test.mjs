@@ -9,5 +9,8 @@ const { questions, others, words } = JSON.parse(
 );
 
 test("a question has a mark or a question word", () => {
-  assert.deepEqual([...questions, ...others, ...words].filter(isQuestion), [...questions, ...words]);
+  assert.deepEqual([...questions, ...others, ...words].filter(isQuestion), [
+    ...questions,
+    ...words,
+  ]);
 });
