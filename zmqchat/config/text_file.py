@@ -42,13 +42,17 @@ def decode(data: bytes, errors: str = "strict") -> str:
         raise ValueError(f"line {line} is not {encoding.upper()}; save the file as UTF-8") from None
 
 
+def has_bom(data: bytes) -> bool:
+    return data.startswith(tuple(bom for bom, _ in _BOMS))
+
+
 def strip_secret(data: bytes) -> bytes:
     """Return a secret without the white space and byte-order mark that editors add.
 
     A secret may also be random bytes that happen to start with a BOM. It is therefore treated as
     text only if the rest decodes to printable Latin characters.
     """
-    if data.startswith(tuple(bom for bom, _ in _BOMS)):
+    if has_bom(data):
         try:
             text = decode(data).strip()
         except ValueError:

@@ -67,6 +67,23 @@ def test_translated_headings_change_no_file_that_is_readable_without_them():
     assert warnings == ["the column '公開' is ignored; to import it, name it 'public'"]
 
 
+@pytest.mark.parametrize(
+    ("saved_as", "language", "encoding", "text", "is_doubtful"),
+    [
+        ("gbk", "zh-cn", None, "图片", True),
+        ("gbk", "en", None, "ͼƬ", True),
+        ("gbk", "en", "gbk", "图片", False),
+        ("utf-8", "zh-cn", None, "图片", False),
+        ("utf-8", "zh-cn", "gbk", "图片", False),
+    ],
+)
+def test_a_code_page_that_is_valid_utf_8(saved_as, language, encoding, text, is_doubtful):
+    warnings = []
+    (row,) = read_rows("title,text\na,图片".encode(saved_as), language, encoding, warnings)
+    assert row.cells["text", ""] == text
+    assert ["图片" in one for one in warnings] == [True] * is_doubtful
+
+
 def test_headings_and_warnings():
     warnings = []
     data = "ID,No.,Title (pt-BR),text_de,English,zh,fr title\n1,2,a,b,c,退货,d".encode("gbk")

@@ -16,6 +16,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.replies.csv_words import translate_words
 from zmqchat.features.replies.language_names import parse_language
 from zmqchat.i18n.catalogues import find_language, matching_tags
+from zmqchat.protocol.codec_choice import UTF_8, choose_codec, describe_doubt
 from zmqchat.protocol.search_text import fold_letters
 
 MAX_CSV_BYTES = 4 * 1024 * 1024
@@ -139,14 +140,7 @@ def _error(detail: str) -> Refused:
 def _decode(data: bytes, language: str, encoding: str | None, warnings: list[str]) -> str:
     if data.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
         raise _error(f"the file is a workbook or an archive; {_SAVE_AS}")
-    if encoding:
-        text = _decode_as(data, encoding)
-    else:
-        try:
-            text = text_file.decode(data)
-        except ValueError as error:
-            if not (text := _guess_code_page(data, language, warnings)):
-                raise _error(str(error)) from None
+    text = _decode_as(data, encoding) if encoding else _decode_unlabelled(data, language, warnings)
     if "\0" in text:
         raise _error(f"the file is not text in a known encoding; {_SAVE_AS}")
     return text
@@ -154,15 +148,29 @@ def _decode(data: bytes, language: str, encoding: str | None, warnings: list[str
 
 def _decode_as(data: bytes, encoding: str) -> str:
     with contextlib.suppress(LookupError, ValueError):
-        if _ENCODINGS.fullmatch(codecs.lookup(encoding[:40]).name):
-            return data.decode(encoding)
+        if _ENCODINGS.fullmatch(codec := codecs.lookup(encoding[:40]).name):
+            return data.decode(codec if codec.startswith("utf") else choose_codec(data, codec))
     raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}")
 
 
-def _guess_code_page(data: bytes, language: str, warnings: list[str]) -> str:
-    """Decode with the code page of ``language``; return "" if the result is implausible."""
+def _decode_unlabelled(data: bytes, language: str, warnings: list[str]) -> str:
+    """The code page of ``language`` serves as the label."""
     by_tag = {tag: page for page, tags in _CODE_PAGES.items() for tag in tags.split()}
     page = next(filter(None, map(by_tag.get, matching_tags(language))), _WESTERN)
+    is_legacy = not text_file.has_bom(data) and choose_codec(data, page) != UTF_8
+    if is_legacy and (text := _try_code_page(data, page, warnings)):
+        return text
+    try:
+        text = text_file.decode(data)
+    except ValueError as error:
+        raise _error(str(error)) from None
+    if doubt := describe_doubt(data):
+        warnings.append(f"{doubt}; if that is meant, open the sheet and {_SAVE_AS}")
+    return text
+
+
+def _try_code_page(data: bytes, page: str, warnings: list[str]) -> str:
+    """Return "" if the result is implausible."""
     text = data.decode(page, "replace")
     # Another script, or a file that is partly UTF-8.
     is_garbled = page == _WESTERN and re.search(rb"[\x80-\xff]{4}|\xc3[\x80-\xbf]", data)

@@ -74,6 +74,8 @@ def test_an_address_in_the_name_is_not_the_sender(sender):
         ("Grüße", "utf-8", "us-ascii"),
         ("Grüße", "utf-8", "iso-8859-1"),
         ("Grüße", "cp1252", "utf-8"),
+        ("图片", "gbk", "gb2312"),
+        ("图片", "utf-8", "gb2312"),
         ("Grüße", "utf-7", "unicode-1-1-utf-7"),
         ("我的订单", "gbk", ""),
         ("こんにちは", "iso2022_jp", ""),
@@ -85,8 +87,24 @@ def test_wrong_and_missing_charsets(text, codec, label):
 
 
 def test_microsofts_additions_to_iso_2022_jp():
-    content = part(b"\x1b$B-!$3\x1b(B 1", "text/plain; charset=iso-2022-jp")
-    assert parse_mail(mail(content)).text == "①こ 1"
+    content = part(b"\x1b$B-!$3|b66yu!A\x1b(B 1", "text/plain; charset=iso-2022-jp")
+    assert parse_mail(mail(content)).text == "①こ髙橋﨑〜 1"
+
+
+def test_short_headers_keep_their_label():
+    attachment = part("x", Content_Disposition="attachment; filename*=gbk''%D0%A1%C6%B1.txt")
+    content = multipart("mixed", part("Hi"), attachment)
+    parsed = parse_mail(
+        mail(content, From="=?gbk?Q?=D6=A3=CE=B0?= <a@b.example>", Subject="=?gbk?Q?=CD=BC=C6=AC?=")
+    )
+    assert (parsed.sender.name, parsed.subject) == ("郑伟", "图片")
+    assert parsed.attachments[0].name == "小票.txt"
+
+
+def test_raw_addresses_and_ids_are_utf_8_with_any_label():
+    content = part("Hi", "text/plain; charset=gbk")
+    parsed = parse_mail(mail(content, From="ан@b.example", Message_ID="<ан>"))
+    assert (parsed.sender.address, parsed.message_id) == ("ан@b.example", "ан")
 
 
 def test_a_raw_subject_has_the_charset_of_the_text():

@@ -22,6 +22,7 @@ from zmqchat.features.email.intake.placement import (
 )
 from zmqchat.features.email.intake.screening import AsideReason
 from zmqchat.features.email.reading.headers import normalize_address
+from zmqchat.features.email.reading.mail import Mail
 from zmqchat.protocol.channels import MAX_COPIES, uses_messenger
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.store.accounts import accounts
@@ -182,7 +183,7 @@ def _add_contact(database: Database, arrival: Arrival, facts: MailFacts, address
     via, same = rules.get_via(mail, arrival.writer), None
     answers_chat = facts.answered is not None and facts.answered.is_chat
     if subjects.is_reply(mail.subject) and not (via or arrival.is_from_website or answers_chat):
-        same = _find_by_subject(database, mail.subject, recent, per_sender)
+        same = _find_by_subject(database, mail, recent, per_sender)
     return facts._replace(
         same_subject=same,
         open_thread=next(
@@ -193,10 +194,10 @@ def _add_contact(database: Database, arrival: Arrival, facts: MailFacts, address
 
 
 def _find_by_subject(
-    database: Database, subject: str, recent: list[_RecentThread], per_sender: MailTarget | None
+    database: Database, mail: Mail, recent: list[_RecentThread], per_sender: MailTarget | None
 ) -> MailTarget | None:
     for one in sorted(recent, key=lambda one: one.is_done):
-        if subjects.replies_to(subject, one.subject):
+        if rules.replies_to(mail, one.subject):
             known = addresses.find_by_customer(database, one.customer)
             return _read_target(database, known) if known else None
     # Only their routes have the subjects of a continued chat, and of a conversation per sender.
@@ -206,7 +207,7 @@ def _find_by_subject(
         *(_read_target(database, one) for one in found if one and one.thread),
         per_sender,
     ):
-        if target and any(subjects.replies_to(subject, one.subject) for one in target.routes):
+        if target and any(rules.replies_to(mail, one.subject) for one in target.routes):
             return target
     return None
 

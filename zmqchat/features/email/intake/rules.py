@@ -74,16 +74,23 @@ def find_parent(mail: Mail, routes: Sequence[ReplyRoute]) -> ReplyRoute | None:
     return next((route for route in routes if ids.intersection(route.references[-1:])), None)
 
 
+def is_new_matter(mail: Mail, known: Sequence[str]) -> bool:
+    return all(subjects.is_new_matter(one, known) for one in mail.subject_readings)
+
+
+def replies_to(mail: Mail, earlier: str) -> bool:
+    return any(subjects.replies_to(one, earlier) for one in mail.subject_readings)
+
+
 def find_first_seq(mail: Mail, routes: Sequence[ReplyRoute], *, answers_us: bool) -> int:
     """Return where a mail's thread starts, or 0. A replaced subject starts a new thread."""
     known = {route.subject for route in routes}
-    same = {one for one in known if not subjects.is_new_matter(mail.subject, [one])}
+    same = {one for one in known if not is_new_matter(mail, [one])}
     alike = [one for one in routes if one.subject in same]
     unreferenced = (
         route
         for route in alike
-        if (answers_us and not route.question_seqs)
-        or subjects.replies_to(mail.subject, route.subject)
+        if (answers_us and not route.question_seqs) or replies_to(mail, route.subject)
     )
     thread = find_thread(mail, alike) or next(unreferenced, None)
     return thread.first_seq if thread else 0

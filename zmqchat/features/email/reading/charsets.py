@@ -4,9 +4,15 @@ from __future__ import annotations
 
 import codecs
 import contextlib
+import functools
 import re
+from collections.abc import Callable
 
 import webencodings
+
+from zmqchat.protocol.codec_choice import choose_codec
+
+Decoder = Callable[[bytes, str], str]  # `decode_text` or `decode_key`
 
 # Labels that browsers refuse, or for which Python has a codec with more characters.
 _CODECS = {
@@ -16,20 +22,28 @@ _CODECS = {
     "unicode-1-1-utf-7": "utf-7",  # Exchange's bounces
     "utf-7": "utf-7",
 }
+_JIS = b"\x1b$B"  # starts a run of two-byte characters
 _SEVEN_BIT = ("hz", "iso2022_kr", "utf-7")
 _UNINFORMATIVE = ("us-ascii", "ascii", "utf-8", "utf8")
 _UNSTORABLE = re.compile("[\0\ud800-\udfff]")
 
 
 def decode_text(data: bytes, label: str = "", *, is_body: bool = False) -> str:
-    r"""Decode ``data``; the result has neither NUL nor lone surrogates.
+    r"""Decode ``data`` as its author meant it; the result has neither NUL nor lone surrogates.
 
     >>> decode_text("Grüße".encode(), "us-ascii"), decode_text(b"\x80 5", "iso-8859-1")
     ('Grüße', '€ 5')
     """
-    # A mail's identity depends on its decoded headers, so their guess must not change.
-    text = _decode(data, label.strip().lower(), "gb18030" if is_body else "gb2312")
-    return _UNSTORABLE.sub("", text).removeprefix("\ufeff")
+    return _decode(data, label, "gb18030" if is_body else "gb2312", is_key=False)
+
+
+def decode_key(data: bytes, label: str = "") -> str:
+    """Decode a header for a mail's identity, its ids or its addresses.
+
+    Stored keys depend on the result, so it must never change, even where it is wrong: valid UTF-8
+    wins over any label, and Microsoft's additions to ISO-2022-JP are read as JIS X 0213.
+    """
+    return _decode(data, label, "gb2312", is_key=True)
 
 
 def find_utf_16(data: bytes, label: str = "") -> str | None:
@@ -41,17 +55,22 @@ def find_utf_16(data: bytes, label: str = "") -> str | None:
     return None
 
 
-def _decode(data: bytes, label: str, chinese_codec: str) -> str:
+def _decode(data: bytes, label: str, chinese_codec: str, *, is_key: bool) -> str:
+    codec = _find_codec(label := label.strip().lower())
     if utf_16 := find_utf_16(data, label):
-        return data.decode(utf_16, "replace")
-    codec = _find_codec(label)
-    if data.isascii() and codec in _SEVEN_BIT:
-        return data.decode(codec, "replace")
-    if data.isascii() and re.search(rb"\x1b(?:\$[B@]|\(I)", data):
-        return _decode_iso_2022_jp(data)
-    with contextlib.suppress(UnicodeDecodeError):
-        return data.decode()  # other charsets are almost never valid UTF-8 by chance
-    return data.decode(codec or _guess_codec(data, chinese_codec), "replace")
+        text = data.decode(utf_16, "replace")
+    elif data.isascii() and codec in _SEVEN_BIT:
+        text = data.decode(codec, "replace")
+    elif data.isascii() and re.search(rb"\x1b(?:\$[B@]|\(I)", data):
+        text = _decode_iso_2022_jp(data, _decode_jis_x_0213 if is_key else _decode_microsoft_jis)
+    elif codec and not is_key:
+        text = data.decode(choose_codec(data, codec), "replace")
+    else:
+        try:
+            text = data.decode()
+        except UnicodeDecodeError:
+            text = data.decode(codec or _guess_codec(data, chinese_codec), "replace")
+    return _UNSTORABLE.sub("", text).removeprefix("\ufeff")
 
 
 def _find_codec(label: str) -> str:
@@ -81,14 +100,33 @@ def _guess_codec(data: bytes, chinese_codec: str) -> str:
     return "cp1252"
 
 
-def _decode_iso_2022_jp(data: bytes) -> str:
-    """Also decode Microsoft's additions, such as ①, which JIS X 0213 has at the same codes."""
+def _decode_iso_2022_jp(data: bytes, decode_pairs: Callable[[bytes], str]) -> str:
+    """``decode_pairs`` reads the two-byte runs of a text that has non-standard characters."""
     try:
         return data.decode("iso2022_jp_ext")
     except UnicodeDecodeError:
         return "".join(
-            (b"\x1b$(Q" + run[3:]).decode("iso2022_jp_2004", "replace")
-            if run.startswith(b"\x1b$B")
+            decode_pairs(run.removeprefix(_JIS))
+            if run.startswith(_JIS)
             else run.decode("iso2022_jp_ext", "replace")
             for run in re.split(rb"(?=\x1b)", data)
         )
+
+
+def _decode_jis_x_0213(pairs: bytes) -> str:
+    return (b"\x1b$(Q" + pairs).decode("iso2022_jp_2004", "replace")
+
+
+def _decode_microsoft_jis(pairs: bytes) -> str:
+    return re.sub("[!-~]{2}", lambda pair: _decode_jis_pair(pair[0]), pairs.decode())
+
+
+@functools.cache
+def _decode_jis_pair(pair: str) -> str:
+    """Microsoft's additions, such as ① and 髙, have the same row and cell in cp932."""
+    with contextlib.suppress(UnicodeDecodeError):
+        return (_JIS + pair.encode()).decode("iso2022_jp")
+    row, cell = (code - 0x21 for code in pair.encode())
+    lead, trail = divmod(94 * row + cell, 188)
+    shifted = (lead + (0x81 if lead < 0x1F else 0xC1), trail + (0x40 if trail < 0x3F else 0x41))
+    return bytes(shifted).decode("cp932", "replace")[0]

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from urllib.parse import unquote_to_bytes
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.charsets import decode_text
+from zmqchat.features.email.reading.charsets import Decoder, decode_key, decode_text
 from zmqchat.features.email.reading.mail import MailAddress, SenderCheck
 from zmqchat.features.email.reading.transfer import decode_base64
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS, ascii_domain, clean_email
@@ -42,21 +42,19 @@ _DMARC = re.compile(r"\s*dmarc\s*(?:/\s*\d+\s*)?=\s*(\w+)")
 _DMARC_DOMAIN = re.compile(r'\sheader\.from\s*=\s*"?([^\s"]+)')
 
 
-def decode_words(value: str) -> str:
+def decode_words(value: str, decode: Decoder = decode_text) -> str:
     """Decode the encoded words of RFC 2047.
 
     >>> decode_words("Re: =?utf-8?Q?Gr=C3?= =?utf-8?B?vMOfZQ?=")
     'Re: Grüße'
     """
-    return _WORDS.sub(_decode_adjacent_words, value)
+    return _WORDS.sub(lambda run: _decode_adjacent_words(run[0], decode), value)
 
 
-def _decode_adjacent_words(run: re.Match[str]) -> str:
+def _decode_adjacent_words(run: str, decode: Decoder) -> str:
     # Senders split a character over two words, so the bytes are joined first.
-    groups = itertools.groupby(_WORD.finditer(run[0]), key=lambda word: word[1].lower())
-    return "".join(
-        decode_text(b"".join(map(_decode_word, words)), charset) for charset, words in groups
-    )
+    groups = itertools.groupby(_WORD.finditer(run), key=lambda word: word[1].lower())
+    return "".join(decode(b"".join(map(_decode_word, words)), charset) for charset, words in groups)
 
 
 def _decode_word(word: re.Match[str]) -> bytes:
@@ -185,7 +183,7 @@ def read_ids(value: str) -> tuple[str, ...]:
     >>> read_ids("<[a1]@b> (comment) <c@ d>"), read_ids("e@f")
     (('[a1]@b', 'c@d'), ('e@f',))
     """
-    value = decode_words(value)  # some programs encode long ids
+    value = decode_words(value, decode_key)  # some programs encode long ids
     found = _ID.findall(value) or [word for word in value.split() if "@" in word]
     cleaned = (one_line(one).replace(" ", "") for one in found)
     ids = tuple(dict.fromkeys(one for one in cleaned if 0 < len(one) <= limits.MAX_ID_CHARS))

@@ -114,6 +114,7 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     cc: tuple[MailAddress, ...] = ()
     delivered_to: tuple[str, ...] = ()  # including X-Original-To and Envelope-To; top first
     subject: str = ""
+    former_subject: str = ""  # as `decode_key` reads it, if that differs
     date_ms: int | None = None  # the sender's time
     message_id: str = ""
     in_reply_to: tuple[str, ...] = ()
@@ -142,3 +143,8 @@ class Mail(msgspec.Struct, frozen=True, kw_only=True):
     original: bytes = b""  # rebuilt from the cleaned parts
     had_token: bool = False  # a sign-in link or token was removed
     links: tuple[QuotedLink, ...] = ()  # those that were readable
+
+    @property
+    def subject_readings(self) -> tuple[str, ...]:
+        """For comparisons with stored subjects, which earlier releases may have misread."""
+        return (self.subject, self.former_subject) if self.former_subject else (self.subject,)

@@ -15,7 +15,7 @@ import re
 from collections.abc import Iterator
 
 from zmqchat.features.email.reading import limits
-from zmqchat.features.email.reading.charsets import decode_text
+from zmqchat.features.email.reading.charsets import Decoder, decode_key, decode_text
 from zmqchat.features.email.reading.headers import decode_words, read_keyword, read_parameters
 from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.email.reading.transfer import decode_transfer
@@ -55,12 +55,13 @@ class Part:
     content: bytes = b""  # without the transfer encoding
     children: list[Part] = dataclasses.field(default_factory=list)
 
-    def get_all(self, name: str) -> list[str]:
-        return [self.decode(value) for key, value in self.headers if key.lower() == name]
+    def get_all(self, name: str, decode: Decoder = decode_text) -> list[str]:
+        return [self.decode(value, decode) for key, value in self.headers if key.lower() == name]
 
-    def get(self, name: str) -> str:
+    def get(self, name: str, decode: Decoder = decode_text) -> str:
         """Return the top header with this lower-case name, or ""."""
-        return next((self.decode(value) for key, value in self.headers if key.lower() == name), "")
+        values = (value for key, value in self.headers if key.lower() == name)
+        return self.decode(next(values, b""), decode)
 
     def has(self, *names: str) -> bool:
         return any(key.lower() in names for key, _ in self.headers)
@@ -69,10 +70,12 @@ class Part:
         self.headers = [header for header in self.headers if header[0].lower() != name.lower()]
         self.headers.append((name, f" {value}".encode()))
 
-    def decode(self, value: bytes) -> str:
+    def decode(self, value: bytes, decode: Decoder = decode_text) -> str:
         """Unfold a header value, and decode raw 8-bit text in it."""
         charset = "" if value.isascii() else self.charset
-        return decode_text(value.translate(None, b"\r\n"), charset).strip()
+        if charset and _has_raw_key(value):
+            decode = decode_key
+        return decode(value.translate(None, b"\r\n"), charset).strip()
 
     @property
     def charset(self) -> str:
@@ -103,6 +106,12 @@ class Part:
         if attached_mails or self.is_multipart:
             for child in self.children:
                 yield from child.walk(attached_mails=attached_mails)
+
+
+def _has_raw_key(value: bytes) -> bool:
+    """Whether an address or an id has 8-bit text, which is UTF-8 by RFC 6532."""
+    words = re.findall(rb"<[^<>]*>|[^\s<>,]+", value)
+    return any(not word.isascii() and (b"@" in word or word.startswith(b"<")) for word in words)
 
 
 def split_mail(raw: bytes) -> Part:

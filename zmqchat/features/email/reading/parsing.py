@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from zmqchat.features.email.reading import automatic, headers, limits, lists
 from zmqchat.features.email.reading.automatic import REPLY_SUBJECT
+from zmqchat.features.email.reading.charsets import Decoder, decode_key, decode_text
 from zmqchat.features.email.reading.cleaning import Cleaner
 from zmqchat.features.email.reading.contents import (
     list_files,
@@ -99,7 +100,7 @@ def describe_unread(raw: bytes, problem: MailProblem, *, mask_cards: bool = Fals
     """Return the record of a mail of which only the headers are read."""
     head = read_head(raw)
     if problem is MailProblem.TOO_LARGE:  # only its headers may have been fetched
-        content = [] if head.has("message-id", "date") else head.get_all("received")
+        content = [] if head.has("message-id", "date") else head.get_all("received", decode_key)
     else:
         blank_line = re.search(rb"\n\r?\n", raw) if is_mail(head) else None
         content = [_hash(raw[blank_line.end() if blank_line else 0 :].replace(b"\r\n", b"\n"))]
@@ -140,6 +141,10 @@ def _read_headers(root: Part, identity: str) -> Mail:
     # With several senders, or behind a group, the server may have checked another address.
     checked = senders[0].address if len(senders) == 1 and author == root.get("from") else ""
     thread_index = "".join(root.get("thread-index").split())
+    subject, former = (
+        _read_subject(root, decode)[: limits.MAX_SUBJECT_CHARS]
+        for decode in (decode_text, decode_key)
+    )
     return Mail(
         identity=identity,
         sender=senders[0] if senders else headers.read_unbracketed(author),
@@ -147,7 +152,8 @@ def _read_headers(root: Part, identity: str) -> Mail:
         to=headers.read_addresses(",".join(root.get_all("to"))),
         cc=headers.read_addresses(",".join(root.get_all("cc"))),
         delivered_to=tuple(one.address for one in headers.read_addresses(",".join(delivered))),
-        subject=_read_subject(root)[: limits.MAX_SUBJECT_CHARS],
+        subject=subject,
+        former_subject="" if former == subject else former,
         date_ms=headers.read_date_ms(root.get("date")),
         message_id=next(iter(headers.read_ids(root.get("message-id"))), ""),
         in_reply_to=headers.read_ids(root.get("in-reply-to")),
@@ -157,8 +163,8 @@ def _read_headers(root: Part, identity: str) -> Mail:
     )
 
 
-def _read_subject(root: Part) -> str:
-    return one_line(headers.decode_words(root.get("subject")))
+def _read_subject(root: Part, decode: Decoder) -> str:
+    return one_line(headers.decode_words(root.get("subject", decode), decode))
 
 
 def _is_forward(root: Part, mail: Mail, body: str) -> bool:
@@ -179,9 +185,11 @@ def _classify_personal(mail: Mail, folded: str) -> MailKind:
 
 def _make_identity(root: Part, content: Sequence[str]) -> str:
     """Hash what no server on the way changes. Stored keys depend on this: do not change it."""
-    senders = [one.address for one in headers.read_addresses(root.get("from"))]
-    ids, date_ms = headers.read_ids(root.get("message-id")), headers.read_date_ms(root.get("date"))
-    return _hash(msgspec.json.encode([ids, senders, date_ms, _read_subject(root), content]))
+    senders = [one.address for one in headers.read_addresses(root.get("from", decode_key))]
+    ids = headers.read_ids(root.get("message-id", decode_key))
+    date_ms = headers.read_date_ms(root.get("date", decode_key))
+    subject = _read_subject(root, decode_key)
+    return _hash(msgspec.json.encode([ids, senders, date_ms, subject, content]))
 
 
 def _hash_content(part: Part) -> str:
