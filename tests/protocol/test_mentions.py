@@ -1,9 +1,16 @@
 """Mentions of colleagues and teams in notes."""
 
+import json
+import sys
+from pathlib import Path
+
 import pytest
 
-from zmqchat.protocol.mentions import parse_mentions
+from zmqchat.protocol.mentions import AT_SIGNS, has_mentions, parse_mentions
+from zmqchat.protocol.signs import fold_signs
 
+# tests/javascript/mention-text.test.mjs tests the picker and the guard with the same examples.
+TABLE = json.loads((Path(__file__).parent / "typed_examples/mention.json").read_bytes())
 PEOPLE = {
     "wang": "小王",
     "prince": "小王子",
@@ -41,8 +48,34 @@ def test_a_name_takes_precedence_over_a_team(note):
     assert parse_mentions(note, PEOPLE, TEAMS).recipients == {"u1": "", "u2": "Sales"}
 
 
+@pytest.mark.parametrize("example", TABLE["examples"])
+def test_the_server_agrees_with_the_picker_and_the_guard(example):
+    mentions = parse_mentions(example["text"], TABLE["people"], TABLE["teams"].items())
+    assert sorted(mentions.recipients) == example["notified"]
+    assert has_mentions(example["text"]) == any(mentions)
+
+
+def test_a_full_name_needs_no_space():
+    people = {"taro": "山田　太郎", "hanako": "山田 花子"}
+    assert parse_mentions("＠山田花子さん", people) == ({"hanako": ""}, [])
+
+
+def test_an_unknown_name_is_reported_as_typed():
+    assert [one.name for one in parse_mentions("＠Ｚｏｅ، ok", PEOPLE).unresolved] == ["Ｚｏｅ"]
+
+
+def test_every_at_sign_is_listed():
+    signs = "".join(map(chr, range(sys.maxunicode + 1)))
+    assert {
+        one for one, plain in zip(signs, fold_signs(signs), strict=True) if plain == "@"
+    } == set(AT_SIGNS)
+
+
 def test_addresses_are_not_mentions():
-    assert parse_mentions("li@anna.com, x.@ben, example.com/@anna, 2 @ 5", PEOPLE) == ({}, [])
+    assert parse_mentions("li@anna.com, x-@ben.example, example.com/@anna, 2 @ 5", PEOPLE) == (
+        {},
+        [],
+    )
 
 
 def test_ambiguous_and_unknown_names_are_reported_once():

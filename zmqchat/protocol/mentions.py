@@ -1,4 +1,7 @@
-"""Finds @mentions in a note: account names, display names, first names and team names."""
+"""Finds @mentions in a note: account names, display names, first names and team names.
+
+`pages/desk/writing/mention-text.js` is the counterpart for the picker and the guard.
+"""
 
 from __future__ import annotations
 
@@ -8,15 +11,19 @@ from typing import NamedTuple
 
 import msgspec
 
-from zmqchat.protocol.search_text import fold_letters
+from zmqchat.protocol.search_text import UNSPACED, drop_optional_spaces, fold_letters
+from zmqchat.protocol.signs import fold_signs
 
-_MENTION = re.compile(r"[@＠](?P<word>[^\s@＠,.;:!?，。！？；：、]+)")
-# This pattern excludes Thai, Japanese and Chinese letters. Those languages have no spaces between
-# words, so their letters may directly follow a name.
-_LETTER = r"[^\W_\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff]"
+AT_SIGNS = "@＠﹫"  # all that `fold_signs` turns into @, for a database query
+_WORD = re.compile(r"[^\s@,.;:!?]+")
+_LETTER = rf"[^\W_{UNSPACED}]"  # the other letters may directly follow a name
 _NAME_CONTINUATION = re.compile(rf"[-_]?{_LETTER}")
-# An @ that follows such a character is part of an e-mail address or a URL.
-_ADDRESS_CHARACTER = re.compile(rf"{_LETTER}|[_.+/-]")
+# An @ is part of an e-mail address, a URL or a price if it follows a Latin letter, a digit, _ or /,
+# or if it stands between another word and a domain.
+_AT = re.compile(
+    r"(?<![0-9A-Za-z_/À-ÖØ-öø-ɏḀ-ỿ])@"
+    rf"(?!(?:(?<={_LETTER}@)|(?<={_LETTER}[+-]@))(?:{_LETTER}|-)+\.(?!\d){_LETTER})"
+)
 _MAX_NAME_CHARS = 200
 MAX_MENTIONS = 50  # per note; limits the parsing time
 
@@ -50,7 +57,18 @@ class _Target(NamedTuple):
 
 
 def has_mentions(note: str) -> bool:
-    return _MENTION.search(note) is not None
+    return bool(_find_candidates(note))
+
+
+def find_mention_starts(text: str) -> list[int]:
+    """Return the index after each @ that starts a mention."""
+    return [match.end() for match in _AT.finditer(fold_signs(text))]
+
+
+def list_full_names(user: str, display_name: str) -> set[str]:
+    """Return the folded names that mention exactly this person. 山田 太郎 needs no space."""
+    name = fold_letters(display_name)
+    return {fold_letters(user), name, drop_optional_spaces(name)}
 
 
 def parse_mentions(
@@ -63,7 +81,7 @@ def parse_mentions(
     full_names = [_Target(fold_letters(name), users, name) for name, users in teams if users]
     first_names = []
     for user, name in display_names.items():
-        full_names += [_Target(fold_letters(user), [user]), _Target(fold_letters(name), [user])]
+        full_names += [_Target(one, [user]) for one in list_full_names(user, name)]
         first_names += [_Target(word, [user]) for word in fold_letters(name).split()[:1]]
     result = Mentions({}, [])
     for word, text in _find_candidates(note)[:MAX_MENTIONS]:
@@ -81,10 +99,11 @@ def parse_mentions(
 
 def _find_candidates(note: str) -> list[tuple[str, str]]:
     """Return the word and the text after each @ that starts a mention."""
+    folded = fold_signs(note)
     return [
-        (match["word"], note[match.start("word") :][:_MAX_NAME_CHARS])
-        for match in _MENTION.finditer(note)
-        if match.start() == 0 or not _ADDRESS_CHARACTER.match(note, match.start() - 1)
+        (note[start : word.end()], note[start : start + _MAX_NAME_CHARS])
+        for start in find_mention_starts(note)
+        if (word := _WORD.match(folded, start))
     ]
 
 

@@ -9,8 +9,9 @@ from typing import Any, NamedTuple
 import msgspec
 
 from zmqchat.protocol.customer_profile import is_email
-from zmqchat.protocol.mentions import parse_mentions
+from zmqchat.protocol.mentions import find_mention_starts, list_full_names, parse_mentions
 from zmqchat.protocol.search_text import drop_optional_spaces, fold, fold_letters
+from zmqchat.protocol.signs import fold_signs
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.audit_log import ENDED_BY
@@ -26,7 +27,6 @@ LOCAL_DIGITS = 8  # the end of a phone number, which is the same with any prefix
 
 _WORD = re.compile(r"[^\W_]+")
 _NOT_DIGITS = re.compile("[^0-9]+")
-_AT = re.compile("[@＠]")
 _WITHOUT_SPACES = re.compile("[\u0e00-\u0e7f\u3040-\u30ff\u3400-\u9fff\uac00-\ud7af]{2}")
 
 
@@ -109,17 +109,17 @@ class Identifiers:
 
     def replace_mentions(self, note: str, pseudonym: str) -> str:
         """Replace the @mentions of a team member."""
-        for at in reversed([match.end() for match in _AT.finditer(note)]):
+        for at in reversed(find_mention_starts(note)):
             if (end := self._end_of_name(note, at)) is None:
                 continue
-            # What surrounds it may make it an e-mail address, or a colleague's longer name.
-            context = note[max(0, at - 2) : end] + _AT.split(note[end:], maxsplit=1)[0]
+            # What follows may make it a colleague's longer name.
+            context = note[at - 1 : end + len(fold_signs(note[end:]).partition("@")[0])]
             if self._name in parse_mentions(context, self._staff).recipients:
                 note = note[:at] + pseudonym + note[end:]
         return note
 
     def _end_of_name(self, note: str, start: int) -> int | None:
-        names = (self._name, self._display_name, *self._display_name.split()[:1])
+        names = (*list_full_names(self._name, self._display_name), *self._display_name.split()[:1])
         rest = fold_letters(note[start:])
         for name in sorted(map(fold_letters, names), key=len, reverse=True):
             if rest.startswith(name):  # folding changes the length

@@ -82,6 +82,12 @@ def test_addresses_and_handles_of_channels(transactions, address, handle, found,
     assert list(filter(identifiers.is_searched_by, found + not_found)) == found
 
 
+def test_a_mention_without_spaces_is_replaced(transactions: Transactions) -> None:
+    accounts.add_user(transactions, "u1", role=Role.AGENT, display_name="山田　太郎", password=None)
+    identifiers = Identifiers(transactions.database, "u1")
+    assert identifiers.replace_mentions("OK。＠山田太郎さん、﹫山田", "X") == "OK。＠Xさん、﹫X"
+
+
 def test_only_mentions_of_the_team_member_are_replaced(transactions: Transactions) -> None:
     for name, display_name in (("admin", "Anna Weiß"), ("berg", "Anna Berg")):
         accounts.add_user(

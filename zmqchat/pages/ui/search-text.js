@@ -18,9 +18,9 @@ const REPLACEMENTS = new Map([
 const PHONE_CANDIDATE = /[0-9][0-9 ()./\u2010-\u2015-]{5,}[0-9]/g;
 const MIN_PHONE_DIGITS = 7;
 // The scripts in which a word or a name can end without a space.
-const UNSPACED = "[\u0e00-\u0eff\u3000-\ud7ff\u{20000}-\u{3ffff}]";
+export const UNSPACED = "[\u0e00-\u0eff\u3000-\ud7ff\u{20000}-\u{3ffff}]";
 const BEFORE_SCRIPT_CHANGE = new RegExp(`${UNSPACED}{2}(?=[0-9a-z]{3})|[0-9a-z]{3}(?=${UNSPACED}{2})`, "gu");
-const OPTIONAL_SPACE = new RegExp(`(${UNSPACED}) +(?=${UNSPACED})`, "gu");
+export const OPTIONAL_SPACE = new RegExp(`(${UNSPACED}) +(?=${UNSPACED})`, "gu");
 
 /**
  * @param {string} text
@@ -31,7 +31,7 @@ export function fold(text) {
 }
 
 /** @param {string} text */
-function foldLetters(text) {
+export function foldLetters(text) {
   if (/^[\0-\x7f]*$/.test(text)) return text.toLowerCase();
   const plain = text.normalize("NFKD").replace(IGNORED, "").toLowerCase();
   return plain.replace(/[^\0-\x7f]/g, (char) => REPLACEMENTS.get(char) ?? char).normalize("NFC");

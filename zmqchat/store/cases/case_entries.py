@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import operator
 from collections.abc import Callable
 from typing import Any
 
@@ -24,6 +25,7 @@ from zmqchat.protocol.cases import (
     VisitorReason,
 )
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.mentions import AT_SIGNS
 from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_state import NewEntry
 from zmqchat.store.cases.entry_ids import insert_entry
@@ -125,8 +127,8 @@ def list_addressed_to(
     is_assignment = (CaseEntryTable.kind == str(CaseAction.ASSIGN)) & (
         CaseEntryTable.assignee == agent
     )
-    has_mention = (CaseEntryTable.kind == NOTE) & (
-        CaseEntryTable.msg.contains("@") | CaseEntryTable.msg.contains("＠")
+    has_mention = (CaseEntryTable.kind == NOTE) & functools.reduce(
+        operator.or_, map(CaseEntryTable.msg.contains, AT_SIGNS)
     )
     recent = (CaseEntryTable.create_time >= since_ms) & (CaseEntryTable.author != agent)
     if visible is not None:

@@ -5,10 +5,10 @@
  */
 
 import { byId, setText } from "../../ui/dom.js";
-import { fold } from "../../ui/search-text.js";
 import { t } from "../../ui/i18n.js";
 import { chat, getMentionable, noteForm, replies } from "../components.js";
 import { selectBlank } from "./blanks.js";
+import { hasMention } from "./mention-text.js";
 
 export class InternalTextGuard {
   #notice = byId("internal", HTMLElement);
@@ -19,7 +19,7 @@ export class InternalTextGuard {
   constructor() {
     this.#noteButton.addEventListener("click", moveToNote);
     byId("note-mode", HTMLElement).addEventListener("click", () => {
-      if (noteForm.mode.isOn && hasMention(chat.composer.text)) moveToNote();
+      if (noteForm.mode.isOn && hasMention(chat.composer.text, getMentionable())) moveToNote();
     });
     byId("internal-send", HTMLElement).addEventListener("click", () => {
       this.#confirmedText = chat.composer.text;
@@ -30,7 +30,7 @@ export class InternalTextGuard {
 
   maySend() {
     const { text } = chat.composer;
-    const isMention = hasMention(text);
+    const isMention = hasMention(text, getMentionable());
     const checked = this.#isContinued ? [text, this.#blockedText] : [text];
     const isSearch = checked.some((one) => replies.isSearch(one));
     const hasBlank = selectBlank(byId("text", HTMLTextAreaElement));
@@ -61,20 +61,4 @@ function moveToNote() {
   const { text } = chat.composer;
   chat.composer.replaceText("");
   noteForm.append(text);
-}
-
-/**
- * Whether the text mentions a colleague or team. An @ in an e-mail address or link does not count.
- * @param {string} text
- */
-function hasMention(text) {
-  const { colleagues, teams } = getMentionable();
-  const names = [
-    ...colleagues.flatMap(({ user, displayName }) => [user, displayName.split(" ")[0]]),
-    ...teams.map(({ name }) => name),
-  ].map(fold);
-  const candidates = fold(text).split(/(?:^|[^\w/])@/).slice(1);
-  return candidates.some((rest) =>
-    names.some((name) => rest.startsWith(name) && !/\w/.test(rest.charAt(name.length))),
-  );
 }

@@ -14,9 +14,7 @@ import { makeAvatar, updateAvatar } from "../../ui/avatar.js";
 import { Listbox } from "../../ui/listbox.js";
 import { fold } from "../../ui/search-text.js";
 import { formatList, t } from "../../ui/i18n.js";
-
-// Matches an @ and the text from there to the cursor, except in an e-mail address or a URL.
-const QUERY = /(?:^|[^\p{Script=Latin}\p{N}_.+/-])[@＠]((?:[^\s@＠][^\n@＠]{0,63})?)$/u;
+import { findMentionQuery, matchesName } from "./mention-text.js";
 
 export class MentionPicker {
   #field;
@@ -58,16 +56,15 @@ export class MentionPicker {
 
   /** @returns {string | undefined} the text between the @ and the cursor */
   get #query() {
-    return QUERY.exec(this.#field.value.slice(0, this.#field.selectionStart))?.[1];
+    return findMentionQuery(this.#field.value.slice(0, this.#field.selectionStart));
   }
 
   #suggest() {
     const typed = this.#query;
     if (typed === undefined || document.activeElement !== this.#field) return this.close();
-    const matches = (/** @type {string} */ name) => ` ${fold(name)}`.includes(` ${fold(typed)}`);
     const options = makeOptions(this.#getMentionable());
     this.#hasOptions = options.length > 0;
-    const hits = options.filter(({ key, label }) => matches(label) || matches(key));
+    const hits = options.filter(({ key, label }) => matchesName(label, typed) || matchesName(key, typed));
     const isComplete = hits.length === 1 && fold(hits[0].key) === fold(typed);
     this.#list.show(isComplete ? [] : hits); // without a list, Enter submits the note
   }

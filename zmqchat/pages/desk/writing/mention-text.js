@@ -1,0 +1,73 @@
+/**
+ * Finds @mentions in a text, for the picker and the guard. The counterpart of
+ * `zmqchat/protocol/mentions.py`, which decides who is notified.
+ */
+
+import { foldLetters, OPTIONAL_SPACE, UNSPACED } from "../../ui/search-text.js";
+import { foldSigns } from "../../ui/signs.js";
+
+// An @ after these is part of an e-mail address, a URL or a price.
+const ADDRESS_END = /[\w/À-ÖØ-öø-ɏḀ-ỿ]$/;
+// So is an @ between these two.
+const LOCAL_PART_END = new RegExp(String.raw`(?!${UNSPACED})[\p{L}\p{N}][+-]?$`, "u");
+const DOMAIN = new RegExp(
+  String.raw`^(?:(?!${UNSPACED})[\p{L}\p{N}-])+\.(?!${UNSPACED})\p{L}`,
+  "u",
+);
+const QUERY = /^(?:\S.{0,63})?$/u;
+const MAX_NAME_CHARS = 200;
+
+/**
+ * @param {string} text
+ * @returns {number[]} the index after each @ that starts a mention
+ */
+export function findMentionStarts(text) {
+  const folded = foldSigns(text);
+  return [...folded.matchAll(/@/g)].flatMap(({ index }) => {
+    const [before, after] = [folded.slice(Math.max(0, index - 3), index), folded.slice(index + 1)];
+    const isAddress =
+      ADDRESS_END.test(before) || (LOCAL_PART_END.test(before) && DOMAIN.test(after));
+    return isAddress ? [] : [index + 1];
+  });
+}
+
+/**
+ * @param {string} text up to the cursor
+ * @returns {string | undefined} the text after the @, if the text ends in a mention
+ */
+export function findMentionQuery(text) {
+  const start = findMentionStarts(text).at(-1);
+  if (start === undefined) return undefined;
+  const query = text.slice(start);
+  return QUERY.test(query) && !foldSigns(query).includes("@") ? query : undefined;
+}
+
+/**
+ * Whether a word of the name starts with the query. "山田太" finds "山田 太郎".
+ * @param {string} name
+ * @param {string} query
+ */
+export function matchesName(name, query) {
+  const spaced = foldLetters(name);
+  const spellings = [spaced, spaced.replace(OPTIONAL_SPACE, "$1")];
+  return spellings.some((one) => ` ${one}`.includes(` ${foldLetters(query)}`));
+}
+
+/**
+ * Whether the text mentions a colleague or team. It also counts a name with an ending, as in
+ * "@Tom-look" or "@Ивану", which notifies no one but is no more meant for the customer.
+ * @param {string} text
+ * @param {{colleagues: {user: string, displayName: string}[], teams: {name: string}[]}} mentionable
+ */
+export function hasMention(text, { colleagues, teams }) {
+  const names = [
+    ...colleagues.flatMap(({ user, displayName }) => [user, displayName.trim().split(/\s/)[0]]),
+    ...teams.map(({ name }) => name),
+  ].map(foldLetters);
+  return findMentionStarts(text).some((start) => {
+    const rest = foldLetters(text.slice(start, start + MAX_NAME_CHARS));
+    return names.some(
+      (name) => name && rest.startsWith(name) && !/^_?[a-z0-9]/.test(rest.slice(name.length)),
+    );
+  });
+}
