@@ -90,6 +90,7 @@ test("a search waits for Pinyin, but not for Korean or a touch keyboard's words"
   };
   assert.ok(searches("input"));
   assert.ok(!searches("input", { isComposing: true, data: "fa piao" }));
+  assert.ok(!searches("input", { inputType: "insertCompositionText", data: "fa piao" }));
   assert.ok(searches("compositionend"));
   assert.ok(searches("input", { isComposing: true, data: "김" }));
   touchQuery.matches = true;

@@ -59,6 +59,14 @@ def test_each_page_starts_with_the_input_method_listener(page: str) -> None:
     assert start in page_script(page, "").decode()
 
 
+def test_no_key_handler_has_its_own_guard_against_input_methods() -> None:
+    """ui/ime.js stops their keys. The saved replies read the flag of `input` events."""
+    guards = matches(re.compile(r"\bisComposing\b|\bcompositionstart\b|\bkeyCode\b|\b229\b"))
+    others = {(path, found) for path, found in guards if path != PAGES / "ui/ime.js"}
+    assert len(others) < len(set(guards))
+    assert others <= {(PAGES / "desk/writing/replies.js", "isComposing")}
+
+
 def test_the_widget_has_no_text_field_on_the_host_page() -> None:
     """Its key handlers run without ui/ime.js, which would take the keys from the site's own."""
     fields = matches(re.compile(r'"(?:input|textarea)"|contentEditable'))
