@@ -17,13 +17,16 @@ from zmqchat.config.schema import Config
 from zmqchat.config.sections import group_chats
 from zmqchat.config.text_file import MAX_FILE_BYTES
 from zmqchat.config.values import format_value, is_valid, normalize
-from zmqchat.config.yaml_file import Scalar, find_typo_in_line, parse_yaml, read_yaml
+from zmqchat.config.yaml_file import WIDE_SPACE, Scalar, find_typo_in_line, parse_yaml, read_yaml
 from zmqchat.errors import ConfigError
 
 _WHOLE_NUMBER = re.compile(r"[+-]?[0-9]{1,20}")
 _FRACTION = re.compile(r"[+-]?[0-9]{0,20}\.[0-9]{1,20}")
 _OCTAL = re.compile(r"[+-]?0[0-7_]+")
 _UNDECODED_BYTE = re.compile(r"[\udc80-\udcff]")  # as `os.environ` represents it
+# YAML starts a comment only at a plain # after a plain space.
+_KEPT_COMMENT = re.compile(r"(?:(?<=[^\S \t\n])#|(?<!\S)＃).*")
+_WIDE_COMMA = re.compile("[，、]")
 _BOOLEANS = {"true": True, "yes": True, "on": True, "false": False, "no": False, "off": False}
 # Formats in which a # or any other punctuation can be part of the value.
 _FREE_TEXT = (formats.TITLE, formats.TEXT, formats.QUESTIONS, formats.ACCOUNT, formats.FILE)
@@ -91,6 +94,8 @@ class _Converter:
             return value
         if key.is_map:
             return self._map(value, key, path)
+        for name in value:
+            self._check_signs(name, _UNKNOWN_KEY, path)
         return {
             name.text: self.convert(
                 item, _find_key(key, name.text), f"{path}.{format_value(name.text)}"
@@ -115,6 +120,7 @@ class _Converter:
     def _scalar(self, scalar: Scalar, key: KeySpec, path: str) -> object:
         text, guess = scalar.text, scalar.guess
         self._check_typo(scalar, key)
+        self._check_signs(scalar, key, path)
         if guess is None and not text and self._is_import:
             problem = "no value; quote a value that starts with #, or write null to reset it"
             raise ConfigError(self._locate(scalar, path, problem))
@@ -140,11 +146,31 @@ class _Converter:
         if (item.is_section or item.is_map) and (typo := find_typo_in_line(scalar.text)):
             raise ConfigError(f"{self._source}: line {scalar.line}: {typo[1]}")
 
+    def _check_signs(self, scalar: Scalar, key: KeySpec, path: str) -> None:
+        """Warn of the traces of a Chinese or Japanese keyboard or editor."""
+        if scalar.doubt:
+            self._warn(scalar, path, f"{scalar.doubt}; save the file as UTF-8 with a BOM")
+        if not scalar.is_plain:
+            return
+        if comment := _KEPT_COMMENT.search(scalar.text):
+            cause = (
+                "a full-width ＃"
+                if comment[0][0] == "＃"
+                else "a # after a full-width or no-break space"
+            )
+            problem = f"{format_value(comment[0])} is not a comment, since it starts with {cause}"
+            self._warn(scalar, path, f"{problem}; type a plain space and #, or use quotes")
+        elif key is _UNKNOWN_KEY and scalar.text.startswith("\u3000"):
+            self._warn(scalar, path, WIDE_SPACE)
+        elif _WIDE_COMMA.search(scalar.text) and not is_valid(normalize(scalar.text, key), key):
+            self._warn(scalar, path, "a full-width comma separates nothing; type a plain one")
+
     def _warn(self, scalar: Scalar, path: str, problem: str) -> None:
         self.warnings.append(self._locate(scalar, path, problem))
 
     def _locate(self, scalar: Scalar, path: str, problem: str) -> str:
-        return f"{self._source}: line {scalar.line}: {path.removeprefix('.')}: {problem}"
+        parts = (self._source, f"line {scalar.line}", path.removeprefix("."), problem)
+        return ": ".join(filter(None, parts))
 
 
 def _find_key(key: KeySpec, path: str) -> KeySpec:

@@ -7,25 +7,30 @@ objects, which `scalars` converts by the schema.
 from __future__ import annotations
 
 import dataclasses
+import functools
 import re
+from collections.abc import Iterable
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import yaml
 
-from zmqchat.config.text_file import MAX_FILE_BYTES, decode, read_limited
+from zmqchat.config.text_file import MAX_FILE_BYTES, decode, has_bom, read_limited
 from zmqchat.errors import ConfigError
 from zmqchat.file_access import describe_os_error
+from zmqchat.protocol.codec_choice import UTF_8, choose_codec, describe_doubt
 
 MAX_DEPTH = 20  # maximum nesting of lists and mappings; the schema needs 6
 MAX_VALUES = 100_000  # keys and values, counting those that aliases repeat
 _MAX_GUESSED_CHARS = 100  # YAML needs quadratic time to convert 1:1:1:… to a number
+_MAX_TYPO_COLUMN = 1000
 _REPLACEMENT_CHAR = "\ufffd"  # replaces a byte that could not be decoded
 _TEXT_TAG = "tag:yaml.org,2002:str"
 _HASH_TEXT = re.compile(r"[ \t]+(#[^\s#][^\r\n]*)")  # a comment would have a space after the #
 
 # Typos that the YAML parser misinterprets, or reports on a later line.
 _KEY = r"^[\s-]*[A-Za-z_]+"
+WIDE_SPACE = "found a full-width space (U+3000); type a plain one"
 _TYPOS = (
     (
         re.compile(rf"{_KEY}(?P<at>：)"),
@@ -33,16 +38,25 @@ _TYPOS = (
     ),
     (re.compile(rf"{_KEY}:(?P<at>[^\s/:\d])"), "no space after the colon"),
     (
-        re.compile(rf"{_KEY}:(?P<at>[\u00a0\u2000-\u200b\u202f\u3000\ufeff])"),
+        re.compile(rf"(?:{_KEY}:|^ *)(?P<at>[\u00a0\u2000-\u200b\u202f\ufeff])"),
         "found a no-break space",
     ),
-    (re.compile(r"^ *(?P<at>[\u00a0\u2000-\u200b\u202f\u3000\ufeff])"), "found a no-break space"),
+    (re.compile(rf"(?:{_KEY}:|^ *)(?P<at>\u3000)"), WIDE_SPACE),
     (re.compile(r"^ *(?P<at>\t)"), "found a tab; indent with spaces"),
     (re.compile(rf"{_KEY}: *(?P<at>[“”„‘’])"), "found a typographic quote; type a plain one"),
     (re.compile(rf"{_KEY}: +(?P<at>{{)\w+}}"), "put a text that starts with { in quotes"),
     (
         re.compile(r".*[{,] *\w+: +(?P<at>#)\w+ *[,}]"),
         "put a value that starts with # in quotes",
+    ),
+)
+# Signs of Chinese and Japanese keyboards. A text may contain them, so they only explain an error.
+_WIDE_SIGNS = (
+    (re.compile(r"(?:.*?[\s\]}\"'])??(?P<at>＃)"), "found a full-width ＃; type a plain #"),
+    (re.compile(r"(?:.*?[\]}\"',]|\s*-)(?P<at>\u3000)"), WIDE_SPACE),
+    (
+        re.compile(r"[^{\[]*[{\[].*?(?P<at>[，、])\s*(?:[A-Za-z_-]+[:：]|[{\"'])"),
+        "found a full-width comma; type a plain one",
     ),
 )
 # Values such as *:8001, *.example.com, @example.com and [::1]:8001, which YAML reads as syntax.
@@ -57,6 +71,8 @@ class Scalar:
     guess: object = dataclasses.field(compare=False)  # the value by the rules of YAML 1.1
     line: int = dataclasses.field(compare=False)
     comment: str = dataclasses.field(compare=False)  # if it may be meant as part of the value
+    is_plain: bool = dataclasses.field(compare=False)  # without quotes
+    doubt: str = dataclasses.field(compare=False)  # if it may have been saved in another encoding
 
     def __repr__(self) -> str:
         return self.text
@@ -71,8 +87,9 @@ class _Size(NamedTuple):
 class _Loader(yaml.SafeLoader):
     """A safe loader that also rejects duplicate keys, oversized content and undecodable values."""
 
-    def __init__(self, text: str) -> None:
+    def __init__(self, text: str, *, may_be_gbk: bool) -> None:
         super().__init__(text)
+        self._may_be_gbk = may_be_gbk
         self._text = text
         # The limits are meant for aliases. A large export can exceed them without any.
         self._max_values = max(MAX_VALUES, 2 * min(text.count("\n"), 2 * MAX_VALUES))
@@ -121,8 +138,14 @@ class _Loader(yaml.SafeLoader):
         if _REPLACEMENT_CHAR in text:
             raise _error("a character is not UTF-8; save the file as UTF-8", node.start_mark)
         comment = None if node.style else _HASH_TEXT.match(self._text, node.end_mark.index)
+        written = self._text[node.start_mark.index : node.end_mark.index]
         return Scalar(
-            text, self._guess(node, text), node.start_mark.line + 1, comment[1] if comment else ""
+            text,
+            self._guess(node, text),
+            node.start_mark.line + 1,
+            comment[1] if comment else "",
+            not node.style,
+            describe_doubt(written.encode()) if self._may_be_gbk else "",
         )
 
     def _guess(self, node: yaml.ScalarNode, text: str) -> object:
@@ -153,17 +176,19 @@ def _error(problem: str, mark: Any) -> yaml.MarkedYAMLError:
 def read_yaml(path: Path, max_bytes: int = MAX_FILE_BYTES) -> object:
     """Return a file's mappings, lists and scalars; raise `ConfigError` with line and cause."""
     try:
-        # A comment may be in any code page; a value that cannot be decoded is rejected.
-        text = decode(read_limited(path, max_bytes), errors="replace")
+        data = read_limited(path, max_bytes)
     except OSError as error:
         raise ConfigError(f"{path}: cannot be read: {describe_os_error(error)}") from error
-    return parse_yaml(text, str(path))
+    # A comment may be in any code page; a value that cannot be decoded is rejected.
+    may_be_gbk = not has_bom(data) and choose_codec(data, "gbk") != UTF_8
+    return parse_yaml(decode(data, errors="replace"), str(path), may_be_gbk=may_be_gbk)
 
 
-def parse_yaml(text: str, source: str) -> object:
+def parse_yaml(text: str, source: str, *, may_be_gbk: bool = False) -> object:
     """Like `read_yaml`, for a text. Errors start with ``source``."""
+    loader: Any = functools.partial(_Loader, may_be_gbk=may_be_gbk)
     try:
-        raw: object = yaml.load(text, _Loader)  # nosec B506 # noqa: S506 - a safe loader
+        raw: object = yaml.load(text, loader)  # nosec B506 # noqa: S506 - a safe loader
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         position = f"{_error_position(text, error)}: " if mark else ""
@@ -173,7 +198,7 @@ def parse_yaml(text: str, source: str) -> object:
         if unquoted := _describe_unquoted(text, error):
             raise ConfigError(f"{source}: {unquoted}") from error
         problem = f"{position}{cause}"
-        if typo := _find_typo(text):
+        if typo := _find_typo(text) or _find_wide_sign(text, error):
             # A match on another line may just be part of a string value.
             is_cause = mark is not None and typo.startswith(f"line {mark.line + 1},")
             problem = typo if is_cause else f"{typo}; or {problem}"
@@ -247,9 +272,21 @@ def _find_typo(text: str) -> str | None:
     return None
 
 
-def find_typo_in_line(line: str) -> tuple[int, str] | None:
+def _find_wide_sign(text: str, error: yaml.MarkedYAMLError) -> str | None:
+    """Return a full-width sign on the line of an error, or on one of the two above it."""
+    mark = error.problem_mark or error.context_mark
+    lines = enumerate(text.splitlines()[: mark.line + 1 if mark else 0], 1)
+    for number, line in reversed([one for one in lines if _has_content(one[1])][-3:]):
+        if typo := find_typo_in_line(line[:_MAX_TYPO_COLUMN], _WIDE_SIGNS):
+            return f"line {number}, column {typo[0]}: {typo[1]}"
+    return None
+
+
+def find_typo_in_line(
+    line: str, typos: Iterable[tuple[re.Pattern[str], str]] = _TYPOS
+) -> tuple[int, str] | None:
     """Return the column and a description of the first typo."""
-    for pattern, problem in _TYPOS:
+    for pattern, problem in typos:
         if match := pattern.match(line):
             return match.start("at") + 1, problem
     return None
