@@ -175,15 +175,19 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def find_site(self, name: str | None) -> Site | None:
         return next((site for site in self.auth.sites if site.name == name), None)
 
+    def find_site_or_only(self, name: str | None) -> Site | None:
+        """Return the site with this name, or else the only site."""
+        sites = self.auth.sites
+        return self.find_site(name) or (sites[0] if len(sites) == 1 else None)
+
     def website(self, name: str | None) -> str:
         """Return the web address of a site, or else of the only site; "" if there is none."""
-        sites = self.auth.sites
-        site = self.find_site(name) or (sites[0] if len(sites) == 1 else None)
+        site = self.find_site_or_only(name)
         return site.website if site else ""
 
     def site_languages(self, name: str | None) -> list[str]:
         """Return a site's fallback languages, used if a customer's language is unavailable."""
-        site = self.find_site(name) or Site(name="")
+        site = self.find_site_or_only(name) or Site(name="")
         return [tag for tag in (site.chat_language, site.language) if tag]
 
     def offered_teams(self, site: str) -> list[TeamConfig]:
