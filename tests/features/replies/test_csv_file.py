@@ -84,6 +84,11 @@ def test_a_code_page_that_is_valid_utf_8(saved_as, language, encoding, text, is_
     assert ["图片" in one for one in warnings] == [True] * is_doubtful
 
 
+def test_a_header_in_another_code_page_is_refused_with_that_cause():
+    with pytest.raises(Refused, match=r"header row.*looks wrong.*CSV UTF-8"):
+        read_rows("中文標題,中文內容".encode("big5"), "zh", None, [])
+
+
 def test_headings_and_warnings():
     warnings = []
     data = "ID,No.,Title (pt-BR),text_de,English,zh,fr title\n1,2,a,b,c,退货,d".encode("gbk")

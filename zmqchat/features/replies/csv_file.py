@@ -101,7 +101,7 @@ def read_rows(
     if len(data) > MAX_CSV_BYTES:
         raise too_large_error()
     text = re.sub(r"\r\r\n|\r\n?", "\n", _decode(data, language, encoding, warnings))
-    header, columns, records = _find_header(text.lstrip("\ufeff").rstrip("\x1a"))
+    header, columns, records = _find_header(text.lstrip("\ufeff").rstrip("\x1a"), warnings)
     for heading, column in zip(header, columns, strict=True):
         if column is None and heading:
             warnings.append(_describe_ignored(heading, columns))
@@ -184,7 +184,9 @@ def _try_code_page(data: bytes, page: str, warnings: list[str]) -> str:
 _Records = Iterator[tuple[int, list[str]]]
 
 
-def _find_header(text: str) -> tuple[list[str], list[CsvColumn | None], _Records]:
+def _find_header(
+    text: str, doubts: list[str]
+) -> tuple[list[str], list[CsvColumn | None], _Records]:
     """Find the separator, and skip any titles above the header.
 
     Headings are translated only if no header is found otherwise. A file that is readable without
@@ -199,7 +201,8 @@ def _find_header(text: str) -> tuple[list[str], list[CsvColumn | None], _Records
                 fields = {column.field for column in columns if column}
                 if "text" in fields and fields & {"name", "title"}:
                     return header, columns, records
-    raise _error('expected a header row with the columns "title" (or "name") and "text"')
+    expected = 'expected a header row with the columns "title" (or "name") and "text"'
+    raise _error("; ".join([expected, *doubts]))  # a wrongly guessed encoding hides the header
 
 
 def _read_records(text: str, separator: str) -> _Records:
