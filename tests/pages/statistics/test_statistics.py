@@ -221,7 +221,7 @@ def test_dates_in_the_url_are_parsed_leniently(windows: Windows, staff: Staff) -
     """Common spellings are accepted; an invalid date is reported and recent days are shown."""
     windows.context = {"locale": "sr-RS"}  # a decimal comma, but no translation
     dora = staff.hire("Dora", role=Role.ADMIN)
-    page = staff.page(windows, dora, "/numbers?from=05.01.2026&to=2026/1/8")
+    page = staff.page(windows, dora, "/numbers?from=05.01.2026&to=٢٠٢٦/١/٨")
     dates = page.locator("#days .tick")
     expect(dates).to_have_text(["Mon 5", "Tue 6", "Wed 7", "Thu 8"])
     expect(page.get_by_role("link", name="Export CSV")).to_have_attribute(

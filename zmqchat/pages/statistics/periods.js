@@ -8,6 +8,7 @@ import { serverDate } from "../client/clock.js";
 import { getDayOfWeek } from "../shell/week-start.js";
 import { make } from "../ui/dom.js";
 import { currentLocale } from "../ui/i18n.js";
+import { foldSigns } from "../ui/signs.js";
 
 const DAY_MS = 24 * 3600_000;
 const DAY_FIRST_DATE = /^(\d{1,2})\.\s?(\d{1,2})\.\s?(\d{4})$/;
@@ -74,8 +75,9 @@ export function formatPeriod({ from, to }) {
  * @returns {string} "" if invalid
  */
 export function parseDate(text) {
-  const [day, month, year] = DAY_FIRST_DATE.exec(text)?.slice(1) ?? [];
-  const parts = year ? [year, month, day] : (YEAR_FIRST_DATE.exec(text)?.slice(1) ?? []);
+  const folded = foldSigns(text);
+  const [day, month, year] = DAY_FIRST_DATE.exec(folded)?.slice(1) ?? [];
+  const parts = year ? [year, month, day] : (YEAR_FIRST_DATE.exec(folded)?.slice(1) ?? []);
   const field = make("input");
   field.type = "date";
   field.value = parts.map((part) => part.padStart(2, "0")).join("-");
