@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { isRange, parseDay, toDisplayTimes } from "../../zmqchat/pages/settings/hours/shop-times.js";
+import {
+  isRange,
+  parseDay,
+  toDisplayTimes,
+} from "../../zmqchat/pages/settings/hours/shop-times.js";
 
 const EXAMPLES = new URL("../protocol/typed_examples/hours.json", import.meta.url);
 
