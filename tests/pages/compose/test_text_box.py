@@ -176,6 +176,8 @@ def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[s
 
 def test_agent_can_make_enter_send_on_a_touch_screen(windows: Windows, staff: Staff) -> None:
     windows.peers.customer(staff.urls[0], "Tine D", "hello")
+    colleague = staff.peer(windows, staff.hire("Yngvar"))
+    colleague.request("/api/replies", {"name": "zeltbahn", "en": "It is waterproof."})
     windows.context = {"viewport": PHONE, **TOUCH}
     desk = staff.desk(windows, staff.hire("Anna"))
     choose_enter(desk, "Sends the message")
@@ -187,6 +189,21 @@ def test_agent_can_make_enter_send_on_a_touch_screen(windows: Windows, staff: St
     desk.box.press("Enter")
     desk.sees("four")
     expect(desk.box).to_have_value("")
+
+    # The pickers open, filter and pick in mid-word.
+    ime = InputMethod(desk.page)
+    desk.box.fill("Yes. ")
+    ime.commit("/")
+    ime.compose("zelt")
+    expect(desk.page.get_by_role("option").first).to_contain_text("zeltbahn")
+    desk.box.press("Enter")
+    expect(desk.box).to_have_value("Yes. It is waterproof.")
+    desk.box.press("Alt+n")
+    desk.note.fill("＠")
+    ime.compose("yng")
+    expect(desk.page.get_by_role("option")).to_contain_text(["Yngvar"])
+    desk.note.press("Enter")
+    expect(desk.note).to_have_value("＠Yngvar ")
 
 
 WITHOUT_SIZING = """const supports = CSS.supports;

@@ -19,7 +19,7 @@ const MAX_NAME_CHARS = 200;
 
 /**
  * @param {string} text
- * @returns {number[]} the index after each @ that starts a mention
+ * @returns {number[]} the index after each at sign that starts a mention
  */
 export function findMentionStarts(text) {
   const folded = foldSigns(text);
@@ -33,7 +33,7 @@ export function findMentionStarts(text) {
 
 /**
  * @param {string} text up to the cursor
- * @returns {string | undefined} the text after the @, if the text ends in a mention
+ * @returns {string | undefined} the name so far, if the text ends in a mention
  */
 export function findMentionQuery(text) {
   const start = findMentionStarts(text).at(-1);
