@@ -65,6 +65,11 @@ def find_mention_starts(text: str) -> list[int]:
     return [match.end() for match in _AT.finditer(fold_signs(text))]
 
 
+def fold_name(text: str) -> str:
+    """Fold letters and signs: a Chinese keyboard writes the dot of ``anna.roy`` as 。."""
+    return fold_signs(fold_letters(text))
+
+
 def list_full_names(user: str, display_name: str) -> set[str]:
     """Return the folded names that mention exactly this person. 山田 太郎 needs no space."""
     name = fold_letters(display_name)
@@ -109,10 +114,12 @@ def _find_candidates(note: str) -> list[tuple[str, str]]:
 
 def _longest_matches(text: str, targets: Iterable[_Target]) -> list[_Target]:
     folded = fold_letters(text)
+    plain = fold_signs(folded)  # only for the name: a dash after it is no hyphen
     matches = [
         target
         for target in targets
-        if folded.startswith(target.name) and not _NAME_CONTINUATION.match(folded, len(target.name))
+        if plain.startswith(fold_signs(target.name))
+        and not _NAME_CONTINUATION.match(folded, len(target.name))
     ]
     longest = max([1, *(len(target.name) for target in matches)])
     return [target for target in matches if len(target.name) == longest]

@@ -9,8 +9,13 @@ from typing import Any, NamedTuple
 import msgspec
 
 from zmqchat.protocol.customer_profile import is_email
-from zmqchat.protocol.mentions import find_mention_starts, list_full_names, parse_mentions
-from zmqchat.protocol.search_text import drop_optional_spaces, fold, fold_letters
+from zmqchat.protocol.mentions import (
+    find_mention_starts,
+    fold_name,
+    list_full_names,
+    parse_mentions,
+)
+from zmqchat.protocol.search_text import drop_optional_spaces, fold
 from zmqchat.protocol.signs import fold_signs
 from zmqchat.store.accounts import accounts
 from zmqchat.store.channels import addresses
@@ -120,11 +125,11 @@ class Identifiers:
 
     def _end_of_name(self, note: str, start: int) -> int | None:
         names = (*list_full_names(self._name, self._display_name), *self._display_name.split()[:1])
-        rest = fold_letters(note[start:])
-        for name in sorted(map(fold_letters, names), key=len, reverse=True):
+        rest = fold_name(note[start:])
+        for name in sorted(map(fold_name, names), key=len, reverse=True):
             if rest.startswith(name):  # folding changes the length
                 ends = range(min(len(note), start + 2 * len(name)), start, -1)
-                return next((end for end in ends if fold_letters(note[start:end]) == name), None)
+                return next((end for end in ends if fold_name(note[start:end]) == name), None)
         return None
 
 

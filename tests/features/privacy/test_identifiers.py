@@ -88,6 +88,11 @@ def test_a_mention_without_spaces_is_replaced(transactions: Transactions) -> Non
     assert identifiers.replace_mentions("OK。＠山田太郎さん、﹫山田", "X") == "OK。＠Xさん、﹫X"
 
 
+def test_a_mention_with_a_chinese_dot_is_replaced(transactions: Transactions) -> None:
+    accounts.add_user(transactions, "a.roy", role=Role.AGENT, display_name="Anna", password=None)
+    assert Identifiers(transactions.database, "a.roy").replace_mentions("@a。roy。", "X") == "@X。"
+
+
 def test_only_mentions_of_the_team_member_are_replaced(transactions: Transactions) -> None:
     for name, display_name in (("admin", "Anna Weiß"), ("berg", "Anna Berg")):
         accounts.add_user(

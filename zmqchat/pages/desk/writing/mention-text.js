@@ -48,9 +48,9 @@ export function findMentionQuery(text) {
  * @param {string} query
  */
 export function matchesName(name, query) {
-  const spaced = foldLetters(name);
+  const spaced = foldName(name);
   const spellings = [spaced, spaced.replace(OPTIONAL_SPACE, "$1")];
-  return spellings.some((one) => ` ${one}`.includes(` ${foldLetters(query)}`));
+  return spellings.some((one) => ` ${one}`.includes(` ${foldName(query)}`));
 }
 
 /**
@@ -63,11 +63,19 @@ export function hasMention(text, { colleagues, teams }) {
   const names = [
     ...colleagues.flatMap(({ user, displayName }) => [user, displayName.trim().split(/\s/)[0]]),
     ...teams.map(({ name }) => name),
-  ].map(foldLetters);
+  ].map(foldName);
   return findMentionStarts(text).some((start) => {
-    const rest = foldLetters(text.slice(start, start + MAX_NAME_CHARS));
+    const rest = foldName(text.slice(start, start + MAX_NAME_CHARS));
     return names.some(
       (name) => name && rest.startsWith(name) && !/^_?[a-z0-9]/.test(rest.slice(name.length)),
     );
   });
+}
+
+/**
+ * A Chinese keyboard writes the dot of "anna.roy" as "。".
+ * @param {string} text
+ */
+function foldName(text) {
+  return foldSigns(foldLetters(text));
 }
