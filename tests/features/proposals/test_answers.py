@@ -59,6 +59,12 @@ def test_numbers_of_other_keyboards_are_masked(number):
     assert personal_text.mask(f"订单{number}，３天到") == "订单{?}，３天到"
 
 
+@pytest.mark.parametrize("pause", "。۔—")
+def test_a_pause_without_a_space_separates_identifiers(pause):
+    found = personal_text.find_identifiers(f"订单48213{pause}ann@example.com{pause}3天")
+    assert found == ["48213", "ann@example.com"]
+
+
 async def test_data_that_every_recipient_shares(db):
     async with opened(db) as store:
         for name in GUESTS:

@@ -12,6 +12,7 @@ _HAN = "[\u3400-\u9fff]"
 _NAME = r"[A-ZÀ-ÞА-Я][\w'’-]{1,30}"
 _NAMES = rf"{_NAME}(?: {_NAME}){{0,2}}"
 _ASCII_RUN = re.compile(r"https?://[!-~]*[\w/]|\+?\w(?:[\w@.+/-]|(?<=\d) (?=\d))*(?<=\w)", re.ASCII)
+_PAUSE = re.compile("[。｡۔—]")  # folded to a dot or hyphen, it would join two identifiers
 _IDENTIFYING = re.compile(r"@|(?:\d[ -]?){5}|[A-Za-z]-?\d{4}|(?!20[2-4])\d{4}")
 _HELLO = r"\b(?i:hi|hello|hey|dear|hallo|liebe|lieber|guten tag|bonjour|hola|ciao)"
 _TITLE = r"\b(?:Mrs?|Ms|Miss|Dr|Herrn?|Frau|Madame|Monsieur|Mme|Sra?)\.?"
@@ -45,7 +46,7 @@ def find_identifiers(text: str) -> list[str]:
     >>> find_identifiers("Order A-4821 of 3 May, 订单48213号, ann@example.com.")
     ['A-4821', '48213', 'ann@example.com']
     """
-    folded = fold_signs(text)
+    folded = fold_signs(_PAUSE.sub(",", text))
     if not _IDENTIFYING.search(folded):
         return []
     runs = _ASCII_RUN.finditer(folded)
