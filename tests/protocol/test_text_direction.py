@@ -1,5 +1,8 @@
 """The order of words and numbers in texts of mixed directions."""
 
+import json
+from pathlib import Path
+
 import pytest
 
 from zmqchat.protocol.text_direction import directed_html, directed_text
@@ -20,6 +23,13 @@ from zmqchat.protocol.text_direction import directed_html, directed_text
 )
 def test_html_keeps_numbers_in_groups_left_to_right(text, expected):
     assert directed_html(text) == expected.replace("[", '<bdo dir="ltr">').replace("]", "</bdo>")
+
+
+def test_a_text_has_the_direction_of_most_of_its_words():
+    table = json.loads((Path(__file__).parent / "typed_examples/direction.json").read_bytes())
+    texts = table["right_to_left"] + table["left_to_right"]
+    marked = [text for text in texts if directed_text(text).startswith("\u200f")]
+    assert marked == table["right_to_left"]
 
 
 def test_plain_text_gets_invisible_marks_only_if_directions_mix():

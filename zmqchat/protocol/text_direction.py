@@ -14,7 +14,10 @@ MIN_DIGITS = 7  # shorter groups, such as the range 10-20, follow the sentence
 
 _RTL = "\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc"
 _RTL_CHAR = re.compile(f"[{_RTL}]")
-_WORD = re.compile(r"([^\W\d_])\S*")
+_CJK = "\u3041-\u30ff\u3400-\u9fff"
+_PRODUCT = "(?:[a-z]?[A-Z][a-z]+ ){1,3}[A-Z]*[0-9]+(?: [A-Z][a-z]+)*"
+# A product with a model number is one word, and so are up to three Chinese or Japanese characters.
+_WORD = re.compile(rf"[{_CJK}]{{1,3}}|(?:{_PRODUCT}|[^\W\d_])[^\s{_CJK}]*")
 # Numbers after a left-to-right letter are in the right order already, so they are skipped.
 _NUMBER = re.compile(
     rf"https?://\S+|(?![{_RTL}])[^\W\d_][^{_RTL}\n]*|([+(]{{0,2}}\d+(?:[ \u00a0.()\-]{{1,2}}\d+)*)"
@@ -44,7 +47,7 @@ def _correct(text: str, escape: Callable[[str], str], wrap: Callable[[str], str]
         return escape(text)
     parts = []
     for line in text.splitlines(keepends=True):
-        words = [bool(_RTL_CHAR.match(letter)) for letter in _WORD.findall(line)]
+        words = [bool(_RTL_CHAR.match(word)) for word in _WORD.findall(line)]
         if 2 * sum(words) > len(words) and not words[0]:
             parts.append("\u200f")  # the line begins with a Latin word, such as a brand name
         end = 0

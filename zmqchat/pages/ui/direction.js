@@ -14,6 +14,8 @@ const NUMBER = new RegExp(
   `https?://\\S+|(?![${RTL}])\\p{L}[^${RTL}\\n]*|([+(]{0,2}\\p{Nd}+(?:[ \\u00a0.()\\-]{1,2}\\p{Nd}+)*)`,
   "gu",
 );
+// A product with a model number is one word, and so are up to three Chinese or Japanese characters.
+const WORD = /[ぁ-ヿ㐀-鿿]{1,3}|(?:(?:[a-z]?[A-Z][a-z]+ ){1,3}[A-Z]*\d+(?: [A-Z][a-z]+)*|\p{L})[^\sぁ-ヿ㐀-鿿]*/gu;
 const MIN_DIGITS = 7; // shorter groups, such as the range 10-20, follow the sentence
 const MAX_NUMBERS = 50; // wrapping thousands would freeze the page
 
@@ -23,8 +25,8 @@ const MAX_NUMBERS = 50; // wrapping thousands would freeze the page
  * @param {string} text
  */
 export function isMostlyRightToLeft(text) {
-  const count = (/** @type {RegExp} */ word) => text.match(word)?.length ?? 0;
-  return 2 * count(/(?=\p{L})[\p{sc=Arab}\p{sc=Hebr}]\S*/gu) > count(/\p{L}\S*/gu);
+  const words = [...text.matchAll(WORD)];
+  return 2 * words.filter(([word]) => HAS_RTL.test(word[0])).length > words.length;
 }
 
 /**
