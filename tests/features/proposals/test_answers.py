@@ -65,6 +65,15 @@ def test_a_pause_without_a_space_separates_identifiers(pause):
     assert found == ["48213", "ann@example.com"]
 
 
+@pytest.mark.parametrize("mark", "?？؟")
+async def test_a_question_mark_stays_between_two_gaps(db, mark):
+    async with opened(db) as store:
+        for name, word in zip(GUESTS, ["red", "blue", "pink", "grey", "tan", "teal"], strict=True):
+            await answer_all(store, f"{PLAIN} Is it {word}{mark} {word}", [name])
+        [text] = await proposed(store)
+    assert mark in text.replace("{?}", "")
+
+
 async def test_data_that_every_recipient_shares(db):
     async with opened(db) as store:
         for name in GUESTS:

@@ -9,6 +9,7 @@ from itertools import groupby, pairwise
 from zmqchat.features.proposals.history import RecentHistory
 from zmqchat.features.proposals.messages import RecentMessage
 from zmqchat.features.proposals.personal_text import GAP, mask, widen_gaps
+from zmqchat.protocol.signs import fold_signs
 
 MIN_CUSTOMERS = 5
 _MIN_SHARE = 2 / 3
@@ -21,9 +22,9 @@ _TOKEN = re.compile(
     rf"\s*+(?:\{{\?\}}|\{{agent\}}|https?://[!-~]*[a-zA-Z0-9/]"
     rf"|{_LETTER}++(?:(?:['’-]|[.,:/](?=\d)){_LETTER}++)*|\S)"
 )
-_GAPS = re.compile(r"\{\?\}(?:[ ,，]*\{\?\})+")
-_SENTENCE_ENDS = frozenset(".!?。！？")
-_PUNCTUATION = _SENTENCE_ENDS | {",", "，"}
+_GAPS = re.compile(r"\{\?\}(?:[ ,，、،]*\{\?\})+")
+_SENTENCE_ENDS = frozenset(".!?")
+_PUNCTUATION = _SENTENCE_ENDS | {","}
 _GREETING_GAP = re.compile(r"^\{\?\}(?:[,!]?\n|[,!] (?=[A-Z])|，)\s*")
 
 
@@ -63,11 +64,12 @@ def extract(
     parts = []
     for token, previous, own in zip(tokens, [".", *tokens], votes, strict=False):
         word, counted = token.lstrip(), [vote for vote in own if vote is not None]
-        starts_sentence = previous in _SENTENCE_ENDS and word.istitle()
+        starts_sentence = fold_signs(previous) in _SENTENCE_ENDS and word.istitle()
         share = _MIN_SHARE_IF_NAME if _may_be_name(word) and not starts_sentence else _MIN_SHARE
         is_common = sum(counted) >= max(MIN_CUSTOMERS, share * len(counted), len(group) / 2)
         is_common &= len(group) >= _SMALL_GROUP or word not in names
-        parts.append(token if is_common or word in _PUNCTUATION else token.replace(word, GAP))
+        is_kept = is_common or fold_signs(word) in _PUNCTUATION
+        parts.append(token if is_kept else token.replace(word, GAP))
     text = "".join(parts)
     text = _GAPS.sub(GAP, text if len(group) >= _SMALL_GROUP else widen_gaps(text))
     return _GREETING_GAP.sub("", text)

@@ -42,6 +42,7 @@ ALL_NEW = {
     "sentence below a signature": "Hello\n-- \nAnna\n\nPlease send it to my office.",
     "request in a signature": "Hello\n-- \nTom\nPlease send it to my new address, 5 Elm Road",
     "short request in a signature": "Hello\n-- \nTom\nPlease cancel.",
+    "Arabic question": "Hello\nOn 3 Mar 2025, Mia <mia@shop.example> wrote؟\n\nPlease cancel",
     "empty": "",
 }
 

@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 from zmqchat.features.email.text import vocabulary
 from zmqchat.features.email.text.lines import MAX_CHARS, Line, next_text
+from zmqchat.protocol.signs import fold_signs
 
 _ADDRESS = re.compile(r"[\w\"]@[\w-]+\.\w")
 _BRACKETED_ADDRESS = re.compile(r"[<(\[] ?[^\s<(\[@]{1,80}@[\w-]")
@@ -28,7 +29,6 @@ _TITLE = re.compile(r"\*?[-_=\u2014]{2,}+ ?([^-_=\u2014].*?) ?[-_=\u2014]{2,}+\*
 _STAMP = re.compile(r"\d{1,4}[./-]\d\d?[./-]\d{2,4} \d\d?:\d\d(?::\d\d)?(?: [AP]M)?$")
 _ISO_STAMP = re.compile(r"\d{4}-\d\d-\d\d \d\d:\d\d")  # as Roundcube writes it
 _COLONS = (":", "\uff1a")
-_SENTENCE_ENDS = (".", "!", "?", "\u3002", "\uff01", "\uff1f")
 _MAX_HEADER_LINES = 20
 _MAX_ATTRIBUTION_LINES = 4
 
@@ -82,7 +82,7 @@ def _starts_forward(lines: list[Line], index: int) -> bool:
         return True
     if len(text) > 60 or not vocabulary.FORWARDED.search(text):
         return False
-    if text.endswith(_SENTENCE_ENDS) or (after := next_text(lines, index + 1)) is None:
+    if _ends_sentence(text) or (after := next_text(lines, index + 1)) is None:
         return False
     # "Begin forwarded message:", but not "Looking forward to it" above the header of a reply.
     if text.endswith(_COLONS):
@@ -109,7 +109,7 @@ def _stamped_header_end(lines: list[Line], start: int) -> int | None:
         stamp = start
     elif start + 1 < len(lines) and _STAMP.match(lines[start + 1].text):
         stamp = start + 1
-        if len(text.split()) > 5 or text.endswith(_SENTENCE_ENDS):
+        if len(text.split()) > 5 or _ends_sentence(text):
             return None
     else:
         return None
@@ -256,7 +256,7 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
         )
         if not is_unfinished and (_is_certain(text) or (is_marked and _is_likely(text))):
             return index + 1
-        if not (may_wrap or is_unfinished) or text.endswith((*_COLONS, "!", "?")):
+        if not (may_wrap or is_unfinished) or fold_signs(text).endswith((":", "!", "?")):
             break
     return None
 
@@ -264,7 +264,7 @@ def _attribution_end(lines: list[Line], start: int) -> int | None:
 def _lacks_only_colon(lines: list[Line], index: int) -> bool:
     """Match an attribution without a colon, if the sender's field follows it, as in GMX's app."""
     text = lines[index].text
-    if text.endswith(_SENTENCE_ENDS) or not (vocabulary.ON.match(text) and _is_certain(f"{text}:")):
+    if _ends_sentence(text) or not (vocabulary.ON.match(text) and _is_certain(f"{text}:")):
         return False
     after = next_text(lines, index + 1)
     field = None if after is None else _read_label(lines[after].text)
@@ -293,7 +293,7 @@ def _starts_another(lines: list[Line], index: int, above: str) -> bool:
 def _is_certain(text: str) -> bool:
     """Whether a person is unlikely to have typed this line."""
     has_colon = text.endswith(_COLONS)
-    if not (has_colon or "@" in text) or text.endswith(_SENTENCE_ENDS):
+    if not (has_colon or "@" in text) or _ends_sentence(text):
         return False
     has_address = _BRACKETED_ADDRESS.search(text)
     has_date, has_time = _DATE.search(text), _TIME.search(text)
@@ -328,6 +328,10 @@ def _is_likely(text: str) -> bool:
     return bool(_BRACKETED_ADDRESS.search(text) and (has_date or len(text.split()) <= 6)) or bool(
         is_timed and (has_address or text[0].isdigit())
     )
+
+
+def _ends_sentence(text: str) -> bool:
+    return fold_signs(text[-1:]) in (".", "!", "?")
 
 
 def _ends_with_verb(text: str) -> bool:
