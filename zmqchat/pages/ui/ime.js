@@ -39,6 +39,26 @@ export function watchFinishedText(field, onTyped) {
   field.addEventListener("compositionend", () => onTyped()); // no `input` follows in Chromium
 }
 
+/**
+ * Bring back the selected text that a composition has replaced, if the composition is cancelled.
+ * @param {HTMLTextAreaElement} field
+ * @param {(selected: string) => boolean} shouldRestore
+ */
+export function restoreOnCancel(field, shouldRestore) {
+  let [text, start, end] = ["", 0, 0];
+  field.addEventListener("compositionstart", () => {
+    [text, start, end] = [field.value, field.selectionStart, field.selectionEnd];
+  });
+  field.addEventListener("compositionend", ({ data }) => {
+    const selected = text.slice(start, end);
+    const isCancelled = !data && field.value === text.slice(0, start) + text.slice(end);
+    text = "";
+    if (!isCancelled || !shouldRestore(selected)) return;
+    field.setRangeText(selected, start, start, "select");
+    field.dispatchEvent(new Event("input", { bubbles: true })); // saves the draft
+  });
+}
+
 /** @param {KeyboardEvent} event */
 function stopImeKey(event) {
   if (!isImeKey(event)) return;

@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.ime import InputMethod
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -34,9 +35,19 @@ def test_a_suggestion_is_inserted_completed_and_reported(windows, staff):
     line.get_by_role("button", name="Tracking").click()
     expect(desk.box).to_have_value("See our map.")
     page.keyboard.press("Alt+A")
+    ime = InputMethod(page)
+    ime.compose("shun")
+    expect(desk.box).to_have_value("**Delivery**\nOrder shun arrives on {?}.")
+    ime.press("Escape")
+    ime.compose("")
+    expect(desk.box).to_have_value("**Delivery**\nOrder {?number} arrives on {?}.")
+    ime.compose("yi")  # the blank is selected again
+    ime.cancel_as_safari()
+    expect(desk.box).to_have_value("**Delivery**\nOrder {?number} arrives on {?}.")
     page.keyboard.press("Enter")
     expect(page.locator("#internal")).to_contain_text("a blank is not filled in")
-    page.keyboard.type("17")
+    ime.compose("yi qi")
+    ime.commit("17")
     page.keyboard.press("Tab")
     page.keyboard.type("Monday")
     with page.expect_response(is_report) as report:
