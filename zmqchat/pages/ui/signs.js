@@ -5,18 +5,19 @@
 
 const ZEROS = "٠۰߀०০੦૦୦௦౦೦൦෦๐໐༠၀០᠐"; // each script's zero, which is followed by its digits 1 to 9
 const FULL_WIDTH_OFFSET = 0xfee0;
-const SIGNS = {
-  " ": "\u00a0\u2007\u2009\u202f\u3000",
-  ",": "،٬、､﹐﹑",
-  ".": "٫۔。｡﹒",
-  ";": "؛﹔",
-  ":": "﹕",
-  "?": "؟﹖",
-  "!": "﹗",
-  "%": "٪﹪",
-  "@": "﹫",
-  "-": "\u2010\u2011\u2012\u2013\u2014\u2015\u2212﹣",
-};
+// Each ASCII sign, and its other forms.
+const SIGNS = [
+  " =\u00a0\u2007\u2009\u202f\u3000",
+  ",=،٬、､﹐﹑",
+  ".=٫۔。｡﹒",
+  ";=؛﹔",
+  ":=﹕",
+  "?=؟﹖",
+  "!=﹗",
+  "%=٪﹪",
+  "@=﹫",
+  "-=\u2010\u2011\u2012\u2013\u2014\u2015\u2212﹣",
+];
 
 /** @type {Map<string, string>} */
 export const DIGITS = new Map();
@@ -29,7 +30,7 @@ const TABLE = new Map(DIGITS);
 for (let code = 0x21; code <= 0x7e; code++) {
   TABLE.set(String.fromCharCode(code + FULL_WIDTH_OFFSET), String.fromCharCode(code));
 }
-for (const [plain, forms] of Object.entries(SIGNS)) {
+for (const [plain, , ...forms] of SIGNS) {
   for (const one of forms) TABLE.set(one, plain);
 }
 
