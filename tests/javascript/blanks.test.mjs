@@ -3,7 +3,11 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
 import { fillPlaceholders } from "../../zmqchat/pages/desk/writing/placeholders.js";
-import { findBlank, replacePlaceholders } from "../../zmqchat/pages/shell/replies/reply-text.js";
+import {
+  findBlank,
+  replacePlaceholders,
+  spaceAfter,
+} from "../../zmqchat/pages/shell/replies/reply-text.js";
 
 const EXAMPLES = JSON.parse(
   readFileSync(new URL("../protocol/typed_examples/blank.json", import.meta.url)),
@@ -34,4 +38,18 @@ test("an unknown name goes with its title, in every spelling of the placeholder"
   for (const name of ["｛ｎａｍｅ｝", "{{first_name}}", "{name｜　}"]) {
     assert.equal(fillPlaceholders(`尊敬的${name}先生：您好`, { name: "", agent: "" }), "您好");
   }
+});
+
+test("a long run of braces is read once", () => {
+  const braces = "{".repeat(256_000); // over a minute if it is read again from each brace
+  const before = process.cpuUsage();
+  const result = replacePlaceholders(`${braces}.{name}`, () => "Jo");
+  assert.equal(result, `${braces}.Jo`);
+  assert.ok(process.cpuUsage(before).user < 2_000_000);
+});
+
+test("a space separates a reply from other text, except after Chinese and Japanese", () => {
+  const spaced = ["Hi,", "Γεια", "مرحبا،", "안녕", "😀"];
+  const others = ["", "Hi ", "Hi\n", "您好，", "好的。", "请看：", "您好", "どうぞ"];
+  assert.deepEqual([...spaced, ...others].filter(spaceAfter), spaced);
 });

@@ -90,7 +90,7 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     ime.compose("g r")  # Apple's Pinyin shows spaces
     ime.commit("gre")
     desk.box.press("Enter")
-    expect(desk.box).to_have_value("您好， Γεια!")
+    expect(desk.box).to_have_value("您好，Γεια!")
     desk.box.fill("Hi, ")
     desk.page.keyboard.type("/")
     ime.compose("gre ")

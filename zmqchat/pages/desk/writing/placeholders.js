@@ -28,7 +28,7 @@ export function fillPlaceholders(text, { name, agent }, language = "") {
   return replacePlaceholders(template, ({ kind, fallback }) => {
     if (kind === "agent") return agent;
     if (!isKnown) return fallback;
-    return withoutMarkers(kind === "first name" ? firstName(name) : name);
+    return withoutMarkers(kind === "firstName" ? firstName(name) : name);
   });
 }
 

@@ -20,7 +20,7 @@ import { filterReplies, findSlash, isReplySearch, startsWithSlash } from "./slas
 import { activateBlanks, selectBlank } from "./blanks.js";
 import { plainText } from "../../chat/formatting/parse.js";
 import { fetchReplies, titleOf } from "../../shell/replies/library.js";
-import { toMessage } from "../../shell/replies/reply-text.js";
+import { spaceAfter, toMessage } from "../../shell/replies/reply-text.js";
 import { Listbox } from "../../ui/listbox.js";
 
 const SAMPLE_CHARS = 300;
@@ -275,8 +275,9 @@ export class ReplyPicker {
   #insert({ name, text: source, language }, replaced) {
     const text = fillPlaceholders(toMessage(source), this.#getNames(), language);
     const { value, selectionStart, selectionEnd } = this.#field;
-    const start = value.slice(0, selectionStart).replace(/\S$/, "$& ") + text;
-    this.#setText(start + value.slice(selectionEnd).replace(/^[\p{L}\p{N}]/u, " $&"));
+    const before = value.slice(0, selectionStart);
+    const start = before + spaceAfter(before) + text;
+    this.#setText(start + value.slice(selectionEnd).replace(/^[\p{L}\p{N}]/u, `${spaceAfter(start)}$&`));
     this.#field.setSelectionRange(start.length, start.length);
     selectBlank(this.#field, selectionStart);
     this.#onInserted(name, text, replaced);

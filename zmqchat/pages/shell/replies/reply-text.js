@@ -8,8 +8,10 @@
 import { MARK, plainText, RULE } from "../../chat/formatting/parse.js";
 import { foldSigns } from "../../ui/signs.js";
 
-const PLACEHOLDER = /\{+\s*(?:(first[ _]*)?name|(agent))\s*(?:\|([^{}]*))?\}+/giu;
+// Other opening braces match too, or a long run of them would be read again from each one.
+const PLACEHOLDER = /\{+(?:\s*(?:(first[ _]*)?name|(agent))\s*(?:\|([^{}]*))?\}+)?/giu;
 const BLANK = /\{\?[^{}\n]*\}/;
+const NEEDS_SPACE = /[^\s\u3000-\u30ff\u3400-\u9fff\uff00-\uff9f]$/;
 const HEADING = /^## +(\S.*)$/;
 const PICTURE = /^!\[([^[\]]*)\]\((\/api\/pictures\/[0-9a-f]{32})\) *$/;
 const TYPED_STRIKE = /\x60[^\x60]+\x60|https?:\/\/\S+|~{3,}|(~~[^\s~](?:(?:~?[^~])*?[^\s~])??~~)/g;
@@ -27,20 +29,29 @@ export function findBlank(text, from = 0) {
 
 /**
  * @param {string} text
- * @param {(placeholder: {kind: "name" | "first name" | "agent", fallback: string, typed: string}) => string} replace
+ * @param {(placeholder: {kind: "name" | "firstName" | "agent", fallback: string, typed: string}) => string} replace
  */
 export function replacePlaceholders(text, replace) {
   let [result, end] = ["", 0];
   for (const match of foldSigns(text).matchAll(PLACEHOLDER)) {
     const [folded, isFirstName, isAgent, { length } = ""] = match;
+    if (!folded.endsWith("}")) continue;
     result += text.slice(end, match.index);
     end = match.index + folded.length;
     const typed = text.slice(match.index, end);
     const close = folded.indexOf("}");
-    const kind = isAgent ? "agent" : isFirstName ? "first name" : "name";
+    const kind = isAgent ? "agent" : isFirstName ? "firstName" : "name";
     result += replace({ kind, fallback: typed.slice(close - length, close).trim(), typed });
   }
   return result + text.slice(end);
+}
+
+/**
+ * Return the space between a text and a following sentence. Chinese and Japanese have none.
+ * @param {string} text
+ */
+export function spaceAfter(text) {
+  return NEEDS_SPACE.test(text) ? " " : "";
 }
 
 /**
