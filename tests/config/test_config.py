@@ -126,7 +126,7 @@ REFUSED: list[tuple[str, object, str]] = [
         "database",
         "mysql://me@db/chat?tls=1",
         "unknown option tls; expected one of socket, ssl_ca, ssl_cert, ssl_key,"
-        " ssl_verify_identity",
+        " ssl_verify_identity, multi_statements",
     ),
     ("database", "mysql://me@db/chat?ssl_ca=ca", "ssl_ca: expected an absolute path, got ca"),
     ("database", "mysql://me@db/chat?ssl_ca=", "ssl_ca: expected an absolute path, got nothing"),

@@ -12,8 +12,8 @@ SCHEMES = ("mysql", "mariadb")  # both use the MySQL protocol
 FORMAT = "mysql://user@host[:port]/name[?option=value]"
 DEFAULT_PORT = 3306
 
-# Every option except the last takes an absolute file path.
-OPTIONS = ("socket", "ssl_ca", "ssl_cert", "ssl_key", "ssl_verify_identity")
+_SWITCHES = ("ssl_verify_identity", "multi_statements")  # other options take an absolute file path
+OPTIONS = ("socket", "ssl_ca", "ssl_cert", "ssl_key", *_SWITCHES)
 
 
 class ServerUrl(NamedTuple):
@@ -29,6 +29,7 @@ class ServerUrl(NamedTuple):
     ssl_cert: str | None = None  # client certificate, with its key
     ssl_key: str | None = None
     ssl_verify_identity: bool = True  # the certificate must be for this host
+    multi_statements: bool = True  # a transaction's statements may share a request
 
     def __str__(self) -> str:
         location = self.socket or f"{self.host}:{self.port}"
@@ -77,7 +78,7 @@ def _parse_options(parts: SplitResult) -> dict[str, str | bool]:
             )
         if option not in OPTIONS:
             raise ValueError(f"unknown option {option}; expected one of {', '.join(OPTIONS)}")
-        if option == "ssl_verify_identity":
+        if option in _SWITCHES:
             if value not in ("true", "false"):
                 raise ValueError(f"{option}: expected true or false, got {value}")
             options[option] = value == "true"

@@ -199,6 +199,12 @@ async def test_read_waits_for_a_lagging_member(cluster, urls, name):
         assert await reading == 1
 
 
+def test_statements_share_no_requests(urls):
+    database = dialect_from_url(urls[0]).database(for_writing=True, shares_requests=True)
+    with database.connection_context(), database.atomic():
+        assert not database.connection().is_deferring
+
+
 def test_commit_fails_if_the_turn_ends_after_its_check(urls, name):
     with open_database(urls[0]) as first, open_database(urls[1]) as second:
         database = first.database

@@ -5,7 +5,6 @@ from __future__ import annotations
 import logging
 from collections.abc import Callable, Sequence
 
-import peewee
 from msgspec.structs import replace
 
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
@@ -28,7 +27,8 @@ UNSTORABLE = "[this message could not be stored]"
 
 def _is_temporary(error: Exception) -> bool:
     if isinstance(error, StoreUnavailable):
-        return not isinstance(error.__cause__, peewee.DataError)
+        # A deferred statement may fail in a call to peewee, or in one to the driver.
+        return type(error.__cause__).__name__ != "DataError"
     return isinstance(error, Refused) and error.code is ErrorCode.BUSY
 
 
