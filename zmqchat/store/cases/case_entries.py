@@ -28,7 +28,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.mentions import AT_SIGNS
 from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_state import NewEntry
-from zmqchat.store.cases.entry_ids import insert_entry
+from zmqchat.store.cases.entry_ids import EntryInsertion
 from zmqchat.store.cases.imported import IS_IMPORTED
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
@@ -79,7 +79,7 @@ MAX_ENTRIES = 500  # a query returns at most this many entries, the newest ones
 
 def lock_case(database: Database, conversation: str) -> None:
     """Lock a conversation's row, if it exists, until the transaction ends."""
-    _touch_row(database, conversation)
+    _touch_row.defer(database, conversation)
 
 
 @PreparedQuery
@@ -160,7 +160,7 @@ def update_case_by_id(
 ) -> None:
     """Like `update_case`, as a prepared query. The values reach the driver unconverted."""
     update = _prepare_update(tuple(values))
-    update.execute(database, [now_ms, row_id, new_entries, *values.values()])
+    update.defer(database, now_ms, row_id, new_entries, *values.values())
 
 
 @functools.cache
@@ -184,12 +184,15 @@ def _build_update(now_ms: int, where: Any, values: dict[Any, Any], new_entries: 
     return ConversationTable.update(values).where(where)
 
 
-def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry) -> Entry:
+def add_entry(
+    database: Database, now_ms: int, row_id: int, conversation: str, new: NewEntry
+) -> Entry:
     """Store an entry after `update_case`."""
     table, kind, reason = CaseEntryTable, str(new.kind), new.reason and str(new.reason)
     if new.replaces is not None:
         table.update(kind=kind, msg=new.msg).where(table.id == new.replaces).execute(database)
         return read_entries(database, conversation, table.id == new.replaces)[0]
+    insertion = EntryInsertion(database, row_id)
     row = topics.find_conversation(database, conversation)
     if row is None:
         raise RuntimeError("an entry needs a locked conversation")
@@ -207,7 +210,7 @@ def add_entry(database: Database, now_ms: int, conversation: str, new: NewEntry)
         "by_program": new.by_program or None,
         "added_reason" if reason in ADDED_REASONS else "reason": reason,
     }
-    entry_id = insert_entry(database, values)
+    entry_id = insertion.run(values)
     topics.on_entry(database, row, kind)
     seq = row.last_seq if row.last_seq == row.imported_seq > 0 else None
     return _entry_from_row(

@@ -59,8 +59,9 @@ class _RecentMessage(NamedTuple):
 @reading_once()
 def read_state(database: Database, row: ConversationTable) -> CaseState:
     """Read the state of a conversation whose row is locked."""
+    wait_rows = _select_waits.defer(database, row.id)
     account = accounts.find(database, row.customer)
-    waits = tuple(_make_wait(row, *wait) for wait in reversed(_select_waits(database, row.id)))
+    waits = tuple(_make_wait(row, *wait) for wait in reversed(list(wait_rows)))
     late_answer = None
     if row.is_done and waits and waits[-1].agent is None:
         late_answer = find_answer(database, row, MessageTable.create_time > waits[-1].ended_at)

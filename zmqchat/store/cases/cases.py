@@ -107,7 +107,7 @@ def apply(
     update_case_by_id(database, now_ms, row.id, changed, new_entries=int(change.entry is not None))
     entry = None
     if change.entry is not None:
-        entry = add_entry(database, now_ms, customer, change.entry)
+        entry = add_entry(database, now_ms, row.id, customer, change.entry)
         if not bell.on_entry(database, now_ms, row.id, entry, change.notices):
             transactions.quiet_entries.add(entry)
     case = read_case(database, customer)
@@ -217,7 +217,7 @@ def add_note(
             return read_case(database, conversation), existing
         askers = bell.list_askers(database, row.id, agent[0])
         by_bot = _is_bot(database, agent[0])
-        note = AddNote(agent, msg, client_id, mentioned or {}, askers, by_bot, by_program)
+        note = AddNote(agent, msg, client_id, mentioned or {}, tuple(askers), by_bot, by_program)
         return with_entry(apply(transactions, now_ms, row, note))
 
 

@@ -22,17 +22,27 @@ IDS_PER_MS = 1000
 MAX_RETRIES = 5  # after a collision with another conversation's entry
 
 
-def insert_entry(database: Database, values: dict[str, Any]) -> int:
-    """Insert an entry and return its id. The caller must hold the conversation's row lock."""
-    ((has_teams, newest_id),) = _select_teams_and_newest(database, values["conversation"])
-    if not has_teams:
-        return insert_row(database, CaseEntryTable, values)
-    min_id = max(values["create_time"] * IDS_PER_MS, (newest_id or 0) + 1)
-    for _ in range(MAX_RETRIES):
-        # A duplicate key undoes only its statement, so no savepoint is needed.
-        with contextlib.suppress(peewee.IntegrityError):
-            return _insert_with_random_id(database, values, min_id)
-    return _insert_with_random_id(database, values, min_id)
+class EntryInsertion:
+    """Inserts one entry. The caller must hold the conversation's row lock.
+
+    Create it before another statement, so that its query shares that round trip.
+    """
+
+    def __init__(self, database: Database, conversation_id: int) -> None:
+        self._database = database
+        self._rows = _select_teams_and_newest.defer(database, conversation_id)
+
+    def run(self, values: dict[str, Any]) -> int:
+        """Insert the entry, and return its id."""
+        ((has_teams, newest_id),) = self._rows
+        if not has_teams:
+            return insert_row(self._database, CaseEntryTable, values)
+        min_id = max(values["create_time"] * IDS_PER_MS, (newest_id or 0) + 1)
+        for _ in range(MAX_RETRIES):
+            # A duplicate key undoes only its statement, so no savepoint is needed.
+            with contextlib.suppress(peewee.IntegrityError):
+                return _insert_with_random_id(self._database, values, min_id)
+        return _insert_with_random_id(self._database, values, min_id)
 
 
 @PreparedQuery

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from typing import Any, Generic, NamedTuple, ParamSpec
 
@@ -63,6 +63,19 @@ class PreparedQuery(Generic[_Args]):
         """Run the statement, and return its cursor."""
         return database.execute_sql(*self._fill(database, args))
 
+    def defer(self, database: Database, *args: Any) -> Iterator[tuple[Any, ...]]:
+        """Let the statement share a round trip with the next one, and return its rows lazily.
+
+        It keeps its place in the transaction, but its error may be raised by a later statement.
+        Read the rows before the transaction ends.
+        """
+        rows: Iterable[tuple[Any, ...]]
+        if isinstance(database, peewee.SqliteDatabase):
+            rows = self.execute(database, args).fetchall()
+        else:
+            rows = database.defer_sql(*self._fill(database, args))
+        return iter(rows)
+
     def _fill(self, database: Database, args: Sequence[Any]) -> tuple[str, list[Any]]:
         sizes = [_padded_size(arg) if type(arg) is list else 0 for arg in args]
         key = (type(database), *sizes)
@@ -100,7 +113,7 @@ def _prepare_insert(model: Any, names: tuple[str, ...]) -> PreparedQuery[...]:
 def update_row(database: Database, model: Any, row_id: int, values: Mapping[str, object]) -> None:
     """Set columns of one row to plain values."""
     update = _prepare_update(model, tuple(values))
-    update.execute(database, [row_id, *_convert(model, values)])
+    update.defer(database, row_id, *_convert(model, values))
 
 
 @functools.cache

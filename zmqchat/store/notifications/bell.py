@@ -13,7 +13,7 @@ from __future__ import annotations
 
 import collections
 import functools
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 import msgspec
@@ -135,9 +135,12 @@ def _select_any_unread(conversation_id: int) -> Any:
     return query.where(_matches_kinds(conversation_id, *KINDS), _IS_UNREAD).limit(1)
 
 
-def list_askers(database: Database, conversation_id: int, agent: str) -> tuple[str, ...]:
-    """List the colleagues who have mentioned an agent here since the agent's last note."""
-    return tuple(author for (author,) in _select_askers(database, conversation_id, agent))
+def list_askers(database: Database, conversation_id: int, agent: str) -> Iterator[str]:
+    """List the colleagues who have mentioned an agent here since the agent's last note.
+
+    The query is deferred, so it shares a round trip with the next statement.
+    """
+    return (author for (author,) in _select_askers.defer(database, conversation_id, agent))
 
 
 @PreparedQuery

@@ -101,5 +101,5 @@ async def test_a_note_names_the_program_and_answers_no_mention(tmp_path, db):
         assert (note["author"], note["byProgram"]) == ("anna", True)
         assert note["agent"].endswith(f" (API: {'x' * 32})")
         case = await shop.store.read(topics.find_conversation, name)
-        assert await shop.store.read(bell.list_askers, case.id, "anna") == ("lea",)
+        assert list(await shop.store.read(bell.list_askers, case.id, "anna")) == ["lea"]
         assert await shop.store.read(case_entries.list_addressed_to, "anna", 0)
