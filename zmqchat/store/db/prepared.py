@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import functools
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextvars import ContextVar
 from typing import Any, Generic, NamedTuple, ParamSpec
 
@@ -69,12 +69,10 @@ class PreparedQuery(Generic[_Args]):
         It keeps its place in the transaction, but its error may be raised by a later statement.
         Read the rows before the transaction ends.
         """
-        rows: Iterable[tuple[Any, ...]]
         if isinstance(database, peewee.SqliteDatabase):
-            rows = self.execute(database, args).fetchall()
-        else:
-            rows = database.defer_sql(*self._fill(database, args))
-        return iter(rows)
+            return iter(list(self.execute(database, args).fetchall()))
+        rows: Iterator[tuple[Any, ...]] = database.defer_sql(*self._fill(database, args))
+        return rows
 
     def _fill(self, database: Database, args: Sequence[Any]) -> tuple[str, list[Any]]:
         sizes = [_padded_size(arg) if type(arg) is list else 0 for arg in args]
