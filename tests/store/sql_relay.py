@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 _STATEMENT = re.compile(r"(?:'(?:[^'\\]|\\.)*'|[^;'])+", re.DOTALL)
-_QUERY = b"\x03"
+_QUERY, _SET_OPTION = b"\x03", b"\x1b"
 
 
 class Change(NamedTuple):
@@ -30,6 +30,7 @@ class SqlRelay(socketserver.ThreadingTCPServer):
         self.requests: list[list[str]] = []  # the statements of each
         self.change: Callable[[list[str]], Change | None] = lambda _: None
         self.has_own_ids = False  # like a proxy that interprets the protocol
+        self.refuses_options = False
 
     def __enter__(self) -> SqlRelay:
         threading.Thread(target=self.serve_forever, args=(0.01,)).start()
@@ -68,6 +69,8 @@ class _Connection(socketserver.StreamRequestHandler):
                 if change := self.server.change(statements):
                     self._loses_response = change.loses_response
                     body = _QUERY + ";".join(change.statements).encode()
+            elif header[3] == 0 and body.startswith(_SET_OPTION) and self.server.refuses_options:
+                body = _SET_OPTION + b"\x09\0"  # the server knows no such option
             link.sendall(len(body).to_bytes(3, "little") + header[3:] + body)
             if self._loses_response:
                 return

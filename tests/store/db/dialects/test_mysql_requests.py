@@ -89,6 +89,16 @@ async def test_only_the_server_itself_gets_shared_requests(
         assert checks._check_requests(database, url).text.endswith(finding)
 
 
+@pytest.mark.parametrize("refused", ["question", "option"])
+async def test_a_server_that_refuses_the_probe_gets_single_statements(relay, db, refused):
+    relay.refuses_options = refused == "option"
+    if refused == "question":
+        relay.change = lambda sent: Change(["SELECT ?"]) if "version_comment" in sent[0] else None
+    async with through(relay, db) as store:
+        await store_draft(store, draft("u1", "Hello"))
+    assert {len(one) for one in relay.requests} == {1}
+
+
 async def test_only_a_nodes_writing_connections_accept_several_statements(db):
     async with opened(db) as store:
         with pytest.raises(StoreUnavailable, match="SQL syntax"):

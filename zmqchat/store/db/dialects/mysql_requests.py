@@ -59,9 +59,14 @@ def find_obstacle(connection: Any) -> str | None:
     """
     if getattr(connection, "galera_session", None):
         return "the server is a Galera member"
-    with connection.cursor() as cursor:
-        cursor.execute(_IDENTIFY)
-        connection_id, version, comment = cursor.fetchone()
+    try:
+        with connection.cursor() as cursor:
+            cursor.execute(_IDENTIFY)
+            connection_id, version, comment = cursor.fetchone()
+    except pymysql.Error:
+        if not connection.open:
+            raise
+        return "the server does not identify itself"
     greeting = connection.get_server_info()
     if product := _OTHER_PRODUCT.search(f"{greeting} {version} {comment}"):
         return f"{product[0]} answers instead of MariaDB or MySQL itself"
@@ -86,10 +91,18 @@ class SharingConnection(SharedTlsConnection):
         super().__init__(**options)
 
     def allow_sharing(self) -> None:
-        """Let the server accept several statements in a request. The driver has no call for it."""
-        self._execute_command(COMMAND.COM_SET_OPTION, _MULTI_STATEMENTS_ON)
-        self._read_packet()
-        self._may_share = True
+        """Ask the server to accept several statements in a request; it may refuse.
+
+        The driver has no call for this command.
+        """
+        try:
+            self._execute_command(COMMAND.COM_SET_OPTION, _MULTI_STATEMENTS_ON)
+            self._read_packet()
+        except pymysql.Error:
+            if not self.open:
+                raise
+        else:
+            self._may_share = True
 
     def start_deferring(self) -> None:
         self.is_deferring = self._may_share
