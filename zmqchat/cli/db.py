@@ -76,7 +76,7 @@ def db_dismiss_loss(config: Config) -> None:
 @db_commands.command("deduplicate")
 @with_config
 def db_deduplicate(config: Config) -> None:
-    """Remove second copies of attachments from stored e-mail originals.
+    """Remove second copies of e-mail attachments.
 
     Originals can still be downloaded in full. Nodes can keep running.
     """
