@@ -79,9 +79,10 @@ def without_duplicate_check(here: Node, there: Node) -> None:
         def append_without_id(
             draft: Draft,
             done: Callable[[Outcome], None],
-            append: Callable[[Draft, Callable[[Outcome], None]], bool] = append,
+            *viewer: object,
+            append: Callable[..., bool] = append,
         ) -> bool:
-            return append(msgspec.structs.replace(draft, client_id=None), done)
+            return append(msgspec.structs.replace(draft, client_id=None), done, *viewer)
 
         node.store.append = append_without_id  # type: ignore[method-assign]
 

@@ -60,7 +60,7 @@ async def _told(client: V1Client, key: Key, what: str) -> None:
     )
 
 
-async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path) -> None:
+async def test_upgrade_is_invisible_to_users(tmp_path, unmigrated_db, last_release) -> None:
     """Messages arrive once and in order, and no user appears offline while changing nodes."""
     upgraded: set[str] = set()
 
@@ -69,7 +69,8 @@ async def test_upgrade_is_invisible_to_users(tmp_path: Path, last_release: Path)
         await crowd.restart(name)
 
     own_argv = by_release(last_release, upgraded)
-    with ClusterProcesses(tmp_path, own_argv=own_argv, keep_ports=True, **SETTINGS) as cluster:
+    settings = SETTINGS | {"database": unmigrated_db.url}
+    with ClusterProcesses(tmp_path, own_argv=own_argv, keep_ports=True, **settings) as cluster:
         over = asyncio.Event()
         counts = dict.fromkeys(WRITERS, 0)
         crowd = Crowd(cluster, CUSTOMERS)
