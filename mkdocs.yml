@@ -102,6 +102,7 @@ nav:
       - docs/operators/questions.md
       - docs/operators/deploy.md
       - docs/operators/containers.md
+      - docs/operators/kubernetes.md
       - docs/operators/manual-install.md
       - docs/operators/two-nodes.md
       - docs/operators/forwarder.md
@@ -157,6 +158,7 @@ nav:
       - docs/reference/imports.md
       - docs/reference/statistics.md
       - docs/reference/server-rules.md
+      - docs/reference/kubernetes.md
       - docs/reference/backup-rules.md
       - docs/reference/privacy-rules.md
       - docs/reference/metrics.md
