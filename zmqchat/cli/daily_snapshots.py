@@ -13,6 +13,7 @@ from zmqchat.cli.server.restic import setup
 from zmqchat.cli.server.restic.repository import ResticRepository
 from zmqchat.cli.server.restic.settings import ResticSettings, parse_recovery_key
 from zmqchat.cli.server.restic.snapshot_run import SnapshotRun
+from zmqchat.cli.server.restic.ssh_key import create_ssh_key
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
 from zmqchat.config import Config
 from zmqchat.config.environment import OFFSITE_VARIABLE, RECOVERY_KEY_VARIABLE, read_secret_variable
@@ -131,4 +132,4 @@ def open_repository(config: Config, folder: Path, *, offsite: bool) -> Iterator[
 def _provide_ssh_key(layout: FolderLayout, target: BackupTarget) -> None:
     if SFTP.fullmatch(target.address) and not (layout.ssh_folder / "key").exists():
         layout.backups.mkdir(mode=0o700, parents=True, exist_ok=True)
-        setup.create_ssh_key(layout)
+        create_ssh_key(layout)

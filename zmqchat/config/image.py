@@ -15,6 +15,7 @@ from zmqchat.errors import ConfigError
 
 IMAGE_VARIABLE = "ZMQCHAT_IN_IMAGE"  # set by the Dockerfile
 PORT = 8000
+USER_ID = 10001
 
 
 class NodeWithoutUrl(Node, frozen=True):

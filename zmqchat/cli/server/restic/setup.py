@@ -13,7 +13,7 @@ from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_unit import allow_folder
 from zmqchat.cli.server.layout import BackupLayout, ServerLayout, read_file
 from zmqchat.cli.server.plan import ServerChange
-from zmqchat.cli.server.programs import ProgramError, plan_packages, run
+from zmqchat.cli.server.programs import ProgramError, plan_packages
 from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.contents import set_aside
 from zmqchat.cli.server.restic.repository import (
@@ -26,6 +26,7 @@ from zmqchat.cli.server.restic.settings import (
     new_recovery_key,
     settings_path,
 )
+from zmqchat.cli.server.restic.ssh_key import create_ssh_key
 from zmqchat.cli.server.restic.targets import SFTP, BackupTarget
 from zmqchat.errors import StartError
 
@@ -49,12 +50,6 @@ def plan_programs(
             yield ServerChange(
                 f"create an SSH key in {layout.ssh_folder}", lambda: create_ssh_key(layout)
             )
-
-
-def create_ssh_key(layout: BackupLayout) -> None:
-    key = layout.ssh_folder / "key"
-    key.parent.mkdir(mode=0o700, exist_ok=True)
-    run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "zmqchat-backup", "-f", key)
 
 
 def plan_room(layout: ServerLayout) -> Iterator[ServerChange]:
