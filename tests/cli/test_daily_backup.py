@@ -16,9 +16,9 @@ from tests.cli.runner import NODES
 from tests.support.backups.targets import GARAGE, NSS_WRAPPER, SSHD, s3_bucket, sftp_server
 from tests.support.processes import ZMQCHAT, Process
 from tests.support.template_database import copy_template
-from zmqchat.cli.common import ERROR, SUCCESS
-from zmqchat.cli.daily_backup import is_due
-from zmqchat.store.db import key_values
+from zmqchat.cli.common import ERROR, SUCCESS, load_config
+from zmqchat.cli.daily_backup import is_due, report_vanished_database
+from zmqchat.store.db import backup_health, backup_identity, key_values
 from zmqchat.store.db.backup_identity import ID_FILE
 from zmqchat.store.db.transactions import open_database
 
@@ -114,6 +114,37 @@ def test_service_waits_for_the_database_and_stops_cleanly(tmp_path):
         assert service.stop() == SUCCESS
 
 
+@pytest.mark.long
+@pytest.mark.usefixtures("expired")
+def test_service_reports_a_vanished_database_before_a_backup_is_due(run, tmp_path):
+    os.utime(list_backups()[-1], (0, time.time() + 3600))  # even if 03:00 passes now
+    lose_database()
+    with Process(tmp_path / "log", (*ZMQCHAT, "daily-backup"), cwd=tmp_path) as service:
+        service.expect("error: the database has vanished.*")
+    assert "has vanished" in run("status").out
+
+
+def test_a_first_start_an_outage_and_the_same_database_are_not_reported(run):
+    Path("nodes.yaml").write_text(SETTINGS)
+    report_vanished_database(load_config(None), Path("daily"))
+    copy_template(Path("zmqchat.db"))
+    for _ in ("before the first backup", "after it"):
+        report_vanished_database(load_config(None), Path("daily"))
+        assert "has vanished" not in run("status").out
+        assert run(*ONCE).code == SUCCESS
+
+
+@pytest.mark.usefixtures("expired")
+def test_a_report_that_crossed_a_restore_is_withdrawn(run):
+    lose_database()
+    assert run("restore", str(list_backups()[-1])).code == SUCCESS
+    with open_database("sqlite:///zmqchat.db") as transactions:
+        backup_health.record(transactions, backup_health.FILES, backup_identity.VANISHED)
+    assert "has vanished" in run("status").out
+    report_vanished_database(load_config(None), Path("daily"))
+    assert "has vanished" not in run("status").out
+
+
 @pytest.mark.parametrize(
     ("key", "target", "error"),
     [
@@ -170,6 +201,7 @@ def test_an_sftp_target_is_a_problem_until_it_accepts_the_printed_key(run, expir
         assert "restic init failed" in run("doctor").out
 
         Path(host, "authorized_keys").write_text(refused.out[refused.out.index("ssh-ed25519") :])
+        Path("daily/ssh/key").chmod(0o660)  # as Kubernetes does for a pod with an fsGroup
         assert run(*ONCE).code == SUCCESS
         assert "restic init failed" not in run("doctor").out
         assert run("daily-backup", "list", "--offsite").out.count("  verified") == 1

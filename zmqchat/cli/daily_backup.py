@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import click
 
 from zmqchat import backoff
-from zmqchat.cli.common import config_option, load_config, with_config
+from zmqchat.cli.common import config_option, load_config, open_database, with_config
 from zmqchat.config import Config
 from zmqchat.config.environment import RECOVERY_KEY_VARIABLE
 from zmqchat.errors import ConfigError, StartError
@@ -124,6 +124,8 @@ def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None
         try:
             if is_due(folder, time.time(), uses_restic=settings is not None):
                 _back_up(config, folder, settings, is_unattended=True)
+            else:
+                report_vanished_database(config, folder)
         except (StartError, OSError) as error:
             delay_s = backoff.exponential(retries, FIRST_RETRY_S, LONGEST_RETRY_S)
             click.echo(f"the backup failed, checking again in {delay_s} s: {error}", err=True)
@@ -132,6 +134,21 @@ def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None
             delay_s = CHECK_INTERVAL_S
             retries = 0
         time.sleep(delay_s)
+
+
+def report_vanished_database(config: Config, folder: Path) -> None:
+    """Record it if the database is not the one in the backups: nodes may lack the folder."""
+    from zmqchat.cli.server.backups import find_database_id
+    from zmqchat.store.db import backup_health, backup_identity
+
+    # The nodes report an unavailable database.
+    with contextlib.suppress(StartError), open_database(config) as transactions:
+        current = backup_identity.read(transactions)
+        if not current.may_follow(find_database_id(folder)):
+            backup_health.record(transactions, backup_health.FILES, backup_identity.VANISHED)
+            click.echo(f"error: {backup_identity.VANISHED.text}", err=True)
+        elif current.is_chosen:  # the last report may have waited for a restore's commit
+            backup_health.clear_vanished(transactions)
 
 
 def is_due(folder: Path, now_s: float, *, uses_restic: bool = False) -> bool:
