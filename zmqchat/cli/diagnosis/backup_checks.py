@@ -9,6 +9,7 @@ from pathlib import Path
 
 from zmqchat.cli.common import open_database
 from zmqchat.cli.counts import format_count
+from zmqchat.cli.diagnosis import advice as remedies
 from zmqchat.cli.diagnosis.checks import Finding, Verdict, ok_finding, warning_finding
 from zmqchat.cli.server.backups import LOCAL_STAMP, OFFSITE_STAMP, TARGET_FILE
 from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout, read_file
@@ -63,8 +64,7 @@ def check_moved_files(config: Config) -> Iterator[Finding]:
         "backups",
         "moved files are not being copied off-site, and local backups leave them out; losing the"
         f" bucket can lose {format_count(count, 'file')} ({int(size or 0) / 1e6:,.1f} MB) so far",
-        f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE},"
-        " and make a first backup with zmqchat daily-backup --once",
+        remedies.ADD_OFFSITE_TARGET.format(),
     )
 
 
@@ -76,7 +76,7 @@ def check_offsite_bucket(config: Config, server: ServerLayout | None) -> Iterato
         target = _find_target(config, server)
     except (OSError, ZmqchatError) as error:
         text = f"cannot compare the off-site target with files.store: {error}"
-        yield warning_finding("backups", text, "run zmqchat doctor as root")
+        yield warning_finding("backups", text, remedies.READ_OFFSITE_TARGET.format())
         return
     if shared_bucket.is_same_bucket(target, config.files.store):
         yield warning_finding("backups", shared_bucket.WARNING, shared_bucket.ADVICE)

@@ -1,0 +1,109 @@
+"""The advice of `zmqchat doctor` that depends on where it runs.
+
+A container has no systemd and often no nodes.yaml. Its platform starts the processes, sets their
+limits, and mounts their files.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import NamedTuple
+
+from zmqchat.config import Config
+from zmqchat.config.environment import OFFSITE_VARIABLE
+from zmqchat.config.image import is_in_image
+
+
+class Advice(NamedTuple):
+    """One remedy in two wordings. ``{0}`` is the name of a node or forwarder."""
+
+    on_host: str
+    in_container: str
+
+    def format(self, *names: str) -> str:
+        return (self.in_container if is_in_image() else self.on_host).format(*names)
+
+
+START_NODE = Advice(
+    "start it: systemctl start zmqchat@{0}, or without systemd: zmqchat node --name {0};"
+    " if it is running, check its log and whether its url or internal_url is reachable",
+    "start its container; if that is running, check its log and whether this container reaches it",
+)
+RESTART_HUNG_NODE = Advice(
+    "check its machine and network. If the process is hung, zmqchat up and systemd"
+    " restart it after 20 s. Otherwise, end it with kill -9 and run: zmqchat node --name {0}",
+    "check its machine and network. If the process is hung, restart its container",
+)
+RENAME_NODE = Advice(
+    "give every node a unique name: zmqchat node --name; only one machine may run {0}",
+    "stop the old container of {0} before its successor starts (Kubernetes: strategy Recreate),"
+    " or give every container its own ZMQCHAT_NODE or host name",
+)
+START_FORWARDER = Advice(
+    "start or restart it: zmqchat forwarder --name {0}; if it is running, compare its ready line"
+    " with this address, and check the firewall",
+    "start or restart its container; if that is running, compare its ready line with this address,"
+    " and check the network between the containers",
+)
+RAISE_FILE_LIMIT = Advice(
+    "raise its open-file limit, for example with LimitNOFILE in a systemd unit",
+    "raise its container's open-file limit: ulimits in Compose, or in the container runtime",
+)
+CORRECT_CONFIG = Advice(
+    "correct the file, then restart the nodes",
+    "correct the variable or the file, then recreate the containers",
+)
+CORRECT_SECRET_FILE = Advice(
+    "correct the file, or its path in nodes.yaml",
+    "correct the file, its mount, or its path in the variable or in nodes.yaml",
+)
+FIND_SQLITE_FILE = Advice(
+    "if no node has run yet, start one, which creates it. Otherwise correct its path in nodes.yaml;"
+    " if the file was deleted, leave the nodes running, and see docs/operators/troubleshooting.md",
+    "if no node has run yet, start one, which creates it. Otherwise mount its volume; if the file"
+    " was deleted, leave the nodes running, and see docs/operators/troubleshooting.md",
+)
+OPEN_SQLITE_FILE = Advice(
+    "grant read and write access to the file, or correct its path in nodes.yaml",
+    "mount its volume so that the container's user can write to it (Kubernetes: fsGroup)",
+)
+REACH_DATABASE = Advice(
+    "check the server, the network to it, and its address in nodes.yaml",
+    "check the server, the network to it, and its address in ZMQCHAT_DATABASE or nodes.yaml",
+)
+NAME_DATABASE = Advice(
+    "correct its name in nodes.yaml, or create it and restore a backup",
+    "correct its name in ZMQCHAT_DATABASE or nodes.yaml, or create it and restore a backup",
+)
+ADD_OFFSITE_TARGET = Advice(
+    f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE},"
+    " and make a first backup with zmqchat daily-backup --once",
+    f"set {OFFSITE_VARIABLE} for the backup container, and run there: zmqchat daily-backup --once",
+)
+READ_OFFSITE_TARGET = Advice("run zmqchat doctor as root", "run it in the backup container")
+
+
+def for_silent_node(config: Config, name: str, remedy: Advice) -> str:
+    """A container that joined by itself may have a successor, and then never returns."""
+    is_replaceable = config.join.enabled and all(node.name != name for node in config.nodes)
+    if is_in_image() and is_replaceable:
+        return (
+            "if its container was replaced, do nothing: the other nodes forget it after"
+            f" {config.join.forget_after_s} s. Otherwise, {remedy.format(name)}"
+        )
+    return remedy.format(name)
+
+
+def is_read_only_mount(path: Path) -> bool:
+    """Whether the platform has set the mode. It may show the file to this container alone."""
+    return is_in_image() and bool(os.statvfs(path).f_flag & os.ST_RDONLY)
+
+
+def for_exposed_file(path: Path) -> str:
+    if is_read_only_mount(path) or (is_in_image() and path.stat().st_uid != os.geteuid()):
+        return (
+            "remove the rights of others where it is mounted from: on the host's file, or in"
+            " Kubernetes with defaultMode: 0440 and an fsGroup"
+        )
+    return f"chmod o= {path}"
