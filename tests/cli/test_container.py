@@ -14,6 +14,7 @@ from contextlib import closing, contextmanager
 
 import pytest
 import requests
+from msgspec.structs import replace
 
 from tests.support.accounts import ask, visitor
 from tests.support.linux import require_linux
@@ -23,7 +24,7 @@ from zmqchat.cli import config_file, container
 from zmqchat.cli.common import load_config, open_database
 from zmqchat.cli.diagnosis.image_checks import check_image_defaults
 from zmqchat.client import Client, Visitor
-from zmqchat.config import image
+from zmqchat.config import Node, image
 from zmqchat.errors import ConfigError, StartError
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db import audit_log
@@ -82,6 +83,29 @@ def test_missing_or_invalid_url_names_its_variable(monkeypatch, name, value):
     monkeypatch.setenv(name, value)
     with pytest.raises(ConfigError, match=r"^ZMQCHAT_URL: "):
         load_config(None)
+
+
+def test_dockerfile_has_the_images_port_and_a_numeric_user():
+    lines = (ROOT / "docs/deploy/Dockerfile").read_text().splitlines()
+    assert {f"EXPOSE {image.PORT}", f"USER {image.USER_ID}"} <= set(lines)
+
+
+@pytest.mark.parametrize(
+    ("http", "is_joining", "acme", "remedy"),
+    [
+        ("*:8001", True, False, 'set ZMQCHAT_JOIN_HTTP to "*:8000"'),
+        ("*:8443", False, False, 'set its http to "*:8000"'),
+        ("*:8443", False, True, ""),
+        ("*:8000", True, False, ""),
+    ],
+)
+@pytest.mark.usefixtures("in_image")
+def test_another_port_than_the_images_is_logged(caplog, http, is_joining, acme, remedy):
+    config = load_config(None)
+    config = replace(config, acme=replace(config.acme, enabled=acme, http="*:8000"))
+    container.warn_if_unreachable(config, Node("n1", http), is_joining=is_joining)
+    assert (f"listens on {http}" in caplog.text) == bool(remedy)
+    assert remedy in caplog.text
 
 
 def test_only_localhost_and_addresses_are_origins():
