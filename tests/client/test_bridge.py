@@ -15,7 +15,7 @@ from zmqchat.protocol.api_channel import BridgeUser
 
 ANN, BEN = BridgeUser("ann"), BridgeUser("ben")
 STORED = 200, {"data": {"conversation": "app:ann", "duplicate": False}}
-BUSY = 503, {"error": "busy"}
+BUSY = 503, {"code": 0, "error": "busy"}
 
 
 class Node:
@@ -75,7 +75,11 @@ async def test_temporary_failures_are_retried():
         (BUSY, Unreachable, "127.0.0.1"),
         ((404, "Not Found"), Unreachable, "no API channels here"),
         ((413, "<html>"), Refused, "a proxy refused it"),
-        ((413, {"error": "message_too_large", "msg": "by the node"}), Refused, "by the node"),
+        (
+            (413, {"code": 0, "error": "message_too_large", "msg": "by the node"}),
+            Refused,
+            "by the node",
+        ),
     ],
 )
 async def test_failure_after_the_deadline_names_its_cause(response, error, text):

@@ -21,7 +21,7 @@ from msgspec.json import Decoder
 from zmqchat.client.connection import retry_delay_s
 from zmqchat.client.events import BridgeEvent
 from zmqchat.client.logins import Token
-from zmqchat.client.rest import REQUEST_TIMEOUT_S, Rest, RestResponse
+from zmqchat.client.rest import REQUEST_TIMEOUT_S, Rest, RestResponse, is_from_node
 from zmqchat.errors import ErrorCode, Limited, Refused, Unreachable
 from zmqchat.protocol.api_channel import (
     BridgeBlock,
@@ -65,10 +65,11 @@ class _BridgeRest(Rest):
         return {"data": io.BytesIO(data), "timeout": timeout, "expect100": True}
 
     def _check_failure(self, url: str, status: int, text: bytes) -> None:
-        if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and text[:1] != b"{":
+        if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE and not is_from_node(text):
             raise Refused(ErrorCode.MESSAGE_TOO_LARGE, "a proxy refused it")
         if status == HTTPStatus.NOT_FOUND:
             raise Unreachable(f"{url}: no API channels here: check the URL and the node's version")
+        super()._check_failure(url, status, text)
 
 
 class Bridge:

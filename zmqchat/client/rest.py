@@ -25,7 +25,8 @@ from zmqchat.protocol.client_events import Message
 REQUEST_TIMEOUT_S = 5.0
 PAGE_SIZE = 500
 MAX_BALANCER_RETRIES = 4  # each one may reach another node
-_GATEWAY_STATUSES = (HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE)
+# A proxy's responses while no node is ready. An ingress then has no route, and may send 404.
+_OUTAGE_STATUSES = (HTTPStatus.NOT_FOUND, HTTPStatus.BAD_GATEWAY, HTTPStatus.SERVICE_UNAVAILABLE)
 
 T = TypeVar("T")
 
@@ -38,6 +39,7 @@ class RestResponse(msgspec.Struct, Generic[T], frozen=True, rename="camel"):
 
 
 class _ErrorBody(msgspec.Struct):
+    code: object = None  # 0 from a node
     msg: str = ""
     error: str = ""
     field: str | None = None
@@ -48,6 +50,18 @@ _ADDRESS_DECODER = Decoder(RestResponse[str])
 _LOGIN_DECODER = Decoder(RestResponse[LoginResult])
 _MESSAGES_DECODER = Decoder(RestResponse[list[Message]])
 _decode_error = Decoder(_ErrorBody).decode
+
+
+def is_from_node(error_body: bytes) -> bool:
+    """Return whether a node wrote this error, and not a proxy or another server.
+
+    >>> is_from_node(b'{"code": 0, "error": "not_found"}'), is_from_node(b'{"code": 404}')
+    (True, False)
+    """
+    try:
+        return _decode_error(error_body).code == 0
+    except msgspec.DecodeError:
+        return False
 
 
 class NodeList:
@@ -96,6 +110,7 @@ class Rest:
         self.user = ""  # empty until `log_in` succeeds
         self.token: str | None = None  # valid on all nodes; None if a cookie is used instead
         self._login = login
+        self._has_reached_node = False
         self._xsrf_tokens: dict[str | None, str] = {}  # by host, like their cookies
         # By URL, so that an unresponsive node delays no login at another one.
         self._login_locks = collections.defaultdict[str, asyncio.Lock](asyncio.Lock)
@@ -204,7 +219,17 @@ class Rest:
         return {"data": None if body is None else msgspec.json.encode(body)}
 
     def _check_failure(self, url: str, status: int, text: bytes) -> None:
-        """A subclass can raise its own error for a response."""
+        """Raise `Unreachable` if a proxy has no node. A subclass can raise its own errors."""
+        if status not in _OUTAGE_STATUSES or is_from_node(text):
+            return
+        if status != HTTPStatus.NOT_FOUND or self._has_reached_node:
+            self.nodes.balancers.add(url)
+            raise Unreachable(f"{url}: the proxy responded with HTTP status {status}")
+        detail = f"{url}: HTTP status 404, not from a node: check the URL"
+        # Another API is probably at this URL, so the program need not wait for its error.
+        if text.startswith(b"{"):
+            raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+        raise Unreachable(detail)
 
     async def _request(
         self, url: str, target: str, decoder: Decoder[T], body: object, token: str | None
@@ -223,10 +248,9 @@ class Rest:
             ) as response:
                 text = await response.read()
             if response.status == HTTPStatus.OK:
-                return decoder.decode(text)
-            if response.status in _GATEWAY_STATUSES and response.content_type != "application/json":
-                self.nodes.balancers.add(url)
-                raise Unreachable(f"{url}: the proxy responded with HTTP status {response.status}")
+                result = decoder.decode(text)
+                self._has_reached_node = True
+                return result
             self._check_failure(url, response.status, text)
             error_body = _decode_error(text)
         except (ClientError, OSError, msgspec.DecodeError) as error:
