@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { checkResponse, ProxyRefused, Unreachable } from "../../zmqchat/pages/client/rest.js";
+import {
+  BadGateway,
+  checkResponse,
+  NoRoute,
+  ProxyRefused,
+  Unreachable,
+} from "../../zmqchat/pages/client/rest.js";
 import { submitOrLookUp } from "../../zmqchat/pages/desk/letters/state/proxy-refusal.js";
 import { Changes, OutcomeUnknown, refusedRepeats } from "../../zmqchat/pages/net/changes.js";
 
@@ -11,6 +17,9 @@ for (const [status, body, expected] of [
   [413, null, "ProxyRefused"],
   [401, { error: "unauthenticated" }, "ProxyRefused"],
   [401, { code: 0, error: "unauthenticated" }, "Refused"],
+  [404, null, "NoRoute"],
+  [404, { code: 404, message: "no route" }, "NoRoute"],
+  [404, { code: 0, error: "not_found" }, "Refused"],
   [200, null, "Unreachable"],
   [408, null, "Unreachable"],
   [429, null, "RateLimited"],
@@ -24,11 +33,14 @@ for (const [status, body, expected] of [
   });
 }
 
-/** Each attempt fails with the next error, and each pause lasts 20 s. */
+/** Each request fails with the next error, unless that is null. Each pause lasts 20 s. */
 function send(repeat, ...errors) {
   let time = 0;
   const clock = { now: () => time, sleep: async () => (time += 20_000) };
-  const sendOnce = async () => (errors.length > 0 ? Promise.reject(errors.shift()) : "done");
+  const sendOnce = async () => {
+    const error = errors.shift();
+    return error ? Promise.reject(error) : "done";
+  };
   return new Changes(sendOnce, () => {}, clock).send("/", { repeat });
 }
 
@@ -41,10 +53,24 @@ test("a refusal ends a change, and proves nothing about an earlier attempt", asy
   await assert.rejects(send("until-done", lost, refused), (error) => refusedRepeats.has(error));
 });
 
-test("a missing route is a refusal only after a minute", async () => {
-  const missing = (count) => Array(count).fill(new ProxyRefused("no", 404));
-  assert.equal(await send("until-done", ...missing(3)), "done");
-  await assert.rejects(send("until-done", ...missing(4)), REFUSED);
+for (const error of [new NoRoute("node"), new BadGateway("status 503")]) {
+  test(`only a text outlasts a long outage with ${error.constructor.name}`, async () => {
+    const outage = Array(100).fill(error);
+    assert.equal(await send("until-done", ...outage), "done");
+    assert.equal(await send("safe", error, error), "done");
+    await assert.rejects(send("safe", ...outage), OutcomeUnknown);
+  });
+}
+
+test("a change without a route is known not to have happened", async () => {
+  await assert.rejects(send("never", new NoRoute("node")), NoRoute);
+});
+
+test("a missing route is a refusal only if the node keeps responding to other requests", async () => {
+  const missing = new NoRoute("node");
+  const whileUp = (count) => Array(count).fill([missing, null]).flat();
+  await assert.rejects(send("until-done", ...whileUp(4)), REFUSED);
+  assert.equal(await send("until-done", ...whileUp(3), missing, missing, ...whileUp(3)), "done");
 });
 
 /** The proxy refuses every request with the letter's content. */
@@ -61,6 +87,12 @@ test("a Send is refused only if the node does not have it", async () => {
   assert.equal((await submitLetter(change, { version: "a.2", state: "held" })).state, "held");
   await assert.rejects(submitLetter(change, { version: "a.1", state: "draft" }), REFUSED);
   await assert.rejects(submitLetter(change, null), REFUSED);
+});
+
+test("an outage after a refusal leaves a Send unknown", async () => {
+  const submit = () => Promise.reject(new ProxyRefused("no", 403).toRefusal());
+  const find = async () => checkResponse("node", 404, null, new Map());
+  await assert.rejects(submitOrLookUp({ act: "send", version: "a.2" }, submit, find), NoRoute);
 });
 
 test("Undo stops a held letter whose content is refused", async () => {

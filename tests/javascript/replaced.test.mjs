@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { Refused, Unreachable } from "../../zmqchat/pages/client/rest.js";
+import { NoRoute, Refused, Unreachable } from "../../zmqchat/pages/client/rest.js";
 import { UnsentMessages } from "../../zmqchat/pages/client/unsent.js";
 import { isReplaced } from "../../zmqchat/pages/desk/writing/replaced.js";
 
@@ -42,6 +42,7 @@ for (const [name, rows, expected] of [
 test("only a missing response leaves the question open", async () => {
   const failWith = (error) => isReplaced({ get: () => Promise.reject(error) }, STUCK);
   assert.equal(await failWith(new Unreachable("timeout")), null);
+  assert.equal(await failWith(new NoRoute("node")), null);
   assert.equal(await failWith(new Refused("hidden", "not_found")), false);
 });
 

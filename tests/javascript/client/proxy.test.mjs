@@ -25,6 +25,7 @@ async function openBehindProxy(matches, respond) {
 for (const [kind, respond, fileCode] of [
   ["visible", refuse(413), "file_too_large"],
   ["hidden", hideStatus, "proxy_refused"],
+  ["disguised", refuse(404), "proxy_refused"],
 ]) {
   test(`a ${kind} refusal of a message lets the next one pass`, async () => {
     const { world, tab } = await openBehindProxy(({ body }) => /banned/.test(body), respond);
@@ -49,6 +50,7 @@ for (const [kind, respond, fileCode] of [
 for (const [kind, respond] of [
   ["an outage", hideStatus],
   ["a proxy without routes", refuse(404)],
+  ["a proxy without nodes", refuse(503)],
   ["a proxy's own sign-in", refuse(401)],
 ]) {
   test(`the chat continues after ${kind}`, async () => {
@@ -63,12 +65,32 @@ for (const [kind, respond] of [
   });
 }
 
-test("a file waits for as long as nothing responds", async () => {
-  const { world, tab } = await openBehindProxy(() => true, hideStatus);
-  const file = Object.assign(new Blob(["text"], { type: "text/plain" }), { name: "a.txt" });
-  await tab.send("", { file });
+for (const [kind, respond] of [
+  ["nothing responds", hideStatus],
+  ["a proxy has no routes", refuse(404)],
+  ["a proxy has no nodes", refuse(503)],
+]) {
+  test(`a file waits for as long as ${kind}`, async () => {
+    const { world, tab } = await openBehindProxy(() => true, respond);
+    const file = Object.assign(new Blob(["text"], { type: "text/plain" }), { name: "a.txt" });
+    await tab.send("", { file });
+    await world.run(300_000);
+    assert.deepEqual(listUnsent(tab), [["waiting", undefined]]);
+  });
+}
+
+test("a client that starts without a route names the cause, and connects later", async () => {
+  const world = new World();
+  const forward = globalThis.fetch;
+  globalThis.fetch = refuse(404);
+  const tab = await world.openTab();
+  await tab.send("hello");
   await world.run(300_000);
-  assert.deepEqual(listUnsent(tab), [["waiting", undefined]]);
+  assert.equal(tab.state.error.code, "unreachable");
+  assert.match(tab.state.error.message, /check .* the option url/);
+  globalThis.fetch = forward;
+  await world.run(60_000);
+  assert.deepEqual(tab.texts, ["hello"]);
 });
 
 test("requests to another origin let the browser cache their preflight", async () => {

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
 import signal
 
 import pytest
@@ -32,22 +31,6 @@ def test_the_frame_is_covered_while_it_loads(windows: Windows, shop: Website) ->
         route.continue_()
     expect(widget.box).to_be_visible()
     expect(widget.cover).to_be_hidden()
-
-
-def test_widget_retries_requests_that_a_proxy_fails(windows: Windows, shop: Website) -> None:
-    windows.expect_outage()
-    widget = open_page(windows, shop.origin + shop.page())
-    for pattern, times in ((re.compile("widget-look"), 2), ("**/api/identity", None)):
-        widget.page.route(pattern, lambda route: route.fulfill(status=502), times=times)
-    with widget.page.expect_response(lambda one: "widget-look" in one.url and one.ok):
-        widget.page.reload()
-    widget.launcher.click()
-    start = widget.page.frame_locator("iframe").locator("#sign-in button")
-    expect(start).to_be_visible()  # only the visitor repeats a sign-in
-    widget.page.unroute("**/api/identity")
-    start.click()
-    widget.say("hello")
-    widget.sees("hello")
 
 
 def agent_at_second_node(windows: Windows, staff: Staff) -> Peer:

@@ -18,6 +18,7 @@ import {
   BadGateway,
   MAX_BALANCER_RETRIES,
   NO_AUTH,
+  NoRoute,
   ProxyRefused,
   QueryTimeout,
   RateLimited,
@@ -266,7 +267,8 @@ export class ChatApi {
   async #withFailover(authFor, attempt, signal) {
     /** @type {Error | undefined} */
     let lastError;
-    let hasTimedOut = false;
+    /** @type {unknown[]} */
+    const errors = [];
     const queue = this.#nodes.inOrder();
     const maxAttempts = queue.length + MAX_BALANCER_RETRIES;
     for (const node of queue) {
@@ -280,15 +282,14 @@ export class ChatApi {
         if (error instanceof Unreachable) this.#nodes.markFailed(node);
         else if (this.#fallBackToCookie(node, error)) lastError = /** @type {Error} */ (error);
         else throw error;
-        hasTimedOut ||= error instanceof TimedOut;
+        errors.push(error);
         const isBalancer = error instanceof BadGateway || this.#nodes.shared.has(node);
         // Another node may be behind another proxy, but this one would refuse again.
-        if (error instanceof ProxyRefused) lastError = error;
+        if (error instanceof ProxyRefused || error instanceof NoRoute) lastError = error;
         else if (isBalancer && queue.length < maxAttempts) queue.push(node);
       }
     }
-    const failure = new Unreachable("no node is reachable");
-    throw lastError ?? (hasTimedOut ? new TimedOut(failure.message) : failure);
+    throw lastError ?? combineFailures(errors);
   }
 
   /**
@@ -300,6 +301,14 @@ export class ChatApi {
     const isRejected = error instanceof Refused && error.code === "unauthenticated";
     return isRejected && this.credentials.fallBackToCookie(node);
   }
+}
+
+/** @param {unknown[]} errors one for each attempt */
+function combineFailures(errors) {
+  const failure = new Unreachable("no node is reachable");
+  if (errors.some((error) => error instanceof TimedOut)) return new TimedOut(failure.message);
+  const isGateway = errors.length > 0 && errors.every((error) => error instanceof BadGateway);
+  return isGateway ? new BadGateway(failure.message) : failure;
 }
 
 /** @param {string} user */

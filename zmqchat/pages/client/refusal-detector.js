@@ -13,9 +13,30 @@ const MIN_FAILURES = 4;
 const MIN_DURATION_MS = 20_000;
 const MAX_STREAKS = 500; // a cancelled item never ends its streak
 
+/** Consecutive failures of one request while its node responds to others. */
+export class FailureStreak {
+  #count = 0;
+  #since = 0;
+
+  /**
+   * Count a failure. A few prove nothing, since an outage may end between a request and its check.
+   * @param {number} now
+   * @returns {Refused | null} the refusal, once the streak is long enough
+   */
+  add(now) {
+    if (this.#count === 0) this.#since = now;
+    this.#count += 1;
+    if (this.#count < MIN_FAILURES || now - this.#since < MIN_DURATION_MS) return null;
+    return new Refused(
+      "this request keeps failing while others work; check the proxy",
+      PROXY_REFUSED,
+    );
+  }
+}
+
 export class RefusalDetector {
   #api;
-  /** @type {Map<string, {since: number, count: number}>} consecutive unexplained failures, by item */
+  /** @type {Map<string, FailureStreak>} by item */
   #streaks = new Map();
 
   /** @param {Pick<import("./chat-api.js").ChatApi, "withCredentials">} api */
@@ -31,7 +52,7 @@ export class RefusalDetector {
    * @param {AbortSignal} [signal]
    */
   async send(item, attempt, signal) {
-    const streak = this.#streaks.get(item) ?? { since: Date.now(), count: 0 };
+    const streak = this.#streaks.get(item) ?? new FailureStreak();
     this.#streaks.delete(item);
     /** @type {Set<string>} */
     const suspectNodes = new Set();
@@ -45,16 +66,11 @@ export class RefusalDetector {
       return await this.#api.withCredentials(watchedAttempt, signal);
     } catch (error) {
       if (!(error instanceof Unreachable) || signal?.aborted) throw error;
-      if (error instanceof ProxyRefused && !error.isAmbiguous) throw error.toRefusal();
+      if (error instanceof ProxyRefused) throw error.toRefusal();
       const responses = await Promise.all([...suspectNodes].map((node) => isAccepting(node)));
       if (!responses.includes(true)) throw error;
-      streak.count += 1;
-      if (streak.count >= MIN_FAILURES && Date.now() - streak.since >= MIN_DURATION_MS) {
-        throw new Refused(
-          "this request keeps failing while others work; check the proxy",
-          PROXY_REFUSED,
-        );
-      }
+      const refusal = streak.add(Date.now());
+      if (refusal) throw refusal;
       this.#streaks.set(item, streak);
       const [oldest] = this.#streaks.keys();
       if (this.#streaks.size > MAX_STREAKS) this.#streaks.delete(oldest);

@@ -12,31 +12,21 @@ const MAX_BACKOFF_STEPS = 4;
  * A refusal or a rate limit is an answer, and is thrown.
  * @template T
  * @param {() => Promise<T>} request must create nothing twice, and use up no password attempt or link
+ * @param {typeof Unreachable} [repeatedError] narrows the failures after which it is repeated
  */
-export async function untilAnswered(request) {
-  return whileStarting(async () => {
+export async function untilAnswered(request, repeatedError = Unreachable) {
+  show("loading");
+  try {
     for (let failures = 1; ; failures += 1) {
       try {
         return await request();
       } catch (error) {
-        if (!(error instanceof Unreachable) || error instanceof RateLimited) throw error;
+        if (!(error instanceof repeatedError) || error instanceof RateLimited) throw error;
       }
       show("failed");
       const delayMs = retryDelayMs(Math.min(failures, MAX_BACKOFF_STEPS));
       await new Promise((resolve) => setTimeout(resolve, delayMs));
     }
-  });
-}
-
-/**
- * Show progress during a request.
- * @template T
- * @param {() => Promise<T>} request
- */
-export async function whileStarting(request) {
-  show("loading");
-  try {
-    return await request();
   } finally {
     show("loaded");
   }

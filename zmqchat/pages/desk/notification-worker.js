@@ -90,6 +90,8 @@ async function renewSubscription(replacement) {
 /** @param {Request} request */
 async function fetchDesk(request) {
   const response = await fetch(request).catch(() => Response.error());
-  if (response.type !== "error" && response.status < 500) return response;
+  // A node serves every address of the desk, so this 404 is that of a proxy without a node.
+  const hasNoRoute = response.status === 404 && isDesk(request.url);
+  if (response.type !== "error" && response.status < 500 && !hasNoRoute) return response;
   return (await caches.match("/desk/offline")) ?? response; // saved by desk/status/offline-page.js
 }

@@ -17,6 +17,7 @@ import { setFrameVisible } from "../ui/browser/visibility.js";
 import { HostedStorage } from "./host-storage.js";
 
 const TOUCH_QUERY = "(pointer: coarse)"; // matches devices with an on-screen keyboard
+const RELOAD_MS = 10_000;
 const FIELD_IDS = ["text", "name", "reach-name", "reach-email"];
 // While one of these overlays is open, Escape closes the overlay instead of the chat.
 const OVERLAY_SELECTOR =
@@ -68,7 +69,7 @@ async function runHosted(host) {
   host.on("prefill", ({ text }) => prefill.offer(text));
   host.on("restore", () => setFrameVisible(true));
   host.on("close", () => setFrameVisible(false));
-  (await import("../customer/appearance.js")).applySiteSettings(appearance ?? {});
+  (await importAppearance()).applySiteSettings(appearance ?? {});
   host.post("filled"); // tell the host that the frame has rendered its content
   // Imported late, because these modules read storage when they load.
   const { api, desk, observers } = await import("../chat/session.js");
@@ -100,6 +101,20 @@ async function runHosted(host) {
   await import("../customer/customer.js");
   document.body.inert = false;
   if (shouldFocus) focusInput(closeButton);
+}
+
+/**
+ * Import the first module that needs the texts. If an outage has just begun, they are missing, and
+ * browsers may cache a failed import. So reload; the widget replaces a frame that then fails to load.
+ */
+async function importAppearance() {
+  try {
+    return await import("../customer/appearance.js");
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error;
+    setTimeout(() => location.reload(), RELOAD_MS);
+    return /** @type {Promise<never>} */ (new Promise(() => {}));
+  }
 }
 
 /** @param {Host} host */

@@ -34,7 +34,7 @@ export function describeError(error) {
   }
   if (error instanceof QueryTimeout) return describeErrorCode("query_timeout", error.message);
   if (error instanceof OutcomeUnknown) return t("failed.unknown");
-  if (error instanceof ProxyRefused && !error.isAmbiguous) return describeProxyRefusal(error.toRefusal());
+  if (error instanceof ProxyRefused) return describeProxyRefusal(error.toRefusal());
   if (error instanceof Unreachable) return t("failed.unreachable");
   if (!(error instanceof Refused)) throw error;
   if (isProxyRefusal(error)) return describeProxyRefusal(error);
