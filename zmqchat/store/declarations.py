@@ -104,6 +104,40 @@ def same_names(*columns: str) -> dict[str, ColumnSpec]:
     return {column: column for column in columns}
 
 
+class ColumnPosition(NamedTuple):
+    """A column whose times must not stay in the future; see `zmqchat.store.jobs.positions`.
+
+    A time that leads the clock by more than ``lead_ms`` becomes the present plus that lead.
+    Unless the table is small, the column or ``where`` must have an index.
+    """
+
+    column: Any
+    lead_ms: int = 0
+    where: Any = True
+
+
+class KeyPosition(NamedTuple):
+    """Like `ColumnPosition`, for a value in `key_values`, or for all whose keys start alike."""
+
+    key: str
+    lead_ms: int = 0
+    is_prefix: bool = False
+    time_of: Callable[[str], int] = int  # finds the time in a value
+    # Receives a value that is ahead and the present plus the lead, and returns the new value.
+    replace: Callable[[str, int], str] = lambda _, time_ms: str(time_ms)
+
+
+class LinkedPositions(NamedTuple):
+    """Times that must move together with other data, and so need a function of their own."""
+
+    name: str
+    # Applies `positions.is_ahead` in short transactions, and returns the number of changes.
+    pull_back: Callable[[Transactions], int]
+
+
+Position = ColumnPosition | KeyPosition | LinkedPositions
+
+
 class FeatureData(NamedTuple):
     """The declarations of one feature, or of all features. Every field is optional."""
 
@@ -112,6 +146,7 @@ class FeatureData(NamedTuple):
     datasets: Sequence[Dataset | ComputedDataset] = ()
     # Pairs of a column and the key that it refers to. An erasure reports rows whose key is missing.
     references: Sequence[tuple[Any, Any]] = ()
+    positions: Sequence[Position] = ()  # pulled back after the clock was set back
 
     @classmethod
     def join(cls, features: Sequence[FeatureData]) -> FeatureData:
