@@ -25,7 +25,7 @@ from zmqchat.store.accounts.sign_in_rules import RULES_RECHECK_S
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.declarations import FeatureData
-from zmqchat.store.jobs.maintenance import StoreClock, maintenance_tasks
+from zmqchat.store.jobs.maintenance import maintenance_tasks
 from zmqchat.store.jobs.timed_worker import TimedJob, TimedWorker
 from zmqchat.tasks import PeriodicTask, Tasks
 from zmqchat.web.app import make_app
@@ -82,7 +82,7 @@ class RunningNode:
         self._sockets = OpenSockets()
         cluster = Cluster(store, bus, record, [n.name for n in config.nodes], self._rng)
         self._database_watch = DatabaseWatch(store, cluster, self._sockets, self._rng)
-        clock, tasks = StoreClock(store), Tasks()
+        clock, tasks = store.time, Tasks()
         chat = Chat(settings, store, bus, cluster, secret, self._rng, now_ms=clock.now_ms)
         proxies = Proxies(config.trusted_proxies, record.url)
         max_connections = max(1, file_limit() - RESERVED_FILES)
@@ -140,8 +140,7 @@ class RunningNode:
     async def start(self, listeners: list[socket.socket]) -> None:
         """Connect to the peers and start serving read-only requests."""
         services = self.services
-        await services.clock.measure()
-        services.chat.hints.on_loss()  # of all before this start, now timed by the database
+        services.chat.hints.on_loss()  # of all before this start
         for feature in FEATURES:
             if feature.start:
                 await feature.start(services)
@@ -149,7 +148,6 @@ class RunningNode:
         self._bus.start(services.chat)
         services.cluster.start()
         self.jobs.add(
-            services.clock.sync_task,
             services.cluster.peers.refresh_task,
             services.settings.reload_task,
             *services.chat.periodic_tasks,

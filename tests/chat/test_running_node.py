@@ -50,7 +50,6 @@ async def test_end_of_a_snooze_reaches_the_desk(tmp_path, monkeypatch):
 
         real_ns = time.time_ns
         monkeypatch.setattr(time, "time_ns", lambda: real_ns() + 601 * 10**9)
-        await admin.services.clock.measure()
         await admin.node.jobs.run("snoozed cases")
         (event,) = await desk.wait_for(Key.CASE)
         assert event["data"]["case"]["version"] > snoozed.version

@@ -29,7 +29,6 @@ from zmqchat.settings.merging import SettingsSources, read_file_secrets
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
 from zmqchat.store.db.records import NodeRecord
-from zmqchat.store.jobs.maintenance import StoreClock
 from zmqchat.tasks import PeriodicTask, Tasks
 
 NUMBERS = (1, 2)
@@ -126,7 +125,7 @@ class Node:
             sources, store, lambda: bus.publish_control(DatabaseChanged(RELOAD_JOB))
         )
         # Not a base class, since a compiled class cannot be subclassed.
-        now_ms = StoreClock(store).now_ms
+        now_ms = store.time.now_ms
         self._chat = Chat(settings, store, bus, self.quiet, SECRET, random.Random(1), now_ms=now_ms)
         self.settings = settings
         self.store = store

@@ -12,7 +12,7 @@ from zmqchat.config import Config
 from zmqchat.protocol.tokens import SiteTokens, Tokens
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
-from zmqchat.store.jobs.maintenance import StoreClock
+from zmqchat.store.db.clock import StoreClock
 from zmqchat.tasks import Tasks
 from zmqchat.web.auth.audit_trail import AuditTrail
 from zmqchat.web.auth.authentication import ClientAuthenticator, CustomerPolicy, OpenAuthenticator

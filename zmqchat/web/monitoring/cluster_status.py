@@ -15,11 +15,11 @@ import msgspec
 
 from zmqchat.config import Config, sqlite_path
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.db.clock import MAX_CLOCK_SKEW_MS, describe_skew
 from zmqchat.store.db.dialects.sqlite_rescue import describe_rescue_copies
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
-from zmqchat.store.jobs.maintenance import MAX_CLOCK_SKEW_MS, describe_skew
 from zmqchat.web.monitoring.health_report import ServiceHealth
 from zmqchat.web.monitoring.missing_machines import describe_missing
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, NodeResponse, request_all

@@ -25,8 +25,8 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
+from zmqchat.store.db.clock import StoreClock
 from zmqchat.store.db.health import ServiceId, ServiceKind
-from zmqchat.store.jobs.maintenance import StoreClock
 from zmqchat.tasks import align_to_grid
 from zmqchat.timeouts import scaled
 from zmqchat.web.monitoring.health_monitor import HealthMonitor
@@ -151,8 +151,7 @@ class NodeMonitor:
             if tick * TICK_S % 1 == 0:
                 self._samples.append(self._take_sample())
                 self._forwarder_monitor.check(self.forwarders, time.monotonic())
-                if self._clock_jumps.check(time.time(), time.monotonic()):
-                    self._clock.sync_task.run_soon()
+                self._clock_jumps.check(time.time(), time.monotonic())
 
     @property
     def loop_lag(self) -> float:
@@ -164,7 +163,7 @@ class NodeMonitor:
 
     @property
     def clock_behind_s(self) -> float:
-        return self._clock.ahead_ms / 1000
+        return self._clock.skew_ms / 1000
 
     @property
     def certificate_expires_at(self) -> float | None:

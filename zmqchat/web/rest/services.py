@@ -15,7 +15,7 @@ from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.database import Store
-from zmqchat.store.jobs.maintenance import StoreClock
+from zmqchat.store.db.clock import StoreClock
 from zmqchat.tasks import Tasks
 from zmqchat.web.auth.access import AccessControl
 from zmqchat.web.auth.sso.service import SingleSignOn

@@ -1,0 +1,133 @@
+"""The database's clock as a node knows it, and the one place that notices when it is set back."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import math
+import threading
+import time
+from collections.abc import Callable
+
+from zmqchat.store.db.dialects.base import Clock, Cursor
+
+log = logging.getLogger(__name__)
+
+TOLERANCE_MS = 2000  # a time that falls by no more than this was not set back
+MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
+MAX_UNDERESTIMATE_MS = 250  # limits how far a slow query can lower the estimate
+
+
+def wall_ms() -> int:
+    """Return this machine's time, for what an outside party checks against its own clock."""
+    return time.time_ns() // 1_000_000
+
+
+def _monotonic_ms() -> int:
+    return time.monotonic_ns() // 1_000_000
+
+
+def describe_skew(behind_ms: int) -> str:
+    """Describe a clock's offset from the database's clock.
+
+    >>> describe_skew(2500), describe_skew(-60_000)
+    ("2.5 s behind the database's clock", "60.0 s ahead of the database's clock")
+    """
+    direction = "behind" if behind_ms > 0 else "ahead of"
+    return f"{abs(behind_ms) / 1000:.1f} s {direction} the database's clock"
+
+
+class StoreClock:
+    """Tells the database's time without a query. Any thread may use it.
+
+    It learns from every statement that reads that time; see `watch`. Between two readings it counts
+    with the monotonic clock, so that a step of this machine's clock does no harm. With SQLite there
+    is nothing to estimate, and ``local`` returns the time.
+    """
+
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        local: Callable[[], int] | None = None,
+        monotonic_ms: Callable[[], int] = _monotonic_ms,
+    ) -> None:
+        self.highest_ms = 0  # the highest reading of this run
+        self._loop = loop
+        self._local = local
+        self._monotonic_ms = monotonic_ms
+        self._offset_ms = wall_ms() - monotonic_ms()  # the estimate minus the monotonic clock
+        self._last_ms = 0  # the newest reading
+        self._last_started_ms = -math.inf  # when its statement began, by the monotonic clock
+        self._callbacks: list[Callable[[], object]] = []
+        self._lock = threading.Lock()
+
+    def now_ms(self) -> int:
+        """Return the estimate. It falls when the database's clock is set back."""
+        return self._local() if self._local else self._monotonic_ms() + self._offset_ms
+
+    @property
+    def skew_ms(self) -> int:
+        """How far this machine's clock is behind the database's."""
+        return 0 if self._local else self.now_ms() - wall_ms()
+
+    def on_set_back(self, callback: Callable[[], object]) -> None:
+        """Have ``callback`` called in the event loop after each set-back."""
+        self._callbacks.append(callback)
+
+    def watch(self, clock: Clock) -> Clock:
+        """Return a clock that reads ``clock``, and updates this object with each reading."""
+
+        def read(cursor: Cursor) -> int:
+            started_ms, previous_ms = self._monotonic_ms(), self._last_ms
+            reading_ms = clock(cursor)
+            with self._lock:
+                self.highest_ms = max(self.highest_ms, reading_ms)
+                if started_ms >= self._last_started_ms:  # or else a newer statement was faster
+                    self._estimate(reading_ms, started_ms)
+                    # Only a reading from before this statement is certain to be the older one.
+                    self._report_fall(min(previous_ms, self._last_ms) - reading_ms)
+                    self._last_ms, self._last_started_ms = reading_ms, started_ms
+            return reading_ms
+
+        return read
+
+    def _estimate(self, reading_ms: int, started_ms: int) -> None:
+        # The database read its clock at an unknown point during the query, so a reading only bounds
+        # the offset. Prefer a low estimate, because a timestamp that is too late makes clients miss
+        # messages.
+        min_ms, max_ms = reading_ms - self._monotonic_ms(), reading_ms - started_ms
+        if self._offset_ms < min_ms:
+            self._offset_ms = min_ms
+        elif self._offset_ms > max_ms:
+            self._offset_ms = max(min_ms, max_ms - MAX_UNDERESTIMATE_MS)
+
+    def _report_fall(self, fall_ms: int) -> None:
+        if fall_ms <= TOLERANCE_MS:
+            return
+        log.warning("the database's clock was set back by at least %.0f s", fall_ms / 1000)
+        with contextlib.suppress(RuntimeError):  # the loop was closed before the store
+            for callback in self._callbacks:
+                self._loop.call_soon_threadsafe(callback)
+
+
+class Pause:
+    """A time in which something is not done again. A set-back ends it, and so cannot prolong it.
+
+    >>> pause = Pause()
+    >>> pause.start(50_000, 1000)
+    >>> [pause.is_active(now_ms) for now_ms in (47_999, 48_000, 50_999, 51_000)]
+    [False, True, True, False]
+    """
+
+    def __init__(self) -> None:
+        self._period_ms = range(0)
+
+    def start(self, now_ms: int, duration_ms: int) -> None:
+        self._period_ms = range(now_ms - TOLERANCE_MS, now_ms + duration_ms)
+
+    def end(self) -> None:
+        self._period_ms = range(0)
+
+    def is_active(self, now_ms: int) -> bool:
+        return self._period_ms.start <= now_ms < self._period_ms.stop
