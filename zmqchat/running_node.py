@@ -25,8 +25,11 @@ from zmqchat.store.accounts.sign_in_rules import RULES_RECHECK_S
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.declarations import FeatureData
-from zmqchat.store.jobs.maintenance import maintenance_tasks
+from zmqchat.store.jobs import positions
+from zmqchat.store.jobs.date_keeper import DateKeeper
+from zmqchat.store.jobs.maintenance import id_task, maintenance_tasks
 from zmqchat.store.jobs.timed_worker import TimedJob, TimedWorker
+from zmqchat.store.outbound import clock_correction
 from zmqchat.tasks import PeriodicTask, Tasks
 from zmqchat.web.app import make_app
 from zmqchat.web.auth.access import make_access
@@ -43,6 +46,7 @@ from zmqchat.web.server.tls import Certificate
 
 BALANCER_NOTICE_S = 3.0  # time for a load balancer to detect that this node is stopping
 RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
+POSITIONS = (clock_correction.EVENTS, *positions.CORE, *DATA.positions)
 
 
 def _add_features(services: Services) -> list[TimedJob]:
@@ -140,6 +144,8 @@ class RunningNode:
     async def start(self, listeners: list[socket.socket]) -> None:
         """Connect to the peers and start serving read-only requests."""
         services = self.services
+        repair = positions.PositionRepair(services.store, POSITIONS)
+        await repair.start()
         services.chat.hints.on_loss()  # of all before this start
         for feature in FEATURES:
             if feature.start:
@@ -160,6 +166,9 @@ class RunningNode:
         self._measuring.spawn(services.monitor.run())
         self.jobs.add(
             *maintenance_tasks(services.store, services.settings.file_config),
+            id_task(services.store, self.record),
+            repair.task,
+            DateKeeper(services.store).task,
             self._timed_worker.poll_task,
             services.sso.check_task,
             services.monitor.health.check_task,

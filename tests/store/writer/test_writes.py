@@ -330,7 +330,7 @@ async def test_ids_and_times_increase_despite_clock_reset_and_restart(db: TempDa
         one = await store_draft(store, draft("u1", "one"))
         now[0] -= 60_000
         two = await store_draft(store, draft("u1", "two"))
-    async with opened(db, clock=lambda: 1_800_000_000_000) as store:
+    async with opened(db, clock=lambda: 2_000_000_000_000 - 9000) as store:
         three = await store_draft(store, draft("u1", "three"))
     assert one.message.id < two.message.id < three.message.id
     assert one.message.create_time == two.message.create_time

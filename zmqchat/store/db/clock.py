@@ -10,7 +10,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from zmqchat.store.db.dialects.base import Clock, Cursor
+from zmqchat.store.db.dialects.base import Clock
 
 log = logging.getLogger(__name__)
 
@@ -43,7 +43,7 @@ class StoreClock:
 
     It learns from every statement that reads that time; see `watch`. Between two readings it counts
     with the monotonic clock, so that a step of this machine's clock does no harm. With SQLite there
-    is nothing to estimate, and ``local`` returns the time.
+    is nothing to estimate: ``local`` returns the time, and each `now_ms` is a reading.
     """
 
     def __init__(
@@ -64,7 +64,9 @@ class StoreClock:
 
     def now_ms(self) -> int:
         """Return the estimate. It falls when the database's clock is set back."""
-        return self._local() if self._local else self._monotonic_ms() + self._offset_ms
+        if self._local:
+            return self._read(self._local)
+        return self._monotonic_ms() + self._offset_ms
 
     @property
     def skew_ms(self) -> int:
@@ -77,20 +79,19 @@ class StoreClock:
 
     def watch(self, clock: Clock) -> Clock:
         """Return a clock that reads ``clock``, and updates this object with each reading."""
+        return lambda cursor: self._read(lambda: clock(cursor))
 
-        def read(cursor: Cursor) -> int:
-            started_ms, previous_ms = self._monotonic_ms(), self._last_ms
-            reading_ms = clock(cursor)
-            with self._lock:
-                self.highest_ms = max(self.highest_ms, reading_ms)
-                if started_ms >= self._last_started_ms:  # or else a newer statement was faster
-                    self._estimate(reading_ms, started_ms)
-                    # Only a reading from before this statement is certain to be the older one.
-                    self._report_fall(min(previous_ms, self._last_ms) - reading_ms)
-                    self._last_ms, self._last_started_ms = reading_ms, started_ms
-            return reading_ms
-
-        return read
+    def _read(self, read_ms: Callable[[], int]) -> int:
+        started_ms, previous_ms = self._monotonic_ms(), self._last_ms
+        reading_ms = read_ms()
+        with self._lock:
+            self.highest_ms = max(self.highest_ms, reading_ms)
+            if started_ms >= self._last_started_ms:  # or else a newer statement was faster
+                self._estimate(reading_ms, started_ms)
+                # Only a reading from before this statement is certain to be the older one.
+                self._report_fall(min(previous_ms, self._last_ms) - reading_ms)
+                self._last_ms, self._last_started_ms = reading_ms, started_ms
+        return reading_ms
 
     def _estimate(self, reading_ms: int, started_ms: int) -> None:
         # The database read its clock at an unknown point during the query, so a reading only bounds

@@ -5,6 +5,9 @@ millisecond. If a millisecond's ticks run out or the clock is set back, ticks ar
 following milliseconds. Node numbers are unique, so ids from different nodes never collide. An id is
 an integer in the database and 16 hex digits everywhere else.
 
+The time is the database's. After a larger set-back, ids fall with it; see `id_numbers`. Only a
+message's ``seq`` gives its place in a conversation.
+
 Two *incarnations* (runs) of a node may overlap for a few seconds until the older one stops. Each
 therefore starts its counter at a different offset, and the writer replaces any ids that still
 collide. Offset 0 is reserved for older releases, which always use it.
@@ -18,7 +21,9 @@ from __future__ import annotations
 from zmqchat.protocol.mesh_frames import MAX_NODE
 
 EPOCH_MS = 1_577_836_800_000  # 2020-01-01 UTC, in milliseconds since 1970
+MAX_LEAD_MS = 10_000  # ids that are no further ahead of the clock wait for it
 
+_FIRST_NODE_MS = EPOCH_MS + 19 * 86_400_000  # lower ids belong to imported messages
 _NODE_BITS = 10
 _COUNTER_BITS = 12
 _COUNTER_MASK = (1 << _COUNTER_BITS) - 1
@@ -29,7 +34,7 @@ class MessageIds:
     """Generates a node's message ids in ascending order, all greater than ``highest_id``.
 
     ``highest_id`` is the highest id stored when the node started. This keeps ids unique even if the
-    clock has been set back since the previous run.
+    clock has been set back a little since the previous run.
     """
 
     def __init__(self, node: int, highest_id: int = 0, incarnation: int = 0) -> None:
@@ -39,6 +44,10 @@ class MessageIds:
         slot = 1 + incarnation % (_OFFSET_SLOTS - 1) if incarnation else 0
         self._offset = slot * (1 << _COUNTER_BITS) // _OFFSET_SLOTS
         self._next_tick = ((highest_id >> _NODE_BITS + _COUNTER_BITS) + 1) << _COUNTER_BITS
+
+    def is_ahead(self, now_ms: int) -> bool:
+        """Whether the next id would be from the future."""
+        return is_from_future((self._next_tick & ~_COUNTER_MASK) << _NODE_BITS, now_ms)
 
     def take(self, now_ms: int, count: int) -> list[int]:
         """Generate ``count`` ids for a time in milliseconds since 1970, lowest first."""
@@ -54,6 +63,11 @@ class MessageIds:
 def lowest_id(unix_ms: int) -> int:
     """Return the lowest possible id for a message created at ``unix_ms`` or later."""
     return max(0, unix_ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
+
+
+def is_from_future(message_id: int, now_ms: int) -> bool:
+    """Whether an id is too far ahead to continue from. Ids cannot follow a clock before 2020."""
+    return now_ms >= _FIRST_NODE_MS and message_id >= lowest_id(now_ms + MAX_LEAD_MS)
 
 
 def imported_id(unix_ms: int, number: int) -> int:

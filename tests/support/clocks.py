@@ -1,0 +1,12 @@
+"""Steps the clock of the test's process, which is the database's clock with SQLite."""
+
+from __future__ import annotations
+
+import time
+
+import pytest
+
+
+def step_clock(monkeypatch: pytest.MonkeyPatch, step_ms: int) -> None:
+    read_ns = time.time_ns
+    monkeypatch.setattr(time, "time_ns", lambda: read_ns() + step_ms * 10**6)
