@@ -18,7 +18,7 @@ from zmqchat.outbound.results import ObsoleteError, Verdict
 from zmqchat.outbound.sender import Sender, SenderContext
 from zmqchat.store.database import Store
 from zmqchat.store.jobs import leases
-from zmqchat.store.outbound import clock_correction, event_queue
+from zmqchat.store.outbound import event_queue
 from zmqchat.store.outbound.event_queue import Deferral, DeliveryFailure, QueuedEvent
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.tasks import Batcher
@@ -31,7 +31,7 @@ COUNT_INTERVAL_S = 10.0  # how often the queue length is measured
 
 # An event that has not failed is tried again after a tenth of its age, within these limits.
 MIN_DELAY_MS = 1000
-MAX_DELAYS_MS = {Verdict.DEFERRED: 60_000, Verdict.REFUSED: clock_correction.MAX_DEFERRAL_MS}
+MAX_DELAYS_MS = {Verdict.DEFERRED: 60_000, Verdict.REFUSED: event_queue.MAX_DEFERRAL_MS}
 
 
 class Outcome(NamedTuple):
@@ -125,7 +125,6 @@ class EventSender(Sender[int, _Due]):
         self._delivered_rows: list[int] = []
         self._failures: list[DeliveryFailure] = []
         self._deferrals: list[Deferral] = []
-        self._writer_time_ms = 0  # the latest time of an event that was ahead of the clock
         # Timestamps from time.monotonic:
         self._next_discard_at = 0.0
         self._next_count_at = 0.0
@@ -156,11 +155,6 @@ class EventSender(Sender[int, _Due]):
         if time.monotonic() >= self._next_count_at:
             self._next_count_at = time.monotonic() + COUNT_INTERVAL_S
             self.waiting = await self._store.read(event_queue.count, self.receiver)
-            if self.waiting:
-                await self._move_back_events()
-                await self._store.write(clock_correction.end_long_delays, self.receiver)
-        elif self._now_ms() < self._writer_time_ms:  # new events have that time too
-            await self._move_back_events()
         if time.monotonic() >= self._next_discard_at:
             await self._discard_expired()
         if self.transport.paused:
@@ -174,10 +168,6 @@ class EventSender(Sender[int, _Due]):
         read = event_queue.read_due if self.transport.reads_ahead else event_queue.list_due
         due = await self._store.read(read, self.receiver, self._now_ms(), busy, limit)
         return {conversation: (conversation, events) for conversation, events in due.items()}
-
-    async def _move_back_events(self) -> None:
-        latest_ms = await self._store.write(clock_correction.move_back, self.receiver)
-        self._writer_time_ms = latest_ms or self._writer_time_ms
 
     async def _deliver(self, due: _Due, /) -> None:
         conversation, events = due

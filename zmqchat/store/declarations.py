@@ -114,6 +114,8 @@ class ColumnPosition(NamedTuple):
     column: Any
     lead_ms: int = 0
     where: Any = True
+    keeps_lead: bool = True  # if not, such a time becomes the present
+    along: Sequence[Any] = ()  # further columns of the row, which move with it if they are ahead
 
 
 class KeyPosition(NamedTuple):
@@ -131,7 +133,7 @@ class LinkedPositions(NamedTuple):
     """Times that must move together with other data, and so need a function of their own."""
 
     name: str
-    # Applies `positions.is_ahead` in short transactions, and returns the number of changes.
+    # Returns the number of changes, and is called again if that fills a batch of `bulk`.
     pull_back: Callable[[Transactions], int]
 
 

@@ -5,6 +5,7 @@ import contextlib
 from types import SimpleNamespace
 from unittest.mock import AsyncMock
 
+from tests.store.jobs.repairs import repair_times
 from tests.store.stores import draft, opened, store_draft
 from tests.support.waiting import NOBODY_HERE
 from zmqchat.features.alerts import queue, unattended
@@ -148,5 +149,7 @@ async def test_alerts_follow_the_sender_that_uses_the_same_server(db):
 
 
 async def test_an_alert_leaves_after_the_clock_was_set_back(db):
-    async with waiting_customer(db, "phone") as (_, recorder, sender):
-        assert await recorder.run(sender, -60_000) == ["phone"]
+    async with waiting_customer(db, "phone") as (store, recorder, sender):
+        recorder.now_ms -= 60_000
+        await repair_times(store)
+        assert await recorder.run(sender) == ["phone"]

@@ -9,6 +9,7 @@ import pytest
 
 from tests.chat.two_nodes import Node
 from tests.settings.admin import admin_node
+from tests.store.jobs.repairs import repair_times
 from tests.store.stores import draft, store_draft
 from tests.support.client import until
 from tests.support.memory_bus import MemoryNetwork
@@ -127,10 +128,12 @@ async def test_agent_on_a_node_that_stores_no_deadline_gets_the_fallback(db):
         await shop.expect_loss_after(15)
 
 
-async def test_deadline_from_before_a_clock_change_is_ignored(db):
+async def test_deadline_from_before_a_clock_change_lasts_one_more_period(db):
     async with assigned_chat(db) as shop:
         shop.now_ms -= 600_000
-        assert await grace.read_deadlines(shop.node.store, ["anna"]) == {}
+        await repair_times(shop.node.store)
+        deadlines = await grace.read_deadlines(shop.node.store, ["anna"])
+        assert deadlines == {"anna": shop.now_ms + grace.OUTAGE_GRACE_MS}
 
 
 @pytest.mark.parametrize(("outage_s", "expected"), [(1, ["anna"]), (61, [])])

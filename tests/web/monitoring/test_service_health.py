@@ -11,6 +11,7 @@ import pytest
 
 from tests.outbound.hooks import Hook
 from tests.settings.admin import admin_node
+from tests.store.jobs.repairs import repair_times
 from tests.store.stores import draft, store_draft
 from tests.support.accounts import ask, connected, data_of
 from tests.support.certificates import make_authority
@@ -307,7 +308,7 @@ async def test_probes_continue_after_the_clock_was_set_back(tmp_path, refusing):
         services = admin.node.services
         await services.monitor.health.check()
         await admin.store.write(date_ahead)
-        await services.monitor.health.check()
+        await repair_times(admin.store)
         (assessed,) = (await services.monitor.health.read()).services
         later_ms = services.clock.now_ms() + health_monitor.PROBE_INTERVAL_MS
         assert health_monitor.is_probe_due(assessed, later_ms)

@@ -1,4 +1,4 @@
-"""When the record of past alerts expires."""
+"""When the record of past alerts expires, and which of its times are positions."""
 
 from __future__ import annotations
 
@@ -6,8 +6,9 @@ from typing import Any
 
 from peewee import fn
 
-from zmqchat.store.declarations import FeatureData, PurgeRule
-from zmqchat.store.models import AlertStepTable, ConversationTable
+from zmqchat.features.alerts.problems import queries
+from zmqchat.store.declarations import ColumnPosition, FeatureData, KeyPosition, PurgeRule
+from zmqchat.store.models import AlertStepTable, AlertThrottleTable, ConversationTable
 
 
 def _is_old_alert_step(cutoff_ms: int) -> Any:
@@ -22,5 +23,11 @@ def _is_old_alert_step(cutoff_ms: int) -> Any:
 DATA = FeatureData(
     purge_rules=[
         PurgeRule("alert steps", AlertStepTable, _is_old_alert_step, after="notifications")
-    ]
+    ],
+    positions=[
+        KeyPosition("alerts_decided_at"),
+        ColumnPosition(AlertStepTable.at),
+        ColumnPosition(AlertThrottleTable.at),
+        queries.POSITION,
+    ],
 )

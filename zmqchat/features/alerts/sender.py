@@ -21,7 +21,7 @@ from zmqchat.outbound.reporting import WARNING_INTERVAL_S
 from zmqchat.outbound.results import ObsoleteError, SendResult, UndeliverableError
 from zmqchat.outbound.sender import Sender, SenderContext
 from zmqchat.store.notifications.notifications import RECEIVER, Medium
-from zmqchat.store.outbound import clock_correction, event_queue
+from zmqchat.store.outbound import event_queue
 
 log = logging.getLogger(__name__)
 
@@ -82,9 +82,6 @@ class AlertSender(Sender[str, QueuedAlert]):
             await self._store.write(queue.retry_now, self._medium)
         self._warn_of_expired()
         alerts = await self._store.read(queue.read, self._medium)
-        if any(one.at_ms > self._now_ms() + clock_correction.TOLERANCE_MS for one in alerts):
-            await self._store.write(clock_correction.move_back, RECEIVER)
-            alerts = await self._store.read(queue.read, self._medium)
         due = [queued for queued in alerts if queued.due_at_ms <= self._now_ms()]
         # Keep the lease between retries, so that one node reports the queue and its failures.
         may_send = (

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from zmqchat.features.assignment import api
+from zmqchat.features.assignment import api, grace
 from zmqchat.features.assignment.grace import GraceRecorder
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.features.assignment.queue_position import QueuePositions
 from zmqchat.features.record import Feature
+from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.web.rest.services import Services
 
@@ -27,6 +28,7 @@ def _timed_jobs(services: Services) -> list[TimedJob]:
 
 FEATURE = Feature(
     routes={"Workload": [api]},
+    data=FeatureData(positions=[grace.POSITION]),
     components=_components,
     timed_jobs=_timed_jobs,
     tasks=lambda services: [

@@ -17,9 +17,11 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.store.accounts import absence
 from zmqchat.store.database import Store
 from zmqchat.store.db import key_values
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import KeyPosition
 from zmqchat.store.models import SettingTable
 from zmqchat.tasks import PeriodicTask
 
@@ -30,6 +32,7 @@ FORGET_AFTER_MS = 3_600_000
 CHECK_INTERVAL_S = 2.0
 MIN_INTERVAL_S = 0.25  # desks that connect together share a write
 _PREFIX = "keeps_chats "
+POSITION = KeyPosition(_PREFIX, OUTAGE_GRACE_MS, is_prefix=True)
 
 
 class GraceRecorder:
@@ -56,7 +59,7 @@ class GraceRecorder:
         self._availability = availability
         self._cluster = cluster
         self._agents: Set[str] = frozenset()
-        self._pause_ms = range(0)  # a range, so that a backward clock jump ends the pause
+        self._pause = Pause()
         self._has_restored = False
         availability.on_connections_change(self.recheck.run_soon)
         settings.on_change(self.recheck.run_soon)
@@ -73,13 +76,13 @@ class GraceRecorder:
             self._agents &= agents  # the others did not choose to leave
         left = self._agents - agents
         now_ms = await store.time_ms()
-        is_due = now_ms not in self._pause_ms
+        is_due = not self._pause.is_active(now_ms)
         renewed = agents if is_due else agents - self._agents
         if renewed or left:
             await store.write(_save, _keys(store, renewed), _keys(store, left))
         self._agents = agents
         if is_due:
-            self._pause_ms = range(now_ms, now_ms + RENEW_AFTER_MS)
+            self._pause.start(now_ms, RENEW_AFTER_MS)
 
     async def _restore_reservations(self) -> None:
         """Keep the chats of agents who are not back yet out of their colleagues' lists."""
@@ -96,12 +99,7 @@ async def read_deadlines(store: Store, agents: Collection[str]) -> dict[str, int
     if not agents:
         return {}
     stored = await store.read(_read_all)
-    latest_ms = await store.time_ms() + OUTAGE_GRACE_MS  # any later one predates a clock change
-    return {
-        agent: stored[key]
-        for key, agent in _keys(store, agents).items()
-        if key in stored and stored[key] <= latest_ms
-    }
+    return {agent: stored[key] for key, agent in _keys(store, agents).items() if key in stored}
 
 
 def _keys(store: Store, agents: Collection[str]) -> dict[str, str]:

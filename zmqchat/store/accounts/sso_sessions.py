@@ -49,8 +49,7 @@ class SsoSession(NamedTuple):
     has_successor: bool  # the user has a newer session
 
     def is_check_due(self, now_ms: int) -> bool:
-        """A check that is far ahead was planned before the clock was set back."""
-        return not now_ms < self.check_at_ms <= now_ms + 2 * CHECK_INTERVAL_MS
+        return now_ms >= self.check_at_ms
 
     @property
     def groups(self) -> frozenset[str]:

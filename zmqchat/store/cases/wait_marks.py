@@ -10,7 +10,7 @@ import collections
 from collections.abc import Iterable
 from typing import Any
 
-from peewee import fn
+from peewee import Case, fn
 
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR, MarkKind, WaitMark
@@ -106,6 +106,14 @@ def copy(database: Database, source_id: int, target_id: int, since: int) -> None
     for mark in read_own(database, source_id) - read_own(database, target_id):
         if mark.since == since and mark.kind is not MarkKind.SNOOZE:
             _insert(database, target_id, mark)
+
+
+def move(database: Database, conversation_id: int, since: int, new_since: int) -> None:
+    """Let the marks of a wait follow it to an earlier time, at which they all apply."""
+    table = WaitMarkTable
+    start = Case(None, [(table.start > new_since, new_since)], table.start)
+    update = table.update(since=new_since, at=new_since, start=start)
+    update.where(table.conversation == conversation_id, table.since == since).execute(database)
 
 
 # SQL for queries that include `ConversationTable`.

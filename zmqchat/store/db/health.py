@@ -59,6 +59,7 @@ class ServiceKind(enum.StrEnum):
     TLS = "tls"  # the name of a node whose certificate file expires
     DISK = "disk"  # the one with the SQLite database
     DATABASE = "database"  # it went back in time; see `epochs`
+    DATE = "date"  # the clock is doubted; see `believed_date`
     DATABASE_MEMBERS = "database_members"  # see `members`
     NODE_DISK = "node_disk"  # the name of a node that uses a database server
     BACKUP = "backup"  # see `backup_health`
@@ -115,11 +116,6 @@ class HealthRecord(NamedTuple):
     def attempted_at(self) -> int:
         """The time of the last result, or 0 without one."""
         return max(self.succeeded_at or 0, self.failed_at or 0)
-
-    @property
-    def latest_ms(self) -> int:
-        """Equals `attempted_at`, unless the clock was set back."""
-        return max(self.attempted_at, self.failing_since or 0, self.slow_since or 0)
 
 
 class _Result(NamedTuple):
@@ -346,15 +342,6 @@ def read(database: Database) -> dict[tuple[ServiceId, str], HealthRecord]:
             record = record._replace(cause_code=read_legacy_code(kind, record.cause))
         records[ServiceId(kind, item), stage] = record
     return records
-
-
-def move_back(transactions: Transactions) -> None:
-    """Replace times in the future, which remain after the clock was set back."""
-    table = ServiceHealthTable
-    times = (table.succeeded_at, table.slow_since, table.failed_at, table.failing_since)
-    with transactions.write() as now_ms:
-        for column in (*times, table.coded_at):
-            table.update({column: now_ms}).where(column > now_ms).execute(transactions.database)
 
 
 def delete(transactions: Transactions, services: Iterable[ServiceId]) -> None:

@@ -17,12 +17,10 @@ from typing import Any
 from peewee import SQL, Select, fn
 
 from zmqchat.store.cases import case_history
-from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Clock, Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.scheduled import (
-    AWAITS_UNDO,
     DueMessage,
     delete_rows,
     read_and_lock,
@@ -104,15 +102,6 @@ def _select_due(node: int, now_ms: int, late_ms: int, limit: int) -> Any:
         _is_due(node, now_ms, late_ms), ~is_overtaken(), ~_follows_colleague(now_ms)
     )
     return query.order_by(_due_at, ScheduledMessageTable.id).limit(limit)
-
-
-def limit_waits(transactions: Transactions, undo_ms: int) -> None:
-    """Shorten the waits that a fast clock has computed. Times that authors chose stay."""
-    table = ScheduledMessageTable
-    now_ms = transactions.now_ms()
-    is_computed = (AWAITS_UNDO | table.node.is_null()) & ~_is_held
-    is_too_far = is_computed & (_due_at > now_ms + 2 * undo_ms)
-    RowChange(table, is_too_far, {"due_at": now_ms + undo_ms}).apply_gradually(transactions)
 
 
 def is_overtaken() -> Any:

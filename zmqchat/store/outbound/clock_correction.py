@@ -1,57 +1,78 @@
 """Frees queued events whose times come from a clock that has since been set back.
 
-Such events also appear after the correction, because the writer's time never falls. A delay that
-a receiver has requested is never shortened.
+This is the queue's entry for `positions`. A delay that a receiver has requested is never shortened.
 """
 
 from __future__ import annotations
 
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
-from zmqchat.store.db.bulk import RowChange
+from zmqchat.store.db.bulk import RowChange, paced
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import LinkedPositions
+from zmqchat.store.jobs.positions import limit_ms
 from zmqchat.store.models import EventTable, fetch_rows
-from zmqchat.store.outbound.event_queue import CHAT_MAIL_RECEIVER, IS_ANSWER, MAX_BACKOFF_MS
+from zmqchat.store.outbound.event_queue import (
+    CHAT_MAIL_RECEIVER,
+    IS_ANSWER,
+    MAX_BACKOFF_MS,
+    MAX_DEFERRAL_MS,
+)
 
 TOLERANCE_MS = 2000  # the clocks of a cluster's members differ a little
-MAX_DEFERRAL_MS = 30 * 60_000  # the longest delay that a sender chooses
 _IS_FOR_WEBHOOK = ~IS_ANSWER & EventTable.target.is_null()
 
 
-def move_back(transactions: Transactions, receiver: str) -> int:
-    """Treat events from the future as queued now. Return the latest of their times, or 0."""
+def _pull_back(transactions: Transactions) -> int:
+    receivers = fetch_rows(transactions.reader, EventTable.select(EventTable.receiver).distinct())
+    return sum(
+        _move_back(transactions, receiver) + _end_long_delays(transactions, receiver)
+        for (receiver,) in receivers
+    )
+
+
+def _move_back(transactions: Transactions, receiver: str) -> int:
+    """Treat events from the future as queued now, and return how many."""
     table = EventTable
     now_ms = transactions.now_ms()
     query = table.select(table.id, table.at, table.due_at, _IS_FOR_WEBHOOK)
-    query = query.where(table.receiver == receiver, table.at > now_ms + TOLERANCE_MS)
-    # Once a webhook's event has been postponed, it is left to `end_long_delays`.
+    query = query.where(table.receiver == receiver, table.at > limit_ms(now_ms))
+    # Once a webhook's event has been postponed, it is left to `_end_long_delays`.
     query = query.where(~_IS_FOR_WEBHOOK | (table.due_at == table.at))
     rows = fetch_rows(transactions.reader, query)
+    changes = 0
     for batch in batched(sorted(rows)):
-        with transactions.write():
+        with paced(), transactions.write() as now_ms:
             for row, at_ms, due_ms, keeps_time in batch:
+                if at_ms <= limit_ms(now_ms):
+                    continue
                 if keeps_time:  # it is part of the id by which a webhook recognises a repeat
                     update = table.update(due_at=now_ms)
                 elif due_ms >= at_ms:
                     update = table.update(at=now_ms, due_at=now_ms + due_ms - at_ms)
                 else:  # it was postponed by the corrected clock
                     update = table.update(at=now_ms)
-                update.where(table.id == row, table.due_at == due_ms).execute(transactions.database)
-    return max((at_ms for _, at_ms, _, _ in rows), default=0)
+                update = update.where(table.id == row, table.due_at == due_ms)
+                changes += update.execute(transactions.database)
+    return changes
 
 
-def end_long_delays(transactions: Transactions, receiver: str) -> None:
+def _end_long_delays(transactions: Transactions, receiver: str) -> int:
     """Make the events due that wait for longer than an `EventSender` would have chosen."""
     table = EventTable
     now_ms = transactions.now_ms()
-    is_far = (table.receiver == receiver) & (table.due_at > now_ms + MAX_BACKOFF_MS + TOLERANCE_MS)
+    is_far = (table.receiver == receiver) & (table.due_at > limit_ms(now_ms, MAX_BACKOFF_MS))
     # Only the first event counts the failures, but those behind it were postponed too.
     failed = table.select(table.conversation).where(is_far, table.tries > 0)
+    changes = 0
     for batch in batched(row for (row,) in fetch_rows(transactions.reader, failed)):
         where = is_far & table.conversation.in_(batch)
-        RowChange(table, where, {"due_at": now_ms}).apply_gradually(transactions)
-    where = is_far & (table.due_at > now_ms + MAX_DEFERRAL_MS + TOLERANCE_MS)
+        changes += RowChange(table, where, {"due_at": now_ms}).apply_gradually(transactions)
+    where = is_far & (table.due_at > limit_ms(now_ms, MAX_DEFERRAL_MS))
     is_mail = receiver == CHAT_MAIL_RECEIVER or receiver.startswith(CHANNEL_PREFIX)
     if not is_mail:  # a messenger's deferral may be its Retry-After
         where &= _IS_FOR_WEBHOOK
-    RowChange(table, where, {"due_at": now_ms}).apply_gradually(transactions)
+    return changes + RowChange(table, where, {"due_at": now_ms}).apply_gradually(transactions)
+
+
+EVENTS = LinkedPositions("queued events", _pull_back)

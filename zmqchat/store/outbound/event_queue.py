@@ -18,7 +18,7 @@ from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.webhooks import EventKind, RatingDetails
 from zmqchat.store.channels import contacts
-from zmqchat.store.db import audit_log, key_values
+from zmqchat.store.db import audit_log, believed_date, key_values
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.health import clean_cause
@@ -41,6 +41,7 @@ from zmqchat.store.models import (
 
 MAX_AGE_MS = 24 * 3600 * 1000
 MAX_BACKOFF_MS = 10 * 60 * 1000
+MAX_DEFERRAL_MS = 30 * 60_000  # the longest delay that a sender chooses
 BATCH_EVENTS = 20  # events read per conversation; kept small, since messages may be long
 LISTED_EVENTS = 200  # per conversation, if their content is not read
 CHAT_MAIL_RECEIVER = "mail"
@@ -284,7 +285,7 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
 
     ``display_name`` is the name of the receiver in that entry.
     """
-    cutoff_ms = transactions.now_ms() - MAX_AGE_MS
+    cutoff_ms = believed_date.now_ms(transactions) - MAX_AGE_MS
     if int(key_values.get(transactions.reader, _PAUSE_PREFIX + receiver) or cutoff_ms) > cutoff_ms:
         return 0
     # Every event gets at least one attempt, unless it is older than twice `MAX_AGE_MS`.

@@ -50,10 +50,3 @@ async def test_incidents_are_stored(db):
         for incidents in ({key: first}, {key: second}, {}):
             await store.write(queries.replace, incidents)
             assert await store.read(queries.read) == incidents
-
-
-def test_a_problem_is_announced_after_the_clock_was_set_back():
-    incidents, now_ms = {}, 1_800_000_000_000
-    for at_ms in (now_ms + rules.DAY_MS, now_ms):
-        incidents = rules.observe(incidents, {"disk": "disk"}, {"ann"}, at_ms)
-    assert rules.find_due(incidents, "ann", now_ms + rules.FIRST_ALERT_MS) == (["disk"], [])

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from tests.features.email.answers import shop as answering
 from tests.features.email.intake.shop import ANN, EVE, SALES, SUPPORT, TOM, open_shop
 from tests.features.email.reading.mails import GIF, file, multipart, part
+from tests.store.jobs.repairs import repair_times
 from tests.store.stores import change_rules
 from tests.support.client import DESK
 from tests.support.mail_servers.accounts import text_of
@@ -490,7 +491,7 @@ async def test_a_corrected_clock_shortens_only_the_time_for_undo(tmp_path):
         await write(shop, **NEW)
         await write(shop, **NEW, clientId="b", deliverAt=far_ms)
         await change(shop, table.update(due_at=far_ms))
-        await shop.node.jobs.run("check the times of held e-mails")
+        await repair_times(shop.store)
         (held_ms,), (chosen_ms,) = await shop.store.read(
             fetch_rows, table.select(table.due_at).order_by(table.id)
         )

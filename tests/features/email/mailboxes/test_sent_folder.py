@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.features.email.mailboxes.shop import Proxy, make_mail, open_shop
+from tests.store.jobs.repairs import repair_times
 from tests.support.client import eventually, until
 from tests.support.mail_servers.folders import add_folder
 from zmqchat.errors import StoreUnavailable
@@ -210,6 +211,8 @@ async def test_an_answer_is_filed_after_the_clock_was_set_back(tmp_path, box, an
     sent = add_folder(box)
     async with answered_shop(tmp_path, box, ann) as shop:
         await shop.store.write(date_ahead)
+        await repair_times(shop.store)
+        monkeypatch.setattr(sent_folder, "FILING_DELAY_MS", 0)
         await until_filed(shop)
         assert len(sent.files()) == 1
 

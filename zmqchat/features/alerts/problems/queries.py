@@ -8,9 +8,23 @@ from zmqchat.features.alerts.problems.rules import Incident, Incidents
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import KeyPosition
 
 MAX_NAME_CHARS = 200
 _PREFIX = "incident:"
+
+
+def _find_latest_time(value: str) -> int:
+    return max(map(int, value.split(" ", 3)[:3]))
+
+
+def _limit_times(value: str, now_ms: int) -> str:
+    """Lower the numbers that a value of either kind starts with."""
+    parts = value.split(" ", 3)
+    return " ".join([*(str(min(int(number), now_ms)) for number in parts[:3]), *parts[3:]])
+
+
+POSITION = KeyPosition(_PREFIX, is_prefix=True, time_of=_find_latest_time, replace=_limit_times)
 
 
 def make_key(kind: str, item: str) -> str:

@@ -20,14 +20,6 @@ class Incident(NamedTuple):
     ended_ms: int = 0  # when its end was last announced
     alerted_ms: Mapping[str, int] = {}  # by recipient, until that one was sent its end
 
-    def move_back(self, now_ms: int) -> Incident:
-        """Replace times in the future, which remain after the clock was set back."""
-        return self._replace(
-            changed_ms=min(self.changed_ms, now_ms),
-            ended_ms=min(self.ended_ms, now_ms),
-            alerted_ms={to: min(at_ms, now_ms) for to, at_ms in self.alerted_ms.items()},
-        )
-
     def has_lasted(self, now_ms: int) -> bool:
         delay_ms = RELAPSE_ALERT_MS if now_ms < self.ended_ms + DAY_MS else FIRST_ALERT_MS
         return self.is_active and (bool(self.alerted_ms) or now_ms >= self.changed_ms + delay_ms)
@@ -54,7 +46,6 @@ def observe(
     known: Incidents, problems: Mapping[str, str], recipients: Container[str], now_ms: int
 ) -> Incidents:
     """Update the incidents from the names of the current problems."""
-    known = {key: one.move_back(now_ms) for key, one in known.items()}
     new = {key: Incident(name, is_active=True, changed_ms=now_ms) for key, name in problems.items()}
     updated = {
         key: one._replace(

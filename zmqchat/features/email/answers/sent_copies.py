@@ -9,7 +9,7 @@ import logging
 import secrets
 from typing import Any, NamedTuple
 
-from peewee import Value, fn
+from peewee import Value
 
 from zmqchat.config import MailboxConfig
 from zmqchat.protocol.delivery import DeliveryState
@@ -73,7 +73,7 @@ def list_due(database: Database, mailbox: str, now_ms: int, delay_ms: int) -> li
     has_left = state.state.in_([str(one) for one in (DeliveryState.SENT, *ARRIVED)])
     sent_at: Any = state.select(state.at).where(state.message == table.message, has_left).limit(1)
     query = table.select(table.key, table.reply_key).order_by(table.id).limit(MAX_DUE)
-    is_due = fn.ABS(Value(now_ms) - sent_at) >= delay_ms  # the clock may have been set back
+    is_due = Value(now_ms - delay_ms) >= sent_at
     query = query.where(table.mailbox == mailbox, table.number == 0, is_due)
     return [SentCopy(*row) for row in fetch_rows(database, query)]
 

@@ -4,12 +4,19 @@ from zmqchat.features.email.letters import api, draft_expiry, drafts_api
 from zmqchat.features.email.letters.data import DATA
 from zmqchat.features.email.letters.sender import Letters
 from zmqchat.features.record import Feature
-from zmqchat.store.messages import scheduled_claims
+from zmqchat.store.declarations import ColumnPosition
+from zmqchat.store.messages.scheduled import AWAITS_UNDO
+from zmqchat.store.models import ScheduledMessageTable
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.rest.services import Services
 
-HOLD_CHECK_INTERVAL_S = 30.0
 AUTHOR_CHECK_INTERVAL_S = 10.0
+# The time for Undo, and that of a delivery that has begun. Times that authors chose stay.
+_COMPUTED_WAITS = ColumnPosition(
+    ScheduledMessageTable.due_at,
+    api.UNDO_MS,
+    where=(AWAITS_UNDO | ScheduledMessageTable.node.is_null()) & ~ScheduledMessageTable.is_held,
+)
 
 
 def _register(services: Services) -> list[object]:
@@ -19,15 +26,6 @@ def _register(services: Services) -> list[object]:
     )
     chat.scheduled.set_letter_sender(letters)
     return [letters]
-
-
-def _make_hold_check(services: Services) -> PeriodicTask:
-    return PeriodicTask(
-        "check the times of held e-mails",
-        lambda: services.store.write(scheduled_claims.limit_waits, api.UNDO_MS),
-        lambda: HOLD_CHECK_INTERVAL_S,
-        is_needed=lambda: bool(services.config.mailboxes),
-    )
 
 
 def _make_author_check(services: Services) -> PeriodicTask:
@@ -41,11 +39,10 @@ def _make_author_check(services: Services) -> PeriodicTask:
 
 PART = Feature(
     routes={"E-mail": [api, drafts_api]},
-    data=DATA,
+    data=DATA._replace(positions=[_COMPUTED_WAITS]),
     components=_register,
     tasks=lambda services: [
         draft_expiry.make_task(services),
-        _make_hold_check(services),
         _make_author_check(services),
     ],
 )

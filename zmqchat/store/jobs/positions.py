@@ -1,0 +1,219 @@
+"""Pulls stored positions back to the present after the database's clock was set back.
+
+A *position* is a time that a node has computed, and that holds up work while it is in the future.
+There is one rule, `limit_ms`. A repair only ever lowers a time, and checks the rule again in its
+own transaction. So any number of nodes may run it, at any moment, and be killed in it.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Sequence
+
+import msgspec
+from peewee import Case, fn
+
+from zmqchat.store.accounts import sso_sessions
+from zmqchat.store.cases import case_entries, wait_marks
+from zmqchat.store.database import Store
+from zmqchat.store.db import key_values, nodes
+from zmqchat.store.db.bulk import BATCH_ROWS, paced
+from zmqchat.store.db.clock import TOLERANCE_MS
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import ColumnPosition, KeyPosition, LinkedPositions, Position
+from zmqchat.store.models import (
+    ConversationTable,
+    DeliveryStateTable,
+    LookingTable,
+    ServiceHealthTable,
+    SsoSessionTable,
+    fetch_rows,
+)
+from zmqchat.store.models.desk import WaitMarkTable
+from zmqchat.store.notifications import looking
+from zmqchat.tasks import PeriodicTask
+
+log = logging.getLogger(__name__)
+
+REPEAT_INTERVAL_S = 10.0
+DAY_MS = 86_400_000
+# 1 January 2026. An earlier date is itself wrong, as after a boot with an empty battery.
+EARLIEST_MS = 1_767_225_600_000
+
+
+def limit_ms(now_ms: int, lead_ms: int = 0) -> int:
+    """Return the latest right time of a position that may lead the clock by ``lead_ms``."""
+    return now_ms + lead_ms + TOLERANCE_MS
+
+
+def pull_back(transactions: Transactions, position: Position) -> int:
+    """Repair one position, or a batch of its rows; return the number of changes."""
+    if isinstance(position, LinkedPositions):
+        return position.pull_back(transactions)
+    if isinstance(position, KeyPosition):
+        return _pull_back_keys(transactions, position)
+    return _pull_back_rows(transactions, position)
+
+
+def _pull_back_keys(transactions: Transactions, position: KeyPosition) -> int:
+    stored = key_values.with_prefix(transactions.reader, position.key)
+    now_ms = transactions.now_ms()  # after the values, so that no right one is newer
+    changes = 0
+    for key, value in stored.items():
+        is_declared = position.is_prefix or key == position.key
+        if is_declared and position.time_of(value) > limit_ms(now_ms, position.lead_ms):
+            with transactions.write():
+                new = position.replace(value, now_ms + position.lead_ms)
+                changes += key_values.swap(transactions.database, key, value, new)
+    return changes
+
+
+def _pull_back_rows(transactions: Transactions, position: ColumnPosition) -> int:
+    table, lead_ms = position.column.model, position.lead_ms
+    is_ahead = position.column > limit_ms(transactions.now_ms(), lead_ms)
+    query = table.select(table.id).where(is_ahead & position.where).limit(BATCH_ROWS)
+    if not (ids := [row_id for (row_id,) in fetch_rows(transactions.reader, query)]):
+        return 0
+    with paced(), transactions.write() as now_ms:
+        latest_ms = limit_ms(now_ms, lead_ms)
+        target_ms = now_ms + lead_ms if position.keeps_lead else now_ms
+        values = {
+            column: Case(None, [(column > latest_ms, target_ms)], column)
+            for column in (position.column, *position.along)
+        }
+        where = table.id.in_(ids) & (position.column > latest_ms) & position.where
+        return int(table.update(values).where(where).execute(transactions.database))
+
+
+def _pull_back_waits(transactions: Transactions) -> int:
+    """Let the waits from the future begin now, in their order."""
+    table, database = ConversationTable, transactions.database
+    is_ahead = table.waiting_since > limit_ms(transactions.now_ms())
+    query = table.select(table.customer, table.id, table.waiting_since).where(is_ahead)
+    query = query.order_by(table.waiting_since, table.id).limit(BATCH_ROWS)
+    if not (rows := fetch_rows(transactions.reader, query)):
+        return 0
+    changes = 0
+    with paced(), transactions.write() as now_ms:
+        # A millisecond each, after those of the previous batch.
+        previous = table.select(fn.MAX(table.waiting_since))
+        previous_ms = previous.where(table.waiting_since <= limit_ms(now_ms)).scalar(database) or 0
+        first_ms = max(now_ms - len(rows), min(previous_ms + 1, now_ms + TOLERANCE_MS - len(rows)))
+        # The message writer also locks conversations in the order of their names.
+        for (_, row_id, old_ms), new_ms in sorted(zip(rows, range(first_ms, 2**63), strict=False)):
+            if old_ms > limit_ms(now_ms):
+                changes += _move_wait(database, now_ms, row_id, old_ms, new_ms)
+    return changes
+
+
+def _move_wait(database: Database, now_ms: int, row_id: int, old_ms: int, new_ms: int) -> int:
+    """Move a wait with the times that are compared with it. Desks get the new case version."""
+    table = ConversationTable
+    asked_at, woken_at = table.person_asked_at, table.woken_at
+    values = {
+        table.waiting_since: new_ms,
+        woken_at: Case(None, [(woken_at == old_ms, new_ms)], woken_at),
+        asked_at: Case(None, [(asked_at >= old_ms, new_ms), (asked_at >= new_ms, 1)], asked_at),
+    }
+    is_unchanged = (table.id == row_id) & (table.waiting_since == old_ms)
+    if changes := case_entries.update_case(database, now_ms, is_unchanged, values, new_entries=0):
+        wait_marks.move(database, row_id, old_ms, new_ms)
+    return changes
+
+
+def _pull_back_recent_cases(transactions: Transactions) -> int:
+    """Repair the cases that have changed lately, and the marks of running waits."""
+    table, mark = ConversationTable, WaitMarkTable
+    is_recent = table.updated_at > transactions.now_ms() - DAY_MS
+    waits = table.select().where(table.id == mark.conversation, table.waiting_since == mark.since)
+    positions = (
+        ColumnPosition(table.typed_at, where=is_recent),
+        ColumnPosition(table.person_asked_at, where=is_recent),
+        ColumnPosition(mark.at, where=fn.EXISTS(waits)),
+        ColumnPosition(mark.start, where=fn.EXISTS(waits)),
+    )
+    return sum(_pull_back_rows(transactions, position) for position in positions)
+
+
+def _read_stop_time(value: str) -> int:
+    return msgspec.json.decode(value, type=nodes.UnlistedNode).stopped_at_ms
+
+
+def _replace_stop_time(value: str, time_ms: int) -> str:
+    return msgspec.json.encode(msgspec.json.decode(value) | {"stopped_at_ms": time_ms}).decode()
+
+
+CORE: Sequence[Position] = (
+    KeyPosition("unlisted_", is_prefix=True, time_of=_read_stop_time, replace=_replace_stop_time),
+    LinkedPositions("waits", _pull_back_waits),
+    LinkedPositions("recent cases", _pull_back_recent_cases),
+    ColumnPosition(DeliveryStateTable.at),
+    ColumnPosition(LookingTable.expires_at, looking.TTL_MS),
+    ColumnPosition(SsoSessionTable.check_at, sso_sessions.CHECK_INTERVAL_MS, keeps_lead=False),
+    ColumnPosition(ServiceHealthTable.succeeded_at),
+    ColumnPosition(ServiceHealthTable.slow_since),
+    ColumnPosition(ServiceHealthTable.failing_since),
+    ColumnPosition(ServiceHealthTable.failed_at, along=[ServiceHealthTable.coded_at]),
+)
+# Programs hold this time as their position, and miss changes when it falls. So it is lowered only
+# at a start, and a small lead, such as a time zone's, is left to pass.
+CHANGE_TIMES = ColumnPosition(ConversationTable.updated_at, DAY_MS, keeps_lead=False)
+
+
+def _read_newest_change(database: Database) -> int:
+    return int(ConversationTable.select(fn.MAX(ConversationTable.updated_at)).scalar(database) or 0)
+
+
+class PositionRepair:
+    """Repairs at the start and after a set-back, and repeats that while times are ahead.
+
+    Upgrade from 0.10: the repeats are mainly for its nodes, which keep writing their highest time.
+    """
+
+    def __init__(self, store: Store, positions: Sequence[Position]) -> None:
+        self.task = PeriodicTask(
+            "repair times in the future",
+            self._repair,
+            lambda: REPEAT_INTERVAL_S,
+            is_needed=lambda: self._is_needed,
+        )
+        self._store = store
+        self._positions = positions
+        self._is_needed = True
+        self._is_starting = True
+        self._set_backs = 0
+        self._highest_ms = 0
+        store.time.on_set_back(self._on_set_back)
+
+    async def start(self) -> None:
+        """Repair the keys, which components read as they start. The tables follow in `task`."""
+        await self._apply([one for one in self._positions if isinstance(one, KeyPosition)])
+        self.task.run_soon()
+
+    def _on_set_back(self) -> None:
+        self._is_needed = True
+        self._set_backs += 1
+        self.task.run_soon()
+
+    async def _repair(self) -> None:
+        store, set_backs = self._store, self._set_backs
+        newest_ms = await store.read(_read_newest_change)
+        self._highest_ms = max(self._highest_ms, newest_ms, store.time.highest_ms)
+        at_start = [CHANGE_TIMES] if self._is_starting else []
+        changes = await self._apply([*self._positions, *at_start])
+        self._is_starting = False
+        is_ahead = self._highest_ms > limit_ms(store.time.now_ms())
+        self._is_needed = bool(changes) or is_ahead or set_backs != self._set_backs
+
+    async def _apply(self, positions: Sequence[Position]) -> int:
+        total = 0
+        for position in positions:
+            while self._store.time.now_ms() >= EARLIEST_MS:
+                changes = await self._store.write(pull_back, position)
+                total += changes
+                if changes < BATCH_ROWS:
+                    break
+        if total:
+            log.info("pulled %d stored times back from the future", total)
+        return total
