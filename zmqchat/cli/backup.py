@@ -1,7 +1,8 @@
-"""`zmqchat backup`, `verify`, `restore`, `confirm-restore` and `confirm-new-db`."""
+"""`zmqchat backup`, `verify`, `restore`, and the commands that confirm."""
 
 from __future__ import annotations
 
+import datetime
 import functools
 import shutil
 import sys
@@ -326,6 +327,29 @@ def confirm_restore(config: Config) -> None:
 
 @click.command()
 @with_config
+@click.argument("today", metavar="YYYY-MM-DD", type=click.DateTime(["%Y-%m-%d"]))
+def confirm_date(config: Config, today: datetime.datetime) -> None:
+    """Confirm today's date after a jump of the clock, or a long outage.
+
+    Old data and backups then expire by the clock again. It fails if the database's clock shows
+    another date.
+    """
+    from zmqchat.store.db import believed_date
+    from zmqchat.store.db.transactions import OPERATOR
+
+    noon_ms = int(today.replace(hour=12, tzinfo=datetime.UTC).timestamp() * 1000)
+    with open_database(config) as transactions:
+        if not believed_date.confirm(transactions, OPERATOR, noon_ms):
+            shown = believed_date.format_day(transactions.now_ms())
+            raise StartError(
+                f"the database's clock shows {shown}, not {today.date()}; correct the clock, or"
+                " give today's date"
+            )
+    click.echo("date confirmed: old data and backups expire by the clock")
+
+
+@click.command()
+@with_config
 def confirm_new_db(config: Config) -> None:
     """Start afresh after the database has vanished.
 
@@ -347,4 +371,12 @@ def _describe_backup(manifest: Manifest) -> str:
     return f"{manifest.description}; {', '.join(counts)}"
 
 
-backup_commands = (backup, daily_backup, verify, restore, confirm_restore, confirm_new_db)
+backup_commands = (
+    backup,
+    daily_backup,
+    verify,
+    restore,
+    confirm_restore,
+    confirm_date,
+    confirm_new_db,
+)

@@ -19,7 +19,7 @@ SECTIONS = {
         "confirm-restore",
         "confirm-new-db",
     ),
-    "Data": ("db", "files", "import", "replies", "export", "erase", "purge"),
+    "Data": ("db", "files", "import", "replies", "export", "erase", "purge", "confirm-date"),
     "Diagnose": ("doctor", "trace", "mail", "bundle", "help"),
 }
 

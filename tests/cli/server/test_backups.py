@@ -7,6 +7,7 @@ import os
 import shutil
 import sqlite3
 import time
+import types
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,7 @@ from click.testing import CliRunner
 from tests.cli.runner import NODES
 from tests.support.template_database import copy_template
 from zmqchat.cli.server.backup_commands import server_backup
+from zmqchat.cli.server.backups import ExpiryDates
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.restic.settings import new_recovery_key, parse_recovery_key
 from zmqchat.cli.server.restic.setup import plan_room
@@ -22,7 +24,7 @@ from zmqchat.cli.server.restic.targets import BackupTarget
 from zmqchat.errors import StartError
 from zmqchat.features.backup.backup import save
 from zmqchat.features.backup.source_file import working_copy
-from zmqchat.store.db import backup_health, health
+from zmqchat.store.db import backup_health, believed_date, health
 from zmqchat.store.db.backup_identity import ID_FILE
 from zmqchat.store.db.transactions import open_database
 
@@ -83,10 +85,38 @@ def test_backup_without_room_still_prunes_and_spares_the_newest_good_ones(layout
     assert "no room" in str(records[backup_health.LOCAL, health.Stage.DELIVERY])
 
 
-def test_backup_without_a_database_still_prunes(layout, folder):
+def test_backup_without_a_database_cannot_check_the_date_and_deletes_nothing(layout, folder):
     shutil.rmtree(layout.data)
     assert isinstance(CliRunner().invoke(server_backup, obj=layout).exception, StartError)
-    assert list_names(folder) == set(RETAINED)
+    assert list_names(folder) == {*EXPIRED, *RETAINED}
+
+
+def test_backups_expire_by_the_believed_date(layout, folder):
+    with open_database(layout.database_url) as transactions, transactions.write() as now_ms:
+        believed_date.accept(transactions.database, now_ms - 1000 * 86_400_000)
+    assert "zmqchat confirm-date" in CliRunner().invoke(server_backup, obj=layout).output
+    assert list_names(folder) > {*EXPIRED, *RETAINED}
+
+
+def test_a_fast_clock_of_the_backup_machine_deletes_nothing_early(layout, folder, monkeypatch):
+    fast = types.SimpleNamespace(time=lambda: time.time() + 1000 * 86_400)
+    monkeypatch.setattr("zmqchat.cli.server.backup_run.time", fast)
+    CliRunner().invoke(server_backup, obj=layout)
+    assert list_names(folder) > set(RETAINED)
+    assert not list_names(folder) & set(EXPIRED)
+
+
+@pytest.mark.parametrize(
+    ("days", "expired"),
+    [
+        ([900, 899, -20, -21, -22], [-22, 900, 899]),
+        ([900, 899, -20, -21], []),  # today's clock may be the wrong one
+        ([5, -1, -2, -22], [-22]),
+    ],
+)
+def test_backups_from_the_future_take_no_real_ones_place(days, expired):
+    dates = ExpiryDates(0, 0)
+    assert dates.select_expired(days, lambda day: day * 86_400, lambda past: past[2:]) == expired
 
 
 def test_copy_of_an_inconsistent_database_is_retained_but_does_not_count(layout, folder):

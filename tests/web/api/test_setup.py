@@ -6,6 +6,7 @@ from pathlib import Path
 
 from tests.store.stores import TempSqlite, draft, opened, store_draft
 from tests.support.accounts import ask, data_of, error_of
+from tests.support.dates import believe
 from tests.web.admin_requests import as_admin
 from tests.web.one_node import one_node
 from tests.web.world import add_people
@@ -62,3 +63,20 @@ async def test_retention_starts_once_the_restore_is_confirmed(tmp_path: Path) ->
 
         await node.jobs.run("retention")
         assert ("retention", "deleted messages 1") in audit()
+
+
+async def test_an_admin_is_notified_of_a_doubted_date_and_confirms_it(tmp_path: Path) -> None:
+    db = TempSqlite(tmp_path)
+    async with opened(db) as store:
+        await store.write(believe, DAY_MS)
+    add_people(db.url)
+    async with one_node(tmp_path, database=db.url, auth=Auth()) as node:
+        api, admin = f"{node.record.url}/api", await as_admin(node.record.url)
+        await node.jobs.run("check the outside services")
+        assert db.run("SELECT DISTINCT kind FROM service_notification") == [("date",)]
+        (problem,) = data_of(await ask(f"{api}/cluster", admin))["troubles"]
+        assert "zmqchat confirm-date 2" in problem["text"]
+        date = data_of(await ask(f"{api}/setup", admin))["doubtedDate"]
+        confirm = f"{api}/date/confirm"
+        assert data_of(await ask(confirm, admin, {"date": date - 3 * DAY_MS}))["doubtedDate"]
+        assert data_of(await ask(confirm, admin, {"date": date}))["doubtedDate"] is None

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import socket
 import sqlite3
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -18,7 +19,7 @@ from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import contents
 from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
-from zmqchat.store.db import backup_health, backup_identity
+from zmqchat.store.db import backup_health, backup_identity, believed_date
 from zmqchat.store.db.health import ServiceId
 from zmqchat.store.db.health_causes import Cause
 from zmqchat.store.objects.comparison import MovedFiles
@@ -45,6 +46,7 @@ class BackupRun:
         self._place = place
         self._suffix = suffix
         self._identity: backup_identity.DatabaseIdentity | None = None  # until it can be read
+        self._dates = backups.NO_EXPIRY
         self._message_count = 0
         self._moved = MovedFiles()  # those of the new copy
         self._errors: dict[ServiceId, list[str]] = {}
@@ -57,10 +59,11 @@ class BackupRun:
         with contextlib.closing(self._moved), self._step(self._place), backups.locked(self._folder):
             try:
                 self._check_identity()
+                self._dates = self._read_dates()
             except VanishedDatabaseError:
                 raise
             except FAILURES:
-                pass  # backups expire even while the database is down, which the copy reports
+                pass  # the copy reports that the database is down
             self._was_interrupted = (self._folder / contents.STAGING_FOLDER).exists()
             with contents.staging_folder(self._folder) as staging:
                 self._back_up(staging)
@@ -79,6 +82,15 @@ class BackupRun:
     def _may_prune(self) -> bool:
         """A refill reads without restic's lock, and may need any backup."""
         return refill_lock.make_way_for_pruning(self._config, self._folder)
+
+    def _read_dates(self) -> backups.ExpiryDates:
+        with open_database(self._config) as transactions:
+            clock_ms = transactions.now_ms()
+            believed_ms = believed_date.limit_ms(transactions.database, clock_ms)
+            if doubt := believed_date.describe_doubt(transactions.database, clock_ms):
+                click.echo(f"warning: {doubt}", err=True)
+        times_s = (time.time(), clock_ms / 1000, believed_ms / 1000)
+        return backups.ExpiryDates(min(times_s), max(times_s))
 
     def _check_identity(self) -> str:
         """Return the database's id, if it may be backed up here."""
@@ -143,7 +155,7 @@ class BackupRun:
     def _back_up(self, staging: Path) -> None:
         with self._step(self._place):
             if self._may_prune():
-                backups.delete_expired(self._folder, suffix=self._suffix or "*")
+                backups.delete_expired(self._folder, self._dates, suffix=self._suffix or "*")
         copy = self._copy_database(staging)
         file = backups.new_backup_path(self._folder, self._suffix)
         unverified = copy.rename(f"{file}.unverified")

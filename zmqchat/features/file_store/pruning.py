@@ -14,7 +14,7 @@ from peewee import fn
 from zmqchat.errors import StartError
 from zmqchat.features.file_store.inventory import Amount, describe_wrong_bucket, measure
 from zmqchat.features.file_store.mover import DAY_MS
-from zmqchat.store.db import audit_log, bulk
+from zmqchat.store.db import audit_log, believed_date, bulk
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.jobs import restore_hold
@@ -39,7 +39,7 @@ def make_plan(transactions: Transactions, bucket: Bucket, days: int) -> PrunePla
     _refuse_doubtful_database(transactions, bucket.address)
     _refuse_shared_bucket(transactions, bucket)
     pointers.mark_unused(transactions)
-    limit_ms = max(pointers.CLAIMED, transactions.now_ms() - days * DAY_MS)
+    limit_ms = max(pointers.CLAIMED, believed_date.now_ms(transactions) - days * DAY_MS)
     is_old = _is_unused_since(limit_ms)
     with database.connection_context():
         newest_ms = table.select(fn.MAX(table.unused_since)).where(is_old).scalar(database)
@@ -86,7 +86,7 @@ def _refuse_doubtful_database(transactions: Transactions, address: str) -> None:
 
 def _refuse_shared_bucket(transactions: Transactions, bucket: Bucket) -> None:
     """A cloned database looks like the live one, but lacks the objects that were moved since."""
-    since_ms = transactions.now_ms() - SHARED_DAYS * DAY_MS
+    since_ms = believed_date.now_ms(transactions) - SHARED_DAYS * DAY_MS
     for name, _ in bucket.list_objects(since_ms):
         record = FileObjectTable.select().where(FileObjectTable.name == name)
         if not record.exists(transactions.reader):  # a mover stores it before the object

@@ -59,7 +59,7 @@ def purge(
         if rule.is_in_summary:
             rows[rule.name] = row_count
     files.delete_discarded(transactions)
-    rows[UNATTACHED_UPLOADS] = files.delete_unsent(transactions)
+    rows[UNATTACHED_UPLOADS] = files.delete_unsent(transactions, believes_clock=True)
     counts = ", ".join(f"{count} {kind}" for kind, count in rows.items() if count)
     detail = f"older than {days} days: {counts or 'nothing'}"
     audit_log.record(transactions, AuditEntry("purge", OPERATOR, detail=detail))

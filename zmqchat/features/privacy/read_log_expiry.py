@@ -7,6 +7,7 @@ from typing import Any
 
 from zmqchat.features.privacy.purge import DAY_MS
 from zmqchat.store.database import Store
+from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import MAX_PARAMETERS
 from zmqchat.store.db.prepared import PreparedQuery
@@ -22,14 +23,10 @@ def read_log_expiry_job(
     store: Store, days: Callable[[], int], now_ms: Callable[[], int]
 ) -> TimedJob:
     """Return the job that deletes old entries; it also runs while the log is disabled."""
-
-    def cutoff_ms() -> int:
-        return now_ms() - days() * DAY_MS
-
     return TimedJob(
         "read log expiry",
-        throttled(lambda: store.read(_is_expiry_due, cutoff_ms()), CHECK_INTERVAL_MS, now_ms),
-        lambda: store.write(_delete_expired, cutoff_ms()),
+        throttled(lambda: store.read(_is_expiry_due, now_ms(), days()), CHECK_INTERVAL_MS, now_ms),
+        lambda: store.write(_delete_expired, now_ms(), days()),
     )
 
 
@@ -42,13 +39,19 @@ def _select_one_expired(cutoff_ms: int) -> Any:
     return _select_expired(cutoff_ms).limit(1)
 
 
-def _is_expiry_due(database: Database, cutoff_ms: int) -> bool:
+def _cutoff_ms(database: Database, now_ms: int, days: int) -> int:
+    return believed_date.limit_ms(database, now_ms) - days * DAY_MS
+
+
+def _is_expiry_due(database: Database, now_ms: int, days: int) -> bool:
+    cutoff_ms = _cutoff_ms(database, now_ms, days)
     return bool(_select_one_expired(database, cutoff_ms)) and not restore_hold.is_held(database)
 
 
-def _delete_expired(transactions: Transactions, cutoff_ms: int) -> None:
+def _delete_expired(transactions: Transactions, now_ms: int, days: int) -> None:
     database = transactions.database
     with transactions.write():
+        cutoff_ms = _cutoff_ms(database, now_ms, days)
         batch = fetch_rows(database, _select_expired(cutoff_ms).limit(MAX_PARAMETERS))
         ids = [row_id for (row_id,) in batch]
         ReadLogTable.delete().where(ReadLogTable.id.in_(ids)).execute(database)

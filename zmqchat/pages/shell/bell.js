@@ -289,6 +289,7 @@ export function describeBellItem({ kind, author, authorName, customerName, team,
   if (reason === "mailbox") return t("bell.mailbox", { address: text });
   if (reason === "messenger") return t("bell.messenger", { name: text });
   if (reason === "disk") return t("bell.disk");
+  if (reason === "date") return t("bell.date");
   if (reason === "backup") return t("bell.backup");
   if (reason === "maybe_sent") return `${customerName} · ${t("entry.maybe_sent")}`;
   if (reason === "maybe_cancelled") return `${customerName} · ${t("entry.maybe_cancelled")}`;

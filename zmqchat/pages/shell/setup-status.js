@@ -1,5 +1,5 @@
 /**
- * Loads the setup status, and shows restore-banner.html until a database restore is confirmed.
+ * Loads the setup status, and shows restore-banner.html until a database restore or a doubted date is confirmed.
  *
  * @typedef {object} Setup
  * @property {boolean} restoreHold whether a database restore is awaiting confirmation
@@ -10,12 +10,13 @@
 import { describeError } from "../net/failures.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { byId, setText } from "../ui/dom.js";
-import { t } from "../ui/i18n.js";
+import { dateFormatter, t } from "../ui/i18n.js";
 import { setConnected } from "./connected.js";
 import { ownNodeWith } from "../net/own-node.js";
 import { Resource } from "../net/resource.js";
 
 const POLL_MS = 5000;
+const formatDate = dateFormatter({ dateStyle: "long" });
 
 export class SetupStatus {
   #banner = byId("restore-banner", HTMLElement);
@@ -37,7 +38,7 @@ export class SetupStatus {
     };
     setInterval(poll, POLL_MS);
     document.addEventListener("visibilitychange", poll);
-    byId("restore-confirm", HTMLElement).addEventListener("click", () => this.#confirmRestore());
+    byId("restore-confirm", HTMLElement).addEventListener("click", () => this.#confirm());
   }
 
   /** Load for the first time. It reloads with the other resources after a reconnect. */
@@ -50,11 +51,17 @@ export class SetupStatus {
     return this.#status.open("");
   }
 
-  async #confirmRestore() {
+  async #confirm() {
+    const data = this.#status.data?.data;
+    const date = data?.restoreHold ? null : data?.doubtedDate;
+    const question = date ? t("date.question", { date: formatDate(new Date(date)) }) : t("restore.question");
     const answers = { yes: t("restore.confirm"), no: t("message.cancel") };
-    if (!(await confirmDialog(t("restore.question"), answers))) return;
+    if (!(await confirmDialog(question, answers))) return;
     try {
-      this.#status.set("", await this.#api.changes.send("/api/restore/confirm", { repeat: "never" }));
+      const status = date
+        ? this.#api.changes.send("/api/date/confirm", { body: { date }, repeat: "safe" })
+        : this.#api.changes.send("/api/restore/confirm", { repeat: "never" });
+      this.#status.set("", await status);
     } catch (error) {
       setText(byId("restore-problem", HTMLElement), describeError(error));
     }
@@ -63,7 +70,12 @@ export class SetupStatus {
   #show() {
     const data = this.#status.data?.data;
     if (!data) return;
-    this.#banner.hidden = !data.restoreHold;
+    const texts = data.restoreHold ? [t("restore.held")] : [];
+    if (data.doubtedDate) {
+      texts.push(t("date.jumped", { date: formatDate(new Date(data.doubtedDate)) }), t("date.waiting"));
+    }
+    setText(byId("restore-text", HTMLElement), texts.join(" "));
+    this.#banner.hidden = texts.length === 0;
     setConnected(data.connected);
     this.#view?.show(data);
   }

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from zmqchat.errors import ErrorCode
+from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.records import Access, AccountRecord, TokenStatus
@@ -80,7 +81,8 @@ def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) 
     table = SignOutTable
     table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)
     table.update(at=until_ms).where(table.sign_in == sign_in, table.at < until_ms).execute(database)
-    table.delete().where(table.at < now_ms - SIGN_OUT_RETENTION_MS).execute(database)
+    cutoff_ms = believed_date.limit_ms(database, now_ms) - SIGN_OUT_RETENTION_MS
+    table.delete().where(table.at < cutoff_ms).execute(database)
 
 
 def signed_out_since(database: Database, since_ms: int) -> set[str]:

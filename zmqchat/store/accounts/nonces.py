@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from peewee import chunked
 
+from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import SsoNonceTable, fetch_rows
@@ -26,7 +27,8 @@ def consume(
             del unused[key]
         if rows := [(key, expiries_ms[unused[key]]) for key in keys if key in unused]:
             if purge:
-                table.delete().where(table.expires_at < now_ms).execute(database)
+                believed_ms = believed_date.limit_ms(database, now_ms)
+                table.delete().where(table.expires_at < believed_ms).execute(database)
             table.insert_many(rows, [table.key, table.expires_at]).execute(database)
     return set(unused.values())
 

@@ -16,10 +16,12 @@ NOTE_WORDS_SINCE = "note_words_since"  # indexing progress for notes
 DETAILS_FIELDS_SINCE = "details_fields_since"  # indexing progress for the fields in details
 RECORD_FIELDS_SINCE = "record_fields_since"  # indexing progress for the fields in records
 FIELDS_BACKFILL = "fields_backfill"  # the id of the last complete pass over all fields, or "0"
+WORDS_CHECKED = "words_checked"  # exists unless the word indexes may have passed over rows
 INDEX_PROGRESS_KEYS = (
     *(SEARCH_SINCE, USER_WORDS_SINCE, DETAILS_WORDS_SINCE, NOTE_WORDS_SINCE),
-    *(DETAILS_FIELDS_SINCE, RECORD_FIELDS_SINCE, FIELDS_BACKFILL),
+    *(DETAILS_FIELDS_SINCE, RECORD_FIELDS_SINCE, FIELDS_BACKFILL, WORDS_CHECKED),
 )
+RETENTION_PROGRESS = "retention_progress"  # nodes of release 0.3 use another key
 IMPORTED_AT = "imported_at"  # when the last import ended
 ERASE_KEY = "erase_key"  # the HMAC key for hashing erased names
 CLUSTER_SECRET = "cluster_secret"  # nosec B105 # noqa: S105 - a key name, not a secret

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqchat.store.db import audit_log, key_values
+from zmqchat.store.db import audit_log, believed_date, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions
@@ -25,7 +25,7 @@ def begin(transactions: Transactions) -> None:
 
 
 def confirm(transactions: Transactions, actor: str) -> bool:
-    """End the hold; return False if there was none."""
+    """End the hold, and believe the clock; return False if there was none."""
     database = transactions.database
     with transactions.write() as now_ms:
         if not SettingTable.delete().where(SettingTable.key == _KEY).execute(database):
@@ -33,5 +33,6 @@ def confirm(transactions: Transactions, actor: str) -> bool:
         taken = SettingTable.select(SettingTable.key).where(SettingTable.value == _PERMANENT_LEASE)
         for (key,) in fetch_rows(database, taken):  # one by one: a scan would lock every row
             key_values.swap(database, key, _PERMANENT_LEASE, leases.FREE)
+        believed_date.accept(database, now_ms)
         audit_log.add(transactions, now_ms, AuditEntry("restore_confirmed", actor))
     return True

@@ -29,6 +29,7 @@ from zmqchat.protocol.cases import (
 )
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.accounts import accounts, devices
+from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import MAX_PARAMETERS, batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -219,7 +220,8 @@ def mark_read(transactions: Transactions, agent: str, entries: Collection[int]) 
     with transactions.write() as now_ms:
         unread = (table.agent == agent) & _IS_UNREAD
         _set_read(database, now_ms, unread & table.about.in_(list(entries)))
-        _delete(database, (table.agent == agent) & (table.read_at < now_ms - MAX_AGE_MS))
+        cutoff_ms = believed_date.limit_ms(database, now_ms) - MAX_AGE_MS
+        _delete(database, (table.agent == agent) & (table.read_at < cutoff_ms))
 
 
 def mark_handovers_read(transactions: Transactions, agent: str, entries: Collection[int]) -> None:

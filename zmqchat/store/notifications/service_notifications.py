@@ -23,7 +23,8 @@ SAME_OUTAGE_MS = 3600 * 1000
 # Clients identify notifications by the id of a case entry. These ids are beyond all of those, and
 # still exact in JavaScript.
 _FIRST_ENTRY = 2**52
-_REASONS = (*RECEIVING_KINDS, ServiceKind.DISK, ServiceKind.BACKUP)  # these have their own title
+# These have their own title.
+_REASONS = (*RECEIVING_KINDS, ServiceKind.DISK, ServiceKind.BACKUP, ServiceKind.DATE)
 
 _IS_ADMIN = (UserTable.role == Role.ADMIN.value) & UserTable.disabled_at.is_null()
 

@@ -25,7 +25,7 @@ from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import routes, threads
 from zmqchat.store.channels.templates import TEMPLATE_PREFIX
-from zmqchat.store.db import key_values
+from zmqchat.store.db import believed_date, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -364,7 +364,7 @@ def list_stranded(
     They are grouped by customer, and by the reason for `give_up`.
     """
     table, stranded = EventTable, dict[tuple[str, FailureReason | None], list[int]]()
-    is_expired = table.at < now_ms - MAX_AGE_MS
+    is_expired = table.at < believed_date.limit_ms(database, now_ms) - MAX_AGE_MS
     is_foreign = table.receiver.not_in(list(channels)) & (table.at < now_ms - NEW_CHANNEL_MS)
     query = _select_queued(ConversationTable.customer, table.id, table.receiver).where(
         DeliveryStateTable.state == str(DeliveryState.QUEUED), is_expired | is_foreign

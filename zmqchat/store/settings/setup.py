@@ -40,6 +40,7 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
     nodes_without_masking: list[str]
     nodes_without_channels: list[str]
     connected: dict[str, dict[str, str]] = {}
+    doubted_date: int | None = None
 
 
 def read(

@@ -63,7 +63,7 @@ class SnapshotRun(BackupRun):
         with self._step(self._place):
             spared_count = max(0, backups.SPARED_COUNT - verified_count)
             if self._may_prune():
-                backups.delete_expired(self._folder, spared_count, self._suffix or "*")
+                backups.delete_expired(self._folder, self._dates, spared_count, self._suffix or "*")
         with self._step(self._place):
             self._copy_database(staging, lambda file: _write_previous(local, file))
             self._add_files(staging)
@@ -115,12 +115,13 @@ class SnapshotRun(BackupRun):
         """
         if len(split_histories(snapshots)) > 1:  # they expire together
             click.echo(f"warning: {repository} {_FORKED}", err=True)
-        deletable = backups.without_spared(
-            snapshots, lambda one: one.is_verified, lambda one: one.may_be_sound
+        expired = self._dates.select_expired(
+            snapshots,
+            lambda one: one.time.timestamp(),
+            lambda past: backups.without_spared(
+                past, lambda one: one.is_verified, lambda one: one.may_be_sound
+            ),
         )
-        expired = [one for one in deletable if backups.is_expired(one.time.timestamp())]
-        if expired:  # not earlier, since today's clock may be the wrong one
-            expired += [one for one in deletable if one.is_in_future]
         if (expired or self._was_interrupted) and self._may_prune():
             folder = repository.target.folder
             repository.prune(expired, backups.room_bytes(folder, self._config) if folder else None)

@@ -8,6 +8,7 @@ from zmqchat.features.email.intake.data import DATA
 from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter
 from zmqchat.features.record import Feature
+from zmqchat.store.db import believed_date
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.rest.services import Services
 
@@ -16,7 +17,8 @@ EXPIRY_INTERVAL_S = 600.0
 
 def _tasks(services: Services) -> list[PeriodicTask]:
     async def delete_expired() -> None:
-        store, now_ms = services.store, services.clock.now_ms()
+        store = services.store
+        now_ms = await store.read(believed_date.limit_ms, services.clock.now_ms())
         while ids := await store.read(set_aside.find_expired, now_ms):
             await store.write(set_aside.delete_expired, ids, now_ms)
         await sent_copies.delete_expired(store, now_ms)

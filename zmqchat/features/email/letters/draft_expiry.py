@@ -9,6 +9,7 @@ from peewee import fn
 from zmqchat.config import Retention
 from zmqchat.features.email.letters import rows
 from zmqchat.features.email.letters.versions import LetterState
+from zmqchat.store.db import believed_date
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.jobs import restore_hold
@@ -40,12 +41,12 @@ def expire(transactions: Transactions) -> None:
         return
     _end_lost_holds(transactions)
     table = LetterTable
-    now_ms = transactions.now_ms()
+    now_ms, believed_ms = transactions.now_ms(), believed_date.now_ms(transactions)
     is_draft = (table.state == str(LetterState.DRAFT)) & ~is_scheduled()
-    is_old = table.updated_at < now_ms - DRAFT_DAYS * DAY_MS
+    is_old = table.updated_at < believed_ms - DRAFT_DAYS * DAY_MS
     discarded = {"state": str(LetterState.DISCARDED), "updated_at": now_ms, **EMPTIED}
     RowChange(table, is_draft & is_old, discarded).apply_gradually(transactions)
-    is_obsolete = table.content.is_null() & (table.updated_at < now_ms - ENDED_DAYS * DAY_MS)
+    is_obsolete = table.content.is_null() & (table.updated_at < believed_ms - ENDED_DAYS * DAY_MS)
     RowChange(table, is_obsolete).apply_gradually(transactions)
 
 
