@@ -80,6 +80,8 @@ missing_for_large_tests() {
     has podman || echo podman netavark aardvark-dns
     has runc || echo runc
     has iptables || echo iptables
+    has containerd || echo containerd
+    has /usr/lib/cni/bridge || echo containernetworking-plugins
 }
 
 # unpack PROGRAM [PACKAGE]: unpack a Debian package, since installing it would start a server.
@@ -122,4 +124,13 @@ fetch_programs() {
 # fetch_model_server PACKAGE=VERSION: tests/support/language_models/servers.py names the same version.
 fetch_model_server() {
     has micromamba && from_conda_forge "$1" 'cpu*' >/dev/null
+}
+
+# tests/system/kubernetes/cluster/layout.py names the same packages.
+fetch_kubernetes() {
+    local package
+    has micromamba || return 0
+    for package in kubernetes-{server,client}=1.34.3 etcd traefik; do
+        from_conda_forge "$package" >/dev/null
+    done
 }

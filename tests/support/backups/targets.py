@@ -73,7 +73,7 @@ def s3_server(folder: Path) -> Iterator[tuple[Process, str, dict[str, str]]]:
 
 
 @contextlib.contextmanager
-def sftp_server(folder: Path) -> Iterator[str]:
+def sftp_server(folder: Path, host: str = "127.0.0.1") -> Iterator[str]:
     """Yield a target that accepts the keys in ``folder/authorized_keys``. Needs root.
 
     The server has its own list of users, and is unprivileged, so it needs no folder in /run.
@@ -84,7 +84,7 @@ def sftp_server(folder: Path) -> Iterator[str]:
     )
     (folder / "authorized_keys").touch()
     (folder / "config").write_text(
-        f"ListenAddress 127.0.0.1:{port}\nHostKey {folder}/key\nPidFile none\nStrictModes no\n"
+        f"ListenAddress {host}:{port}\nHostKey {folder}/key\nPidFile none\nStrictModes no\n"
         f"AuthorizedKeysFile {folder}/authorized_keys\nAuthenticationMethods publickey\n"
         "Subsystem sftp internal-sftp\n"
     )
@@ -98,4 +98,4 @@ def sftp_server(folder: Path) -> Iterator[str]:
     argv = ("setpriv", "--pdeathsig=KILL", *drop, program, "-D", "-e", "-f", f"{folder}/config")
     with Process(folder / "log", argv, env={"LD_PRELOAD": str(NSS_WRAPPER), **users}) as server:
         server.expect("Server listening.*")
-        yield f"sftp://shop@127.0.0.1:{port}/chat"
+        yield f"sftp://shop@{host}:{port}/chat"
