@@ -11,6 +11,7 @@ import pytest
 from tests.client.reading import next_events, texts
 from tests.support.accounts import PASSWORD
 from tests.support.client import DESK, until
+from tests.support.clocks import step_clock
 from tests.support.processes import PATIENCE_S
 from tests.web.one_node import one_node
 from tests.web.world import signed, vouched, world
@@ -29,6 +30,7 @@ from zmqchat.client import (
 )
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.db.records import Draft
+from zmqchat.store.models import MessageTable
 
 DAY_MS = 24 * 3600 * 1000
 
@@ -38,9 +40,14 @@ def _reconnect_at_once(monkeypatch):
     monkeypatch.setattr(reconnecting, "retry_delay_s", lambda _: 0.01)
 
 
-def let_days_pass(here, days):
+def let_days_pass(monkeypatch, days):
     """Advance the clock by which tokens and cookies expire."""
-    here.node.services.clock.ahead_ms += days * DAY_MS
+    step_clock(monkeypatch, days * DAY_MS)
+
+
+async def keep_messages_editable(store):
+    update = MessageTable.update(create_time=await store.time_ms())
+    await store.write(lambda transactions: update.execute(transactions.database))
 
 
 def site_token(here):
@@ -74,7 +81,7 @@ EXPIRING = {
 
 
 @pytest.mark.parametrize("kind", LASTING)
-async def test_login_works_after_months(tmp_path, kind):
+async def test_login_works_after_months(tmp_path, monkeypatch, kind):
     async with (
         world(tmp_path) as here,
         Client.connect(here.url, LASTING[kind](here), timeout=PATIENCE_S) as client,
@@ -83,18 +90,19 @@ async def test_login_works_after_months(tmp_path, kind):
         to = None if client.welcome.role == "customer" else "carl"
         message = await client.send("first", to=to)
         for text in ("second", "third"):
-            let_days_pass(here, 90)
+            let_days_pass(monkeypatch, 90)
+            await keep_messages_editable(here.store)
             assert (await client.edit(message, text)).msg == text
             assert [one.msg for one in await client.history(to or user)] == [text]
-        let_days_pass(here, 90)
+        let_days_pass(monkeypatch, 90)
         assert (await reconnect(client)).user == user
         assert (await client.send("fourth", to=to)).seq == 2
 
 
 @pytest.mark.parametrize("kind", EXPIRING)
-async def test_login_that_cannot_be_renewed_reports_its_expiry(tmp_path, kind):
+async def test_login_that_cannot_be_renewed_reports_its_expiry(tmp_path, monkeypatch, kind):
     async with world(tmp_path) as here, Client.connect(here.url, EXPIRING[kind](here)) as client:
-        let_days_pass(here, 366)
+        let_days_pass(monkeypatch, 366)
         to = "carl" if kind == "bot" else None
         for call in (client.scheduled, lambda: reconnect(client), lambda: client.send("x", to=to)):
             with pytest.raises(Refused, match=r"expired|`exp` has passed") as refused:
@@ -102,7 +110,7 @@ async def test_login_that_cannot_be_renewed_reports_its_expiry(tmp_path, kind):
             assert refused.value.code is ErrorCode.UNAUTHENTICATED
 
 
-async def test_concurrent_requests_share_a_new_login(tmp_path):
+async def test_concurrent_requests_share_a_new_login(tmp_path, monkeypatch):
     tokens = []
 
     def make_token():
@@ -110,7 +118,7 @@ async def test_concurrent_requests_share_a_new_login(tmp_path):
         return tokens[-1]
 
     async with world(tmp_path) as here, Client.connect(here.url, SiteUser(make_token)) as client:
-        let_days_pass(here, 1)
+        let_days_pass(monkeypatch, 1)
         assert await asyncio.gather(*(client.scheduled() for _ in range(5))) == [[]] * 5
         assert len(tokens) == 2
 

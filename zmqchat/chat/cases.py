@@ -9,7 +9,6 @@ possible once the case is done.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 import msgspec
@@ -238,7 +237,7 @@ class Cases:
             state, _ = await self._heads.read(session.user)
             if state is None or state.case.status is not Status.DONE:
                 return
-            if state.updated_at_ms < time.time() * 1000 - cases.WEEK_MS:
+            if state.updated_at_ms < self._store.time.now_ms() - cases.WEEK_MS:
                 return  # the case is too old to ask for a rating
             entry = await self._store.read(cases.find_rating_or_closing, session.user)
             if entry is None and not await self._store.read(cases.was_closed, session.user):

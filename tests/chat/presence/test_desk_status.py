@@ -36,7 +36,7 @@ class StaffedNode:
     def __init__(self, node):
         self.node, self.hour = node, 10
         monday = datetime.datetime(2030, 1, 7, tzinfo=datetime.UTC).timestamp()
-        node.desk_status._now_s = lambda: monday + self.hour * 3600
+        node.desk_status._now_ms = lambda: round((monday + self.hour * 3600) * 1000)
 
     async def set_present(self, *agents):
         self.node.availability.set_connected_agents(agents)

@@ -8,6 +8,7 @@ import pytest
 from tests.chat.replay.stage import ADVANCE, POLLS
 from tests.support.accounts import address_for, connected, connected_at, visitor
 from tests.support.client import DESK, eventually, identity_of, until
+from tests.support.clocks import step_clock
 from tests.web.teams import call, two_teams, write_to
 from zmqchat.chat.presence import desk_presence
 from zmqchat.chat.replay import changes, replay
@@ -71,7 +72,7 @@ async def test_the_checkpoint_stands_still_while_an_event_waits(tmp_path, monkey
     async with open_desk(tmp_path) as (here, desk):
         await exchange(desk, Key.LISTS, rows=True, checkpoints=True)
         before, services = await exchange(desk, Key.PING), here.node.services
-        services.clock.ahead_ms += 5000
+        step_clock(monkeypatch, 5000)
         with stalled_filter(here, monkeypatch):
             for poll in services.chat.checkpoints._polls:
                 await poll.run_once()
@@ -209,12 +210,12 @@ async def test_the_queue_and_a_replay_say_how_long_ago_a_customer_left(tmp_path)
         assert (await resume(desk))["leftAgoMs"][ann] >= details["leftAgoMs"]
 
 
-async def test_an_edit_that_commits_a_minute_late_is_replayed(tmp_path):
+async def test_an_edit_that_commits_a_minute_late_is_replayed(tmp_path, monkeypatch):
     async with open_desk(tmp_path) as (here, desk):
         ann, services = await write_to(here, "ann", "sales"), here.node.services
         async with services.chat.edits.recheck.paused():
             await services.chat.edits.change(identity_of(ann), ann, 1, None)
-            services.clock.ahead_ms += 59_000
+            step_clock(monkeypatch, 59_000)
             assert (await resume(desk, age_ms=-59_000))["complete"]
             assert [one["data"]["msg"] for one in desk.of(Key.EDIT)] == ["[withdrawn]"]
 

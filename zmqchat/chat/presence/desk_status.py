@@ -7,8 +7,7 @@ Before the first message, the conversation's team is predicted from the customer
 from __future__ import annotations
 
 import functools
-import time
-from collections.abc import Callable, Collection
+from collections.abc import Collection
 from typing import NamedTuple
 
 from zmqchat.chat.presence.availability import AgentAvailability
@@ -48,13 +47,12 @@ class DeskStatus:
         settings: LiveSettings,
         store: Store,
         availability: AgentAvailability,
-        now_s: Callable[[], float] = time.time,
     ) -> None:
         self.recheck = PeriodicTask("check who is attended", self.refresh, self._pause_s)
         self._settings = settings
         self._store = store
         self._availability = availability
-        self._now_s = now_s
+        self._now_ms = store.time.now_ms
         self._reported: dict[Session, bool] = {}
         self._reported_for: _Coverage | None = None  # None if not all reports are for the same one
 
@@ -107,9 +105,6 @@ class DeskStatus:
 
     def _pause_s(self) -> float:
         return max(POLL_INTERVAL_S, PAUSE_PER_SESSION_S * len(self._reported))
-
-    def _now_ms(self) -> int:
-        return round(self._now_s() * 1000)
 
     def _get_coverage(self) -> _Coverage:
         config, teams, now_ms = self._settings.config, self._settings.teams, self._now_ms()

@@ -9,7 +9,6 @@ no effect.
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Iterable
 
 from zmqchat.chat.sessions.hub import Session
@@ -151,7 +150,7 @@ class SingleSession:
     ) -> None:
         for session, code in superseded:
             if code is CloseCode.LOGGED_IN_ELSEWHERE:
-                now = iso_time(time.time_ns() // 1_000_000)
+                now = iso_time(self._store.time.now_ms())
                 session.final_event = re_open_frame(self._peers.node_name(newest.node), now)
             session.end(code)
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import datetime
 import secrets
-import time
 import zoneinfo
 
 from zmqchat.config import Config
@@ -77,7 +76,7 @@ class AlertMailer:
         async def build() -> OutgoingMail:
             return OutgoingMail(to, mail.as_bytes())
 
-        now_ms = time.time_ns() // 1_000_000
+        now_ms = self._mailer.now_ms()
         result = await gateway.send(build, Priority.ALERT, now_ms, SEND_NOW_TIMEOUT_S)
         return result.reply.ok or result.is_unconfirmed or result.rejects_recipient
 

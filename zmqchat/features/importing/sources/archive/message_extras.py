@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable
-from datetime import UTC, datetime
 
 import msgspec
 from msgspec.structs import replace
@@ -47,7 +46,7 @@ class _Writer:
         self._placement = placement
         self._database = placement.transactions.database
         self._mask = placement.transactions.mask
-        self._now_ms = to_ms(datetime.now(UTC))
+        self._now_ms = placement.transactions.now_ms()
 
     def write(self) -> None:
         index, name = self._index, self._name

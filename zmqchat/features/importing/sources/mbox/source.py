@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
 
@@ -62,6 +61,7 @@ class MboxSource(Source):
         self._paths = files.list_files(paths)
         self._config = config
         self._database = transactions.database
+        self._started_ms = transactions.now_ms()
         self._report = ImportReport()
         self._parser = BlockingMailParser(config)
         self._index = MailIndex()
@@ -149,7 +149,7 @@ class MboxSource(Source):
 
     def _find_time(self, mail: Mail, head: Part, span: files.MailSpan, place: str) -> int | None:
         """Prefer the sender's time, since moving a mail to another server can change the others."""
-        now_ms = time.time_ns() // 10**6
+        now_ms = self._started_ms
         received = read_date_ms(head.get("received").rpartition(";")[2].strip()) or 0
         latest_ms = received if _FIRST_MS < received < now_ms else now_ms
         if mail.date_ms and _FIRST_MS < mail.date_ms <= latest_ms + _MAX_AHEAD_MS:
@@ -165,9 +165,7 @@ class MboxSource(Source):
         if not self._index.count:
             return
         database, index, owner, report = self._database, self._index, self._owner, self._report
-        unanswered = UnansweredThreads(
-            database, index, owner.addresses, report, time.time_ns() // 10**6
-        )
+        unanswered = UnansweredThreads(database, index, owner.addresses, report, self._started_ms)
         for customer in index.list_customers():
             unclaimed = imported.find_unclaimed(database, owner.channel, customer)
             channel = unclaimed.channel if unclaimed else owner.channel
