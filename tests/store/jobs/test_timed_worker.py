@@ -25,5 +25,5 @@ async def test_only_one_node_checks_a_costly_job(db):
 
 async def test_throttled_check_pauses_until_the_interval_ends_or_the_clock_jumps_back():
     find_work = AsyncMock(side_effect=[True, False, False, True])
-    is_due = throttled(find_work, 10, iter([100, 100, 109, 110, 50]).__next__)
+    is_due = throttled(find_work, 10, iter([100, 100, 109, 110, -5000]).__next__)
     assert [await is_due() for _ in range(5)] == [True, False, False, False, True]

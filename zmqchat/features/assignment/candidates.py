@@ -11,6 +11,7 @@ from collections.abc import Iterable, Iterator
 
 from zmqchat.features.assignment import queries
 from zmqchat.features.assignment.queries import WaitingCase
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.queue.escalation import escalates_at
 from zmqchat.store.queue.order import QueueEntry
@@ -28,15 +29,12 @@ class AssignmentCandidates:
     def __init__(self) -> None:
         self.assignees: set[str] = set()  # the agents for whom customers are waiting
         self._shortlist: set[str] = set()
-        self._pause_ms = range(0)  # a range, so that a backward clock jump ends the pause
-
-    @property
-    def is_queue_long(self) -> bool:
-        return bool(self._pause_ms)
+        self.is_queue_long = False
+        self._pause = Pause()
 
     def read(self, database: Database, context: QueueContext) -> list[WaitingCase]:
         now_ms = context.now_ms
-        names = context.here | self._shortlist if now_ms in self._pause_ms else None
+        names = context.here | self._shortlist if self._pause.is_active(now_ms) else None
         entries = []
         if queries.is_anyone_waiting(database):
             entries = read_queue(database, context, QueueFilter(names=names, with_dormant=False))
@@ -44,8 +42,11 @@ class AssignmentCandidates:
         if names is None:
             self.assignees = set()
             self._shortlist = {entry.conversation for entry in chosen if entry.assignee is None}
-            pause_ms = PAUSE_PER_CASE_MS * len(entries) if len(entries) >= LONG_QUEUE else 0
-            self._pause_ms = range(now_ms, now_ms + min(pause_ms, MAX_PAUSE_MS))
+            self.is_queue_long = len(entries) >= LONG_QUEUE
+            if self.is_queue_long:
+                self._pause.start(now_ms, min(PAUSE_PER_CASE_MS * len(entries), MAX_PAUSE_MS))
+            else:
+                self._pause.end()
         self.assignees |= {entry.assignee for entry in entries if entry.assignee}
         return queries.waiting_cases(database, chosen)
 

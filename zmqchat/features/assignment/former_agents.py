@@ -12,6 +12,7 @@ from peewee import fn
 
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.cases import abandoned
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Clock, Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -30,7 +31,8 @@ class FormerAgents:
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._names: frozenset[str] = frozenset()
-        self._valid_ms = range(0)  # from the last poll, so a backward clock jump causes a reload
+        self._reload = Pause()
+        self._polled_ms = 0
 
     def have_abandoned_cases(self, database: Database) -> bool:
         self._update(database)
@@ -39,14 +41,15 @@ class FormerAgents:
 
     def _update(self, database: Database) -> None:
         now_ms = self._clock(database.cursor())
-        if now_ms in self._valid_ms:
-            changed = dict(_select_changed(database, self._valid_ms.start - LOOK_BACK_MS))
+        if self._reload.is_active(now_ms):
+            since_ms = min(self._polled_ms, now_ms) - LOOK_BACK_MS
+            changed = dict(_select_changed(database, since_ms))
             names = self._names.union(changed)
             self._names = frozenset(name for name in names if changed.get(name, True))
-            self._valid_ms = range(now_ms, self._valid_ms.stop)
         else:
             self._names = _read_former(database)
-            self._valid_ms = range(now_ms, now_ms + RELOAD_INTERVAL_MS)
+            self._reload.start(now_ms, RELOAD_INTERVAL_MS)
+        self._polled_ms = now_ms
 
 
 def _read_former(database: Database) -> frozenset[str]:

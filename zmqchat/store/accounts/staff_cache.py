@@ -6,6 +6,7 @@ from typing import Any
 
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts.teams import StaffMember, read_staff
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Clock, Database
 from zmqchat.store.db.erased_names import erased_since
 from zmqchat.store.db.prepared import PreparedQuery
@@ -21,19 +22,23 @@ class StaffCache:
 
     def __init__(self) -> None:
         self._staff: dict[str, StaffMember] = {}
-        self._valid_ms = range(0)  # from the last poll, so a backward clock jump causes a read
+        self._reload = Pause()
+        self._polled_ms = 0
 
     def read(self, database: Database, clock: Clock, *, is_stale: bool) -> dict[str, StaffMember]:
-        now_ms = clock(database.cursor()) if len(self._staff) >= MIN_ACCOUNTS else None
-        if now_ms and now_ms in self._valid_ms and not (is_stale or self._has_changed(database)):
-            self._valid_ms = range(now_ms, self._valid_ms.stop)
-        else:
+        if len(self._staff) < MIN_ACCOUNTS:
+            self._reload.end()
             self._staff = read_staff(database)
-            self._valid_ms = range(now_ms, now_ms + MAX_AGE_MS) if now_ms else range(0)
+            return self._staff
+        now_ms = clock(database.cursor())
+        if is_stale or not self._reload.is_active(now_ms) or self._has_changed(database, now_ms):
+            self._staff = read_staff(database)
+            self._reload.start(now_ms, MAX_AGE_MS)
+        self._polled_ms = now_ms
         return self._staff
 
-    def _has_changed(self, database: Database) -> bool:
-        since_ms = self._valid_ms.start - LOOK_BACK_MS
+    def _has_changed(self, database: Database, now_ms: int) -> bool:
+        since_ms = min(self._polled_ms, now_ms) - LOOK_BACK_MS
         changed = _select_changed(database, since_ms, len(self._staff))
         return (
             len(changed) == len(self._staff)  # there may be more

@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from zmqchat.errors import QueryTimeout, StoreUnavailable
 from zmqchat.store.database import Store
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.jobs import leases
 from zmqchat.tasks import PeriodicTask
 
@@ -44,15 +45,14 @@ def throttled(
     find_work: Callable[[], Awaitable[object]], interval_ms: int, now_ms: Callable[[], int]
 ) -> Callable[[], Awaitable[bool]]:
     """Return an ``is_due`` that pauses for ``interval_ms`` whenever ``find_work`` finds nothing."""
-    pause_ms = range(0)  # a range, so that a backward clock jump ends the pause
+    pause = Pause()
 
     async def is_due() -> bool:
-        nonlocal pause_ms
-        if (checked_ms := now_ms()) in pause_ms:
+        if pause.is_active(checked_ms := now_ms()):
             return False
         if await find_work():
             return True
-        pause_ms = range(checked_ms, checked_ms + interval_ms)
+        pause.start(checked_ms, interval_ms)
         return False
 
     return is_due
