@@ -3,6 +3,7 @@
 import datetime
 import time
 
+import pytest
 from msgspec.structs import replace
 
 from tests.settings.admin import admin_node
@@ -10,6 +11,7 @@ from tests.support.accounts import connected
 from tests.support.cases import author_of
 from tests.support.certificates import make_authority
 from tests.support.client import DESK, identity_of, until
+from tests.support.clocks import step_clock
 from tests.support.jobs import finish_woken_jobs, running
 from tests.web.one_node import one_node
 from zmqchat.config import Auth, Node, Tls
@@ -19,6 +21,7 @@ from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close, Snooze
 from zmqchat.store.database import Store
 from zmqchat.store.messages.delivery_states import Recorded
+from zmqchat.store.models import ConversationTable
 from zmqchat.tasks import PeriodicTask
 from zmqchat.web.server import tls
 
@@ -54,6 +57,29 @@ async def test_end_of_a_snooze_reaches_the_desk(tmp_path, monkeypatch):
         (event,) = await desk.wait_for(Key.CASE)
         assert event["data"]["case"]["version"] > snoozed.version
         await desk.close()
+
+
+async def test_status_shows_times_that_are_ahead_until_the_clock_reaches_them(
+    tmp_path, monkeypatch
+):
+    async with admin_node(tmp_path) as admin:
+        await ask_question(admin)
+        status = admin.services.monitor.status
+        assert (await status()).times_ahead == 0
+        step_clock(monkeypatch, -3600_000)
+        assert 3500 < (await status()).times_ahead <= 3600
+        step_clock(monkeypatch, 3600_000)
+        assert (await status()).times_ahead == 0
+
+
+@pytest.mark.parametrize(("hours", "is_shown"), [(23, False), (25, True)])
+async def test_status_shows_stored_times_that_a_start_would_lower(tmp_path, hours, is_shown):
+    async with admin_node(tmp_path) as admin:
+        await ask_question(admin)
+        await admin.node.jobs.run("repair times in the future")
+        update = ConversationTable.update(updated_at=await admin.store.time_ms() + hours * 3600_000)
+        await admin.store.write(lambda transactions: update.execute(transactions.database))
+        assert bool((await admin.services.monitor.status()).times_ahead) is is_shown
 
 
 async def test_single_sign_on_can_close_sessions(tmp_path):

@@ -24,6 +24,14 @@ def test_external_problems_are_reported() -> None:
     ]
 
 
+def test_restart_is_advised_while_times_are_ahead() -> None:
+    (problem,) = find_problems({"n1": msgspec.structs.replace(HEALTHY, times_ahead=8 * 3600)})
+    assert problem.text == (
+        "n1 has a clock problem: message times are 8 h ahead;"
+        " if the clock is right, restart the node"
+    )
+
+
 def test_problem_that_every_node_reads_is_listed_once() -> None:
     mail = ServiceHealth("mail", "-", "mail", "failing", True, 240, cause="535 no")
     recent = ServiceHealth("sso", "-", "single sign-on", "failing", False, 5)

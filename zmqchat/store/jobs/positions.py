@@ -161,7 +161,7 @@ CORE: Sequence[Position] = (
 CHANGE_TIMES = ColumnPosition(ConversationTable.updated_at, DAY_MS, keeps_lead=False)
 
 
-def _read_newest_change(database: Database) -> int:
+def read_newest_change(database: Database) -> int:
     return int(ConversationTable.select(fn.MAX(ConversationTable.updated_at)).scalar(database) or 0)
 
 
@@ -198,7 +198,7 @@ class PositionRepair:
 
     async def _repair(self) -> None:
         store, set_backs = self._store, self._set_backs
-        newest_ms = await store.read(_read_newest_change)
+        newest_ms = await store.read(read_newest_change)
         self._highest_ms = max(self._highest_ms, newest_ms, store.time.highest_ms)
         at_start = [CHANGE_TIMES] if self._is_starting else []
         changes = await self._apply([*self._positions, *at_start])

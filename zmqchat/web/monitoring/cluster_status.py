@@ -20,7 +20,7 @@ from zmqchat.store.db.dialects.sqlite_rescue import describe_rescue_copies
 from zmqchat.store.db.health import ServiceKind
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.secret_fingerprints import is_compatible
-from zmqchat.web.monitoring.health_report import ServiceHealth
+from zmqchat.web.monitoring.health_report import ServiceHealth, format_age
 from zmqchat.web.monitoring.missing_machines import describe_missing
 from zmqchat.web.monitoring.node_client import TIMEOUT_S, NodeResponse, request_all
 from zmqchat.web.monitoring.node_status import NodeStatus
@@ -241,6 +241,10 @@ def find_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterProblem]:
             )
         elif status.clock_jump:
             yield ClusterProblem.create(ProblemKind.CLOCK, name, f"{status.clock_jump}; check NTP")
+        if status.times_ahead:
+            detail = f"message times are {format_age(status.times_ahead)} ahead"
+            advice = "if the clock is right, restart the node"
+            yield ClusterProblem.create(ProblemKind.CLOCK, name, f"{detail}; {advice}")
         for kind, seconds, threshold in (
             (ProblemKind.SLOW_EVENT_LOOP, status.loop_lag, SLOW_LOOP_S),
             (ProblemKind.SLOW_COMMITS, status.commit_p95, SLOW_COMMIT_S),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import contextlib
 import itertools
 import socket
 import time
@@ -25,13 +26,14 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
-from zmqchat.store.db.clock import StoreClock
+from zmqchat.store.db.clock import TOLERANCE_MS, StoreClock
 from zmqchat.store.db.health import ServiceId, ServiceKind
+from zmqchat.store.jobs import positions
 from zmqchat.tasks import align_to_grid
 from zmqchat.timeouts import scaled
 from zmqchat.web.monitoring.health_monitor import HealthMonitor
 from zmqchat.web.monitoring.health_report import ServiceHealth
-from zmqchat.web.monitoring.outages import ClockJumpDetector, ForwarderMonitor
+from zmqchat.web.monitoring.outages import ForwarderMonitor, SkewMonitor
 from zmqchat.web.monitoring.redundancy import RedundancyWatch
 from zmqchat.web.server.tls import Certificate
 
@@ -75,7 +77,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     # The most recent error for each entry in `failing`.
     last_errors: dict[str, str] = msgspec.field(default={}, name="answers")
     is_ready: bool = True  # the result of /readyz
-    clock_jump: str = ""  # a recent jump of the system clock
+    clock_jump: str = ""  # a recent jump of the system clock; only 0.10 reports it
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
     # The next four are released fields that only programs read.
@@ -92,6 +94,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     strangers: str = ""  # the nodes whose frames it ignores, with the likely cause
     changed_sections: list[str] = []  # of its nodes.yaml, since it started
     is_file_invalid: bool = False  # it could not start with that file now
+    times_ahead: int = 0  # how far message times stay ahead of the clock until it is restarted
 
 
 class _Sample(NamedTuple):
@@ -124,7 +127,7 @@ class NodeMonitor:
         if certificate is not None and not config.acme.enabled:  # renewals have their own record
             self.health.add_condition(ServiceId(ServiceKind.TLS, own.name), certificate.problem)
         self._forwarder_monitor = ForwarderMonitor()
-        self._clock_jumps = ClockJumpDetector()
+        self._skew_monitor = SkewMonitor()
         self._certificate = certificate
         self._watched_file = watched_file
         self._settings = settings
@@ -151,7 +154,7 @@ class NodeMonitor:
             if tick * TICK_S % 1 == 0:
                 self._samples.append(self._take_sample())
                 self._forwarder_monitor.check(self.forwarders, time.monotonic())
-                self._clock_jumps.check(time.time(), time.monotonic())
+                self._skew_monitor.check(self._clock.skew_ms)
 
     @property
     def loop_lag(self) -> float:
@@ -192,10 +195,11 @@ class NodeMonitor:
         chat, cluster, now = self._chat, self._chat.cluster, self._take_sample()
         recent, oldest = self._samples[-min(RATE_WINDOW_S, len(self._samples))], self._samples[0]
         elapsed = max(now.taken_at - recent.taken_at, TICK_S)
-        file, problems, duplicate_instance, _ = await asyncio.gather(
+        file, problems, duplicate_instance, times_ahead_ms, _ = await asyncio.gather(
             self.read_file(),
             self._database_problems(DATABASE_TIMEOUT_S),
             self._find_duplicate_instance(),
+            self._find_times_ahead_ms(),
             self.health.refresh(DATABASE_TIMEOUT_S),
         )
         database_error = next(filter(None, problems.values()), None)
@@ -228,7 +232,6 @@ class NodeMonitor:
             failing={one.name: round(one.failing_seconds) for one in failing},
             last_errors={one.name: one.cause for one in failing},
             is_ready=cluster.not_ready_reason() is None and database_error is None,
-            clock_jump=self._clock_jumps.describe_last_jump(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
             restore_hold=report.restore_hold,
             feature_level=_REPORTED_LEVEL,
@@ -243,6 +246,7 @@ class NodeMonitor:
             strangers=cluster.describe_strangers(),
             changed_sections=file.changed_sections,
             is_file_invalid=file.is_invalid,
+            times_ahead=times_ahead_ms // 1000,
         )
 
     async def read_file(self) -> FileState:
@@ -263,6 +267,17 @@ class NodeMonitor:
         if (replaced.http, replaced.host) == (own.location, socket.gethostname()):
             return ""  # the replaced instance was this node itself, before it restarted
         return f"{replaced.http}, until {iso_time(replaced.at_ms)}"
+
+    async def _find_times_ahead_ms(self) -> int:
+        """Return the lead that a set-back has left and a restart would remove, or 0."""
+        stored_ms = 0
+        with contextlib.suppress(TimeoutError, StoreUnavailable):  # see `NodeStatus.database`
+            async with asyncio.timeout(DATABASE_TIMEOUT_S):
+                stored_ms = await self._store.read(positions.read_newest_change)
+        stamp_ms, now_ms = self._store.stamp_ms, self._clock.now_ms()
+        if stored_ms > now_ms + positions.DAY_MS + TOLERANCE_MS:
+            return max(stored_ms, stamp_ms) - now_ms
+        return stamp_ms - now_ms if stamp_ms > now_ms + TOLERANCE_MS else 0
 
     def _take_sample(self) -> _Sample:
         counts = self._store.counts
