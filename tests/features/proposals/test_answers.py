@@ -6,7 +6,7 @@ import pytest
 
 from tests.features.persons.customers import customers
 from tests.features.proposals.conversations import ANSWERS, CHINESE_ANSWERS, make_up, store_all
-from tests.store.stores import draft, opened
+from tests.store.stores import draft, opened, store_draft
 from zmqchat.features.proposals import answers, history, messages, personal_text
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.visibility import UNRESTRICTED
@@ -17,7 +17,7 @@ PLAIN = "You can return every item within 30 days."
 
 
 async def proposed(store):
-    recent = await store.read(history.read, "answer", UNRESTRICTED)
+    recent = await store.read(history.read, "answer", UNRESTRICTED, store.time.now_ms())
     return [one.text for one in answers.find(recent, [])]
 
 
@@ -99,3 +99,15 @@ async def test_limits(db, monkeypatch):
             with monkeypatch.context() as patch:
                 patch.setattr(messages, limit, value)
                 assert await proposed(store) == []
+
+
+async def test_ids_from_the_future_do_not_displace_recent_messages(db, monkeypatch):
+    monkeypatch.setattr(messages, "MAX_SCANNED", 1)
+    async with opened(db) as store:
+        for text in ("ahead", "recent"):
+            await store_draft(store, draft(text, text))
+        db.run("UPDATE message SET id = id + (1 << 58) WHERE msg = 'ahead'")
+        found = await store.read(
+            messages.read_recent, "question", UNRESTRICTED, store.time.now_ms()
+        )
+        assert [one.text for one in found] == ["recent"]

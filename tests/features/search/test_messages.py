@@ -266,6 +266,7 @@ async def test_idle_indexer_writes_nothing(db: TempDatabase) -> None:
     async with opened(db) as store:
         await store_draft(store, draft("u1", "hello"))
         await index(store)
+        await search_of(store).index_batch()  # stores once that the words are checked
         with db.held():
             assert await index(store) == 1
             assert await search_of(store).index_batch() >= 1

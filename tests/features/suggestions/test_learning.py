@@ -75,11 +75,35 @@ async def test_answers_are_learned_without_feedback(tmp_path, with_model, db, mo
         assert await shop.vectors_in_memory() == 0
 
 
+async def test_learning_continues_after_a_set_back(tmp_path, with_model, monkeypatch):
+    monkeypatch.setattr(learner, "LOOK_BACK_MS", -1000)  # the stored position reaches the present
+    monkeypatch.setattr(learner, "BUSY_MESSAGES_PER_S", 2)
+    async with open_shop(tmp_path, suggestions=with_model) as shop:
+        own = shop.component(Learner)
+        await shop.receive("One", "Two", "Three")
+
+        def move_ahead(transactions):
+            with transactions.write():
+                transactions.database.execute_sql("UPDATE message SET id = id + (1 << 58)")
+
+        await shop.store.write(move_ahead)
+        await own.step()
+        own._newest_id = ahead = 1 << 62
+        await shop.store.write(learner._save_position, own._texts_hash, ahead)
+        await shop.answer(await shop.receive(ODD), REPLIES["hours"])
+        await own.step()
+        assert own._newest_id < ahead
+        assert await shop.ask(ODD) == ["hours"]
+        stored = await shop.store.read(learner.key_values.get, learner.POSITION)
+        assert int(stored.split()[1]) < ahead
+
+
 async def test_learning_yields_to_messages(tmp_path, with_model, monkeypatch):
     step = Learner.step
     monkeypatch.setattr(Learner, "step", AsyncMock())  # only this test takes steps
     monkeypatch.setattr(learner, "time", Mock(monotonic=itertools.count(step=0.5).__next__))
     monkeypatch.setattr(learner, "BATCH_EXAMPLES", 0)  # every batch is full
+    monkeypatch.setattr(learner, "TOLERANCE_MS", 600_000)  # no message is from the future
     async with open_shop(tmp_path, suggestions=with_model) as shop:
         own = shop.component(Learner)
         before_ms = own._services.clock.now_ms() - 1

@@ -34,7 +34,8 @@ class ProposalFinder:
         return [one for one in found if one.source in current]
 
     async def _compute(self, kind: Kind, viewer: Viewer) -> list[FrequentText]:
-        recent = await self._services.store.read(history.read, kind, viewer)
+        now_ms = self._services.clock.now_ms()
+        recent = await self._services.store.read(history.read, kind, viewer, now_ms)
         replies = await self._services.component(Library).read()
         if kind == "answer":
             return await asyncio.to_thread(answers.find, recent, replies)

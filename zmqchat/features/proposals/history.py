@@ -35,9 +35,9 @@ class RecentHistory(NamedTuple):
         return list({self.persons[one.customer]: one for one in group}.values())
 
 
-def read(database: Database, kind: Kind, viewer: Viewer) -> RecentHistory:
-    asked = messages.read_recent(database, "question", viewer)
-    recent = asked if kind == "question" else messages.read_recent(database, kind, viewer)
+def read(database: Database, kind: Kind, viewer: Viewer, now_ms: int) -> RecentHistory:
+    asked = messages.read_recent(database, "question", viewer, now_ms)
+    recent = asked if kind == "question" else messages.read_recent(database, kind, viewer, now_ms)
     dismissed = messages.read_dismissed(database, kind, viewer)
     written = {one.customer: "" for one in recent + dismissed}
     for one in asked:

@@ -1,13 +1,15 @@
-"""The search indexes in an erasure. Their rows are deleted with the rows that they index."""
+"""The search indexes' positions, and their rows, which are erased with those that they index."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from zmqchat.features.search.notes import extract_words
+from zmqchat.features.search.word_index import LOST_POSITION
+from zmqchat.store.db import key_values
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.declarations import FeatureData, PersonalData
+from zmqchat.store.declarations import FeatureData, KeyPosition, PersonalData
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -36,7 +38,20 @@ def _mention_words(database: Database, person: Person) -> Iterator[RowChange]:
             yield RowChange(words, is_outdated, is_counted=False)
 
 
+_WORD_POSITIONS = (
+    key_values.USER_WORDS_SINCE,
+    key_values.DETAILS_WORDS_SINCE,
+    key_values.NOTE_WORDS_SINCE,
+    key_values.DETAILS_FIELDS_SINCE,
+    key_values.RECORD_FIELDS_SINCE,
+)
+
 DATA = FeatureData(
+    # The present cannot replace these: it would claim that all earlier rows are indexed.
+    positions=[
+        KeyPosition(key_values.SEARCH_SINCE, replace=lambda *_: "0"),
+        *(KeyPosition(key, replace=lambda *_: str(LOST_POSITION)) for key in _WORD_POSITIONS),
+    ],
     personal_data=[
         PersonalData("note word", export=lambda *_: (), rows=_mention_words, after="case entry")
     ],

@@ -83,7 +83,7 @@ class FieldIndexer:
     def __init__(self, transactions: Transactions, writer: IndexWriter) -> None:
         self._transactions = transactions
         self._writer = writer
-        self._indexers = [WordIndexer(transactions, writer, source) for source in _SOURCES]
+        self.indexers = [WordIndexer(transactions, writer, source) for source in _SOURCES]
         self._backfill = ""  # the id of the one that this node is running
 
     def step(self, now_ms: int) -> bool:
@@ -92,9 +92,9 @@ class FieldIndexer:
         if due not in (finished, self._backfill):
             self._save_progress("0", since_ms=0)
             self._backfill = due
-            for indexer in self._indexers:
+            for indexer in self.indexers:
                 indexer.rewind()
-        has_more = [indexer.step(now_ms) for indexer in self._indexers]
+        has_more = [indexer.step(now_ms) for indexer in self.indexers]
         if self._backfill and not any(has_more):
             self._save_progress(self._backfill, since_ms=now_ms)
             self._backfill = ""

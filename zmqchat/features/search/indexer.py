@@ -7,8 +7,9 @@ progress.
 
 New messages are indexed in id order, which writes the fewest pages. That misses messages that are
 committed out of order, so the indexer then checks the conversations that have changed. On startup
-it checks all conversations once (the *sweep*), newest first, to fill any gaps left by a crash or a
-clock adjustment.
+it checks all conversations once (the *sweep*), newest first, to fill any gaps left by a crash.
+
+No position passes the present. Messages with ids from the future are found by their conversations.
 
 Indexing blocks other writers on SQLite, so it adapts to the cluster's message rate. The indexer
 runs half of the time on an idle cluster and much less on a busy one. It pauses under very high
@@ -40,10 +41,12 @@ from zmqchat.features.search.spans import (
     newest_change_ms,
 )
 from zmqchat.features.search.word_index import WordIndexer
+from zmqchat.features.search.word_repair import WordRepair
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.ngrams import tokenize
 from zmqchat.store.db import key_values
-from zmqchat.store.db.dialects.base import Clock, Database, SearchStatements, expand_rows
+from zmqchat.store.db.clock import TOLERANCE_MS, StoreClock
+from zmqchat.store.db.dialects.base import Database, SearchStatements, expand_rows
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -68,7 +71,9 @@ POLL_INTERVAL_S = 1.0  # polling interval while the index is up to date
 class Indexer:
     """Updates the search index of one database; all methods block."""
 
-    def __init__(self, transactions: Transactions, search: SearchStatements, clock: Clock) -> None:
+    def __init__(
+        self, transactions: Transactions, search: SearchStatements, clock: StoreClock
+    ) -> None:
         self._transactions = transactions
         self._search = search
         self._clock = clock
@@ -83,6 +88,8 @@ class Indexer:
             for source in (NAME_SOURCE, EMAIL_SOURCE, NOTES)
         ]
         self._field_indexer = FieldIndexer(transactions, self._writer)
+        self._all_word_indexers = [*self._word_indexers, *self._field_indexer.indexers]
+        self._word_repair = WordRepair(transactions, self._writer, self._all_word_indexers)
         # Conversation id reached by the startup sweep, or None when it is done.
         self._sweep_cursor: int | None = MAX_NUMBER
         self._indexed_until_ms = 0  # valid once the sweep has finished
@@ -98,13 +105,17 @@ class Indexer:
         """Wait for the current step to finish."""
         self._writer.close()
 
-    def run(self) -> float:
-        """Index some messages, customers and notes; return the seconds to wait afterwards."""
-        previous_id, self._newest_id = self._newest_id, _newest_id(self._transactions.reader)
+    def run(self, since_ms: int) -> float:
+        """Index some messages, customers and notes; return the seconds to wait afterwards.
+
+        Changes since the previous run are dated ``since_ms`` or later, so no position stays beyond.
+        """
+        self._set_back(since_ms)
+        previous_id, self._newest_id = self._newest_id, self._read_newest_id()
         is_due = self._is_step_due(previous_id) and not self._follow_other_node()
         if is_due and self._should_pause():
             return POLL_INTERVAL_S
-        self._is_idle = self._newest_id < _lowest_id_within(IDLE_MS)
+        self._is_idle = self._newest_id < lowest_id(self._clock.now_ms() - IDLE_MS)
         self._was_overtaken = False
         started, lock_time_before_s = time.monotonic(), self._writer.lock_time_s
         if is_due:
@@ -123,9 +134,23 @@ class Indexer:
 
     def step_words(self) -> bool:
         """Index some customers, fields and notes; return whether there may be more."""
-        now_ms = self._clock(self._transactions.reader.cursor())
-        has_more = [indexer.step(now_ms) for indexer in self._word_indexers]
+        now_ms = self._clock.now_ms()
+        has_more = [self._word_repair.step(now_ms)]
+        has_more += [indexer.step(now_ms) for indexer in self._word_indexers]
         return self._field_indexer.step(now_ms) or any(has_more)
+
+    def _set_back(self, time_ms: int) -> None:
+        self._indexed_until_ms = min(self._indexed_until_ms, time_ms)
+        for indexer in self._all_word_indexers:
+            indexer.set_back(time_ms)
+
+    def _read_newest_id(self) -> int:
+        """Return the highest message id that is not from the future."""
+        stop = lowest_id(self._clock.now_ms() + TOLERANCE_MS)
+        return next((one for (one,) in _select_newest_id(self._transactions.reader, stop)), 0)
+
+    def _read_newest_change_ms(self) -> int:
+        return min(newest_change_ms(self._transactions.reader), self._clock.now_ms())
 
     def _follow_other_node(self) -> bool:
         """Adopt the progress that another node has stored; return whether there was any."""
@@ -133,7 +158,7 @@ class Indexer:
             return False
         known_ms = self._stored_until_ms
         stored_ms = self._stored_until_ms = indexed_until(self._transactions.reader)
-        if stored_ms <= known_ms:
+        if not known_ms < stored_ms <= self._clock.now_ms() + TOLERANCE_MS:
             return False
         self._indexed_until_ms = max(self._indexed_until_ms, stored_ms)
         self._id_cursor = max(self._id_cursor, min(lowest_id(stored_ms), self._newest_id - 1))
@@ -144,9 +169,9 @@ class Indexer:
         """Whether to pause: the load is high, and the index is not far behind."""
         if time.monotonic() - self._caught_up_at > MAX_WAIT_S:
             return False
-        first_id = _lowest_id_within(BUSY_MS)
+        first_id, reader = lowest_id(self._clock.now_ms() - BUSY_MS), self._transactions.reader
         return self._newest_id >= first_id and bool(
-            _select_nth_message(self._transactions.reader, first_id, BUSY_MESSAGES - 1)
+            _select_nth_message(reader, first_id, self._newest_id, BUSY_MESSAGES - 1)
         )
 
     def _is_step_due(self, previous_id: int) -> bool:
@@ -169,7 +194,7 @@ class Indexer:
 
     def _index_new(self, reader: Database) -> bool:
         """Index a batch in id order; return whether there may be more."""
-        newest_id = _newest_id(reader)
+        newest_id = self._read_newest_id()
         if self._id_cursor is None or newest_id <= self._id_cursor:
             self._id_cursor = newest_id
             return False
@@ -180,21 +205,20 @@ class Indexer:
 
     def _index_changed(self, reader: Database) -> bool:
         """Index a batch from recently changed conversations; return whether there may be more."""
-        newest_ms = newest_change_ms(reader)  # read first, so the next step finds later changes
+        newest_ms = self._read_newest_change_ms()  # first, so the next step finds later changes
         spans = list_unindexed_spans(reader, self._indexed_until_ms, BATCH_CONVERSATIONS)
         completed = self._index(reader, spans)
         if completed == len(spans) < BATCH_CONVERSATIONS:
             self._indexed_until_ms = max(self._indexed_until_ms, newest_ms)
             self._caught_up_at = time.monotonic()
             return False
-        self._indexed_until_ms = max(
-            self._indexed_until_ms, spans[min(completed, len(spans) - 1)].updated_at
-        )
+        reached_ms = spans[min(completed, len(spans) - 1)].updated_at
+        self._indexed_until_ms = max(self._indexed_until_ms, min(reached_ms, newest_ms))
         return True
 
     def _sweep(self, reader: Database, last: int) -> bool:
         if last == MAX_NUMBER:
-            self._indexed_until_ms = newest_change_ms(reader)
+            self._indexed_until_ms = self._read_newest_change_ms()
         spans = list_spans_before(reader, last, SWEEP_CONVERSATIONS)
         unindexed = [span for span in spans if span.message_count]
         if self._index(reader, unindexed) < len(unindexed):
@@ -277,22 +301,15 @@ def _update_progress(since_ms: str) -> Any:
 
 
 @PreparedQuery
-def _select_nth_message(first_id: int, offset: int) -> Any:
-    query = MessageTable.select(MessageTable.id).where(MessageTable.id >= first_id)
+def _select_nth_message(first_id: int, last_id: int, offset: int) -> Any:
+    query = MessageTable.select(MessageTable.id).where(MessageTable.id.between(first_id, last_id))
     return query.order_by(MessageTable.id).limit(1).offset(offset)
 
 
 @PreparedQuery
-def _select_newest_id() -> Any:
-    return MessageTable.select(MessageTable.id).order_by(MessageTable.id.desc()).limit(1)
-
-
-def _newest_id(database: Database) -> int:
-    return next((message_id for (message_id,) in _select_newest_id(database)), 0)
-
-
-def _lowest_id_within(past_ms: int) -> int:
-    return lowest_id(time.time_ns() // 1_000_000 - past_ms)
+def _select_newest_id(stop: int) -> Any:
+    query = MessageTable.select(MessageTable.id).where(MessageTable.id < stop)
+    return query.order_by(MessageTable.id.desc()).limit(1)
 
 
 def _progress_row() -> Any:

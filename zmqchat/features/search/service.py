@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeVar
 
+from zmqchat.chat.poll_position import PollPosition
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused
 from zmqchat.features.search import notes
 from zmqchat.features.search.conversations import ConversationSearch
@@ -27,11 +28,12 @@ class Search:
     """Searches and indexes one store, until that is closed."""
 
     def __init__(self, store: Store) -> None:
-        self.indexer = Indexer(store.transactions, store.search_statements, store.clock)
+        self.indexer = Indexer(store.transactions, store.search_statements, store.time)
         self.index_task = PeriodicTask(
             "index messages", self.index_batch, lambda: self._pause_s, min_s=0
         )
         self._store = store
+        self._position = PollPosition(store, look_back_ms=0)  # the indexers look back themselves
         self._pause_s = 0.0
         store.on_close(self.indexer.close)
 
@@ -70,6 +72,8 @@ class Search:
 
         Any number of nodes may do this at any time.
         """
-        self._pause_s = INDEX_RETRY_S  # stays in effect if the next line raises
-        self._pause_s = await self._store.read(lambda _: self.indexer.run())
+        self._pause_s = INDEX_RETRY_S  # stays in effect if the next lines raise
+        window = await self._position.begin()
+        self._pause_s = await self._store.read(lambda _: self.indexer.run(window.since_ms))
+        self._position.finish(window)
         return self._pause_s

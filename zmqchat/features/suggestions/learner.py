@@ -2,7 +2,7 @@
 
 New messages are read at once. A second pass, whose position is stored, follows ten seconds behind
 and finds those that were committed out of order. It starts in the past whenever a text changes,
-and after an import.
+after an import, and if its position is in the future. Ids from the future wait for their time.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from zmqchat.features.suggestions.model.embedder import Embedder, ModelUnavailab
 from zmqchat.features.suggestions.questions import AskedQuestion
 from zmqchat.features.suggestions.reply_text import MAX_COMPARED_CHARS, ReplyMatcher
 from zmqchat.features.suggestions.suggester import Suggester
-from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.cases import imported
 from zmqchat.store.db import key_values
+from zmqchat.store.db.clock import TOLERANCE_MS
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
@@ -87,10 +87,11 @@ class Learner:
             return
         if await self._has_stored_more(BUSY_MESSAGES_PER_S, 1000):
             return
-        settled_id = lowest_id(now_ms - LOOK_BACK_MS)
+        settled_id, present_id = lowest_id(now_ms - LOOK_BACK_MS), _present_id(now_ms)
         with contextlib.suppress(ModelUnavailable):
-            self._newest_id = await self._learn(max(self._newest_id, settled_id), MAX_NUMBER)
-            pass_id, position = await self._store.read(_read_position, self._texts_hash)
+            after_id = self._newest_id if settled_id < self._newest_id <= present_id else settled_id
+            self._newest_id = await self._learn(after_id, present_id)
+            pass_id, position = await self._store.read(_read_position, self._texts_hash, now_ms)
             if (reached := await self._learn(position, settled_id)) != position:
                 await self._store.write(_save_position, pass_id, reached)
 
@@ -104,8 +105,9 @@ class Learner:
         self._cleaned_at = now_ms - LOOK_BACK_MS
 
     async def _has_stored_more(self, messages: int, within_ms: int) -> bool:
-        first_id = lowest_id(self._services.clock.now_ms() - within_ms)
-        return await self._store.read(_nth_newest_id, messages) > first_id
+        now_ms = self._services.clock.now_ms()
+        nth_id = await self._store.read(_nth_newest_id, messages, now_ms)
+        return nth_id > lowest_id(now_ms - within_ms)
 
     async def _load_replies(self) -> bool:
         replies = await self._services.component(Library).read()
@@ -169,23 +171,29 @@ def _select_messages(after_id: int, until_id: int) -> Any:
     )
 
 
-def _nth_newest_id(database: Database, offset: int) -> int:
-    return next((message_id for (message_id,) in _select_nth_newest(database, offset)), 0)
+def _present_id(now_ms: int) -> int:
+    """Return the id above which all are from the future."""
+    return lowest_id(now_ms + TOLERANCE_MS)
+
+
+def _nth_newest_id(database: Database, offset: int, now_ms: int) -> int:
+    rows = _select_nth_newest(database, offset, _present_id(now_ms))
+    return next((message_id for (message_id,) in rows), 0)
 
 
 @PreparedQuery
-def _select_nth_newest(offset: int) -> Any:
-    query = MessageTable.select(MessageTable.id).order_by(MessageTable.id.desc())
-    return query.limit(1).offset(offset)
+def _select_nth_newest(offset: int, until_id: int) -> Any:
+    query = MessageTable.select(MessageTable.id).where(MessageTable.id <= until_id)
+    return query.order_by(MessageTable.id.desc()).limit(1).offset(offset)
 
 
-def _read_position(database: Database, texts_hash: str) -> tuple[str, int]:
+def _read_position(database: Database, texts_hash: str, now_ms: int) -> tuple[str, int]:
     """Return what identifies the current pass, and the last id that it has read."""
     pass_id = f"{texts_hash}{imported.last_import_ms(database) or ''}"
     stored_id, _, position = (key_values.get(database, POSITION) or "").partition(" ")
-    if stored_id == pass_id:
+    if stored_id == pass_id and int(position) <= _present_id(now_ms - LOOK_BACK_MS):
         return pass_id, int(position)
-    return pass_id, _nth_newest_id(database, HISTORY_MESSAGES)
+    return pass_id, _nth_newest_id(database, HISTORY_MESSAGES, now_ms)
 
 
 def _save_position(transactions: Transactions, pass_id: str, position: int) -> None:

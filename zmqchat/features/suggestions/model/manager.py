@@ -98,7 +98,7 @@ class ModelManager:
     async def _start_next_job(self) -> None:
         requested_at = await self._services.store.read(states.read_requested_at)
         expired_at = self._services.clock.now_ms() - REQUEST_TTL_MS
-        is_requested = requested_at > max(self._handled_request, expired_at)
+        is_requested = requested_at > expired_at and requested_at != self._handled_request
         self._handled_request = requested_at
         if self._is_busy or self._embedder.is_ready or not files.has_extra():
             return

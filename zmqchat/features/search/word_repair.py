@@ -1,0 +1,109 @@
+"""Indexes the words that indexing in the order of change times misses after a clock ran fast.
+
+Rows that are dated in the future lie beyond every position, and can still change. A checksum of
+their ids and times shows which of them must be read again.
+
+All rows are checked once, newest first, if a stored position was in the future: an indexer may have
+passed over any of them. Earlier releases leave no trace of that, so their data is checked too.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Sequence
+from typing import Any
+
+from peewee import SQL, Expression, fn
+
+from zmqchat.features.search.index_writer import IndexWriter
+from zmqchat.features.search.word_index import WordIndexer
+from zmqchat.protocol.client_events import MAX_NUMBER
+from zmqchat.store.db import key_values
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.prepared import PreparedQuery
+from zmqchat.store.db.transactions import Transactions
+
+CHECKSUM_INTERVAL_S = 20.0
+_BLOCK_BITS = 6  # 64 consecutive ids share a checksum
+
+
+class WordRepair:
+    """Checks rows by id, beside the indexers, so that new rows don't wait. All methods block."""
+
+    def __init__(
+        self, transactions: Transactions, writer: IndexWriter, indexers: Sequence[WordIndexer]
+    ) -> None:
+        self._transactions = transactions
+        self._writer = writer
+        self._indexers = indexers
+        self._future_rows = [_FutureRows(indexer) for indexer in indexers]
+        self._unchecked: dict[WordIndexer, range] | None = None  # None before the first step
+
+    def step(self, now_ms: int) -> bool:
+        """Check some rows; return whether there may be more.
+
+        Call this before the indexers' first step, which replaces their stored positions.
+        """
+        reader = self._transactions.reader
+        if self._unchecked is None:
+            is_due = self._begin_full_check(now_ms)
+            self._unchecked = dict.fromkeys(self._indexers if is_due else (), range(MAX_NUMBER))
+        if self._unchecked:
+            rest = {one: left for one, ids in self._unchecked.items() if (left := one.check(ids))}
+            if not rest:
+                self._set_checked(is_checked=True)
+            self._unchecked = rest
+        has_more = [rows.step(reader, now_ms) for rows in self._future_rows]
+        return any(has_more) or bool(self._unchecked)
+
+    def _begin_full_check(self, now_ms: int) -> bool:
+        """Return whether all rows must be checked, and store that for the next start."""
+        if key_values.get(self._transactions.reader, key_values.WORDS_CHECKED) is None:
+            return True
+        if is_due := any(one.read_stored_position(now_ms) is None for one in self._indexers):
+            self._set_checked(is_checked=False)
+        return is_due
+
+    def _set_checked(self, *, is_checked: bool) -> None:
+        def save() -> bool:
+            database = self._transactions.database
+            if is_checked:
+                key_values.lock(database, key_values.WORDS_CHECKED, "1")
+            else:
+                key_values.delete(database, key_values.WORDS_CHECKED)
+            return True
+
+        self._writer.write(save)
+
+
+class _FutureRows:
+    """Follows the changes to one source's rows that are dated in the future."""
+
+    def __init__(self, indexer: WordIndexer) -> None:
+        self._indexer = indexer
+        changed_at = indexer.source.changed_at
+        self._select = PreparedQuery[[int]](lambda now_ms: _select_checksums(changed_at, now_ms))
+        self._checksums: set[tuple[Any, ...]] = set()
+        self._compared_at = float("-inf")
+        self._changed: list[range] = []  # ids, in ascending order
+
+    def step(self, reader: Database, now_ms: int) -> bool:
+        if not self._changed and time.monotonic() - self._compared_at >= CHECKSUM_INTERVAL_S:
+            checksums = set(self._select(reader, now_ms))
+            self._changed = [
+                range(block << _BLOCK_BITS, block + 1 << _BLOCK_BITS)
+                for block, *_ in sorted(checksums - self._checksums)
+            ]
+            self._checksums, self._compared_at = checksums, time.monotonic()
+        if self._changed:
+            rest = self._indexer.check(self._changed[-1])
+            self._changed[-1:] = [rest] if rest else []
+        return bool(self._changed)
+
+
+def _select_checksums(changed_at: Any, now_ms: int) -> Any:
+    """Read only the index of the times, in which a right clock leaves nothing to find."""
+    table = changed_at.model
+    block = Expression(table.id, ">>", SQL(str(_BLOCK_BITS)))
+    query = table.select(block, fn.SUM(table.id), fn.SUM(changed_at))
+    return query.where(changed_at > now_ms).group_by(block)
