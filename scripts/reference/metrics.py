@@ -31,7 +31,8 @@ All nodes report the same values for services and waiting customers: aggregate t
 
 The label `kind` separates receiving (`mailbox`, `messenger`) from sending (`mail`,
 `messenger_out`), and renewal (`certificate`) from an expiring file (`tls`). Other kinds include
-`backup`, [`database`](../operators/replicas.md#after-a-loss), `database_members`, `disk`,
+`backup`, [`database`](../operators/replicas.md#after-a-loss), `database_members`,
+[`date`](../operators/troubleshooting.md#a-wrong-date), `disk`,
 `node_disk`, `file_store`, `moved_files`, `model` and `sender_check`.
 
 ## HTTP requests
