@@ -91,7 +91,7 @@ async def test_login_works_after_months(tmp_path, monkeypatch, kind):
         message = await client.send("first", to=to)
         for text in ("second", "third"):
             let_days_pass(monkeypatch, 90)
-            await keep_messages_editable(here.store)
+            await keep_messages_editable(here.node.services.store)
             assert (await client.edit(message, text)).msg == text
             assert [one.msg for one in await client.history(to or user)] == [text]
         let_days_pass(monkeypatch, 90)
