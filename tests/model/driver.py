@@ -65,6 +65,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db import threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import UNRESTRICTED
+from zmqchat.store.jobs import positions
 from zmqchat.store.messages import (
     conversation_lists,
     conversations,
@@ -73,6 +74,7 @@ from zmqchat.store.messages import (
     scheduled_lists,
     scheduled_review,
 )
+from zmqchat.store.models import EndedWaitTable, fetch_rows
 from zmqchat.store.notifications import bell
 from zmqchat.store.outbound import answer_mails, channel_answers
 
@@ -111,6 +113,7 @@ class Driver:
 
     def __init__(self, url: str, agents: tuple[str, ...]) -> None:
         self.now_ms = self._start_ms = int(START.timestamp() * 1000)
+        self.fast_ms = 0  # by how much the database's clock is wrong
         selector = _SleepCounter()
         self._loop = asyncio.SelectorEventLoop(selector)
         self._loop.set_debug(False)
@@ -125,7 +128,7 @@ class Driver:
 
     async def _start(self, url: str, agents: tuple[str, ...]) -> None:
         def clock() -> int:
-            return self.now_ms
+            return self.now_ms + self.fast_ms
 
         store = self._store = Store.open(url, self._loop, clock=clock)
         record = await store.register("n1", http="h:1", url="http://h:1", mesh="")
@@ -382,6 +385,10 @@ class Driver:
     def waiting_since(self, customer: str) -> int | None:
         return self._read(topics.find_conversation, customer).waiting_since
 
+    def wait_durations(self) -> list[int]:
+        wait = EndedWaitTable
+        return [ms for (ms,) in self._read(fetch_rows, wait.select(wait.ended_at - wait.since))]
+
     def note(self, agent: str, customer: str) -> None:
         self._run(self._node.cases.note(self._identity(agent), customer, "A note.", None))
 
@@ -436,6 +443,11 @@ class Driver:
         await node.availability.set_away(agent, away=presence == "away")
 
     # Timers.
+
+    def correct_clock(self) -> None:
+        self.fast_ms = 0
+        for position in positions.CORE:
+            self._write(positions.pull_back, position)
 
     def run_job(self, name: str) -> bool:
         """Run a job until it has no more work; return whether it had any."""

@@ -16,14 +16,16 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from tests.model import checks
 from tests.model.checks import require
-from tests.model.driver import ADMIN, Refused
+from tests.model.driver import ADMIN, Refused, View
 from tests.model.record import BOT, DAY_MS, Message, Record, Scheduled
 from tests.model.shop import AGENTS, RETENTION_DAYS, ShopModel
 from zmqchat.protocol.cases import ClosingReason
+from zmqchat.store.db.clock import TOLERANCE_MS
 
 OTHER = {"zoe": "yan", "yan": "zoe"}
 TEAMS = {"sales": "anna", "billing": "ben"}  # with their first members
 MINUTE_MS = 60_000
+JUMP_MS = 8 * 60 * MINUTE_MS
 SETTINGS = {
     **{f"team/{team}": {"name": team} for team in TEAMS},
     "routing": {"visibility": "teams", "ask_customer": True, "max_open": 1},
@@ -101,6 +103,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         self.present: set[str] = set()
         self.teams = set(TEAMS)
         self._checked_ms = 0
+        self.was_set_back = False
         self.has_prompt_timers = False  # otherwise many events fall between two runs of a job
 
     def teardown(self) -> None:
@@ -698,6 +701,23 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         for job in (*jobs, "retention"):
             self.run_job(job)
 
+    @event(1)
+    def clock_jumps_ahead(self):
+        """It stays there, and the jobs have not run yet."""
+        self.advance(JUMP_MS)
+
+    @event(1, customer=either, is_answered=st.booleans())
+    def clock_is_set_back(self, customer, is_answered):
+        """It was fast for a message or two. All later messages have the time of the last one."""
+        self.was_set_back, self.product.fast_ms = True, JUMP_MS
+        try:
+            self.customer_writes(customer, "question")
+            if is_answered:
+                self.product.now_ms += 1000
+                self.answer(ADMIN, customer)
+        finally:
+            self.product.correct_clock()
+
     # Checks after each step.
 
     @invariant()
@@ -708,7 +728,13 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         views = self.product.views()
         for customer, record in self.records.items():
             checks.check_not_forgotten(record, views[customer])
-            checks.check_state(record, views[customer])
+            if self.was_set_back:
+                self._check_after_set_back(customer, views[customer])
+            else:
+                checks.check_state(record, views[customer])
+        if self.was_set_back:
+            require(min(self.product.wait_durations(), default=0) >= 0, "a wait is negative")
+            return
         if self.product.has_work("snooze"):
             return  # the statistics follow with this job, within a second
         report = self.product.statistics()
@@ -717,8 +743,19 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             expected = checks.count(self.records, views, self.now_ms, agent)
             checks.check_agent_row(report, expected, agent)
 
+    def _check_after_set_back(self, customer: str, view: View) -> None:
+        """In doubt, the product may queue a customer. The figures are then inexact."""
+        record = self.records[customer]
+        if view.is_waiting:
+            since_ms = self.product.waiting_since(customer)
+            require(since_ms <= self.now_ms + TOLERANCE_MS, "a wait is in the future", since_ms)
+            if not record.is_waiting:
+                record.start_wait(since_ms)
+
     @event(1, agent=people)
     def filter_statistics(self, agent):
+        if self.was_set_back:
+            raise NothingToDo
         self.run_job("snooze")
         expected = checks.count(self.records, self.product.views(), self.now_ms, agent)
         checks.check_statistics(self.product.statistics(agent), expected, agent)

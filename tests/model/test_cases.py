@@ -107,7 +107,14 @@ TAKE = step("reopen_or_take", by="anna", action="Take")
 REPEATS = [Step("repeat_action", {"age": 1, "is_late": is_late}) for is_late in (False, True)]
 URGENT = step("mark", by="anna", action="MarkUrgent")
 HAND_OVER = step("hand_over", by="anna", to="ben", team="billing")
+SET_BACK = step("clock_is_set_back", is_answered=True)
+REOPEN = step("reopen_or_take", by="anna", action="Reopen")
 STORIES = {
+    "an answer is withdrawn after a set-back": [SET_BACK, THANKS, PERSON, ANSWER, WITHDRAW],
+    "an answer from before a set-back is withdrawn": [SET_BACK, WITHDRAW, ANSWER],
+    "reopened after a set-back": [SET_BACK, MAIL, ANSWER, MAIL, CLOSE, REOPEN],
+    "snoozed after a set-back": [SET_BACK, MAIL, ANSWER, MAIL, SNOOZE, step("unsnooze", by="anna")],
+    "a scheduled answer misses a question after a set-back": [SET_BACK, SCHEDULE, MAIL, LATER],
     "urgent after an answer": [ANSWER, URGENT, CLOSE, LATER, URGENT, COLLEAGUE, WITHDRAW],
     "the answer before urgent is withdrawn": [ANSWER, ANSWER, URGENT, WITHDRAW, WITHDRAW, CLOSE],
     "a question after urgent": [ANSWER, CLOSE, THANKS, URGENT, MAIL, SNOOZE, LATER, CLOSE],

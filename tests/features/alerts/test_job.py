@@ -294,9 +294,23 @@ async def test_only_one_node_plans_for_many_agents(db):
         assert shop.job.is_costly()
 
 
-async def test_alerts_escalate_after_the_clock_was_set_back(db):
+async def test_alerts_escalate_on_time_after_the_clock_was_set_back(db):
     async with alert_shop(db) as shop:
-        await shop.write("zoe")
+        await shop.write("yan", agent="anna")
         shop.now_ms -= 2 * 3_600_000
+        await shop.write("zoe")
         assert await shop.after(1) == to_agents("push", "zoe")
-        assert (await shop.after(2 * 600)).items() >= to_team("zoe").items()
+        assert await shop.after(70) == {}  # her message is not taken for a newer one
+        assert await shop.after(50) == to_agents("push", "zoe") | to_agents("mail", "zoe")
+        assert await shop.after(480) == to_team("zoe")
+
+
+async def test_only_a_later_message_alerts_in_a_case_taken_after_a_set_back(db):
+    async with alert_shop(db) as shop:
+        await shop.write("yan", agent="anna")
+        shop.now_ms -= 2 * 3_600_000
+        await shop.write("zoe")
+        await shop.act("zoe", CaseAction.TAKE, "anna")
+        assert await shop.after(1) == {}
+        await shop.write("zoe")
+        assert await shop.after(1) == {"push anna": "zoe"}

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence, Set
 from typing import NamedTuple
 
 from zmqchat.features.alerts.unattended import EscalationStep, UnattendedCase
-from zmqchat.store.db import key_values
+from zmqchat.store.db import believed_date, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import MAX_PARAMETERS, batched
 from zmqchat.store.db.transactions import Transactions
@@ -51,7 +51,7 @@ class LastAlert(NamedTuple):
 class AlertDecision(NamedTuple):
     """The escalation steps and notifications that are due."""
 
-    at_ms: int  # increases strictly from one decision to the next
+    at_ms: int  # increases strictly from one decision to the next, except at a set-back
     steps: Sequence[tuple[UnattendedCase, EscalationStep]]
     notifications: Mapping[Destination, Notification]
     # These get a live chat ahead of other cases. Their throttle stays, so that the others follow.
@@ -137,7 +137,8 @@ def _set_last_alert(
 
 
 def _delete_expired(database: Database, now_ms: int) -> None:
+    cutoff_ms = believed_date.limit_ms(database, now_ms) - MAX_AGE_MS
     for table in (AlertStepTable, NotificationTable):
-        expired = table.select(table.id).where(table.at < now_ms - MAX_AGE_MS)
+        expired = table.select(table.id).where(table.at < cutoff_ms)
         if rows := [row for (row,) in fetch_rows(database, expired.limit(MAX_PARAMETERS))]:
             table.delete().where(table.id.in_(rows)).execute(database)

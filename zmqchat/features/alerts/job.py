@@ -13,14 +13,15 @@ from zmqchat.features.alerts.rules import Roster, decide, next_deadline_ms, wrot
 from zmqchat.protocol.client_events import Role
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.accounts import accounts, bots, devices, sso_sessions
+from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.database import Store
+from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer, visible
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.jobs.timed_worker import TimedJob
 from zmqchat.store.notifications import alert_preferences, looking
 from zmqchat.store.notifications.notifications import Medium
-from zmqchat.store.outbound.clock_correction import TOLERANCE_MS
 from zmqchat.store.queue.reader import QueueContext
 
 # Planning reads every waiting case, so it runs less often while many cases are waiting.
@@ -113,18 +114,17 @@ class Alerter:
         self._wake_senders = wake_senders
         self._pending_plan: _AlertPlan | None = None
         self._case_count = 0  # at the last plan
-        self._pause_period_ms = range(0)  # a range, so that a backward clock jump ends the pause
+        self._pause = Pause()
         # The last input for which nothing was due, and the period in which that remains true.
         self._idle_input: object = None
-        self._idle_period_ms = range(0)
-        self._last_times_ms = (0, 0)  # of the last plan: the clock, and its own time
+        self._idle = Pause()
 
     def _is_costly(self) -> bool:
         return self._case_count >= MANY_CASES or len(self._settings.teams.staff) >= MANY_AGENTS
 
     async def _is_due(self) -> bool:
         context = self._queue_context()
-        only_live = context.now_ms in self._pause_period_ms
+        only_live = self._pause.is_active(context.now_ms)
         if only_live and not (context.here and self._case_count >= LONG_QUEUE):
             return False
         self._pending_plan = await self._store.read(self._plan, context, only_live=only_live)
@@ -155,42 +155,25 @@ class Alerter:
             cases = unattended.read_queued(database, context, context.here)
         else:
             current_input = (previous_ms, unattended.fingerprint(database, now_ms), roster, config)
-            if now_ms in self._idle_period_ms and current_input == self._idle_input:
+            if self._idle.is_active(now_ms) and current_input == self._idle_input:
                 return None
             cases = unattended.read_queued(database, context)
             self._case_count = len(cases)
-            self._pause_period_ms = range(
-                now_ms, now_ms + min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases))
-            )
+            self._pause.start(now_ms, min(MAX_PAUSE_MS, PAUSE_PER_CASE_MS * len(cases)))
         last_alerts = decisions.last_alerts(database)
         # The decision's timestamp must not be earlier than any message that it covers.
-        at_ms = max(now_ms, previous_ms + 1, *(case.last_message_ms for case in cases))
-        at_ms = self._keep_time_running(now_ms, at_ms)
-        ahead_ms = at_ms - now_ms if at_ms > now_ms + TOLERANCE_MS else 0
-        decision = decide(
-            cases, roster, last_alerts, config, at_ms, only_live=only_live, ahead_ms=ahead_ms
-        )
+        after_ms = unless_ahead(previous_ms, now_ms, 0) + 1
+        at_ms = max(now_ms, after_ms, *(case.last_message_ms for case in cases))
+        decision = decide(cases, roster, last_alerts, config, at_ms, only_live=only_live)
         if decision.steps or decision.notifications:
             return _AlertPlan(
                 decision, previous_ms, {agent.user: agent.devices for agent in contacts}
             )
-        if only_live or ahead_ms:
+        if only_live:
             return None
         self._idle_input = current_input
-        self._idle_period_ms = range(now_ms, next_deadline_ms(cases, last_alerts, config, at_ms))
+        self._idle.start(now_ms, next_deadline_ms(cases, last_alerts, config, at_ms) - now_ms)
         return None
-
-    def _keep_time_running(self, now_ms: int, at_ms: int) -> int:
-        """Return the time of a plan, which is ``at_ms`` or later.
-
-        After the clock was set back, ``at_ms`` stands still, and no step or throttle would end.
-        The time then runs at half speed, until the clock has caught up.
-        """
-        last_now_ms, last_at_ms = self._last_times_ms
-        if last_at_ms > last_now_ms + TOLERANCE_MS:
-            at_ms = max(at_ms, last_at_ms + (now_ms - last_now_ms) // 2)
-        self._last_times_ms = (now_ms, at_ms)
-        return at_ms
 
     def _build_roster(
         self,

@@ -132,13 +132,9 @@ def decide(
     now_ms: int,
     *,
     only_live: bool = False,
-    ahead_ms: int = 0,
 ) -> AlertDecision:
-    """Decide on the ``cases``, in queue order. With ``only_live``, they are just its start.
-
-    ``now_ms`` is ``ahead_ms`` later than the clock, which decides the opening hours.
-    """
-    is_open_now = functools.cache(lambda site: is_open(config, site, now_ms - ahead_ms))
+    """Decide on the ``cases``, in queue order. With ``only_live``, they are just its start."""
+    is_open_now = functools.cache(lambda site: is_open(config, site, now_ms))
     due: list[tuple[UnattendedCase, EscalationStep]] = []
     escalated = []
     for case in cases:

@@ -18,6 +18,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.imported import IS_DORMANT, IS_IMPORTED
+from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -110,17 +111,18 @@ def read(database: Database, now_ms: int, where: Any = _ALL) -> list[UnattendedC
     last_actions, steps = _read_last_actions(database, waiting), _read_steps(database, waiting)
     cases = []
     for row, customer, team, assignee, waiting_since, last_message_ms, resumed_ms in rows:
-        since, taken_by = last_actions.get(row, (waiting_since, None))
+        since, taken_by, seen_seq = last_actions.get(row, (waiting_since, None, None))
+        since = unless_ahead(since, now_ms, waiting_since)
         if taken_by is not None and taken_by == assignee:
-            if (last_message_ms or 0) > since:
-                since = _next_message_ms(database, row, since)
+            if seen_seq is not None and (next_ms := _next_message_ms(database, row, seen_seq)):
+                since = max(since + 1, unless_ahead(next_ms, now_ms, 0))
             elif now_ms >= since + BOT_ANSWER_MS and _is_bot(database, taken_by):
                 since += BOT_ANSWER_MS
             else:
                 continue
-        if (since := max(since, resumed_ms or 0)) < now_ms - MAX_AGE_MS:
+        if (since := max(since, unless_ahead(resumed_ms or 0, now_ms, 0))) < now_ms - MAX_AGE_MS:
             continue
-        times = (waiting_since, last_message_ms or 0, since)
+        times = (waiting_since, unless_ahead(last_message_ms or 0, now_ms, 0), since)
         triggered = steps.get((row, since), {})
         cases.append(UnattendedCase(row, customer, team, assignee, *times, triggered))
     return sorted(cases, key=lambda case: (case.waiting_since_ms, case.row))
@@ -185,8 +187,13 @@ def _join_waiting(
     return fetch_rows(database, query.join(other, JOIN.LEFT_OUTER, on=on).where(waiting))
 
 
-def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int, str | None]]:
-    """Return the time of each case's last manual action in this wait, and who took the case."""
+def _read_last_actions(
+    database: Database, waiting: Any
+) -> dict[int, tuple[int, str | None, int | None]]:
+    """Return the time of each case's last manual action in this wait, and who took the case.
+
+    The third value is the seq of the last message before the action, if others have followed.
+    """
     entry, table = CaseEntryTable, ConversationTable
     in_this_wait = (entry.conversation == table.id) & (entry.create_time >= table.waiting_since)
     # Neither a contact's further thread nor a duplicate means that an agent is answering.
@@ -195,10 +202,11 @@ def _read_last_actions(database: Database, waiting: Any) -> dict[int, tuple[int,
     manual = in_this_wait & entry.reason.is_null()
     manual &= entry.added_reason.is_null() | entry.added_reason.not_in(passive)
     columns = (entry.id, entry.kind, entry.create_time, entry.author, entry.assignee)
-    rows = _join_waiting(database, waiting, entry, manual, *columns)
+    seq = fn.NULLIF(entry.seq, table.last_seq)
+    rows = _join_waiting(database, waiting, entry, manual, *columns, seq)
     return {
-        row: (at_ms, author if kind == CaseAction.TAKE or assignee == author else None)
-        for row, _, kind, at_ms, author, assignee in sorted(rows)
+        row: (at_ms, author if kind == CaseAction.TAKE or assignee == author else None, seen_seq)
+        for row, _, kind, at_ms, author, assignee, seen_seq in sorted(rows)
         if kind in _ALERT_RESET_ACTIONS
     }
 
@@ -218,8 +226,9 @@ def _read_steps(
     return steps
 
 
-def _next_message_ms(database: Database, conversation: int, after_ms: int) -> int:
-    later = (MessageTable.conversation == conversation) & (MessageTable.create_time > after_ms)
+def _next_message_ms(database: Database, conversation: int, after_seq: int) -> int | None:
+    later = (MessageTable.conversation == conversation) & (MessageTable.seq > after_seq)
     later &= ~is_notice()
     query = MessageTable.select(MessageTable.create_time).where(later).order_by(MessageTable.seq)
-    return int(query.limit(1).bind(database).scalar() or after_ms)
+    sent_at: int | None = query.limit(1).scalar(database)
+    return sent_at

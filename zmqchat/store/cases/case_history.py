@@ -20,6 +20,7 @@ from zmqchat.store.cases.case_state import (
     Wait,
     WaitEnd,
 )
+from zmqchat.store.cases.message_times import follows_entry, is_after
 from zmqchat.store.cases.thanks import is_question, is_thanks
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, reading_once
@@ -64,7 +65,7 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
     waits = tuple(_make_wait(row, *wait) for wait in reversed(list(wait_rows)))
     late_answer = None
     if row.is_done and waits and waits[-1].agent is None:
-        late_answer = find_answer(database, row, MessageTable.create_time > waits[-1].ended_at)
+        late_answer = find_answer(database, row, is_after(waits[-1].ended_at))
     marks = wait_marks.read_own(database, row.id) if waits else frozenset()
     case = CaseState(
         is_done=bool(row.is_done),
@@ -131,6 +132,7 @@ def _read_snooze(database: Database, row: ConversationTable, at: int) -> SnoozeS
         entry.conversation == row.id, entry.reason == str(SnoozeReason.SNOOZED)
     )
     returned_at = row.woken_at or row.waiting_since
+    is_new = (sent_at >= returned_at) & follows_entry(at)
     return SnoozeState(
         at=at,
         until=row.snoozed_until,
@@ -138,8 +140,8 @@ def _read_snooze(database: Database, row: ConversationTable, at: int) -> SnoozeS
         by=authors.order_by(entry.id.desc()).limit(1).scalar(database),
         woken_at=row.woken_at,
         # For a scheduled answer, `ScheduledAnswerSent` decides how much of the wait it ends.
-        answer=find_answer(database, row, (sent_at > at) & MessageTable.after_seq.is_null()),
-        asked_at=returned_at and find_question_time(database, row, sent_at >= returned_at),
+        answer=find_answer(database, row, is_after(at) & MessageTable.after_seq.is_null()),
+        asked_at=returned_at and find_question_time(database, row, is_new),
     )
 
 
@@ -147,8 +149,10 @@ def _find_thanks_time(
     database: Database, row: ConversationTable, waits: tuple[Wait, ...]
 ) -> int | None:
     """Return the time of a closed case's last message, if the customer sent it without waiting."""
-    sent_at = find_question_time(database, row, MessageTable.seq == row.last_seq)
-    return None if sent_at is None or (waits and waits[-1].ended_at >= sent_at) else sent_at
+    is_last = MessageTable.seq == row.last_seq
+    return find_question_time(
+        database, row, is_last & is_after(waits[-1].ended_at) if waits else is_last
+    )
 
 
 def _is_only_thanks(database: Database, row: ConversationTable, since: int) -> bool:
@@ -282,6 +286,18 @@ def find_any_answer(database: Database, row: ConversationTable, where: Any) -> A
     for sent_at, author, is_bot in fetch_rows(database, query.order_by(message.seq).limit(1)):
         return Answer(sent_at, author, bool(is_bot))
     return None
+
+
+def find_untraced_answer(database: Database, row: ConversationTable) -> Answer | None:
+    """Return the last answered wait's end, if no message has that time, as after a set-back."""
+    wait, message = EndedWaitTable, MessageTable
+    same_time = message.select(message.id).where(
+        message.conversation == row.id, message.create_time == wait.ended_at
+    )
+    query = wait.select(wait.ended_at, wait.agent, fn.EXISTS(same_time))
+    query = query.where(wait.conversation == row.id, wait.agent.is_null(False))
+    rows = fetch_rows(database, query.order_by(wait.id.desc()).limit(1))
+    return next((Answer(at, agent) for at, agent, is_traced in rows if not is_traced), None)
 
 
 def select_human_answers(customer: Any) -> Any:

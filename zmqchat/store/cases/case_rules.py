@@ -116,6 +116,17 @@ _RULES: Final = message_rules.RULES | action_rules.RULES | reference_rules.RULES
 
 def decide(case: CaseState, event: events.Event, now_ms: int) -> Change:
     """Return the case after an event, with the entry and the notifications that it causes."""
+    change = _apply_rule(case, event, now_ms)
+    limited = case if change.case is case else waits.limit_to_now(case, change.case, now_ms)
+    return change if limited is change.case else replace(change, case=limited)
+
+
+def _apply_rule(case: CaseState, event: events.Event, now_ms: int) -> Change:
+    snooze = case.snooze
+    if snooze is not None and snooze.asked_at is not None:
+        returned_at = snooze.woken_at or case.waiting_since or now_ms
+        asked_at = waits.unless_ahead(snooze.asked_at, now_ms, returned_at)
+        case = replace(case, snooze=replace(snooze, asked_at=asked_at))
     change = _RULES[type(event)](waits.settle(case), event, now_ms)
     if case.snooze is not None:
         change = replace(change, case=waits.mark_snooze_end(case, change.case))

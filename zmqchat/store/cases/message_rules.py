@@ -60,7 +60,7 @@ def _desk_wrote(case: CaseState, event: events.DeskWrote, now_ms: int) -> Change
         case = replace(case, assignee=event.author)
     if (open_at := event.open_thread_at) is None:
         return Change(waits.end(case, now_ms, _ANSWERED, event.author))
-    if case.waiting_since is None or open_at <= case.waiting_since:
+    if case.waiting_since is None or waits.unless_ahead(open_at, now_ms, 0) <= case.waiting_since:
         return Change(case)
     return Change(replace(waits.end(case, now_ms, _ANSWERED, event.author), waiting_since=open_at))
 
@@ -155,10 +155,12 @@ def _article_helped(case: CaseState, event: events.ArticleHelped, now_ms: int) -
 
 
 def _scheduled_answer_sent(
-    case: CaseState, event: events.ScheduledAnswerSent, _now_ms: int
+    case: CaseState, event: events.ScheduledAnswerSent, now_ms: int
 ) -> Change:
     """It answers the questions before it was written, even if the case was closed meanwhile."""
     answer, asked_at = event.answer, waits.earliest(event.asked_at, case.open_thread_at)
+    if asked_at and not waits.unless_ahead(asked_at, now_ms, 0):  # the wait cannot be split there
+        return Change(case)
     is_paused = waits.last_end(case) is WaitEnd.SNOOZED
     if is_paused or waits.is_closed_unanswered(case, event.written_at):
         return Change(waits.answer_last(case, answer, asked_at))

@@ -21,6 +21,7 @@ from zmqchat.protocol.cases import SnoozeReason
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import MessagesExpire
 from zmqchat.store.cases.case_rules import UNANSWERED_SNOOZE_MS
+from zmqchat.store.cases.message_times import is_after
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -74,7 +75,7 @@ def _is_due(now_ms: int, expired_ms: int) -> Any:
     paused_wait = wait.select().where(case_history.is_paused(wait))
     answers = MessageTable.select().where(
         MessageTable.conversation == table.id,
-        MessageTable.create_time > table.snoozed_at,
+        is_after(table.snoozed_at),
         case_history.is_answer(table.customer),
         MessageTable.after_seq.is_null(),  # as in `SnoozeState.answer`
     )

@@ -15,6 +15,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from typing import Final
 
 from msgspec.structs import replace
 
@@ -28,9 +29,20 @@ from zmqchat.store.cases.case_state import (
     WaitMark,
 )
 
+MAX_LEAD_MS: Final = 2000  # as `clock.TOLERANCE_MS`; the rules cannot import a clock
+
 
 def earliest(*times: int | None) -> int | None:
     return min((time for time in times if time is not None), default=None)
+
+
+def unless_ahead(time_ms: int, now_ms: int, instead_ms: int) -> int:
+    """Return a time, or ``instead_ms`` if it is in the future; see `message_times`.
+
+    >>> unless_ahead(12_000, 10_000, 7), unless_ahead(12_001, 10_000, 7)
+    (12000, 7)
+    """
+    return instead_ms if time_ms > now_ms + MAX_LEAD_MS else time_ms
 
 
 def last_end(case: CaseState) -> WaitEnd | None:
@@ -53,6 +65,24 @@ def end(case: CaseState, now_ms: int, reason: WaitEnd, agent: str | None = None)
         return case
     wait = Wait(case.waiting_since, now_ms, reason, agent)
     return replace(case, waiting_since=None, waits=(*case.waits, wait))
+
+
+def limit_to_now(before: CaseState, after: CaseState, now_ms: int) -> CaseState:
+    """Keep an event from storing a wait that is in the future, or that ends before it begins."""
+    since = after.waiting_since
+    if since and since != before.waiting_since and unless_ahead(since, now_ms, now_ms) != since:
+        after = replace(after, waiting_since=now_ms)
+    if after.waits is before.waits:
+        return after
+    waits = [one if one in before.waits else _limit(one, now_ms) for one in after.waits]
+    return replace(after, waits=tuple(waits))
+
+
+def _limit(wait: Wait, now_ms: int) -> Wait:
+    ended_at = unless_ahead(wait.ended_at, now_ms, now_ms)
+    if wait.since <= ended_at == wait.ended_at:
+        return wait
+    return replace(wait, since=min(wait.since, ended_at), ended_at=ended_at)
 
 
 def start(case: CaseState, since: int) -> CaseState:

@@ -245,7 +245,10 @@ def _to_event(
     if not new.is_withdrawn:
         return None
     next_answer = case_history.find_answer(database, row, MessageTable.seq > new.seq)
-    return AnswerWithdrawn(Answer(new.create_time, new.author), next_answer)
+    answer = Answer(new.create_time, new.author)
+    if next_answer is None and not new.is_interim:
+        answer = case_history.find_untraced_answer(database, row) or answer
+    return AnswerWithdrawn(answer, next_answer)
 
 
 def _reindex(database: Database, message_id: int, text: str) -> None:

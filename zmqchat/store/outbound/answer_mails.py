@@ -161,7 +161,7 @@ def _queue(
         key = {"conversation": conversation, "receiver": RECEIVER, "about": message_id}
         same = [getattr(EventTable, name) == value for name, value in key.items()]
         EventTable.delete().where(*same).execute(database)
-        at_ms = max(0 if at_once else sent_at, now_ms - delay_ms)
+        at_ms = max(0 if at_once else min(sent_at, now_ms), now_ms - delay_ms)
         times = {"at": at_ms, "due_at": at_ms + delay_ms}
         EventTable.insert(key | times, kind=str(EventKind.ANSWER), tries=0).execute(database)
         if state_id is not None:

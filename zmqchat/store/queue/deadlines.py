@@ -83,7 +83,8 @@ async def with_deadlines(store: Store, cases: Mapping[str, Case]) -> dict[str, C
     ends = await read_window_ends(store, starts)
     unsure = {name: starts[name] for name in starts if may_have_other_start(name, cases[name])}
     woken = [name for name in unsure if cases[name].reminder is not None]
-    moved = await store.read(read_target_starts, rules, unsure, woken) if unsure else {}
+    now_ms = store.time.now_ms()
+    moved = await store.read(read_target_starts, rules, unsure, woken, now_ms) if unsure else {}
     due = {name: iso_time(rules.deadline(name, starts[name], ends.get(name))) for name in starts}
     adjusted = {name: iso_time(rules.deadline(name, moved[name], ends.get(name))) for name in moved}
     differing = {name: time for name, time in adjusted.items() if time != due[name]}

@@ -215,7 +215,7 @@ class _QueueScan:
         marked = {}
         if self._context.adjusts_deadlines:
             marked = {row[_NAME_AT]: row[_SINCE_AT] for row in rows if row[_HAS_OTHER_START_AT]}
-        starts = read_target_starts(self._database, rules, marked, maybe_woken=marked)
+        starts = read_target_starts(self._database, rules, marked, marked, self._context.now_ms)
         for row in rows:
             entry = _make_entry(self._context, row)
             if entry.conversation in starts:
