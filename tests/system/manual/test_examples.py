@@ -137,6 +137,22 @@ async def test_warehouse_copies_conversations_with_an_old_time_at_night(tmp_path
             assert set(database.execute("SELECT name FROM conversation")) == {("carl",), (ann,)}
 
 
+@pytest.mark.parametrize("lead_ms", [8 * 3600_000, 1000 * 86_400_000])
+async def test_warehouse_misses_nothing_after_a_set_back(tmp_path, lead_ms):
+    async with open_shop(tmp_path, "warehouse") as shop:
+        await shop.write("carl", "Hello?")
+        with contextlib.closing(sqlite3.connect(tmp_path / "chat.db")) as database, database:
+            database.execute("UPDATE conversation SET updated_at = updated_at + ?", [lead_ms])
+        await shop.run("sync")
+        await shop.write("carl", "My PIN")  # its `updatedAt` stands still
+        await shop.write("ann", "My tent")
+        await shop.run("sync")
+        with contextlib.closing(sqlite3.connect(tmp_path / "warehouse.db")) as database:
+            copies = str(database.execute("SELECT transcript FROM conversation").fetchall())
+        assert "My PIN" in copies
+        assert "My tent" in copies
+
+
 async def test_a_successor_gets_the_waiting_customer(tmp_path):
     async with open_shop(tmp_path, "staff") as shop:
         await shop.act(await shop.write("carl", "Hello?"), "take")
