@@ -8,6 +8,7 @@ import pytest
 
 from tests.store.jobs.repairs import repair_times
 from tests.store.stores import draft, opened, store_draft
+from zmqchat.features.alerts import decisions
 from zmqchat.features.alerts.problems import queries, rules
 from zmqchat.running_node import POSITIONS
 from zmqchat.store.cases import wait_marks
@@ -132,7 +133,7 @@ async def test_a_wait_takes_its_marks_and_its_request_for_a_person_along(db, ask
 
 @pytest.mark.parametrize(("lead_ms", "kept_ms"), [(DAY_MS, DAY_MS), (2 * DAY_MS, 0)])
 async def test_a_start_lowers_only_change_times_that_are_over_a_day_ahead(db, lead_ms, kept_ms):
-    async with fast_store(db, lead_ms) as (store, now):
+    async with fast_store(db, lead_ms) as (store, _):
         await store_draft(store, draft("zoe", "hi"))
     async with fast_store(db, 0) as (store, _):
         await repair_times(store)
@@ -194,3 +195,10 @@ async def test_a_node_that_stopped_in_the_future_has_stopped_now(db):
         await execute(store, lambda one: nodes._put_unlisted(one, 9, record))
         await repair_times(store)
         assert await store.read(nodes.get_unlisted, 9, 1) == nodes.UnlistedNode(1, 60, NOW_MS, 7)
+
+
+async def test_the_last_decision_about_alerts_was_made_now(db):
+    async with fast_store(db, 0) as (store, _):
+        await store.write(decisions.commit, decisions.AlertDecision(NOW_MS + DAY_MS, [], {}), 0, {})
+        await repair_times(store)
+        assert await store.read(decisions.last_decision_ms) == NOW_MS

@@ -19,7 +19,6 @@ from zmqchat.store.outbound.event_queue import (
     MAX_DEFERRAL_MS,
 )
 
-TOLERANCE_MS = 2000  # the clocks of a cluster's members differ a little
 _IS_FOR_WEBHOOK = ~IS_ANSWER & EventTable.target.is_null()
 
 
