@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 import shutil
 import sqlite3
 import subprocess
@@ -75,6 +76,18 @@ def test_plain_file_is_restored_with_a_hold_and_stays_unchanged(run, chat, has_w
     assert "restore confirmed" in run("confirm-restore").out
     assert {file: file.read_bytes() for file in folder.iterdir()} == before
     assert not list(Path().glob("zmqchat-*"))
+
+
+def test_a_doubted_date_is_reported_until_it_is_confirmed(run, chat, monkeypatch):
+    monkeypatch.setenv("ZMQCHAT_SECRET", "0123456789abcdef" * 4)
+    chat.run("REPLACE INTO setting (key, value) VALUES ('believed_date', '[0,[]]')")
+    today = re.search(r"zmqchat confirm-date ([\d-]+)", run("status").out)[1]
+    assert f"the database's clock shows {today[:2]}" in "".join(
+        run("confirm-date", "2001-01-01").err
+    )
+    assert "confirm-date" in run("status").out
+    assert run("confirm-date", today).code == SUCCESS
+    assert "confirm-date" not in run("status").out
 
 
 def test_unusable_files_are_refused_whatever_is_accepted(run, chat):

@@ -20,6 +20,7 @@ from tests.features.importing.afterwards.old_tool import history, move_in
 from tests.model.record import BOT
 from tests.store.stores import change_rules
 from tests.support.client import DESK
+from tests.support.dates import believe
 from tests.support.memory_bus import MemoryNetwork
 from zmqchat.chat.cases import snooze_job
 from zmqchat.chat.messages.delivery import make_draft
@@ -451,6 +452,8 @@ class Driver:
 
     def run_job(self, name: str) -> bool:
         """Run a job until it has no more work; return whether it had any."""
+        if name == "retention":
+            self._write(believe)
         work = self._deliver() if name == "delivery" else self._finish(self._jobs[name])
         try:
             return self._run(work)

@@ -57,6 +57,7 @@ CHANGES = {
         "/api/customers/{user}/articles/helped",
         "/api/customers/{user}/articles/offer",
         "/api/customers/{user}/note",
+        "/api/date/confirm",
         "/api/identity",
         "/api/labels",
         "/api/messages/scheduled/{clientId}",

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from tests.store.stores import TempDatabase
+from tests.support.dates import confirm_date
 from zmqchat.config import Retention
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy, retention
@@ -42,5 +43,6 @@ def erase(db: TempDatabase, name: str) -> dict[str, int]:
 
 async def run_retention(store: Store, periods: Retention) -> None:
     """Finish a run. A running node takes steps too, so it must have the same periods."""
+    await confirm_date(store)
     while await store.read(retention.is_due, periods, await store.time_ms()):
         await store.write(retention.step, DATA, periods)

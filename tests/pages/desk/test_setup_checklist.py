@@ -10,6 +10,7 @@ from tests.support.browser.pages import DeskPage
 from tests.support.browser.phones import PHONE
 from tests.support.browser.staff import click_sign_out
 from tests.support.client import DESK
+from tests.support.dates import believe
 from zmqchat.store.jobs import restore_hold
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -53,3 +54,17 @@ def test_checklist_and_restore_banner_are_controlled_by_admins(windows, start_cl
     click_sign_out(page)
     page.get_by_role("button", name="Sign out anyway").click()  # it deletes the draft
     page.wait_for_url("**/sign-in?**")
+
+
+def test_an_admin_confirms_a_doubted_date(windows, start_cluster):
+    staff = start_cluster()
+    with staff.transactions() as transactions:
+        believe(transactions, 0)
+    staff.set_password(DESK, "long enough")
+    page = staff.desk(windows, DESK).page
+    banner = page.get_by_text("date has jumped to")
+    expect(banner).to_be_visible()
+    page.get_by_role("button", name="Resume").click()
+    expect(page.get_by_text("Is today")).to_be_visible()
+    page.get_by_role("button", name="Confirm and resume").click()
+    expect(banner).to_be_hidden()

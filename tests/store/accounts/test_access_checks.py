@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from tests.store.accounts.staff import ended
 from tests.store.stores import TempDatabase, opened
+from tests.support.dates import confirm_date
 from zmqchat.store.accounts import access_checks, devices
 from zmqchat.store.accounts.access_checks import SIGN_OUT_RETENTION_MS
 from zmqchat.web.auth.authentication import COOKIE_TTL_S, RENEWAL_TTL_S
@@ -32,3 +33,13 @@ async def test_sign_out_is_retained_until_tokens_expire(db: TempDatabase) -> Non
         now_ms += 1
         await store.write(devices.sign_out, "c")
         assert await ended(store, "a", "b", "c") == ["b", "c"]
+
+
+async def test_a_jump_of_the_clock_revives_no_sign_in(db: TempDatabase) -> None:
+    now_ms = SIGN_OUT_RETENTION_MS
+    async with opened(db, clock=lambda: now_ms) as store:
+        await confirm_date(store)
+        await store.write(devices.sign_out, "a")
+        now_ms *= 1000
+        await store.write(devices.sign_out, "b")
+        assert await ended(store, "a") == ["a"]

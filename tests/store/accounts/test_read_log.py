@@ -3,6 +3,7 @@
 from tests.features.search.searching import add_customer
 from tests.store.outbound.queued_events import clock
 from tests.store.stores import draft, opened, store_draft
+from tests.support.dates import believe, confirm_date
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.features.privacy.purge import DAY_MS
@@ -26,6 +27,10 @@ async def test_repeats_are_merged_and_old_entries_expire(db):
         newer, _ = await logged(store)
         job = read_log_expiry_job(store, lambda: 1, now_ms)
         now[0] += DAY_MS
+        await store.write(believe, now[0] - 3 * DAY_MS)
+        await job.step()
+        assert len(await logged(store)) == 2
+        await confirm_date(store)
         assert await job.is_due()
         await job.step()
         assert not await job.is_due()

@@ -9,6 +9,7 @@ import pytest
 
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
+from tests.support.dates import confirm_date
 from tests.support.waiting import waiting_cases
 from zmqchat.chat.cases import snooze_job
 from zmqchat.config import Retention
@@ -103,6 +104,7 @@ class StoryPlayer:
 
     async def _purge(self):
         self.now_ms += 3 * 86_400_000
+        await confirm_date(self.store)
         clock = lambda: self.now_ms  # noqa: E731
         job = retention.retention_job(
             self.store, DATA, lambda: Retention(conversations_days=2), clock

@@ -20,6 +20,7 @@ from tests.store.stores import (
     store_draft,
 )
 from tests.support.cases import action
+from tests.support.dates import believe, confirm_date
 from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
@@ -131,6 +132,9 @@ async def test_events_expire_no_sooner_than_a_day_after_a_pause(db: TempDatabase
         now[0] += MAX_AGE_MS - 1
         assert await store.write(event_queue.discard_expired, "all", "hook") == 0
         now[0] += 1
+        await store.write(believe, now[0] - 30 * MAX_AGE_MS)
+        assert await store.write(event_queue.discard_expired, "all", "hook") == 0
+        await confirm_date(store)
         assert await store.write(event_queue.discard_expired, "all", "hook") == 3
 
 

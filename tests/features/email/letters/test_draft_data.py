@@ -8,6 +8,8 @@ import pytest
 
 from tests.features.email.intake.shop import ANN, EVE, SUPPORT, TOM, open_shop, verified
 from tests.features.privacy.copies import TEXT, erase, places
+from tests.store.messages.uploading import upload
+from tests.support.dates import believe, confirm_date
 from zmqchat.config import Retention
 from zmqchat.features.backup import backup
 from zmqchat.features.email.answers import sent_mails
@@ -268,3 +270,24 @@ async def test_a_restore_brings_back_only_the_drafts_that_have_not_ended(tmp_pat
         draft_expiry.expire(transactions)  # not before the restore is confirmed
     assert places(db, TEXT) == set()
     assert places(db, OTHER) == WHOLE
+
+
+async def test_drafts_uploads_and_set_aside_mail_outlast_a_doubted_date(tmp_path, db):
+    async def count_after_expiry():
+        await shop.store.write(draft_expiry.expire)
+        await shop.store.write(files.delete_unsent)
+        await shop.node.jobs.run("delete old set-aside e-mails")
+        tables = ("letter WHERE content IS NOT NULL", "incoming_mail", "file")
+        return [db.run(f"SELECT COUNT(*) FROM {table}")[0][0] for table in tables]
+
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await save(shop, "old", NEW | {"msg": TEXT})
+        await upload(shop.store, "u1")
+        await shop.receive("Away", Auto_Submitted="auto-replied")
+        db.run("UPDATE letter SET updated_at = 1")
+        db.run("UPDATE file SET created_at = 1")
+        db.run("UPDATE incoming_mail SET expires_at = 100000000")
+        await shop.store.write(believe, 1)
+        assert all(await count_after_expiry())
+        await confirm_date(shop.store)
+        assert await count_after_expiry() == [0, 0, 0]

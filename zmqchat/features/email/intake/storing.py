@@ -36,6 +36,7 @@ from zmqchat.store.cases.thanks import THANKS_SUFFIX
 from zmqchat.store.channels import addresses, handovers, receipts, routes
 from zmqchat.store.channels.incoming import Incoming
 from zmqchat.store.database import Store
+from zmqchat.store.db import believed_date
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
@@ -325,7 +326,8 @@ def _complete_row(
     }
     if not arrival.is_taken:
         values["key_hash"] = arrival.mail.identity
-    update = table.update(values | place).where(row.where, table.expires_at > now_ms)
+    is_retained = table.expires_at > believed_date.limit_ms(database, now_ms)
+    update = table.update(values | place).where(row.where, is_retained)
     if not update.execute(database):  # it has expired, or a colleague has taken it
         raise originals.deleted_error()
 
