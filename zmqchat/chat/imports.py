@@ -19,18 +19,19 @@ class ImportWatcher:
         self._store = store
         self._hub = hub
         self._position = PollPosition(store, LOOK_BACK_MS)
-        self._known_until_ms: int | None = None
+        self._imported_ms: int | None = None  # as of the last check
 
     async def check(self) -> None:
         if not self._hub.agents:
             self._position.skip()  # a desk loads its lists when it connects
-            self._known_until_ms = None
+            self._imported_ms = None
             return
-        if self._known_until_ms is None:  # from then on, an import is found however late it commits
-            self._known_until_ms = (await self._position.begin()).since_ms
+        # After the first check, an import is found whatever its date.
+        window = await self._position.begin() if self._imported_ms is None else None
         imported_ms = await self._store.read(imported.last_import_ms)
-        if imported_ms > self._known_until_ms:
-            self._known_until_ms = imported_ms
+        is_new = imported_ms > window.since_ms if window else imported_ms != self._imported_ms
+        self._imported_ms = imported_ms
+        if is_new:
             for session in list(self._hub.agents):
                 if session.v1:
                     session.push(hidden_frame(None))

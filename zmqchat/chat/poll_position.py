@@ -8,6 +8,15 @@ from typing import NamedTuple
 from zmqchat.store.database import Store
 
 
+def lower_position(position_ms: int, taken_at: float, now_ms: int) -> int:
+    """Return a time that no change since ``taken_at``, by `time.monotonic`, is dated before.
+
+    That is the position itself, unless the database's clock was set back. The rule also holds if
+    the corrected clock has passed the position since.
+    """
+    return min(position_ms, now_ms - round((time.monotonic() - taken_at) * 1000))
+
+
 class PollWindow(NamedTuple):
     """The period that one poll covers, by the database's clock."""
 
@@ -38,12 +47,11 @@ class PollPosition:
         began_at = time.monotonic()
         now_ms = await self._store.time_ms()
         if self.checked_ms is not None:
-            # The second time is the earlier one if the database's clock was set back.
-            start_ms = min(self.checked_ms, now_ms - round((began_at - self._checked_at) * 1000))
+            start_ms = lower_position(self.checked_ms, self._checked_at, now_ms)
         elif needed_since_ms is not None:
             start_ms = min(needed_since_ms, now_ms)
         else:
-            start_ms = now_ms - round((time.monotonic() - self._checked_at) * 1000)
+            start_ms = lower_position(now_ms, self._checked_at, now_ms)
         return PollWindow(start_ms - self._look_back_ms, now_ms, began_at)
 
     def finish(self, window: PollWindow) -> None:

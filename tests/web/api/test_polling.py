@@ -50,7 +50,8 @@ async def test_polls_carry_answers_withdrawals_and_read_marks(tmp_path):
         assert (changes["messages"], changes["edits"]) == ([], [withdrawn])
         (mark,) = await anna.wait_for(Key.READ)
         assert mark["data"] == {"conversation": ann, "seq": 1, "reader": ann}
-        assert (await poll(second, since=2 * second["time"]))["changes"]["edits"] == []
+        ahead = (await poll(second, since=2 * second["time"]))["changes"]
+        assert (ahead["edits"], ahead["complete"]) == ([], False)
 
         await call(here, "anna", f"{path}/case", {"act": "block"})
         assert error_of(await request(here, "ann", f"{path}/poll", {})) == (403, "disabled")

@@ -85,10 +85,10 @@ class MessageEdits:
             self._position.skip()
             return
         window = await self._position.begin()
-        await self._send_new(window.since_ms)
+        await self._send_new(window.since_ms, window.now_ms)
         self._position.finish(window)
 
-    async def _send_new(self, since_ms: int) -> None:
+    async def _send_new(self, since_ms: int, now_ms: int) -> None:
         recent_edits = await self._store.read(earlier_texts.edited_since, since_ms)
         versions = self._versions = {
             e.message: self._versions.get(e.message, 0) for e in recent_edits
@@ -104,18 +104,21 @@ class MessageEdits:
         for ids in split_for_reading(unsent_ids):
             for message in await self._store.read(earlier_texts.read_messages, ids, UNRESTRICTED):
                 versions[int(message.id, 16)] = message.version
-                self._broadcast(message)
+                self._broadcast(message, now_ms)
 
-    def _broadcast(self, message: Message) -> None:
+    def _broadcast(self, message: Message, now_ms: int) -> None:
         event, correction = edit_frame(message), message_frame(_as_correction(message))
         edit_time = message.edit_time or ""
+        is_ahead = edit_time > iso_time(now_ms + EDIT_LOOK_BACK_MS)  # made before a set-back
 
         def push(sessions: Sequence[Session]) -> None:
             for session in sessions:
                 if session.v1:
                     session.push(event)
                 # A correction cannot be recognized as a repeat, and the history has older edits.
-                elif edit_time >= iso_time(max(0, session.since_ms - LOOK_BACK_MS)):
+                elif not is_ahead and edit_time >= iso_time(
+                    max(0, session.since_ms - LOOK_BACK_MS)
+                ):
                     session.push(correction)
 
         self._hub.send(message.conversation, Audience.ALL, push)

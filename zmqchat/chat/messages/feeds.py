@@ -11,6 +11,8 @@ number in that conversation.
   arrive within the reorder window.
 - An idle feed is *forgotten*, and the start of new feeds moves past its last message. So in a
   conversation without a feed, exactly the messages since that start are still to be delivered.
+- After the database's clock was set back, old messages are dated after that start. Their seqs are
+  noted instead, so that they do not pass for new ones.
 """
 
 from __future__ import annotations
@@ -19,6 +21,7 @@ import asyncio
 import functools
 import logging
 import random
+import time
 from collections.abc import Callable, Iterable, Sequence
 
 import msgspec
@@ -27,6 +30,7 @@ from zmqchat.chat.messages.forgotten_names import ForgottenNames
 from zmqchat.chat.messages.gaps import MAX_CONCURRENT_READS, GapReader
 from zmqchat.chat.messages.reorder import REORDER_WINDOW_S, Gap, ReorderBuffers
 from zmqchat.chat.messages.trace import DELIVERED, Step, Trace
+from zmqchat.chat.poll_position import PollWindow, lower_position
 from zmqchat.chat.sessions.heads import RETRY_READ_S, HeadReader, read_with_retry
 from zmqchat.chat.sessions.hub import Hub, Session
 from zmqchat.cluster.cluster import Cluster
@@ -36,15 +40,17 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.mesh_frames import ChatFrame
 from zmqchat.protocol.names import name_problem
 from zmqchat.store.database import Store
+from zmqchat.store.db.clock import TOLERANCE_MS
 from zmqchat.store.db.open_timeout import with_open_timeout
-from zmqchat.store.db.records import Access
-from zmqchat.store.messages import conversations
+from zmqchat.store.db.records import LOOK_BACK_MS, Access
+from zmqchat.store.messages import conversations, versions
 from zmqchat.store.messages.versions import ConversationVersion
 from zmqchat.tasks import Tasks
 
 log = logging.getLogger(__name__)
 
 FORGET_AFTER_S = 3600.0  # without a change; `recovery` waits at least for its look-back
+MAX_DATED_AHEAD = 100_000  # conversations; the old messages of any others are delivered again
 
 
 class Feeds:
@@ -70,6 +76,8 @@ class Feeds:
         self._erased_hashes: set[str] = set()  # name hashes of erased users
         self._buffers: ReorderBuffers[bytes] = ReorderBuffers()
         self._agents_since_ms = 0  # where the agents' new feeds start, by the store's clock
+        self._agents_since_at = 0.0  # when that was set, by `time.monotonic`
+        self._old_seqs: dict[str, int] = {}  # messages before the start that are dated after it
         self._read_slots = asyncio.Semaphore(MAX_CONCURRENT_READS)
         self._gap_reader = GapReader(store, self._read_slots, cluster, rng)
         self._timer: asyncio.TimerHandle | None = None
@@ -111,8 +119,11 @@ class Feeds:
         """
         if session.is_agent and not self._hub.agents:
             now_ms = await with_open_timeout(self._store.time_ms())
-            if not self._hub.agents:  # another agent may have connected during the await
-                self._agents_since_ms = now_ms
+            now_at = time.monotonic()
+            ahead = await with_open_timeout(self._read_dated_ahead(now_ms))
+            if not self._hub.agents:  # another agent may have connected during the awaits
+                self._agents_since_ms, self._agents_since_at = now_ms, now_at
+                self._old_seqs = {state.conversation: state.last_seq for state in ahead}
         self._hub.add(session)
         if session.is_agent:
             return
@@ -170,6 +181,7 @@ class Feeds:
 
     def forget(self, conversation: str) -> None:
         self.forgotten_names.discard(conversation)
+        self._old_seqs.pop(conversation, None)
         self._buffers.forget(conversation)
 
     def erase(self, name_hashes: set[str]) -> None:
@@ -211,12 +223,10 @@ class Feeds:
             self.forgotten_names.add(conversation)
         buffers.forget(conversation)
         self.forgotten_before_ms = max(self.forgotten_before_ms, state.updated_at_ms + 1)
-        self._agents_since_ms = max(self._agents_since_ms, self.forgotten_before_ms)
+        if self.forgotten_before_ms > self._agents_since_ms:
+            self._agents_since_ms = self.forgotten_before_ms
+            self._agents_since_at = time.monotonic()
         return True
-
-    def on_polled(self, settled_ms: int) -> None:
-        """If the database's clock was set back, new messages must not pass for forgotten ones."""
-        self.forgotten_before_ms = min(self.forgotten_before_ms, settled_ms)
 
     def _may_be_forgotten(self, frame: ChatFrame) -> bool:
         if not self.forgotten_before_ms:
@@ -226,6 +236,32 @@ class Feeds:
             return bool(create_time < iso_time(self.forgotten_before_ms))
         except (ValueError, KeyError, TypeError, RecursionError, msgspec.DecodeError):
             return True  # the database decides
+
+    # A clock that was set back.
+
+    async def lower_start(self, window: PollWindow) -> bool:
+        """Move the start of new feeds back with the clock; return whether it has moved.
+
+        The window's changes must have passed `reconcile`, and must pass it again if so.
+        """
+        self.forgotten_before_ms = min(self.forgotten_before_ms, window.now_ms - LOOK_BACK_MS)
+        start_ms = self._agents_since_ms
+        lowered_ms = lower_position(start_ms, self._agents_since_at, self._store.time.now_ms())
+        if not self._hub.agents or start_ms <= max(lowered_ms + TOLERANCE_MS, window.since_ms):
+            return False
+        ahead = await self._read_dated_ahead(window.now_ms)
+        if start_ms != self._agents_since_ms:  # another first agent has connected
+            return False
+        old = {one.conversation: one.last_seq for one in ahead if one.updated_at_ms < start_ms}
+        self._old_seqs = old | self._old_seqs
+        self._agents_since_ms = max(lowered_ms, window.since_ms)
+        self._agents_since_at = time.monotonic()
+        self.forgotten_before_ms = min(self.forgotten_before_ms, self._agents_since_ms)
+        return True
+
+    async def _read_dated_ahead(self, now_ms: int) -> Sequence[ConversationVersion]:
+        since_ms = now_ms + LOOK_BACK_MS
+        return await self._store.read(versions.changed_since, since_ms, MAX_DATED_AHEAD)
 
     # Messages.
 
@@ -250,7 +286,8 @@ class Feeds:
             if not self._hub.follows(conversation):
                 continue
             if conversation not in self._buffers:
-                if state.updated_at_ms < self._agents_since_ms:
+                is_old = state.last_seq == self._old_seqs.get(conversation)
+                if is_old or state.updated_at_ms < self._agents_since_ms:
                     continue  # the agents' feed will start with the next message
                 self._follow(conversation)
             self._buffers.on_head(conversation, state.last_seq, self._now())
@@ -340,7 +377,8 @@ class Feeds:
         if before_ms is None or not head:
             return head
         async with self._read_slots:
-            return await self._store.read(conversations.last_seq, conversation, before_ms)
+            seq = await self._store.read(conversations.last_seq, conversation, before_ms)
+        return max(seq, min(head, self._old_seqs.get(conversation, 0)))
 
     # Gaps.
 

@@ -117,8 +117,9 @@ class Recovery:
             return
         self.recheck_count += 1
         window = await self._position.begin(self._feeds.delivery_start_ms())
-        self._feeds.on_polled(window.now_ms - LOOK_BACK_MS)
         await self._recheck_since(window.since_ms)
+        if await self._feeds.lower_start(window):
+            await self._recheck_since(window.since_ms)
         await self._recheck_next_batch()
         self._position.finish(window)
         idle_s = self._feeds.forget_after_s

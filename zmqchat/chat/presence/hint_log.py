@@ -68,6 +68,12 @@ class HintLog:
     def on_loss(self, now_ms: int) -> None:
         self._lost_ms = max(self._lost_ms, now_ms)
 
+    def on_set_back(self, now_ms: int) -> None:
+        """Start again, since the logged times no longer compare with new ones."""
+        self._hints.clear()
+        self._lost_ms, self._dropped_ms = now_ms, 0
+        self._heard_ms = {node: ms for node, ms in self._heard_ms.items() if ms == math.inf}
+
     def on_heartbeat(self, node: int, incarnation: int, now_ms: int) -> None:
         if self._incarnations.get(node, incarnation) != incarnation:
             self.on_ended(node, now_ms)

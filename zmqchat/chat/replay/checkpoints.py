@@ -71,6 +71,9 @@ class Checkpoints:
         hint_ms = max(self._hint_ms, start_ms) if has_hints else 0
         return Checkpoint(max(self._time_ms, start_ms), self.hash_settings(session), hint_ms)
 
+    def on_set_back(self) -> None:
+        self._time_ms = self._hint_ms = 0
+
     def holds_hints(self, since_ms: int) -> bool:
         return self._hints.holds_all(since_ms, self.now_ms(), self._peers.running)
 

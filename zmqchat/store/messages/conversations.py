@@ -142,7 +142,10 @@ def _select_last_seq(conversation: str) -> Any:
 def _last_seq_before(database: Database, conversation: str, before_ms: int) -> int:
     in_conversation = ConversationTable.customer == conversation
     seqs = MessageTable.select(MessageTable.seq).join(ConversationTable).where(in_conversation)
-    older = seqs.where(MessageTable.create_time < before_ms).order_by(MessageTable.seq.desc())
+    # A message that is dated after its conversation's last change is from before a set-back.
+    time = MessageTable.create_time
+    is_older = (time < before_ms) | (time > ConversationTable.updated_at)
+    older = seqs.where(is_older).order_by(MessageTable.seq.desc())
     newest = older.limit(1).bind(database).scalar()
     if newest is not None:
         return int(newest)

@@ -19,7 +19,7 @@ from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.read_order import Urgency
-from zmqchat.store.db.records import ConversationHead
+from zmqchat.store.db.records import LOOK_BACK_MS, ConversationHead
 from zmqchat.store.messages import changes, conversation_lists, conversations, list_filters
 from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
 from zmqchat.store.queue import listing
@@ -396,8 +396,9 @@ class PollHandler(ApiHandler):
         name = customer.user
         body = self.parse_body(PollRequest)
         is_same_database = body.database_epoch == services.database_epoch
-        after = body.after if is_same_database else None
         now_ms = services.clock.now_ms()  # before reading, so that the next poll misses no edit
+        is_from_future = body.since > now_ms + LOOK_BACK_MS  # the clock was set back
+        after = body.after if is_same_database and not is_from_future else None
         found = await services.store.read(changes.read, name, after, body.since)
         if not found.up_to and await services.store.is_erased(name):
             raise Refused(ErrorCode.ERASED)
