@@ -57,3 +57,27 @@ test("a desk reloads on and after an old node, during a load, and with too many 
   assert.equal(replay.connected(at(4), true), null);
   assert.deepEqual(sent, []);
 });
+
+test("a desk reloads once after a set-back, even if its checkpoint has passed", (context) => {
+  let now = 0;
+  context.mock.method(performance, "now", () => now);
+  const { replay } = startDesk(at(0));
+  replay.onPong(at(45_000)); // the clock is 45 s fast
+  now = 100_000;
+  assert.equal(replay.connected(at(100_000), true), null);
+  now = 200_000;
+  assert.notEqual(replay.connected(at(196_000), true), null);
+  replay.disconnected();
+});
+
+test("a row has the time of its newest message, even if an older one is dated later", () => {
+  const roster = new Roster();
+  for (const [seq, createTime] of [
+    [1, "20:00"],
+    [2, "12:00"],
+    [1, "20:00"],
+  ]) {
+    roster.onMessage({ conversation: "ann", seq, createTime, receiver: "desk" });
+  }
+  assert.equal(roster.summary("ann").lastTime, "12:00");
+});

@@ -160,3 +160,24 @@ def test_replayed_edits_are_not_unread(windows: Windows, nodes: list[str]):
         }"""
     )
     assert counts == [1]
+
+
+def test_a_message_is_live_whatever_its_date(windows: Windows, nodes: list[str]):
+    """The database's clock was set back."""
+    page = windows.page(f"{nodes[0]}/chat?site=shop")
+    seqs = page.evaluate(
+        """async () => {
+            const { HostEvents } = await import("/pages/customer/host-events.js");
+            const { KEY } = await import("/pages/client/protocol.js");
+            const seqs = [];
+            const host = { post: (name, one) => name === "message" && seqs.push(one.message.seq) };
+            const events = new HostEvents(host, {}, "desk");
+            const data = { user: "zoe", time: Date.parse("2030"), lastSeq: 1, customerReadSeq: 1 };
+            events.onEvent({ key: KEY.WELCOME, data });
+            for (const [seq, createTime] of [[1, "2031"], [2, "2029"]]) {
+                events.onEvent({ key: KEY.MESSAGE, data: { sender: "zoe", seq, createTime } });
+            }
+            return seqs;
+        }"""
+    )
+    assert seqs == [2]

@@ -17,7 +17,7 @@ export function serverDate() {
   return new Date(serverNow());
 }
 
-/** @param {number} timeMs the database's time, from a WELCOME event */
+/** @param {number} timeMs the database's time, from WELCOME, or from PING after a set-back */
 export function setServerTime(timeMs) {
   offsetMs = timeMs - Date.now();
   originMs = deviceOriginMs();

@@ -375,7 +375,7 @@
  *   | EventOf<"RESUME", ResumeResult | Replayed | {heads: ResumedHead[], time: number, complete: boolean}>
  *   | EventOf<"DRAIN", {node: string, url: string, afterMs: number}>
  *   | EventOf<"ERASED", Erased>
- *   | EventOf<"PING", Partial<Checkpoint>>
+ *   | EventOf<"PING", Partial<Checkpoint> & {now?: number}>
  *   | EventOf<"CASE", CaseChange>
  *   | EventOf<"TEAM", {here: string[], gone: string[]}>
  *   | EventOf<"DESK", {here: boolean}>

@@ -2,8 +2,8 @@
  * Reports live messages and the connection status to the host page, which embeds the chat. While
  * the frame is hidden, also reports the unread count and the newest answer.
  *
- * A message is live, rather than replayed, if it was written after the connection opened. Both
- * times come from the database clock.
+ * A message is live, rather than replayed, if it was written after the connection opened. Its seq
+ * decides that, since the database's clock can be set back.
  *
  * @typedef {import("./host.js").Host} Host
  * @typedef {import("../net/api.js").Api} Api
@@ -35,15 +35,15 @@ export class HostEvents {
   #unread;
   #preview = new AnswerPreview((answer) => this.#host.post("answer", { answer }));
   #user = "";
-  #connectedAt = 0; // database time at which the connection opened
-  #newestSeq = 0; // seq of the newest message handled
+  #newestSeq = 0; // seq of the newest message that was handled, or is not live
   #reportedCount = 0;
   #unreadLoaded = Promise.resolve();
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
     [KEY.WELCOME]: (welcome) => {
       this.#user = welcome.user;
-      this.#connectedAt = welcome.time;
+      const lastSeq = welcome.lastSeq ?? welcome.changes?.upTo ?? 0; // the latter while polling
+      this.#newestSeq = Math.max(this.#newestSeq, lastSeq);
       this.#unreadLoaded = this.#loadUnread(welcome);
     },
     [KEY.ACK]: (ack) => storeLastMessageTime([ack]), // the page may be left before the echo
@@ -117,9 +117,8 @@ export class HostEvents {
 
   /** @param {Message} message */
   #reportMessage({ seq, sender, agent, msg, createTime }) {
-    if (seq <= this.#newestSeq) return; // duplicate
+    if (seq <= this.#newestSeq) return;
     this.#newestSeq = seq;
-    if (Date.parse(createTime) < this.#connectedAt) return;
     const from = sender === this.#desk ? "desk" : "customer";
     this.#host.post("message", { message: { seq, from, agent, text: msg, time: createTime } });
   }

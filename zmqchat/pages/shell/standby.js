@@ -72,6 +72,8 @@ export class Standby {
       setServerTime(data.time);
       away?.connected();
       badge?.connected((event) => this.connection.send(event));
+    } else if (key === KEY.PING && data.now) {
+      setServerTime(data.now);
     } else if (key === KEY.LISTS && data.counts) {
       badge?.onCounts(data.counts);
     } else if (key === KEY.TEAM) {

@@ -18,6 +18,12 @@ import { SocketRequest } from "./socket-request.js";
 
 export const MAX_HELD_ROWS = 2000;
 const UNKNOWN = -1;
+const SET_BACK_MS = 5000; // a node looks back further, and a smaller loss of time may be a delay
+
+/** @param {Checkpoint} checkpoint return a value that falls if the database's clock is set back */
+function getLead({ time }) {
+  return time - performance.now();
+}
 
 export class Replay {
   #roster;
@@ -26,6 +32,7 @@ export class Replay {
   /** @type {Checkpoint | null} */
   #checkpoint = null;
   #isRunning = false;
+  #lead = -Infinity; // the highest of this connection's checkpoints; see `getLead`
 
   /**
    * @param {import("./roster.js").Roster} roster
@@ -39,6 +46,7 @@ export class Replay {
   /** @param {Checkpoint} checkpoint */
   onPong(checkpoint) {
     this.#checkpoint = checkpoint;
+    this.#lead = Math.max(this.#lead, getLead(checkpoint));
   }
 
   /** @param {Replayed} response */
@@ -58,7 +66,10 @@ export class Replay {
    * @returns {Promise<Gap | null> | null} null if the desk must reload
    */
   connected(first, hasLists) {
-    const last = this.#checkpoint;
+    const lead = first ? getLead(first) : -Infinity;
+    // A node cannot tell that a checkpoint was ahead once the corrected clock has passed it.
+    const last = lead < this.#lead - SET_BACK_MS ? null : this.#checkpoint;
+    this.#lead = lead;
     this.#checkpoint = first ?? null;
     const canReplay = first && last && hasLists && this.#roster.names.length <= MAX_HELD_ROWS;
     return canReplay ? this.#run(last) : null;

@@ -331,6 +331,8 @@ function describeMessage(message) {
 function mergeSummaries(current, summary) {
   const incoming = { ...EMPTY, ...summary };
   const { lastSeq, deskReadSeq, lastTime, newest, newestSeq } = incoming;
+  // After the database's clock was set back, a newer message can have an earlier time.
+  const isLater = lastSeq === current.lastSeq ? lastTime > current.lastTime : lastSeq > current.lastSeq;
   const isEdit =
     newestSeq === current.newestSeq &&
     current.newest !== null && // an expired message must not return
@@ -339,7 +341,7 @@ function mergeSummaries(current, summary) {
     lastSeq: Math.max(current.lastSeq, lastSeq),
     deskReadSeq: maxOrNull(current.deskReadSeq, deskReadSeq),
     withdrawnSeqs: [...new Set([...current.withdrawnSeqs, ...incoming.withdrawnSeqs])],
-    lastTime: current.lastTime > lastTime ? current.lastTime : lastTime,
+    lastTime: isLater ? lastTime || current.lastTime : current.lastTime || lastTime,
     listedAt: Math.max(current.listedAt, incoming.listedAt),
     newest: isEdit || newestSeq > current.newestSeq ? newest : current.newest,
     preview: pickNewer(current.preview, incoming.preview),
