@@ -534,6 +534,8 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         customer, action = self.product.actions[-1 - age]
         if self.now_ms - action.seen_version > DAY_MS:  # retention may have deleted its entry
             raise NothingToDo
+        if is_late and self.was_set_back:  # a version from the future is newer than any entry
+            raise NothingToDo
         before = self.product.case(customer)
         try:
             self.product.repeat(customer, action, is_late=is_late)

@@ -112,6 +112,10 @@ REOPEN = step("reopen_or_take", by="anna", action="Reopen")
 STORIES = {
     "an answer is withdrawn after a set-back": [SET_BACK, THANKS, PERSON, ANSWER, WITHDRAW],
     "an answer from before a set-back is withdrawn": [SET_BACK, WITHDRAW, ANSWER],
+    "edited before a retry after a set-back": [
+        *[SET_BACK, MAIL, ANSWER, FAIL],
+        *[step("customer_edits", kind="question", age=0), RETRY],
+    ],
     "reopened after a set-back": [SET_BACK, MAIL, ANSWER, MAIL, CLOSE, REOPEN],
     "snoozed after a set-back": [SET_BACK, MAIL, ANSWER, MAIL, SNOOZE, step("unsnooze", by="anna")],
     "a scheduled answer misses a question after a set-back": [SET_BACK, SCHEDULE, MAIL, LATER],

@@ -34,6 +34,7 @@ from zmqchat.store.cases.case_events import (
 )
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
+from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_row, update_row
 from zmqchat.store.db.transactions import Transactions
@@ -205,7 +206,7 @@ def _resent_event(
     messages = message.select().where(message.conversation == row.id)
     if template := case_history.find_template(database, row, seq):
         agent = messages.select(message.agent).where(message.seq == seq).scalar(database)
-        until = template.at + TEMPLATE_SNOOZE_MS
+        until = min(template.at, now_ms) + TEMPLATE_SNOOZE_MS
         return Snooze((template.author, agent), until=until) if until > now_ms else None
     if (answer := case_history.find_answer(database, row, message.seq == seq)) is None:
         return None
@@ -213,7 +214,10 @@ def _resent_event(
     is_scheduled = messages.where(message.seq == seq, message.after_seq.is_null(False)).exists(
         database
     )
-    written_at = min(answer.at, row.waiting_since) if is_scheduled else answer.at
+    # After a set-back, an answer's time does not tell either; see `message_times`.
+    is_unsure = is_scheduled or not unless_ahead(answer.at, now_ms, 0)
+    is_unsure = is_unsure or case_history.find_untraced_answer(database, row) is not None
+    written_at = min(answer.at, row.waiting_since) if is_unsure else answer.at
     is_missed = (message.seq > row.customer_read_seq) & case_history.is_answer(row.customer)
     is_missed &= case_history.may_be_lost(since_ms=row.waiting_since)
     is_new = (message.seq > seq) | (message.edit_time >= written_at)
