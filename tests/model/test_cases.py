@@ -113,7 +113,7 @@ STORIES = {
     "an answer is withdrawn after a set-back": [SET_BACK, THANKS, PERSON, ANSWER, WITHDRAW],
     "an answer from before a set-back is withdrawn": [SET_BACK, WITHDRAW, ANSWER],
     "edited before a retry after a set-back": [
-        *[SET_BACK, MAIL, ANSWER, FAIL],
+        *[SET_BACK, step("customer_writes", kind="question"), ANSWER, FAIL],
         *[step("customer_edits", kind="question", age=0), RETRY],
     ],
     "reopened after a set-back": [SET_BACK, MAIL, ANSWER, MAIL, CLOSE, REOPEN],
