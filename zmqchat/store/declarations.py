@@ -135,6 +135,7 @@ class LinkedPositions(NamedTuple):
     name: str
     # Returns the number of changes, and is called again if that fills a batch of `bulk`.
     pull_back: Callable[[Transactions], int]
+    needs_trust: bool = False  # a repair by a clock that is wrongly behind would do lasting harm
 
 
 Position = ColumnPosition | KeyPosition | LinkedPositions

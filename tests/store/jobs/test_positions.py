@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+from unittest import mock
 
 import peewee
 import pytest
@@ -10,10 +11,12 @@ from tests.store.jobs.repairs import repair_times
 from tests.store.stores import draft, opened, store_draft
 from zmqchat.features.alerts import decisions
 from zmqchat.features.alerts.problems import queries, rules
+from zmqchat.features.email.intake import set_aside, set_aside_counter
+from zmqchat.features.privacy import case_data
 from zmqchat.running_node import POSITIONS
 from zmqchat.store.cases import wait_marks
-from zmqchat.store.db import key_values, nodes
-from zmqchat.store.db.clock import TOLERANCE_MS
+from zmqchat.store.db import believed_date, key_values, nodes
+from zmqchat.store.db.clock import TOLERANCE_MS, StoreClock
 from zmqchat.store.declarations import ColumnPosition, KeyPosition
 from zmqchat.store.jobs import positions
 from zmqchat.store.jobs.positions import DAY_MS, PositionRepair
@@ -38,8 +41,7 @@ OTHER_TIMES = {
         user.changed_at customer_details.changed_at customer_record.changed_at letter.updated_at
         incoming_mail.expires_at file_object.unused_since""",
     "a copy of another time, by which that is recognised": """
-        alert_step.waiting_since case_reference.undo_since set_aside_mark.seen_until
-        conversation.waited_since""",
+        alert_step.waiting_since case_reference.undo_since conversation.waited_since""",
     "a fact": """
         user.disabled_at user.away_at user.created_at scoped_token.created_at scoped_token.used_at
         audit.at conversation.snoozed_at message.create_time message.edit_time message_edit.at
@@ -157,6 +159,71 @@ async def test_a_running_node_repairs_after_a_set_back_until_the_clock_has_caugh
         now[0] += 2 * DAY_MS
         await repair.task.run_once()
         assert not repair.task.is_needed()
+
+
+async def start(store):
+    repair = PositionRepair(store, POSITIONS)
+    await repair.start()
+    await repair.task.run_once()
+    return repair
+
+
+@pytest.mark.parametrize("behind_ms", [6 * HOUR_MS, 90 * DAY_MS])
+async def test_a_boot_with_a_clock_that_is_behind_ages_nothing(db, behind_ms):
+    async with fast_store(db, 0) as (store, _):
+        await store_draft(store, draft("zoe", "hi"))
+        await store.write(believed_date.initialize)
+        await execute(store, lambda one: key_values.put(one, "start_mailbox-a", str(NOW_MS)))
+    async with fast_store(db, -behind_ms) as (store, _):
+        await start(store)
+        assert await read(store, case.waiting_since, case.updated_at) == [(NOW_MS, NOW_MS)]
+        assert await store.read(key_values.get, "start_mailbox-a") == str(NOW_MS)
+
+
+async def test_a_start_lowers_change_times_that_were_never_believed(db):
+    async with fast_store(db, 0) as (store, now):
+        await store.write(believed_date.initialize)
+        now[0] += 90 * DAY_MS
+        await store_draft(store, draft("zoe", "hi"))
+    async with fast_store(db, 0) as (store, _):
+        await start(store)
+        assert await read(store, case.updated_at) == [(NOW_MS,)]
+
+
+@pytest.mark.parametrize("is_restart", [False, True])
+async def test_waits_move_once_an_unconfirmed_clock_has_lasted(db, monkeypatch, is_restart):
+    monkeypatch.setattr(StoreClock, "skew_ms", mock.PropertyMock(return_value=-HOUR_MS))
+    async with fast_store(db, HOUR_MS) as (store, now):
+        await store_draft(store, draft("zoe", "hi"))
+        await execute(store, case.update(updated_at=NOW_MS).execute)
+        repair = await start(store)
+        now[0] = NOW_MS
+        await store.time_ms()
+        repair = PositionRepair(store, POSITIONS) if is_restart else repair
+        store.time.highest_ms = 0
+        await repair.task.run_once()
+        assert await read(store, case.waiting_since) == [(NOW_MS + HOUR_MS,)]
+        assert repair.task.is_needed()
+        monkeypatch.setattr(positions, "TRUST_AFTER_S", 0)
+        await repair.task.run_once()
+        assert (await read(store, case.waiting_since))[0][0] <= NOW_MS
+
+
+async def test_a_conversation_with_a_lowered_time_expires_only_with_its_messages(db):
+    async with fast_store(db, 0) as (store, _):
+        await store_draft(store, draft("zoe", "hi"))
+        await execute(store, case.update(waiting_since=None, updated_at=DAY_MS).execute)
+        for cutoff_ms, names in ((NOW_MS, []), (NOW_MS + 1, [("zoe",)])):
+            query = case.select(case.customer).where(case_data._is_empty_conversation(cutoff_ms))
+            assert await store.read(fetch_rows, query) == names
+
+
+async def test_mail_that_is_set_aside_after_a_correction_counts_as_new(db):
+    async with fast_store(db, DAY_MS) as (store, now):
+        await store.write(set_aside_counter.mark_seen, "ann", now[0])
+        now[0] = NOW_MS
+        await repair_times(store)
+        assert await store.read(set_aside.read_mark, "ann") == NOW_MS
 
 
 async def test_a_date_before_the_release_moves_nothing(db):

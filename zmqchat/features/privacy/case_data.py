@@ -27,6 +27,7 @@ from zmqchat.store.models import (
     DeliveryStateTable,
     EndedWaitTable,
     EventTable,
+    MessageTable,
     NotificationTable,
     ScheduledMessageTable,
     TopicTable,
@@ -70,7 +71,13 @@ def _is_empty_conversation(cutoff_ms: int) -> Any:
         ScheduledMessageTable.receiver == table.customer
     )
     is_pending = table.waiting_since.is_null(False) | IS_SNOOZED | fn.EXISTS(scheduled)
-    return IS_LISTED & (table.updated_at < cutoff_ms) & ~is_pending
+    # A start may have lowered ``updated_at`` by a wrong clock.
+    fresh = MessageTable.select(MessageTable.id).where(
+        MessageTable.conversation == table.id,
+        MessageTable.seq == table.last_seq,
+        MessageTable.create_time >= cutoff_ms,
+    )
+    return IS_LISTED & (table.updated_at < cutoff_ms) & ~is_pending & ~fn.EXISTS(fresh)
 
 
 _EXPIRED = {

@@ -3,11 +3,15 @@
 A *position* is a time that a node has computed, and that holds up work while it is in the future.
 There is one rule, `limit_ms`. A repair only ever lowers a time, and checks the rule again in its
 own transaction. So any number of nodes may run it, at any moment, and be killed in it.
+
+A clock that is wrongly behind makes right times look the same. Such errors mostly begin with a boot
+and end while the machine runs, so the repairs that would do lasting harm need more evidence.
 """
 
 from __future__ import annotations
 
 import logging
+import time
 from collections.abc import Sequence
 
 import msgspec
@@ -16,7 +20,7 @@ from peewee import Case, fn
 from zmqchat.store.accounts import sso_sessions
 from zmqchat.store.cases import case_entries, wait_marks
 from zmqchat.store.database import Store
-from zmqchat.store.db import key_values, nodes
+from zmqchat.store.db import believed_date, key_values, nodes
 from zmqchat.store.db.bulk import BATCH_ROWS, paced
 from zmqchat.store.db.clock import TOLERANCE_MS
 from zmqchat.store.db.dialects.base import Database
@@ -37,6 +41,7 @@ from zmqchat.tasks import PeriodicTask
 log = logging.getLogger(__name__)
 
 REPEAT_INTERVAL_S = 10.0
+TRUST_AFTER_S = 900.0  # NTP has corrected a wrong boot by then
 DAY_MS = 86_400_000
 # 1 January 2026. An earlier date is itself wrong, as after a boot with an empty battery.
 EARLIEST_MS = 1_767_225_600_000
@@ -146,8 +151,8 @@ def _replace_stop_time(value: str, time_ms: int) -> str:
 
 CORE: Sequence[Position] = (
     KeyPosition("unlisted_", is_prefix=True, time_of=_read_stop_time, replace=_replace_stop_time),
-    LinkedPositions("waits", _pull_back_waits),
-    LinkedPositions("recent cases", _pull_back_recent_cases),
+    LinkedPositions("waits", _pull_back_waits, needs_trust=True),
+    LinkedPositions("recent cases", _pull_back_recent_cases, needs_trust=True),
     ColumnPosition(DeliveryStateTable.at),
     ColumnPosition(LookingTable.expires_at, looking.TTL_MS),
     ColumnPosition(SsoSessionTable.check_at, sso_sessions.CHECK_INTERVAL_MS, keeps_lead=False),
@@ -157,7 +162,8 @@ CORE: Sequence[Position] = (
     ColumnPosition(ServiceHealthTable.failed_at, along=[ServiceHealthTable.coded_at]),
 )
 # Programs hold this time as their position, and miss changes when it falls. So it is lowered only
-# at a start, and a small lead, such as a time zone's, is left to pass.
+# at a start, and a small lead, such as a time zone's, is left to pass. A start that finds the
+# clock before the believed date leaves it too: the status asks the operator to check and restart.
 CHANGE_TIMES = ColumnPosition(ConversationTable.updated_at, DAY_MS, keeps_lead=False)
 
 
@@ -165,10 +171,15 @@ def read_newest_change(database: Database) -> int:
     return int(ConversationTable.select(fn.MAX(ConversationTable.updated_at)).scalar(database) or 0)
 
 
+def _read_newest_time(database: Database) -> int:
+    newest_wait = ConversationTable.select(fn.MAX(ConversationTable.waiting_since))
+    return max(read_newest_change(database), int(newest_wait.scalar(database) or 0))
+
+
 class PositionRepair:
     """Repairs at the start and after a set-back, and repeats that while times are ahead.
 
-    Upgrade from 0.10: the repeats are mainly for its nodes, which keep writing their highest time.
+    The repeats do what had to wait for trust, and catch the times that other nodes still write.
     """
 
     def __init__(self, store: Store, positions: Sequence[Position]) -> None:
@@ -181,35 +192,46 @@ class PositionRepair:
         self._store = store
         self._positions = positions
         self._is_needed = True
-        self._is_starting = True
+        self._start_only: Sequence[Position] = [CHANGE_TIMES]
+        self._steady_since = time.monotonic()
         self._set_backs = 0
         self._highest_ms = 0
         store.time.on_set_back(self._on_set_back)
 
     async def start(self) -> None:
         """Repair the keys, which components read as they start. The tables follow in `task`."""
+        believed_ms = await self._store.read(believed_date.read_last_ms)
+        if believed_ms > limit_ms(self._store.time.now_ms(), DAY_MS):
+            self._start_only = []
         await self._apply([one for one in self._positions if isinstance(one, KeyPosition)])
         self.task.run_soon()
 
     def _on_set_back(self) -> None:
         self._is_needed = True
         self._set_backs += 1
+        self._steady_since = time.monotonic()
         self.task.run_soon()
+
+    def _may_apply(self, position: Position) -> bool:
+        """Trust a clock that has lasted, or that was set back to this machine's time."""
+        if not (isinstance(position, LinkedPositions) and position.needs_trust):
+            return True
+        is_corrected = self._set_backs > 0 and abs(self._store.time.skew_ms) <= TOLERANCE_MS
+        return is_corrected or time.monotonic() >= self._steady_since + TRUST_AFTER_S
 
     async def _repair(self) -> None:
         store, set_backs = self._store, self._set_backs
-        newest_ms = await store.read(read_newest_change)
+        newest_ms = await store.read(_read_newest_time)
         self._highest_ms = max(self._highest_ms, newest_ms, store.time.highest_ms)
-        at_start = [CHANGE_TIMES] if self._is_starting else []
-        changes = await self._apply([*self._positions, *at_start])
-        self._is_starting = False
+        changes = await self._apply([*self._positions, *self._start_only])
+        self._start_only = []
         is_ahead = self._highest_ms > limit_ms(store.time.now_ms())
         self._is_needed = bool(changes) or is_ahead or set_backs != self._set_backs
 
     async def _apply(self, positions: Sequence[Position]) -> int:
         total = 0
         for position in positions:
-            while self._store.time.now_ms() >= EARLIEST_MS:
+            while self._store.time.now_ms() >= EARLIEST_MS and self._may_apply(position):
                 changes = await self._store.write(pull_back, position)
                 total += changes
                 if changes < BATCH_ROWS:

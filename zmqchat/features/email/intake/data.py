@@ -19,6 +19,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
 from zmqchat.store.db.paging import batched
 from zmqchat.store.declarations import (
+    ColumnPosition,
     Dataset,
     FeatureData,
     PersonalData,
@@ -27,7 +28,7 @@ from zmqchat.store.declarations import (
     same_names,
 )
 from zmqchat.store.models import fetch_rows
-from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable
+from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable, SetAsideMarkTable
 from zmqchat.store.person import Person
 
 _KIND = "received e-mail"
@@ -126,6 +127,7 @@ DATA = FeatureData(
         ),
         PurgeRule("received e-mails", IncomingMailTable, lambda ms: IncomingMailTable.at < ms),
     ],
+    positions=[ColumnPosition(SetAsideMarkTable.seen_until)],  # or no mail would count as new
     datasets=[
         Dataset(
             "received-mails",

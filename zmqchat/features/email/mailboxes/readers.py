@@ -17,7 +17,6 @@ from zmqchat.store.jobs.leases import Lease
 from zmqchat.web.rest.services import Services
 
 _Mailbox = tuple[MailboxConfig, MailAccount | None]
-START_PREFIX = "start_"  # of the key that says from when a mailbox's mail is read
 
 
 class MailboxReaders(ReaderSupervisor[_Mailbox]):
@@ -65,4 +64,4 @@ def _get_start(mailbox: MailboxConfig, connected_ms: int) -> int:
 def _record_start(transactions: Transactions, channel: str, enabled_ms: int) -> int:
     """Return when a mailbox was first enabled. Its server may be unreachable until much later."""
     rounded = str(enabled_ms - enabled_ms % 1000)  # IMAP counts seconds
-    return int(key_values.set_default(transactions.database, START_PREFIX + channel, rounded))
+    return int(key_values.set_default(transactions.database, f"start_{channel}", rounded))
