@@ -68,6 +68,7 @@ missing_for_long_tests() {
     has ssh || echo openssh-client
     has '/usr/lib/*/libwrap.so.0' || echo libwrap0 # for the unpacked sshd
     has '/usr/lib/*/libnss_wrapper.so' || echo libnss-wrapper # gives it users of its own
+    has '/usr/lib/*/faketime/libfaketimeMT.so.1' || echo libfaketime
     has sendmail && ! has postfix && return # never replace another mail server
     has postfix || echo postfix
     has dovecot || echo dovecot-imapd dovecot-lmtpd

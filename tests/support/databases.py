@@ -72,6 +72,7 @@ class Server(abc.ABC):
         self.folder = folder
         self.port = port
         self.process: Process | None = None
+        self.prefix: Sequence[str] = ()  # a command that runs the server
         self._options = options
         self._numbers = itertools.count(1)
         # Unix socket paths are limited in length, and a test's folder may exceed the limit.
@@ -145,6 +146,7 @@ class Server(abc.ABC):
     def _argv(self, port: int) -> Sequence[str]:
         return (
             *die_with_parent_prefix(),
+            *self.prefix,
             *self._command(),
             "--bind-address=127.0.0.1",
             f"--datadir={self.folder / 'data'}",

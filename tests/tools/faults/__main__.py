@@ -14,10 +14,13 @@ import click
 from click.core import ParameterSource
 from rich.console import Console
 
+from tests.compat import releases
 from tests.support import mail_servers, mysql
 from tests.support.browser import chromium
+from tests.support.cluster_processes import OwnArgv
 from tests.support.database_clusters import Galera, GroupReplication
 from tests.support.databases import MariaServer, MysqlServer
+from tests.tools.faults import clocks
 from tests.tools.faults.browsers.faults import BROWSER_FAULTS
 from tests.tools.faults.browsers.run import BrowserPlan, run_browsers
 from tests.tools.faults.databases import ClusterDatabase, Database, ServerDatabase, SqliteFile
@@ -66,10 +69,45 @@ def fit_to_duration(faults: Sequence[str], minutes: float, console: Console) -> 
     return [name for name in faults if name != SILENT_HOST]
 
 
+def make_clocks(database: Database, folder: Path, nodes: int) -> clocks.Clocks:
+    """With SQLite, all nodes run on one machine, and share its clock."""
+    if clocks.find_library() is None:
+        raise click.ClickException(clocks.MISSING)
+    if database.server is None:
+        return clocks.Clocks(folder, ())
+    made = clocks.Clocks(folder, [f"n{number}" for number in range(1, nodes + 1)])
+    database.server.prefix = made.prefix(clocks.DATABASE)
+    return made
+
+
+def make_argv(folder: Path, plan: Plan, stepped: clocks.Clocks | None, old_node: bool) -> OwnArgv:
+    if old_node:
+        releases.unpack(releases.LAST, folder / "released")
+
+    def own_argv(name: str, argv: Sequence[str]) -> Sequence[str]:
+        is_old = old_node and name == "n1"
+        if plan.forget_after_s and not is_old:
+            argv = forgetting_after(plan.forget_after_s)(name, argv)
+        if stepped is not None:
+            argv = stepped.node_argv(name, argv)
+        return releases.by_release(folder / "released", ())(name, argv) if is_old else argv
+
+    return own_argv
+
+
 def run(
-    database: Database, folder: Path, plan: Plan, nodes: int, forwarders: int, console: Console
+    database: Database,
+    folder: Path,
+    plan: Plan,
+    console: Console,
+    *,
+    nodes: int,
+    forwarders: int,
+    steps_clocks: bool,
+    old_node: bool,
 ) -> dict[str, Any]:
-    argv = forgetting_after(plan.forget_after_s) if plan.forget_after_s else None
+    stepped = make_clocks(database, folder, nodes) if steps_clocks else None
+    argv = make_argv(folder, plan, stepped, old_node)
     with Site(
         folder, database, nodes=nodes, forwarders=forwarders, wires=True, own_argv=argv
     ) as site:
@@ -78,7 +116,7 @@ def run(
         faults = possible(site, plan.faults)
         if not faults:
             raise click.UsageError(f"none of {', '.join(plan.faults)} is supported here")
-        outcome = asyncio.run(Run(site, plan._replace(faults=faults)).outcome())
+        outcome = asyncio.run(Run(site, plan._replace(faults=faults), stepped).outcome())
     show(outcome, console)
     return as_data(outcome)
 
@@ -155,6 +193,13 @@ def run_with_browsers(folder: Path, plan: BrowserPlan) -> dict[str, Any]:
     help="Seconds until nodes forget an idle conversation. The run fails if none is forgotten.",
 )
 @click.option(
+    "--clocks",
+    "steps_clocks",
+    is_flag=True,
+    help="Also step the clocks of the database and of single nodes; for sqlite and mariadb.",
+)
+@click.option("--old-node", is_flag=True, help="Run the last release as n1.")
+@click.option(
     "--json", "file", type=click.Path(path_type=Path), help="Write the results to this file."
 )
 def main(
@@ -172,6 +217,8 @@ def main(
     clients: int,
     burst: int,
     forget_after: float | None,
+    steps_clocks: bool,
+    old_node: bool,
     file: Path | None,
 ) -> None:
     """Inject random faults into a local cluster, and verify message delivery.
@@ -199,6 +246,10 @@ def main(
         refuse_other_options(click.get_current_context())
     if mails and forget_after:
         raise click.UsageError("--forget-after cannot be combined with --mails")
+    if mails and (steps_clocks or old_node):
+        raise click.UsageError("--clocks and --old-node cannot be combined with --mails")
+    if steps_clocks and database not in ("sqlite", "mariadb"):
+        raise click.UsageError(f"--clocks needs sqlite or mariadb, not {database}")
     console = Console()
     if database in MYSQL:
         try:
@@ -219,7 +270,16 @@ def main(
         else:
             faults = fit_to_duration(only, minutes, console)
             plan = Plan(seed, minutes * 60, every, clients, burst, faults, forget_after)
-            figures = run(place, Path(folder), plan, nodes, forwarders, console)
+            figures = run(
+                place,
+                Path(folder),
+                plan,
+                console,
+                nodes=nodes,
+                forwarders=forwarders,
+                steps_clocks=steps_clocks,
+                old_node=old_node,
+            )
     if file is not None:
         file.write_text(json.dumps(figures, indent=2) + "\n")
     if not figures["good"]:

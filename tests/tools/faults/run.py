@@ -13,6 +13,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from typing import NamedTuple
 
 from tests.tools.faults.checker import Verdict, check
+from tests.tools.faults.clocks import STEP_CLOCK, Clocks
 from tests.tools.faults.faults import FAULTS
 from tests.tools.faults.forgetful_node import count_forgotten
 from tests.tools.faults.held_locks import RECOVERY_S
@@ -95,10 +96,11 @@ class Warnings(logging.Handler):
 class Run:
     """A run on a site that has started."""
 
-    def __init__(self, site: Site, plan: Plan) -> None:
+    def __init__(self, site: Site, plan: Plan, clocks: Clocks | None = None) -> None:
         self.history = History()
         self._site = site
         self._plan = plan
+        self._clocks = clocks
         self._broken: list[Broken] = []
         chance = random.Random(f"people {plan.seed}")
 
@@ -158,9 +160,19 @@ class Run:
         names = [name for name in self._plan.faults if name != SILENT_HOST]
         loop = asyncio.get_running_loop()
         over = loop.time() + self._plan.seconds
+        if self._clocks is not None:
+            faults.create_task(self._step_clocks(self._clocks, over))
         while names and loop.time() < over:
             faults.create_task(self._inject_fault(scene, names))
             await asyncio.sleep(min(self._plan.every_s, max(0.0, over - loop.time())))
+
+    async def _step_clocks(self, clocks: Clocks, over: float) -> None:
+        """Step one clock after another. Their own generator leaves a seed's faults as they are."""
+        now, rng = asyncio.get_running_loop().time, random.Random(f"clocks {self._plan.seed}")
+        while (began := now()) < over:
+            victim = await clocks.step(rng)
+            self._broken.append(Broken(STEP_CLOCK, victim, began, now()))
+            await asyncio.sleep(min(rng.uniform(0.0, self._plan.every_s), over - now()))
 
     async def _inject_fault(self, scene: Scene, names: Sequence[str]) -> None:
         """Inject one fault; choose another if its targets are claimed."""
