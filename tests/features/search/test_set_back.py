@@ -107,11 +107,25 @@ async def test_rows_that_were_passed_over_are_checked_only_with_a_reason(db, cha
     assert stored(db, key_values.WORDS_CHECKED)
 
 
-async def test_rows_from_the_future_are_read_again_only_after_a_change(db):
+async def test_a_right_clock_needs_checksums_only_at_the_start(db):
     async with opened(db) as store:
+        await add(store, *"abc")
+        db.run("UPDATE user SET changed_at = 1")
         await catch_up(store)
+        sources = search_of(store).indexer._word_repair._future_rows
+        for source in sources:
+            source._select = mock.Mock(return_value=[])
+        await catch_up(store)
+        assert not any(source._select.called for source in sources)
+
+
+async def test_rows_from_the_future_are_read_again_only_after_a_change(db):
+    clock = Clock()
+    async with opened(db, clock=clock) as store:
+        await catch_up(store)
+        clock.lead_ms = YEAR_MS
         await add(store, *"abcde")
-        db.run(f"UPDATE user SET changed_at = {wall_ms() + YEAR_MS}")
+        clock.lead_ms = 0
         await catch_up(store)
         assert indexed_names(db) == "abcde"
         with mock.patch.object(word_index.WordIndexer, "check") as check:

@@ -1,7 +1,8 @@
 """Indexes the words that indexing in the order of change times misses after a clock ran fast.
 
 Rows that are dated in the future lie beyond every position, and can still change. A checksum of
-their ids and times shows which of them must be read again.
+their ids and times shows which of them must be read again. It is read at the start, and then only
+while there are such rows or the clock is behind its highest reading.
 
 All rows are checked once, newest first, if a stored position was in the future: an indexer may have
 passed over any of them. Earlier releases leave no trace of that, so their data is checked too.
@@ -19,6 +20,7 @@ from zmqchat.features.search.index_writer import IndexWriter
 from zmqchat.features.search.word_index import WordIndexer
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.db import key_values
+from zmqchat.store.db.clock import limit_ms
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -39,7 +41,7 @@ class WordRepair:
         self._future_rows = [_FutureRows(indexer) for indexer in indexers]
         self._unchecked: dict[WordIndexer, range] | None = None  # None before the first step
 
-    def step(self, now_ms: int) -> bool:
+    def step(self, now_ms: int, highest_ms: int) -> bool:
         """Check some rows; return whether there may be more.
 
         Call this before the indexers' first step, which replaces their stored positions.
@@ -53,7 +55,7 @@ class WordRepair:
             if not rest:
                 self._set_checked(is_checked=True)
             self._unchecked = rest
-        has_more = [rows.step(reader, now_ms) for rows in self._future_rows]
+        has_more = [rows.step(reader, now_ms, highest_ms) for rows in self._future_rows]
         return any(has_more) or bool(self._unchecked)
 
     def _begin_full_check(self, now_ms: int) -> bool:
@@ -85,16 +87,20 @@ class _FutureRows:
         self._select = PreparedQuery[[int]](lambda now_ms: _select_checksums(changed_at, now_ms))
         self._checksums: set[tuple[Any, ...]] = set()
         self._compared_at = float("-inf")
+        self._is_needed = True
         self._changed: list[range] = []  # ids, in ascending order
 
-    def step(self, reader: Database, now_ms: int) -> bool:
-        if not self._changed and time.monotonic() - self._compared_at >= CHECKSUM_INTERVAL_S:
+    def step(self, reader: Database, now_ms: int, highest_ms: int) -> bool:
+        self._is_needed |= highest_ms > limit_ms(now_ms)
+        is_due = self._is_needed and time.monotonic() - self._compared_at >= CHECKSUM_INTERVAL_S
+        if is_due and not self._changed:
             checksums = set(self._select(reader, now_ms))
             self._changed = [
                 range(block << _BLOCK_BITS, block + 1 << _BLOCK_BITS)
                 for block, *_ in sorted(checksums - self._checksums)
             ]
             self._checksums, self._compared_at = checksums, time.monotonic()
+            self._is_needed = bool(checksums)
         if self._changed:
             rest = self._indexer.check(self._changed[-1])
             self._changed[-1:] = [rest] if rest else []

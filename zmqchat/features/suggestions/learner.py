@@ -25,7 +25,7 @@ from zmqchat.features.suggestions.reply_text import MAX_COMPARED_CHARS, ReplyMat
 from zmqchat.features.suggestions.suggester import Suggester
 from zmqchat.store.cases import imported
 from zmqchat.store.db import key_values
-from zmqchat.store.db.clock import TOLERANCE_MS
+from zmqchat.store.db.clock import present_id
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
@@ -87,10 +87,10 @@ class Learner:
             return
         if await self._has_stored_more(BUSY_MESSAGES_PER_S, 1000):
             return
-        settled_id, present_id = lowest_id(now_ms - LOOK_BACK_MS), _present_id(now_ms)
+        settled_id, until_id = lowest_id(now_ms - LOOK_BACK_MS), present_id(now_ms)
         with contextlib.suppress(ModelUnavailable):
-            after_id = self._newest_id if settled_id < self._newest_id <= present_id else settled_id
-            self._newest_id = await self._learn(after_id, present_id)
+            after_id = self._newest_id if settled_id < self._newest_id <= until_id else settled_id
+            self._newest_id = await self._learn(after_id, until_id)
             pass_id, position = await self._store.read(_read_position, self._texts_hash, now_ms)
             if (reached := await self._learn(position, settled_id)) != position:
                 await self._store.write(_save_position, pass_id, reached)
@@ -171,13 +171,8 @@ def _select_messages(after_id: int, until_id: int) -> Any:
     )
 
 
-def _present_id(now_ms: int) -> int:
-    """Return the id above which all are from the future."""
-    return lowest_id(now_ms + TOLERANCE_MS)
-
-
 def _nth_newest_id(database: Database, offset: int, now_ms: int) -> int:
-    rows = _select_nth_newest(database, offset, _present_id(now_ms))
+    rows = _select_nth_newest(database, offset, present_id(now_ms))
     return next((message_id for (message_id,) in rows), 0)
 
 
@@ -191,7 +186,7 @@ def _read_position(database: Database, texts_hash: str, now_ms: int) -> tuple[st
     """Return what identifies the current pass, and the last id that it has read."""
     pass_id = f"{texts_hash}{imported.last_import_ms(database) or ''}"
     stored_id, _, position = (key_values.get(database, POSITION) or "").partition(" ")
-    if stored_id == pass_id and int(position) <= _present_id(now_ms - LOOK_BACK_MS):
+    if stored_id == pass_id and int(position) <= present_id(now_ms - LOOK_BACK_MS):
         return pass_id, int(position)
     return pass_id, _nth_newest_id(database, HISTORY_MESSAGES, now_ms)
 

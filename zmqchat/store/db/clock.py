@@ -11,6 +11,8 @@ import time
 from collections.abc import Callable
 
 from zmqchat.store.db.dialects.base import Clock
+from zmqchat.store.db.ids import lowest_id
+from zmqchat.store.db.records import LOOK_BACK_MS
 
 log = logging.getLogger(__name__)
 
@@ -22,6 +24,21 @@ MAX_UNDERESTIMATE_MS = 250  # limits how far a slow query can lower the estimate
 def wall_ms() -> int:
     """Return this machine's time, for what an outside party checks against its own clock."""
     return time.time_ns() // 1_000_000
+
+
+def limit_ms(now_ms: int, lead_ms: int = 0) -> int:
+    """Return the latest right time of what may lead the clock by ``lead_ms``."""
+    return now_ms + lead_ms + TOLERANCE_MS
+
+
+def present_id(now_ms: int) -> int:
+    """Return the message id from which all are from the future."""
+    return lowest_id(limit_ms(now_ms))
+
+
+def is_lost(since_ms: int, now_ms: int) -> bool:
+    """Whether a client's position is from the future, and so does not tell what it has missed."""
+    return since_ms > now_ms + LOOK_BACK_MS
 
 
 def _monotonic_ms() -> int:

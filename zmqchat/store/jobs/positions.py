@@ -22,7 +22,7 @@ from zmqchat.store.cases import case_entries, wait_marks
 from zmqchat.store.database import Store
 from zmqchat.store.db import believed_date, key_values, nodes
 from zmqchat.store.db.bulk import BATCH_ROWS, paced
-from zmqchat.store.db.clock import TOLERANCE_MS
+from zmqchat.store.db.clock import TOLERANCE_MS, limit_ms
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import ColumnPosition, KeyPosition, LinkedPositions, Position
@@ -36,6 +36,7 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.models.desk import WaitMarkTable
 from zmqchat.store.notifications import looking
+from zmqchat.store.outbound import mail_limit
 from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)
@@ -45,11 +46,6 @@ TRUST_AFTER_S = 900.0  # NTP has corrected a wrong boot by then
 DAY_MS = 86_400_000
 # 1 January 2026. An earlier date is itself wrong, as after a boot with an empty battery.
 EARLIEST_MS = 1_767_225_600_000
-
-
-def limit_ms(now_ms: int, lead_ms: int = 0) -> int:
-    """Return the latest right time of a position that may lead the clock by ``lead_ms``."""
-    return now_ms + lead_ms + TOLERANCE_MS
 
 
 def pull_back(transactions: Transactions, position: Position) -> int:
@@ -151,6 +147,7 @@ def _replace_stop_time(value: str, time_ms: int) -> str:
 
 CORE: Sequence[Position] = (
     KeyPosition("unlisted_", is_prefix=True, time_of=_read_stop_time, replace=_replace_stop_time),
+    KeyPosition(mail_limit.KEY_PREFIX, is_prefix=True),
     LinkedPositions("waits", _pull_back_waits, needs_trust=True),
     LinkedPositions("recent cases", _pull_back_recent_cases, needs_trust=True),
     ColumnPosition(DeliveryStateTable.at),

@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from zmqchat.config.sections.mailboxes import CHANNEL_PREFIX
 from zmqchat.store.db.bulk import RowChange, paced
+from zmqchat.store.db.clock import limit_ms
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import LinkedPositions
-from zmqchat.store.jobs.positions import limit_ms
 from zmqchat.store.models import EventTable, fetch_rows
 from zmqchat.store.outbound.event_queue import (
     CHAT_MAIL_RECEIVER,

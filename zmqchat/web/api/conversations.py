@@ -17,9 +17,10 @@ from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
+from zmqchat.store.db.clock import is_lost
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.read_order import Urgency
-from zmqchat.store.db.records import LOOK_BACK_MS, ConversationHead
+from zmqchat.store.db.records import ConversationHead
 from zmqchat.store.messages import changes, conversation_lists, conversations, list_filters
 from zmqchat.store.messages.excerpts import MAX_EXCERPT_CHARS, shorten_messages
 from zmqchat.store.queue import listing
@@ -149,8 +150,8 @@ class ConversationsHandler(ApiHandler):
         the conversations named by `only`, which can be repeated 50 times.
 
         `filter` narrows any list, and can be repeated 90 times: `assignee:NAME` and `team:ID`
-        (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`
-        and `status:done`. A leading `-` negates it.
+        (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`,
+        `status:done` and `status:blocked`. A leading `-` negates it.
 
         `reserved=exclude` leaves out the conversations of the caller's colleagues who are available
         or have only just left, and names them in `excludedAssignees`.
@@ -397,8 +398,7 @@ class PollHandler(ApiHandler):
         body = self.parse_body(PollRequest)
         is_same_database = body.database_epoch == services.database_epoch
         now_ms = services.clock.now_ms()  # before reading, so that the next poll misses no edit
-        is_from_future = body.since > now_ms + LOOK_BACK_MS  # the clock was set back
-        after = body.after if is_same_database and not is_from_future else None
+        after = body.after if is_same_database and not is_lost(body.since, now_ms) else None
         found = await services.store.read(changes.read, name, after, body.since)
         if not found.up_to and await services.store.is_erased(name):
             raise Refused(ErrorCode.ERASED)

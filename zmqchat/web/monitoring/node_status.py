@@ -26,7 +26,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
-from zmqchat.store.db.clock import TOLERANCE_MS, StoreClock
+from zmqchat.store.db.clock import StoreClock, limit_ms
 from zmqchat.store.db.health import ServiceId, ServiceKind
 from zmqchat.store.jobs import positions
 from zmqchat.tasks import align_to_grid
@@ -275,9 +275,9 @@ class NodeMonitor:
             async with asyncio.timeout(DATABASE_TIMEOUT_S):
                 stored_ms = await self._store.read(positions.read_newest_change)
         stamp_ms, now_ms = self._store.stamp_ms, self._clock.now_ms()
-        if stored_ms > now_ms + positions.DAY_MS + TOLERANCE_MS:
+        if stored_ms > limit_ms(now_ms, positions.CHANGE_TIMES.lead_ms):
             return max(stored_ms, stamp_ms) - now_ms
-        return stamp_ms - now_ms if stamp_ms > now_ms + TOLERANCE_MS else 0
+        return stamp_ms - now_ms if stamp_ms > limit_ms(now_ms) else 0
 
     def _take_sample(self) -> _Sample:
         counts = self._store.counts
