@@ -63,6 +63,7 @@ from zmqchat.settings import editing, parsing
 from zmqchat.store.accounts import api_tokens, devices, factors, passwords, pictures
 from zmqchat.store.cases import case_rules
 from zmqchat.store.messages import edits, list_filters
+from zmqchat.store.outbound import mail_limit
 from zmqchat.web.api import conversations, desk, messages
 from zmqchat.web.api import devices as devices_api
 from zmqchat.web.api import pictures as pictures_api
@@ -180,8 +181,10 @@ SECTIONS = {
             f"{_days(sent_mails.BOUNCE_WINDOW_MS)}; an older one is not marked as failed"
         ),
         "file in a reply": _size(replies_by_mail.MAX_FILE_BYTES),
-        "replies to one address": f"{replies_by_mail.MAX_PER_HOUR} per hour, and"
-        f" {replies_by_mail.MAX_AUTOMATIC_PER_DAY} automatic ones per day; further ones fail",
+        "replies to one address": f"{mail_limit.MAX_PER_HOUR} per hour, and"
+        f" {mail_limit.MAX_AUTOMATIC_PER_DAY} automatic ones per day; further ones fail",
+        "automatic e-mails from the chat": f"{mail_limit.MAX_AUTOMATIC_PER_DAY} per day to an"
+        " unverified address; further ones are [withheld](outgoing-mail.md#unread-chat-answers)",
     },
     "Messengers": {
         "accounts": f"{messengers.MAX_MESSENGERS}",

@@ -6,6 +6,7 @@ from zmqchat.features.email.answers import channel
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.records import Draft
+from zmqchat.store.outbound import mail_limit
 
 FORWARD = """See below.
 
@@ -28,7 +29,7 @@ async def test_a_forward_belongs_to_its_sender(tmp_path, mail_servers):
 
 async def test_a_reminder_counts_as_automatic_mail(tmp_path, mail_servers, monkeypatch):
     monkeypatch.setattr(channel, "GATHER_MS", 1)
-    monkeypatch.setattr(channel, "MAX_AUTOMATIC_PER_DAY", 1)
+    monkeypatch.setattr(mail_limit, "MAX_AUTOMATIC_PER_DAY", 1)
     async with open_shop(tmp_path, mail_servers) as shop:
         await shop.question()
         reminder = Draft(

@@ -21,7 +21,7 @@ from zmqchat.protocol.cases import (
     VisitorReason,
 )
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryReport, DeliveryState
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryReport, DeliveryState, FailureReason
 from zmqchat.store.cases import case_history, cases, references, topics
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_events import (
@@ -39,6 +39,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_row, update_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
+from zmqchat.store.messages import authors
 from zmqchat.store.messages.delivery_rules import ARRIVED, Progress, advance, next_attempt
 from zmqchat.store.models import (
     CaseEntryTable,
@@ -96,7 +97,7 @@ def apply(
         if (row := topics.find_conversation(database, conversation)) is None:
             break
         is_failure = result.state in case_history.LOST_STATES
-        event = _failure_event(transactions, row, result.seq) if is_failure else None
+        event = _failure_event(transactions, row, result) if is_failure else None
         ends_doubt = result.state in ARRIVED and _list_unknown(database, conversation, [result.seq])
         state = _store(transactions, now_ms, row, channel, result)
         has_changed |= state is not None
@@ -182,10 +183,10 @@ def _store(
 
 
 def _failure_event(
-    transactions: Transactions, row: ConversationTable, seq: int
+    transactions: Transactions, row: ConversationTable, result: DeliveryResult
 ) -> AnswerFailed | None:
     """Return the event for an answer that still stands, unless its failure needs no attention."""
-    database, message = transactions.database, MessageTable
+    database, message, seq = transactions.database, MessageTable, result.seq
     if seq <= row.customer_read_seq:
         return None
     answer = case_history.find_any_answer(database, row, message.seq == seq)
@@ -193,6 +194,9 @@ def _failure_event(
         return None
     if transactions.events.is_channel_answer(row.customer, seq):  # no later reply links to it
         return AnswerFailed(answer, None)
+    is_withheld = result.reason == FailureReason.TOO_MANY
+    if is_withheld and not authors.has_person_answered(database, row.customer):
+        return None  # probably junk; as for a visitor without an address, the chat has the answer
     return AnswerFailed(answer, case_history.find_answer(database, row, message.seq > seq))
 
 

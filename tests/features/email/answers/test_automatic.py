@@ -19,6 +19,7 @@ from zmqchat.store.channels import allowance
 from zmqchat.store.models import MessageTable, fetch_rows
 from zmqchat.store.models.channels import ReplyRouteTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
+from zmqchat.store.outbound import mail_limit
 
 DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 ANN, BOB = "ann@home.example", "bob@home.example"
@@ -234,7 +235,7 @@ async def test_the_threads_of_a_contact_share_its_limit(tmp_path, mail_servers, 
         overview = await shop.poll(path, lambda one: one["states"][0]["state"] != "queued")
         return overview["states"][0]["state"]
 
-    monkeypatch.setattr(channel, "MAX_AUTOMATIC_PER_DAY", 1)
+    monkeypatch.setattr(mail_limit, "MAX_AUTOMATIC_PER_DAY", 1)
     async with closed_shop(tmp_path, mail_servers, away_reply=False) as shop:
         names = [await write(shop, subject=subject) for subject in "ABC"]
         assert sorted(await asyncio.gather(*map(answer, names))) == ["failed", "failed", "sent"]

@@ -13,6 +13,7 @@ from zmqchat.features.email.answers.origin import MailboxOrigin
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.messages import customer_profile
 from zmqchat.store.messages.delivery_states import DeliveryResult, record
+from zmqchat.store.outbound import mail_limit
 
 INDEX = base64.b64encode(bytes([1, 220, *range(20)])).decode()
 
@@ -127,8 +128,8 @@ async def test_an_answer_outlasts_an_outage(tmp_path, mail_servers):
 
 
 async def test_limits_end_a_loop(tmp_path, mail_servers, monkeypatch):
-    monkeypatch.setattr(channel, "MAX_AUTOMATIC_PER_DAY", 1)
-    monkeypatch.setattr(channel, "MAX_PER_HOUR", 2)
+    monkeypatch.setattr(mail_limit, "MAX_AUTOMATIC_PER_DAY", 1)
+    monkeypatch.setattr(mail_limit, "MAX_PER_HOUR", 2)
     async with open_shop(tmp_path, mail_servers) as shop:
         states = ["sent", "failed too_many"] * 2
         first = await shop.question()

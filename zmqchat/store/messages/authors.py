@@ -1,0 +1,28 @@
+"""Distinguishes the team's people from bots and automatic messages."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from peewee import JOIN, fn
+
+from zmqchat.protocol.client_events import Role
+from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
+from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.models import ConversationTable, MessageTable, UserTable
+
+
+def has_person_answered(
+    database: Database, customer: str, among_seqs: Collection[int] | None = None
+) -> bool:
+    """Whether an agent, not a bot, has written to a customer, whether or not it has arrived."""
+    message, is_bot = MessageTable, UserTable.is_bot | (UserTable.role == Role.BOT)
+    query = message.select(message.id).join(ConversationTable)
+    query = query.join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == message.author).where(
+        ConversationTable.customer == customer,
+        message.author.not_in([customer, SYSTEM_AUTHOR[0]]),
+        fn.COALESCE(is_bot, 0) == 0,
+    )
+    if among_seqs is not None:
+        query = query.where(message.seq.in_(list(among_seqs)))
+    return bool(query.exists(database))
