@@ -398,15 +398,18 @@ class RatingsHandler(_ReportHandler):
             **_FILTERS,
             "offset": bounded_int(MAX_NUMBER, minimum=0),
             "limit": bounded_int(MAX_RATINGS),
+            "counting": Counting,
         },
         response=ratings.RatingPage,
         scope=Scope.READ,
     )
     async def get(self) -> None:
-        """The filters are those of `/api/numbers`. `offset` skips that many ratings."""
+        """The filters are those of `/api/numbers`. `offset` skips that many ratings.
+
+        `counting=team` leaves out [junk](../reference/statistics.md#junk), as the page does.
+        """
         offset = self.int_argument("offset") or 0
         limit = self.limit_argument(MAX_RATINGS)
-        rating_page = await self._read_report(
-            ratings.read, self._parse_days(), self._parse_scope(), offset, limit
-        )
-        await self.respond_large(rating_page)
+        days, scope, counting = self._parse_days(), self._parse_scope(), self._parse_counting()
+        page = await self._read_report(ratings.read, days, scope, offset, limit, counting)
+        await self.respond_large(page)

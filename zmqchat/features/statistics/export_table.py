@@ -71,6 +71,9 @@ class ExportTable:
         yield list(headings.values() if self._is_translated else headings)
         for record in self._records(figures):
             yield [record.get(column) for column in headings]
+        if count := figures.overview.omitted_junk:
+            cells = [self._t("trend.junk", count=count)] if self._is_translated else ["junk", count]
+            yield [*cells, *[None] * (len(headings) - len(cells))]
 
     def _headings(self, *, has_hours: bool) -> dict[str, str]:
         t = self._t

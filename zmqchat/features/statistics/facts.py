@@ -221,7 +221,7 @@ def _read_stored(
     edges = [*days.boundaries[:-1:_DAYS_PER_QUERY], days.boundaries[-1]]
     for fact_kind, (source, row_id, since, condition) in past.items():
         if fact_kind in kinds:
-            query = _select(source, period.scope, by, row_id, since).where(condition)
+            query = _select(source, period, by, row_id, since).where(condition)
             if began_before is not None:
                 query = query.where(_may_begin_before(since, began_before))
             read_between = _prepare_range(query, source.timestamp)
@@ -231,7 +231,7 @@ def _read_stored(
     if FactKind.WAITING in kinds and edges[0] <= period.now_ms < edges[-1]:
         since = sources.question_time() if with_untimed else sources.asked_at()
         for source in (sources.queued_cases(period.now_ms), sources.snoozed_cases(period.now_ms)):
-            query = _select(source, period.scope, by, ConversationTable.id, since)
+            query = _select(source, period, by, ConversationTable.id, since)
             facts = _to_facts(FactKind.WAITING, fetch_rows(database, query))
             yield from (fact for fact in facts if fact.since is not None)
 
@@ -255,9 +255,10 @@ def _to_facts(kind: FactKind, rows: Iterable[tuple[Any, ...]]) -> Iterable[Fact]
 
 
 def _select(
-    source: ReportSource, scope: ReportScope, by: Grouping | None, row_id: Any, since: Any
+    source: ReportSource, period: Period, by: Grouping | None, row_id: Any, since: Any
 ) -> Any:
-    query = source.select(scope)
+    scope = period.scope
+    query = (source.without_junk() if period.counting == "team" else source).select(scope)
     if by == "label":
         query = query.join(TopicLabelTable, JOIN.LEFT_OUTER, TopicLabelTable.topic == source.topic)
     agent = source.agent if scope.per_agent else SQL("NULL")

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import msgspec
 
 from zmqchat.features.labels import queries as labels
-from zmqchat.features.statistics import facts
+from zmqchat.features.statistics import facts, omitted
 from zmqchat.features.statistics.facts import Fact, FactKind, Grouping, Period
 from zmqchat.features.statistics.sources import DAY_MS
 from zmqchat.store.accounts import accounts
@@ -57,6 +57,7 @@ class Overview(msgspec.Struct, rename="camel"):
     per_agent: bool  # false if per-agent statistics are disabled
     has_sites: bool  # whether any of the waits or ratings belongs to a site
     is_cut_off: bool  # whether `lag` left out the end of the period
+    omitted_junk: int  # the conversations that `counting=team` left out as junk
 
 
 class _MeasuredFact(NamedTuple):
@@ -221,6 +222,7 @@ def read(
         per_agent=period.scope.per_agent,
         has_sites=has_sites,
         is_cut_off=period.lag_days > 0 and period.cutoff_ms() < period.days.boundaries[-1],
+        omitted_junk=omitted.count_junk(database, period),
     )
 
 

@@ -6,6 +6,7 @@ import msgspec
 from peewee import JOIN, SQL, fn
 
 from zmqchat.features.statistics import sources
+from zmqchat.features.statistics.facts import Counting
 from zmqchat.features.statistics.sources import DayRange, ReportScope
 from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import iso_time
@@ -25,19 +26,29 @@ class ListedRating(msgspec.Struct, rename="camel"):
     agent_name: str | None  # null if unassigned, or if per-agent statistics are disabled
 
 
-class RatingPage(msgspec.Struct):
+class RatingPage(msgspec.Struct, rename="camel"):
     """A page of ratings, with the totals of all pages."""
 
     good: int
     bad: int
     ratings: list[ListedRating]
+    omitted_junk: int  # the ratings that `counting=team` left out as junk
 
 
 def read(
-    database: Database, days: DayRange, scope: ReportScope, offset: int, limit: int
+    database: Database,
+    days: DayRange,
+    scope: ReportScope,
+    offset: int,
+    limit: int,
+    counting: Counting,
 ) -> RatingPage:
     """List the bad ratings and then the good ones, each newest first."""
-    entry, query = CaseEntryTable, sources.ratings().select(scope, days)
+    entry, source, omitted = CaseEntryTable, sources.ratings(), 0
+    if counting == "team":
+        omitted = source.select(scope, days).where(source.is_junk).count(database)
+        source = source.without_junk()
+    query = source.select(scope, days)
     by_kind = query.select(entry.kind, fn.COUNT(entry.id)).group_by(entry.kind)
     counts = dict(fetch_rows(database, by_kind))
     agent = fn.COALESCE(UserTable.display_name, entry.assignee) if scope.per_agent else SQL("NULL")
@@ -52,4 +63,4 @@ def read(
     rows = [
         ListedRating(iso_time(created_ms), *row) for created_ms, *row in fetch_rows(database, page)
     ]
-    return RatingPage(counts.get(Rating.GOOD, 0), counts.get(Rating.BAD, 0), rows)
+    return RatingPage(counts.get(Rating.GOOD, 0), counts.get(Rating.BAD, 0), rows, omitted)

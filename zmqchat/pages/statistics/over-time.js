@@ -29,7 +29,7 @@ import { fillTile } from "./tiles.js";
 const TYPING_PAUSE_MS = 400; // a date field changes with every key
 
 const [totals, charts] = ["totals", "charts"].map((id) => byId(id, HTMLElement));
-const compared = byId("compared", HTMLElement);
+const [compared, junk] = ["compared", "junk"].map((id) => byId(id, HTMLElement));
 
 /**
  * @param {import("../client/protocol.js").Account} account
@@ -71,6 +71,7 @@ function show([current, previous]) {
   charts.hidden = false;
   setText(compared, t("change.compared", { period: formatPeriod(previous.filters) }));
   if (previous.isCutOff) compared.append(" · ", t("change.same_time"));
+  setText(junk, current.omittedJunk ? t("trend.junk", { count: current.omittedJunk }) : "");
   // The file follows the page's language.
   Object.assign(byId("save", HTMLElement), { title: t("trend.export"), href: csvUrl(currentFilters()) });
   showChart(current, previous);
@@ -81,6 +82,7 @@ function show([current, previous]) {
 function clear() {
   totals.replaceChildren();
   compared.replaceChildren();
+  junk.replaceChildren();
   charts.hidden = byId("groups", HTMLElement).hidden = true;
 }
 

@@ -3,7 +3,7 @@
  * "What customers said", so its element ids and i18n keys start with `said`.
  *
  * @typedef {import("./requests.js").Filters} Filters
- * @typedef {{filters: Filters, good: number, bad: number, ratings: ListedRating[]}} RatingPage
+ * @typedef {{filters: Filters, good: number, bad: number, omittedJunk: number, ratings: ListedRating[]}} RatingPage
  * @typedef {ApiSchemas["ListedRating"] & {rating: "good" | "bad"}} ListedRating
  */
 
@@ -67,7 +67,7 @@ export class RatingList {
    * @returns {Promise<RatingPage>}
    */
   async #load(filters, signal) {
-    const query = { ...filters, offset: this.#offset, limit: PAGE_SIZE };
+    const query = { ...filters, offset: this.#offset, limit: PAGE_SIZE, counting: "team" };
     return { filters, ...(await fetchData("/api/ratings", query, signal)) };
   }
 
@@ -77,14 +77,15 @@ export class RatingList {
   }
 
   /** @param {RatingPage} page */
-  #show({ filters, good, bad, ratings }) {
+  #show({ filters, good, bad, omittedJunk, ratings }) {
     const visible = ratings.filter(({ rating }) => !this.#showsOnlyBad || rating === "bad");
     const [first, last] = [this.#offset + 1, this.#offset + visible.length];
     const count = this.#showsOnlyBad ? bad : good + bad;
     const range =
       visible.length > 0 ? t("feedback.range", { first, last, count }) : t("feedback.empty");
     this.#rows.show(visible);
-    setText(byId("said-period", HTMLElement), formatPeriod(filters));
+    const junk = omittedJunk ? ` · ${t("trend.junk", { count: omittedJunk })}` : "";
+    setText(byId("said-period", HTMLElement), formatPeriod(filters) + junk);
     setText(byId("said-range", HTMLElement), range);
     setText(badButton, t("feedback.bad", { count: bad }));
     setText(allButton, t("feedback.all", { count: good + bad }));
