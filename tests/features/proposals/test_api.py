@@ -14,8 +14,11 @@ from tests.support.model import model_ready
 from tests.web.teams import call, configure, request, two_teams
 from zmqchat.config import Retention
 from zmqchat.features.proposals import messages, unanswered
+from zmqchat.protocol.cases import ClosingReason
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Block, Close, Reopen, Unblock
 from zmqchat.store.messages import edits
 from zmqchat.store.models import ConversationTable
 
@@ -71,6 +74,24 @@ async def test_lists_follow_the_messages(tmp_path, db):
         await shop.admin.change("retention/-", {"conversations_days": 30})
         await run_retention(shop.store, Retention(conversations_days=30))
         assert await counts(shop) == [[], []]
+
+
+async def test_junk_is_left_out_until_it_is_taken_back(tmp_path, db):
+    tom = ("tom", "Tom")
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await converse(shop.store, range(8))
+        await shop.store.write(cases.act, "c0", Block(tom))
+        await shop.store.write(cases.act, "c1", Close(tom, reason=ClosingReason.SPAM))
+        assert await counts(shop) == [[6], [6]]
+        await shop.store.write(cases.act, "c0", Unblock(tom))
+        await shop.store.write(cases.act, "c1", Reopen(tom))
+        assert await counts(shop) == [[8], [8]]
+
+        (question,) = await shop.call(QUESTIONS)
+        await shop.call(QUESTIONS, dismiss=question["id"])
+        ((asker,),) = db.run(f"SELECT author FROM message WHERE id = {int(question['id'], 16)}")
+        await shop.store.write(cases.act, asker, Block(tom))
+        assert await counts(shop) == [[7], []]
 
 
 async def test_erasure_during_the_computation(tmp_path, db, monkeypatch):

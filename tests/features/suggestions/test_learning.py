@@ -17,6 +17,9 @@ from zmqchat.features.replies.library import Library
 from zmqchat.features.suggestions import examples, learner, questions
 from zmqchat.features.suggestions.learner import Learner
 from zmqchat.features.suggestions.suggester import Suggester
+from zmqchat.features.suggestions.vectors import index
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Block, Unblock
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import edits
 
@@ -33,6 +36,24 @@ async def test_the_latest_feedback_counts(tmp_path, with_model):
         ann = await shop.receive("Where is my parcel?", "It is a blue lamp")
         await shop.call(f"conversations/{ann}/suggestions", act="used", name="tracking", seq=2)
         assert [one["seq"] for one in await shop.examples("tracking")] == [1]
+
+
+async def test_junk_neither_teaches_nor_displaces_real_examples(
+    tmp_path, with_model, db, monkeypatch
+):
+    monkeypatch.setattr(index, "NEWEST", 1)
+    monkeypatch.setattr(index, "NEAREST", 1)
+    tom = ("tom", "Tom")
+    async with open_shop(tmp_path, database=db.url, suggestions=with_model) as shop:
+        first, second = [await shop.teach(ODD, "hours") for _ in range(2)]
+        await shop.store.write(cases.act, second, Block(tom))
+        assert [one["user"] for one in await shop.examples("hours")] == [first]
+        assert await shop.ask(ODD) == ["hours"]
+        await shop.store.write(cases.act, first, Block(tom))
+        assert await shop.ask(ODD) == []
+        await shop.store.write(cases.act, second, Unblock(tom))
+        await shop.component(Suggester).refresh()
+        assert await shop.ask(ODD) == ["hours"]
 
 
 async def test_imported_answers_are_learned(tmp_path, with_model, monkeypatch):

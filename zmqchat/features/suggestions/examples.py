@@ -1,4 +1,7 @@
-"""Stores and reads examples. Every change gives a row the next revision."""
+"""Stores and reads examples. Every change gives a row the next revision.
+
+Examples from junk are stored like others, and left out when they are used, so that they return.
+"""
 
 from __future__ import annotations
 
@@ -13,9 +16,10 @@ from zmqchat.features.replies import queries as replies
 from zmqchat.features.suggestions.model.files import MODEL_ID
 from zmqchat.features.suggestions.question_text import essence
 from zmqchat.features.suggestions.questions import NO_REPLY, AskedQuestion
-from zmqchat.store.cases import cases
+from zmqchat.store.cases import cases, junk
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_see, visible
@@ -96,13 +100,9 @@ def _next_revision(database: Database) -> int:
 
 
 def list_for_reply(database: Database, reply: str, viewer: Viewer) -> LearnedExamples:
-    query = _select_visible(reply, viewer)
-    newest = (
-        query.select_extend(ConversationTable.customer, MessageTable.seq, MessageTable.msg)
-        .join_from(_TABLE, MessageTable)
-        .order_by(_TABLE.revision.desc())
-    )
-    rows = fetch_rows(database, newest.limit(MAX_LISTED))
+    query = _select_visible(reply, viewer).join_from(_TABLE, MessageTable).where(~_is_junk())
+    listed = query.select_extend(ConversationTable.customer, MessageTable.seq, MessageTable.msg)
+    rows = fetch_rows(database, listed.order_by(_TABLE.revision.desc()).limit(MAX_LISTED))
     found = [LearnedExample(number, user, seq, essence(text)) for number, user, seq, text in rows]
     return LearnedExamples(query.count(database), found)
 
@@ -113,7 +113,7 @@ def _select_visible(reply: str, viewer: Viewer) -> Any:
 
 
 def confirm(database: Database, revisions: list[int], viewer: Viewer) -> set[int]:
-    """Return those examples that still exist, and that the viewer may see now."""
+    """Return those examples that still exist, are not junk, and that the viewer may see now."""
     rows = _select_current(database, revisions)
     return {revision for revision, team, assignee in rows if may_see(viewer, team, assignee)}
 
@@ -122,7 +122,38 @@ def confirm(database: Database, revisions: list[int], viewer: Viewer) -> set[int
 def _select_current(revisions: list[int]) -> Any:
     query = _TABLE.select(_TABLE.revision, ConversationTable.team, ConversationTable.assignee)
     query = query.join(ConversationTable).join_from(_TABLE, MessageTable)
-    return query.where(_TABLE.revision.in_(revisions), _TABLE.version == MessageTable.version)
+    is_current = _TABLE.version == MessageTable.version
+    return query.where(_TABLE.revision.in_(revisions), is_current, ~_is_junk())
+
+
+def find_junk(database: Database, revisions: Collection[int]) -> set[int]:
+    """Return those of these examples that are junk now."""
+    return {one for batch in batched(revisions) for (one,) in _select_junk(database, list(batch))}
+
+
+def find_junk_beside(database: Database, revisions: Collection[int]) -> set[int]:
+    """If some of these examples are junk, return all junk of their replies."""
+    if not (found := find_junk(database, revisions)):
+        return found
+    own = _TABLE.select(_TABLE.reply).where(_TABLE.revision.in_(list(found))).distinct()
+    keys = [key for (key,) in fetch_rows(database, own)]
+    return {
+        one for (one,) in fetch_rows(database, _select_all_junk().where(_TABLE.reply.in_(keys)))
+    }
+
+
+@PreparedQuery
+def _select_junk(revisions: list[int]) -> Any:
+    return _select_all_junk().where(_TABLE.revision.in_(revisions))
+
+
+def _select_all_junk() -> Any:
+    query = _TABLE.select(_TABLE.revision).join(ConversationTable)
+    return query.join_from(_TABLE, MessageTable).where(_is_junk())
+
+
+def _is_junk() -> Any:
+    return junk.at_seq(MessageTable.seq)
 
 
 def read_state(database: Database) -> tuple[int, int]:

@@ -94,6 +94,7 @@ class Suggester:
         with contextlib.suppress(ModelUnavailable):
             ranker = await self.ranker()
             await ranker.load_examples()
+            await ranker.recheck_junk()
             await ranker.load_replies(await self._library.read())
 
     async def ranker(self) -> VectorRanker:

@@ -64,6 +64,7 @@ class ExampleIndex:
         clauses: Sequence[Vectors],
         replies: Mapping[str, ReplyVectors],
         teams: frozenset[str] | None,
+        junk: frozenset[int],
     ) -> dict[str, Candidate]:
         """Return the likeliest replies by key, and the rejected questions under `NO_REPLY`.
 
@@ -74,6 +75,8 @@ class ExampleIndex:
         similarity = np.concatenate([_compare(page.vectors, asked) for page in pages])
         if teams is not None:
             owners[~np.isin(their_teams, self._number(["", *teams]))] = 0
+        if junk:
+            owners[np.isin(revisions, list(junk))] = 0
         numbers = dict(zip([NO_REPLY, *replies], self._number([NO_REPLY, *replies]), strict=True))
         nearest = np.zeros(len(self._numbers) + 1, np.float32)
         np.maximum.at(nearest, owners, similarity)

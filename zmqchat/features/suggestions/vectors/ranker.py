@@ -16,7 +16,7 @@ from zmqchat.features.suggestions.model.embedder import Embedder
 from zmqchat.features.suggestions.question_text import asking_clause, essence, passages
 from zmqchat.features.suggestions.questions import NO_REPLY, AskedQuestion
 from zmqchat.features.suggestions.reply_text import fixed_text
-from zmqchat.features.suggestions.vectors.index import ExampleIndex
+from zmqchat.features.suggestions.vectors.index import Candidate, ExampleIndex
 from zmqchat.features.suggestions.vectors.phrases import COURTESIES, SMALL_TALK
 from zmqchat.features.suggestions.vectors.scoring import (
     NO_FIT,
@@ -50,6 +50,7 @@ class VectorRanker:
         self._courtesies = phrases[len(SMALL_TALK) :]
         self._replies: dict[str, tuple[Reply, ReplyVectors]] = {}
         self._state = (0, 0)
+        self._junk = frozenset[int]()  # revisions that must not take the place of real examples
         self._loading = asyncio.Lock()
         self._preparing = asyncio.Lock()
 
@@ -69,6 +70,12 @@ class VectorRanker:
                     rows = await self._store.read(examples.read_page, start)
                     await self._embedder.run(self.index.put, start, current, rows)
             self._state = state
+
+    async def recheck_junk(self) -> None:
+        """Use those examples again that are no longer junk."""
+        if known := self._junk:
+            restored = known - await self._store.read(examples.find_junk, known)
+            self._junk -= restored
 
     async def load_replies(self, replies: Sequence[Reply]) -> None:
         for key in self._replies.keys() - {reply.key for reply in replies}:
@@ -102,10 +109,7 @@ class VectorRanker:
         if not asked:
             return []
         replies, run = await self._prepare(among), self._embedder.run
-        teams = viewer.visible_teams
-        found = await run(self.index.search, np.stack(asked), clauses, replies, teams)
-        revisions = [revision for one in found.values() for revision in one.revisions]
-        confirmed = await self._store.read(examples.confirm, revisions, viewer)
+        found, confirmed = await self._search(np.stack(asked), clauses, replies, viewer)
         rejected = found.pop(NO_REPLY).only(confirmed)
 
         def score(key: str) -> float:
@@ -125,6 +129,28 @@ class VectorRanker:
 
         scored = await run(lambda: [(one, score(one.key)) for one in among if one.key in found])
         return [(reply, value) for reply, value in scored if value > NEAR_MATCH]
+
+    async def _search(
+        self,
+        asked: Vectors,
+        clauses: Sequence[Vectors],
+        replies: dict[str, ReplyVectors],
+        viewer: Viewer,
+    ) -> tuple[dict[str, Candidate], set[int]]:
+        """Return the candidates and their confirmed examples. New junk repeats the search."""
+        teams, read = viewer.visible_teams, self._store.read
+        while True:
+            known = self._junk
+            found = await self._embedder.run(
+                self.index.search, asked, clauses, replies, teams, known
+            )
+            revisions = [revision for one in found.values() for revision in one.revisions]
+            confirmed = await read(examples.confirm, revisions, viewer)
+            refused = set(revisions) - confirmed
+            junk = await read(examples.find_junk_beside, refused) if refused else set()
+            if junk <= known:
+                return found, confirmed
+            self._junk |= junk
 
     async def _embed_question(
         self, texts: Sequence[str], *, background: bool
