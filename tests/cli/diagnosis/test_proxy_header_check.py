@@ -7,8 +7,11 @@ import msgspec
 import pytest
 from aiohttp import test_utils, web
 
+from tests.support.accounts import ask
 from tests.web.one_node import one_node
+from tests.web.world import world
 from zmqchat.cli.diagnosis.proxy_header_check import check_proxy_headers
+from zmqchat.config import Limits
 
 URL = "https://chat.example.com"
 
@@ -49,6 +52,17 @@ async def test_a_proxy_is_reported_until_it_is_corrected(tmp_path, caplog):
 
         headers["X-Forwarded-For"] = "127.0.0.1"  # the real address of this client
         assert await asyncio.to_thread(list, check_proxy_headers(url, node.services.config)) == []
+
+
+async def test_visitors_who_waited_behind_an_untrusted_proxy_are_reported(tmp_path):
+    async with world(tmp_path, {"limits": Limits(identities_per_address_per_min=3)}) as here:
+        config = here.node.services.config
+        assert await asyncio.to_thread(list, check_proxy_headers(here.url, config)) == []
+        for _ in range(4):
+            await ask(f"{here.url}/api/identity", body={"displayName": "Eva"}, Via="1.1 proxy")
+        (found,) = await asyncio.to_thread(list, check_proxy_headers(here.url, config))
+        assert "new visitors had to wait" in found.text
+        assert "trusted_proxies" in repr(found)
 
 
 @pytest.mark.cluster

@@ -66,7 +66,7 @@ async def test_names_are_stored_where_erasure_finds_them(tmp_path: Path) -> None
                 work(transactions, ann.user)
 
         await asyncio.to_thread(change, accounts.disable_user)
-        assert error_of(await ask(f"{here.url}/api/me", ann)) == (403, "disabled")
+        assert error_of(await ask(f"{here.url}/api/identity", ann, {})) == (403, "disabled")
         own = here.node.record
         ticket = Ticket(ann.user, "customer", "Ann", 4_000_000_000, "j", own.number, 1)
         token = here.tokens.make(Purpose.TICKET, ticket)

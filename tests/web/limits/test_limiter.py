@@ -16,6 +16,7 @@ from zmqchat.web.api.health import LiveHandler
 from zmqchat.web.limits.failed_sign_ins import ACCOUNT_THRESHOLD
 from zmqchat.web.limits.limiter import Limiter
 from zmqchat.web.limits.proxies import Proxies
+from zmqchat.web.limits.requests import BLOCK_CHECKS_PER_MIN, SHARED_LIMIT_REPORT_S
 
 HOME, OFFICE = request("192.0.2.1"), request("192.0.2.2")
 
@@ -46,6 +47,41 @@ def test_new_visitors_are_limited_per_address(limiter: Limiter, clock: list[floa
     assert limiter.rejection_counts["identities_per_address_per_min"] == 1
     clock[0] += 30
     limiter.requests.check_new_identity(HOME)
+
+
+@pytest.mark.parametrize(
+    ("peer", "headers", "is_reported"),
+    [
+        ("192.0.2.1", {"X_Forwarded_For": "192.0.2.3"}, True),
+        (PROXY, {"X_Forwarded_For": "192.0.2.3"}, False),
+        ("192.0.2.1", {}, False),
+    ],
+)
+def test_a_limit_that_an_untrusted_proxy_shares_is_reported(
+    limiter, clock, caplog, peer, headers, is_reported
+):
+    for _ in range(2):
+        limiter.requests.check_new_identity(request(peer, **headers))
+    assert limiter.requests.find_proxy_problems() == []
+    for _ in range(3):
+        with pytest.raises(Limited):
+            limiter.requests.check_new_identity(request(peer, **headers))
+    assert caplog.text.count("trusted_proxies") == is_reported
+    assert limiter.requests.find_proxy_problems() == ["shared_limit"] * is_reported
+    clock[0] += SHARED_LIMIT_REPORT_S
+    assert limiter.requests.find_proxy_problems() == []
+
+
+def test_checks_of_blocked_pages_leave_the_address_its_requests(limiter):
+    def check(user):
+        limiter.requests.check_request(HOME)
+        return limiter.requests.excuse_block_check(HOME, user)
+
+    for number in range(300):
+        assert all(check(f"v-{number}") for _ in range(10))
+    assert all(check("v-eager") for _ in range(BLOCK_CHECKS_PER_MIN))
+    with pytest.raises(Limited):
+        list(map(check, ["v-eager"] * 1001))
 
 
 async def test_rest_requests_are_limited_per_address(tmp_path: Path) -> None:

@@ -294,6 +294,11 @@ class SignIns:
         if origin is not None:
             origin.check_customer(name)
         self._customers.check(name)
+        # Before the limit, which the repeated attempts of a blocked page must not use up.
+        account = await self._store.read(accounts.find, name)
+        if account is not None and account.disabled:
+            self._limiter.requests.excuse_block_check(request, name)
+            raise Refused(ErrorCode.DISABLED, repr(name))
         self._limiter.requests.check_new_identity(request)
         display_name = await self._store.read(
             customer_edits.name_for_token, name, clean_name(str(claims.name or "")) or name

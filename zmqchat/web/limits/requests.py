@@ -3,14 +3,23 @@
 from __future__ import annotations
 
 import asyncio
+import logging
+import math
 
 from tornado.httputil import HTTPServerRequest
 
+from zmqchat.errors import Limited
+from zmqchat.log import RateLimitedLog
 from zmqchat.web.limits.context import LimitContext
+from zmqchat.web.limits.proxies import PROBLEMS, peer_address
 from zmqchat.web.limits.rates import Buckets, per_minute, per_second
+
+log = logging.getLogger(__name__)
 
 REQUESTS_BURST_S = 10.0  # an office may open many pages at once
 RESPONSE_BYTES_PER_TOKEN = 16 * 1024  # this many response bytes count as one extra request
+BLOCK_CHECKS_PER_MIN = 60  # of one blocked customer; further ones count like any request
+SHARED_LIMIT_REPORT_S = 24 * 3600  # how long `zmqchat doctor` reports the problem "shared_limit"
 
 
 class RequestLimiter:
@@ -24,6 +33,9 @@ class RequestLimiter:
         self._identities_by_address = per_minute(limits.identities_per_address_per_min)
         self._files = per_minute(limits.files_per_min)
         self._files_by_address = per_minute(limits.files_per_address_per_min)
+        self._block_checks = per_minute(BLOCK_CHECKS_PER_MIN)
+        self._throttled_log = RateLimitedLog(log, context.now)
+        self._shared_limit_at = -math.inf
 
     def check_request(self, request: HTTPServerRequest) -> None:
         if request.path.startswith("/api/"):  # a proxy's own health checks have no client
@@ -67,9 +79,30 @@ class RequestLimiter:
 
     def check_new_identity(self, request: HTTPServerRequest) -> None:
         text = f"more than {self._limits.identities_per_address_per_min:g} new visitors per minute"
-        self._context.take_for_address(
-            request, self._identities_by_address, "identities_per_address_per_min", text
-        )
+        try:
+            self._context.take_for_address(
+                request, self._identities_by_address, "identities_per_address_per_min", text
+            )
+        except Limited:
+            if self._context.proxies.is_from_untrusted_proxy(request):
+                self._shared_limit_at = self._context.now()
+                self._throttled_log.warn("; ".join(PROBLEMS["shared_limit"]), peer_address(request))
+            raise
+
+    def find_proxy_problems(self) -> list[str]:
+        """Return the keys of the `PROBLEMS` that earlier requests have shown."""
+        is_recent = self._context.now() - self._shared_limit_at < SHARED_LIMIT_REPORT_S
+        return ["shared_limit"] if is_recent else []
+
+    def excuse_block_check(self, request: HTTPServerRequest, user: str) -> bool:
+        """Count a blocked customer's request against that customer instead of the address.
+
+        Returns False, and changes nothing, if the customer asks more often than pages do.
+        """
+        is_excused = self._block_checks.take(user, self._context.now())
+        if is_excused:
+            self.charge(request, -1)
+        return is_excused
 
     def check_customer_update(self, user: str) -> None:
         """Rate-limit a customer's identity renewals and profile updates, which may cause writes."""

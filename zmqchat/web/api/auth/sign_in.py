@@ -205,6 +205,15 @@ class SignOutHandler(AuthHandler):
 class MeHandler(AuthHandler):
     """The caller's own account."""
 
+    def excuse_refusal(self, refused: Refused, /) -> bool:
+        """A blocked customer's page repeats this request until the block ends."""
+        if refused.code is not ErrorCode.DISABLED:
+            return False
+        token = self.sign_ins.authenticator.find_bearer_token(Purpose.IDENTITY, self.request)
+        return token is not None and self.request_limiter.excuse_block_check(
+            self.request, token.sub
+        )
+
     @operation(
         "/api/me",
         Right.OPTIONAL_AUTH,

@@ -63,16 +63,20 @@ class VisitorCookieHandler(AuthHandler):
             self.set_auth_cookie(Purpose.IDENTITY, token, VISITOR_TTL_S)
 
     async def _load_identity(self) -> NewIdentity | None:
-        token = self.sign_ins.authenticator.read_visitor_cookie(self.request)
+        authenticator = self.sign_ins.authenticator
+        token = authenticator.read_visitor_cookie(self.request)
         if token is None:
             return None
         try:
-            grant = await self.sign_ins.renew_visitor(
-                await self.sign_ins.authenticator.verify_account(token), None
-            )
+            identity = await authenticator.verify_account(token)
+            grant = await self.sign_ins.renew_visitor(identity, None)
         except Limited:
             raise
-        except Refused:  # the account has since been erased or disabled
-            return None
+        except Refused as refused:
+            if refused.code is not ErrorCode.DISABLED:
+                return None
+            # Deleting the cookie would both end the block and lose the conversation.
+            unrenewed = authenticator.cookie_value(Purpose.IDENTITY, self.request)
+            return NewIdentity(unrenewed, token.sub, token.name, token.exp * 1000)
         customer = grant.identity
         return NewIdentity(grant.token, customer.user, customer.display_name, grant.expires_at_ms)
