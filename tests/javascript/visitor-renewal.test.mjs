@@ -69,6 +69,14 @@ test("a refused renewal is not repeated", async (context) => {
   assert.equal(requests.callCount(), 1);
 });
 
+test("a renewal that a block refused is repeated", async (context) => {
+  const { wait, requests } = openPage(context, async () => makeIdentity("new"));
+  requests.mockImplementationOnce(() => Promise.reject(new Refused("blocked", "disabled")));
+  await wait(31);
+  await wait(1);
+  assert.equal(loadIdentity().token, "new");
+});
+
 test("a late renewal does not bring a forgotten visitor back", async (context) => {
   let respond;
   const response = new Promise((resolve) => {

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import time
 
 import pytest
@@ -286,37 +285,42 @@ def test_rejected_tickets_are_retried_twice(visit: Visit) -> None:
     customer.sees("in")
 
 
-def test_a_disabled_visitor_stays_disconnected(visit: Visit, staff: Staff) -> None:
-    """The page reports it and does not reconnect; a reload creates no new identity."""
+def test_a_blocked_visitor_loses_nothing(visit: Visit, staff: Staff) -> None:
+    """Neither a reload nor the menu ends a block. After an unblock, the page goes on by itself."""
     customer = visit.open()
+    page = customer.page
     customer.say("stored")
     customer.sees("stored")
+    user = customer.identity["user"]
+    visit.traffic.lets_out = lambda _wire, event: event["key"] != Key.MESSAGE
+    customer.say_at_once("first", "second")
     customer.box.fill("a draft")
-    staff.disable(customer.identity["user"])
-    for reloaded in (False, True):
-        if reloaded:
-            customer.page.reload()
+    staff.disable(user)
+    message = visit.traffic.sent(Key.MESSAGE)[-1]
+    refusal = {"code": "disabled", "msg": "", "retryable": False, "clientId": message["clientId"]}
+    visit.traffic.wires[-1].answer({"key": Key.ERROR, "data": refusal})
+    for is_reloaded in (False, True):
+        if is_reloaded:
+            page.reload()
         expect(customer.status).to_have_text("Disconnected: this account may not be used any more")
-        expect(customer.page.get_by_role("button", name="again")).to_be_hidden()
-        assert "a draft" not in "".join(customer.page.evaluate(KEPT))
+        expect(page.locator("#blocked")).to_be_visible()
+        expect(page.locator(".message", has_text="second")).to_be_visible()
+        page.get_by_role("button", name="Settings").click()
+        expect(page.locator("#download")).to_be_visible()
+        expect(page.locator("#forget, #reconnect, #composer").filter(visible=True)).to_have_count(0)
+    visit.traffic.lets_out = lambda _wire, _event: True
+    staff.enable(user)
+    customer.sees("second")
+    customer.sees("stored")
+    assert customer.texts() == ["stored", "first", "second"]
+    expect(customer.box).to_be_visible()
+    expect(customer.box).to_have_value("a draft")
 
-
-def test_a_rate_limited_ticket_request_is_retried(visit: Visit) -> None:
-    """The limit is a proxy's, since nodes do not limit these requests."""
-
-    def refuse(route: Route) -> None:
-        origin = route.request.headers.get("origin", "*")
-        headers = {"Access-Control-Allow-Origin": origin}
-        route.fulfill(status=429, json={"code": 0, "msg": "too often"}, headers=headers)
-
-    customer = visit.open()
-    expect(customer.status).to_have_text("Connected")
-    customer.page.route(ADDRESSES, refuse)
-    visit.traffic.wires[0].close()
-    wait_for(customer, 3, lambda: visit.asked.proofs("getWebSocketAddress"))
-    expect(customer.status).to_have_text(re.compile("next attempt"))
-    unpin(customer.page)
-    expect(customer.status).to_have_text("Connected")
+    staff.disable(user)
+    page.reload()
+    expect(page.locator("#blocked")).to_be_visible()
+    staff.erase(user)
+    starts_over(customer, user)
 
 
 def test_rate_limited_messages_are_resent(windows, start_cluster):
@@ -362,7 +366,7 @@ def test_downloaded_transcript_has_all_messages(windows: Windows, staff: Staff) 
 
 
 def test_chat_starts_after_lost_requests(windows: Windows, staff: Staff) -> None:
-    """A new visitor repeats the sign-in. With only the cookie left, the page asks by itself."""
+    """A new visitor repeats a lost sign-in. The page waits for a limit, or for its cookie."""
     windows.expect_outage()
     page = windows.page(f"{staff.urls[0]}/sign-in")
     read_user = "JSON.parse(localStorage['zmqchat-identity']).user"
@@ -370,6 +374,8 @@ def test_chat_starts_after_lost_requests(windows: Windows, staff: Staff) -> None
     page.goto(staff.urls[0])
     expect(page.get_by_text("No server answers")).to_be_visible()
     page.unroute("**/api/identity")
+    limited = {"code": 0, "msg": "too many", "error": "rate_limited"}
+    page.route("**/api/identity", lambda route: route.fulfill(status=429, json=limited), times=1)
     with page.expect_response("**/api/visitor-cookie"):
         page.locator("#sign-in button").click()
     expect(page.locator("#status")).to_have_text("Connected")

@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 
 from tests.pages.widget.site_users import END_IDENTITY, make_token
 from tests.support.browser.sites import SECRET, open_page, shop_server
+from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import wait_for
 from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Key
@@ -38,6 +39,37 @@ def test_get_token_replaces_an_expired_token_and_identity(windows, shop):
     widget.page.goto(page_of(shop, expired, f'() => "{make_token("shop:hal")}"'))
     expect(widget.frame.locator("#who")).to_have_text("hal")
     assert "shop:gil" not in widget.page.evaluate("JSON.stringify(localStorage)")
+
+
+def test_a_blocked_user_does_not_become_a_guest(windows, shop, running):
+    windows.expect_outage()
+    staff, token = Staff(running[1]), make_token("shop:kim")
+    widget = open_page(windows, page_of(shop, token))
+    widget.call("open")
+    widget.say("from Kim")
+    widget.box.fill("a draft")
+    staff.disable("shop:kim")
+    widget.page.reload()
+    expect(widget.frame.locator("#status")).to_contain_text("may not be used")
+
+    def stays_blocked(token):
+        widget.page.goto(page_of(shop, token))
+        widget.call("open")
+        widget.wait_for("error")
+        expect(widget.frame.locator("#blocked")).to_be_visible()
+        expect(widget.box).to_be_hidden()
+
+    widget.page.evaluate(END_IDENTITY)
+    stays_blocked(make_token("shop:kim", is_expired=True))
+    assert widget.user == "shop:kim"
+    widget.page.evaluate(
+        """() => Object.keys(localStorage).filter((key) => /identity|blocked/.test(key))
+            .forEach((key) => localStorage.removeItem(key))"""
+    )
+    stays_blocked(token)
+    staff.enable("shop:kim")
+    widget.sees("from Kim")
+    expect(widget.box).to_have_value("a draft")
 
 
 def test_a_guest_chat_lasts_until_it_is_done_and_read(windows, shop, agent):

@@ -163,10 +163,10 @@ def test_recovery_from_a_refused_identity(windows: Windows, shop: Website) -> No
     assert widget.user == "shop:5"
 
     widget.page.evaluate(END_IDENTITY)
-    refusal = {"code": 0, "msg": "too many", "error": "rate_limited"}
+    refusal = {"code": 0, "msg": "not now", "error": "forbidden"}
     headers = {"Access-Control-Allow-Origin": "*"}
     widget.page.route(
-        "**/api/identity", lambda route: route.fulfill(status=429, json=refusal, headers=headers)
+        "**/api/identity", lambda route: route.fulfill(status=403, json=refusal, headers=headers)
     )
     widget.page.goto(shop.origin + shop.page(good))
     widget.wait_for("error")

@@ -112,6 +112,10 @@ class Staff:
         with self.transactions() as transactions:
             accounts.disable_user(transactions, name)
 
+    def enable(self, name: str) -> None:
+        with self.transactions() as transactions:
+            accounts.enable_user(transactions, name)
+
     def announce(self, text: str, to: Recipients) -> None:
         with self.transactions() as transactions:
             announcements.add(transactions, text, to)

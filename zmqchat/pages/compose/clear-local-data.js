@@ -3,7 +3,7 @@
  */
 
 import { closeNotifications } from "../ui/browser/notifications.js";
-import { browserStorage, tabStorage } from "../ui/browser/storage.js";
+import { browserStorage, personalStorage, tabStorage } from "../ui/browser/storage.js";
 import { Drafts, MAIL_PREFIX, NOTE_PREFIX, PANEL_PREFIXES, REPLY_PREFIX } from "./drafts.js";
 import { PendingLetters } from "./pending-letters.js";
 import { PendingTextStorage } from "./pending-texts.js";
@@ -13,6 +13,7 @@ import { openUnsentStorage } from "./page-unsent-storage.js";
 export const AWAY_PREFIX = "zmqchat-away/"; // see shell/away.js
 export const ACTION_PREFIX = "zmqchat-action/"; // see desk/actions/unconfirmed.js
 export const SENT_PREFIX = "zmqchat-sent/"; // see desk/conversation/own-messages.js
+export const BLOCKED_PREFIX = "zmqchat-blocked/"; // see customer/block.js
 const NOTE_PREFIXES = [NOTE_PREFIX, ...Object.values(PANEL_PREFIXES)];
 
 /**
@@ -62,6 +63,7 @@ export function clearLocalData(user) {
   openUnsentStorage(user).clear();
   browserStorage.set(AWAY_PREFIX + user, "");
   browserStorage.set(SENT_PREFIX + user, "");
+  personalStorage().set(BLOCKED_PREFIX + user, "");
   tabStorage.removeAll(`${ACTION_PREFIX}${user}/`);
   tabStorage.removeAll(`zmqchat-setting:${user}:`); // see settings/setting.js
   tabStorage.set(`zmqchat-seen/${user}`, ""); // see desk/seen/seen.js

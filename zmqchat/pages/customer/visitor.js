@@ -71,7 +71,7 @@ export class VisitorSignIn {
 
   /**
    * Renew the identity before it expires.
-   * @throws {Refused} if it is no longer valid
+   * @throws {Refused} if it is no longer valid. A blocked one is renewed after its unblock.
    */
   async renew() {
     const old = this.#identity;
@@ -80,7 +80,8 @@ export class VisitorSignIn {
       const renewed = await this.#api.renewIdentity();
       if (this.#identity === old) this.#storeWithCookie(renewed);
     } catch (error) {
-      if (!(error instanceof Unreachable)) throw error; // if unreachable, retry at the next check
+      const isBlocked = error instanceof Refused && error.code === "disabled";
+      if (!(error instanceof Unreachable || isBlocked)) throw error; // else retry at the next check
     }
   }
 

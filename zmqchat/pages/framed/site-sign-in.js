@@ -2,14 +2,16 @@
  * Exchanges the token that the site's server has signed for a customer identity.
  *
  * Any stored identity is that of the host's user; see ownership.js. It is a guest's if they wrote
- * while their token was expired.
+ * while their token was expired. A user who is known to be blocked never becomes a guest.
  *
  * @typedef {import("../client/protocol.js").Identity} Identity
  */
 
 import { api, identityMode, usesAccounts } from "../chat/session.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
-import { SIGNED_IN_PREFIX } from "../customer/ownership.js";
+import { clearLocalData } from "../compose/clear-local-data.js";
+import { makeBlockChecks, rememberBlock, showBlock, wasBlocked } from "../customer/block.js";
+import { accountOf, SIGNED_IN_PREFIX } from "../customer/ownership.js";
 import { SITE_SEPARATOR } from "../customer/site-identity.js";
 import { untilAnswered } from "../customer/starting.js";
 import { hostPage } from "../customer/visit.js";
@@ -28,6 +30,7 @@ export class SiteSignIn {
   #isLockedOut = false; // whether the last exchange failed and left the user without a chat
   #isRenewing = false;
   #isReloading = false;
+  #blockChecks = makeBlockChecks(() => this.refresh()); // while a blocked user has no identity
 
   /** @param {import("../customer/host.js").Host} host */
   constructor(host) {
@@ -83,8 +86,10 @@ export class SiteSignIn {
     }
     if (result instanceof Error) {
       const code = result instanceof Refused ? result.code : "unreachable";
-      this.#host.post("error", { code, message: result.message });
+      if (!this.#blockChecks.isActive) this.#host.post("error", { code, message: result.message });
       this.#isLockedOut = this.#isExpired || (!stored && identityMode === "required");
+      const concernsBlock = code === "disabled" || (!guest && wasBlocked(accountOf(hostPage.user)));
+      if (concernsBlock && !isValid) return this.#onBlocked(code, isOnScreen);
       return isRejected(result) && !guest && this.#fallBackToGuest(stored?.token);
     }
     return this.#store(result, isOnScreen);
@@ -115,14 +120,46 @@ export class SiteSignIn {
     return Boolean(who?.token) && who.token !== rejected;
   }
 
+  /**
+   * @param {string} code why the exchange failed
+   * @param {boolean} isOnScreen
+   * @returns {Promise<boolean>} whether a running chat must start again
+   */
+  async #onBlocked(code, isOnScreen) {
+    const account = accountOf(hostPage.user);
+    if (code === "erased") {
+      clearLocalData(account);
+      return true;
+    }
+    rememberBlock(account, true);
+    if (!(await this.#leaveGuest(isOnScreen))) return false;
+    const wasGuest = loadIdentity()?.user.includes(SITE_SEPARATOR) === false;
+    if (wasGuest) browserStorage.set(IDENTITY_KEY, "");
+    showBlock(true);
+    // An expired token reveals nothing; the next `identify` or page brings a new one.
+    if (code === "unauthenticated" && !hostPage.user?.canRenew) this.#blockChecks.stop();
+    else this.#blockChecks.start();
+    return wasGuest;
+  }
+
   /** @param {Identity} identity @param {boolean} isOnScreen */
   async #store(identity, isOnScreen) {
+    rememberBlock(identity.user, false);
+    if (!(await this.#leaveGuest(isOnScreen))) return false;
+    storeIdentity(identity);
+    return true;
+  }
+
+  /**
+   * @param {boolean} isOnScreen
+   * @returns {Promise<boolean>} false if a guest's chat must continue
+   */
+  async #leaveGuest(isOnScreen) {
     const stored = loadIdentity();
     if (stored && !stored.user.includes(SITE_SEPARATOR)) {
       if (!(await canLeave(stored, isOnScreen))) return false; // they may have written meanwhile
       browserStorage.set(SIGNED_IN_PREFIX + stored.user, JSON.stringify(stored));
     }
-    storeIdentity(identity);
     return true;
   }
 
