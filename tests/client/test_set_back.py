@@ -48,7 +48,9 @@ async def test_first_connection_under_a_fast_clock(
             set_lead(0)
             await store_unseen(node, "new", "missed")
             set_lead(away_s)
-            later = SimpleNamespace(monotonic=lambda: time.monotonic() + away_s)
+            later = SimpleNamespace(
+                monotonic=lambda: time.monotonic() + away_s, time_ns=time.time_ns
+            )
             monkeypatch.setattr(backfill, "time", later)
             for text in ("missed", "next"):
                 await client.reconnect()
@@ -68,6 +70,23 @@ async def test_a_passing_lead_delivers_no_history_and_nothing_twice(tmp_path, se
                 await store_unseen(node, user, text := f"{user} {lead_s}")
                 await desk.reconnect()
                 assert await texts(desk, 1) == [text]
+
+
+async def test_a_database_that_falls_behind_delivers_no_history(tmp_path, monkeypatch):
+    right = SimpleNamespace(monotonic=time.monotonic, time_ns=time.time_ns)
+    monkeypatch.setattr(backfill, "time", right)
+    set_lead = control_clock(monkeypatch)
+    async with asyncio.timeout(PATIENCE_S), one_node(tmp_path) as node:
+        set_lead(-60)
+        await store_unseen(node, "old", "history")
+        set_lead(0)
+        async with Client.connect(node.record.url, Name(DESK)) as desk:
+            await wait_for_backfill(desk)
+            set_lead(-HOUR_S)
+            await desk.reconnect()
+            await desk.send("new", to="other")
+            await wait_for_backfill(desk)
+            assert await texts(desk, 1) == ["new"]
 
 
 async def test_a_resume_from_the_future_is_incomplete(tmp_path):
