@@ -33,10 +33,11 @@ from zmqchat.protocol.client_events import Rate, Role
 from zmqchat.protocol.client_frames import encode_case, error_frame, rate_frame, text_frame
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
 from zmqchat.protocol.names import MAX_NAME_CHARS, mark_hidden_text
-from zmqchat.store.cases import cases, duplicates, forwards, references, snooze
+from zmqchat.store.cases import cases, duplicates, forwards, references, snooze, spam
 from zmqchat.store.cases.case_events import (
     Action,
     Block,
+    BlockSpam,
     Give,
     GiveBack,
     Mentioned,
@@ -45,6 +46,7 @@ from zmqchat.store.cases.case_events import (
     SnoozeDue,
     Take,
     Unblock,
+    UndoSpam,
 )
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.repeats import AlreadyApplied
@@ -118,13 +120,17 @@ class Cases:
             by, text, by_program = self._prepare_note(agent, action.reminder)
             action = msgspec.structs.replace(action, by=by, reminder=text, by_program=by_program)
         try:
-            change = await self._store.write(cases.act, conversation, action, viewer)
+            if isinstance(action, BlockSpam | UndoSpam):
+                *earlier, change = await self._store.write(spam.act, conversation, action, viewer)
+                self.publish_all((conversation, one) for one in earlier)
+            else:
+                change = await self._store.write(cases.act, conversation, action, viewer)
         except AlreadyApplied as repeat:
             if not repeat.is_newest:
                 raise
             change = repeat.case, repeat.entry  # its node may have died before the steps below
         self.publish(conversation, *change)
-        if isinstance(action, Reopen):
+        if isinstance(action, Reopen | UndoSpam):
             self.publish_all(await self._store.write(duplicates.undo, conversation, action.by))
         elif isinstance(action, Give | GiveBack | Take):
             await self.hand_over_related(conversation, action, viewer)

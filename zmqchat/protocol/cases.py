@@ -80,7 +80,7 @@ class ClosingReason(enum.StrEnum):
     THANKS = "thanks"  # an agent marked the customer's latest message as needing no answer
     NO_ANSWER_NEEDED = "no_answer_needed"  # an agent decided so, for any other message
     INACTIVE = "inactive"  # the customer did not reply to the reminder
-    SPAM = "spam"
+    SPAM = "spam"  # in a chat, it can be set on a ``block`` entry
     # These point to another conversation. They are set on a note if the status stays as it is.
     DUPLICATE = "duplicate"
     CONTINUED = "continued"  # the visitor's address has replied by e-mail
@@ -184,6 +184,7 @@ class Case(msgspec.Struct, frozen=True, rename="camel", gc=False):
     deadline: str | None = None  # when the answer is due (ISO 8601); can change within a version
     # The deadline that the desk shows; omitted unless it differs.
     adjusted_deadline: str | msgspec.UnsetType = msgspec.UNSET
+    blocked: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless the customer is blocked
 
 
 class Entry(msgspec.Struct, frozen=True, rename="camel", omit_defaults=True):

@@ -14,7 +14,8 @@ ANNA, NOW_MS = ("anna", "Anna"), 1_000_000
 
 def test_every_event_has_a_rule():
     declared = {*events.Event.__subclasses__(), *events.Action.__subclasses__()} - {
-        events.Repeatable
+        events.Repeatable,
+        events.UndoSpam,  # it consists of two other actions
     }
     assert declared == case_rules._RULES.keys()
 

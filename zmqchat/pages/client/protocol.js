@@ -100,6 +100,7 @@
  * @property {boolean} urgent
  * @property {string | null} [team] the team's id
  * @property {number[]} [labels] ids of the current topic's labels
+ * @property {boolean} [blocked] whether the customer is blocked
  * @property {boolean} [snoozed]
  * @property {string | null} [snoozedUntil] ISO 8601; null if snoozed until the customer writes
  * @property {string | null} [reminder] the reason for snoozing; remains until the case is handled

@@ -94,6 +94,14 @@ def _block(case: CaseState, event: events.Block, now_ms: int) -> Change:
     return Change(case, NewEntry(CaseAction.BLOCK, event.by))
 
 
+def _block_spam(case: CaseState, event: events.BlockSpam, now_ms: int) -> Change:
+    """An earlier block gets no new entry, so that undoing this action does not lift it."""
+    steps.check_seen(case, event)
+    kind = CaseAction.DONE if case.is_blocked else CaseAction.BLOCK
+    case = replace(steps.closed(case, now_ms, WaitEnd.BLOCKED), is_blocked=True)
+    return Change(case, NewEntry(kind, event.by, reason=ClosingReason.SPAM))
+
+
 def _unblock(case: CaseState, event: events.Unblock, now_ms: int) -> Change:
     if waits.last_end(case) is WaitEnd.BLOCKED and not case.late_answer:
         case = waits.resume(case, now_ms)
@@ -149,6 +157,7 @@ RULES: Final[Rules] = {
     events.MarkUrgent: _mark_urgent,
     events.MarkNotUrgent: _mark_not_urgent,
     events.Block: _block,
+    events.BlockSpam: _block_spam,
     events.Unblock: _unblock,
     events.Snooze: _snooze,
     events.Unsnooze: _unsnooze,

@@ -241,6 +241,17 @@ class Unblock(Action, frozen=True):
     """Undo `Block`."""
 
 
+class BlockSpam(Action, frozen=True):
+    """Block a chat's customer, unless there is a message that the agent has not seen."""
+
+    seq: int | None = None
+    seen_at: int | None = None
+
+
+class UndoSpam(Action, frozen=True):
+    """Undo `BlockSpam`. It has no rule: `spam` applies `Unblock`, if that is due, and `Reopen`."""
+
+
 class Snooze(Action, frozen=True):
     """Take the case out of the queue until the customer writes, or at most ``until``."""
 

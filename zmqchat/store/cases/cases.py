@@ -297,7 +297,7 @@ def was_closed(database: Database, customer: str) -> bool:
 def find_rating(database: Database, customer: str) -> Entry | None:
     """Return the rating given after the case was last closed, if there is one."""
     latest = find_rating_or_closing(database, customer)
-    return latest if latest and latest.kind != CaseAction.DONE else None
+    return latest if latest and latest.kind not in CLOSING_ACTIONS else None
 
 
 def find_rating_or_closing(database: Database, customer: str) -> Entry | None:
@@ -310,7 +310,8 @@ def _find_rating_or_closing() -> Any:
     kinds = [*Rating, CaseAction.DONE]
     # Closing a case again after a thank-you message does not start a new rating.
     is_thanks_closure = fn.COALESCE(CaseEntryTable.reason, "") == str(ClosingReason.THANKS)
-    return CaseEntryTable.kind.in_([str(kind) for kind in kinds]) & ~is_thanks_closure
+    is_spam = CaseEntryTable.added_reason == str(ClosingReason.SPAM)  # it may be a block
+    return (CaseEntryTable.kind.in_([str(kind) for kind in kinds]) | is_spam) & ~is_thanks_closure
 
 
 def mark_waiting(transactions: Transactions) -> int:

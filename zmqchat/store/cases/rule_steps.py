@@ -65,7 +65,7 @@ def assign(case: CaseState, agent: str | None, seen: str | None) -> CaseState:
     return replace(case, assignee=agent)
 
 
-def check_seen(case: CaseState, event: events.Close | events.Snooze) -> None:
+def check_seen(case: CaseState, event: events.Close | events.Snooze | events.BlockSpam) -> None:
     """Refuse to put aside a question that the agent may not have seen."""
     is_unanswered = case.waiting_since is not None or waits.last_end(case) is WaitEnd.SNOOZED
     has_message = event.seq is not None and event.seq < case.last_seq

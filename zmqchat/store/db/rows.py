@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 import msgspec
+from peewee import fn
 
 from zmqchat.protocol import client_events
 from zmqchat.protocol.buttons import read_labels
@@ -35,6 +36,7 @@ def make_case(
     snoozed_until: int | None,
     reminder: str | None,
     woken_at: int | None,
+    is_blocked: int | None = None,
 ) -> Case:
     if is_topic_ended and not is_done:  # the customer has started a new topic
         labels = None
@@ -53,6 +55,7 @@ def make_case(
         is_snoozed,
         client_events.iso_time(snoozed_until) if is_snoozed and snoozed_until else None,
         reminder,
+        blocked=True if is_blocked else msgspec.UNSET,
     )
 
 
@@ -130,6 +133,14 @@ def _qualified_column(name: str) -> str:
     return "c.customer" if name == "conversation" else f"m.{name}"
 
 
+_ACCOUNT = UserTable.alias()
+# Not EXISTS: MariaDB could turn that into a scan of all accounts.
+_DISABLED_AT = _ACCOUNT.select(_ACCOUNT.disabled_at).where(
+    _ACCOUNT.name == ConversationTable.customer
+)
+IS_BLOCKED = fn.COALESCE(_DISABLED_AT, 0) > 0
+IS_BLOCKED_SQL = "(SELECT disabled_at > 0 FROM user WHERE name = conversation.customer)"
+
 # Select lists: *_ROW for peewee, *_COLUMNS for plain SQL (m is the message, c its conversation).
 MESSAGE_ROW = tuple(
     ConversationTable.customer if name == "conversation" else getattr(MessageTable, name)
@@ -148,6 +159,7 @@ CASE_ROW = (
     ConversationTable.snoozed_until,
     ConversationTable.reminder,
     ConversationTable.woken_at,
+    IS_BLOCKED,
 )
 MESSAGE_COLUMNS = ", ".join(map(_qualified_column, MessageRow._fields))
 FILE_ROW = tuple(getattr(FileTable, name) for name in FileRow._fields)

@@ -183,7 +183,7 @@ def _read_heads(
 def _make_heads(
     database: Database, rows: Sequence[Any], sort_column: Any, viewer: Viewer
 ) -> list[ConversationHead]:
-    sort_index = 1 + [column.name for column in STATE_ROW].index(sort_column.name)
+    sort_index = 1 + [column is sort_column for column in STATE_ROW].index(True)
     withdrawn = _find_withdrawn_unread(database, [row[0] for row in rows])
     heads = [_head_from_row(row, row[sort_index], viewer, withdrawn[row[0]]) for row in rows]
     failures, unconfirmed = _find_undelivered(database, heads)

@@ -15,7 +15,14 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched, first_page
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.records import ConversationState, Page
-from zmqchat.store.db.rows import CASE_ROW, MESSAGE_ROW, MessageRow, make_case
+from zmqchat.store.db.rows import (
+    CASE_ROW,
+    IS_BLOCKED,
+    IS_BLOCKED_SQL,
+    MESSAGE_ROW,
+    MessageRow,
+    make_case,
+)
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, may_see, visible
 from zmqchat.store.messages import owners
 from zmqchat.store.models import (
@@ -221,7 +228,9 @@ STATE_ROW = (  # in the order of `ConversationState`
     ConversationTable.updated_at,
     *CASE_ROW,
 )
-_STATE_COLUMNS = ", ".join(column.column_name for column in STATE_ROW)
+_STATE_COLUMNS = ", ".join(
+    IS_BLOCKED_SQL if column is IS_BLOCKED else column.column_name for column in STATE_ROW
+)
 
 
 def _read_states(database: Database, query: Any) -> list[ConversationState]:

@@ -11,6 +11,7 @@ from zmqchat.errors import InvalidField
 from zmqchat.protocol.names import MAX_NAME_CHARS, VISITOR_PREFIX
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.rows import IS_BLOCKED
 from zmqchat.store.db.visibility import IS_LISTED, Viewer, visible
 from zmqchat.store.messages.conversation_lists import SNOOZED_IDS
 from zmqchat.store.models import ConversationTable
@@ -32,6 +33,7 @@ _STATUSES = {
     "open": (ConversationTable.is_done == 0) & ConversationTable.id.not_in(SNOOZED_IDS),
     "urgent": ConversationTable.is_urgent == 1,
     "done": ConversationTable.is_done == 1,
+    "blocked": IS_BLOCKED,
 }
 
 
@@ -67,7 +69,7 @@ def _parse_filter(text: str) -> Any:
     elif key == "status" and value in _STATUSES:
         condition = _STATUSES[value]
     else:
-        expected = "assignee:NAME, team:ID, channel:KIND, or status:open, urgent or done"
+        expected = "assignee:NAME, team:ID, channel:KIND, or status:open, urgent, done or blocked"
         raise InvalidField("filter", f"expected {expected}: {text[:MAX_NAME_CHARS]!r}")
     return ~condition if text.startswith("-") else condition
 

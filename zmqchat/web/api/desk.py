@@ -15,7 +15,7 @@ from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.cases import case_entries, cases, repeats
+from zmqchat.store.cases import case_entries, cases, repeats, spam
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects.base import Database
@@ -60,11 +60,13 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
     seen_time: ZonedTime | None = None  # the time of the newest message or edit that the page shows
     thanks: bool = False  # for `done`: the message that reopened the case was only a thank-you
     no_answer_needed: bool = False  # for `done`
+    spam: bool = False  # for `block` and `unblock`
 
     def to_event(self, by: Author, mentioned: events.Mentioned) -> events.Action:
         """Return the action, with the fields that apply to it."""
         msg = self.msg.strip()
         until_ms, seen_ms = to_ms(self.until), to_ms(self.seen_time)
+        block = events.BlockSpam(by, self.seq, seen_ms) if self.spam else events.Block(by)
         return {
             CaseAction.TAKE: events.Take(by, self.seen),
             CaseAction.ASSIGN: events.Give(by, self.to, self.team, self.seen, msg, mentioned),
@@ -74,8 +76,8 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
             ),
             CaseAction.REOPEN: events.Reopen(by),
             CaseAction.WAIT: events.MarkUnanswered(by),
-            CaseAction.BLOCK: events.Block(by),
-            CaseAction.UNBLOCK: events.Unblock(by),
+            CaseAction.BLOCK: block,
+            CaseAction.UNBLOCK: events.UndoSpam(by) if self.spam else events.Unblock(by),
             CaseAction.URGENT: events.MarkUrgent(by),
             CaseAction.NOT_URGENT: events.MarkNotUrgent(by),
             CaseAction.SNOOZE: events.Snooze(by, until_ms, msg, self.seq, seen_ms),
@@ -135,6 +137,10 @@ class CaseActsHandler(ApiHandler):
         `snooze` takes the case out of the queue until the customer writes, or until the time in
         `until`, at most a year ahead. Its `msg` is the reminder, and `seq` works as for `done`.
         Without `until`, an unanswered customer is snoozed for 24 hours.
+
+        With `spam`, `block` marks a chat as spam: `seq` and `seenTime` work as for `done`, and no
+        rating is asked for. It fails with `old_nodes` during an upgrade. With `spam`, `unblock`
+        undoes that: it reopens the case, and lifts no block but the one that `spam` made.
 
         A repeat with the same `clientId` changes nothing, and returns the current case with the
         first entry. If the caller has lost access, it fails with the reason `already_applied`.
@@ -335,9 +341,12 @@ class TeamHandler(ApiHandler):
         Right.AGENT,
         "List all agents and bots",
         response=list[Colleague],
+        extra={"canBlockSpam": bool},
         scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
     )
     async def get(self) -> None:
+        """`canBlockSpam` is false while an old node keeps `block` from accepting `spam`."""
+        can_block_spam = await self.services.store.read(spam.is_available)
         agents = await self.services.chat.availability.list_agents()
         get_presence = self.services.chat.availability.get_presence
         self.respond(
@@ -350,7 +359,8 @@ class TeamHandler(ApiHandler):
                     agent.picture_url,
                 )
                 for agent in agents
-            ]
+            ],
+            canBlockSpam=can_block_spam,
         )
 
     @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)
