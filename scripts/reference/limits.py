@@ -62,8 +62,7 @@ from zmqchat.protocol import (
 from zmqchat.settings import editing, parsing
 from zmqchat.store.accounts import api_tokens, devices, factors, passwords, pictures
 from zmqchat.store.cases import case_rules
-from zmqchat.store.messages import edits, list_filters
-from zmqchat.store.outbound import mail_limit
+from zmqchat.store.messages import edits, list_filters, mail_limit
 from zmqchat.web.api import conversations, desk, messages
 from zmqchat.web.api import devices as devices_api
 from zmqchat.web.api import pictures as pictures_api

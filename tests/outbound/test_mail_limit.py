@@ -10,6 +10,7 @@ from tests.outbound.mailing import AFTER_MS, mail_settings, mailer, read_backlog
 from tests.outbound.smtp_server import SmtpServer
 from tests.store.stores import change_rules, draft, opened, store_draft
 from tests.web.one_node import one_node
+from zmqchat.features.email.answers import sent_mails
 from zmqchat.outbound import gate
 from zmqchat.outbound.mail.mailer import RECEIVER
 from zmqchat.outbound.results import Verdict
@@ -19,8 +20,7 @@ from zmqchat.store.cases import case_entries
 from zmqchat.store.db import key_values
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.jobs import positions
-from zmqchat.store.messages import customer_profile, delivery_states
-from zmqchat.store.outbound import mail_limit
+from zmqchat.store.messages import customer_profile, delivery_states, mail_limit
 
 STRANGER = "stranger@home.example"
 DAY_MS = 86_400_000
@@ -153,6 +153,15 @@ def shift(transactions, by_ms):
         database = transactions.database
         for key, at_ms in key_values.with_prefix(database, mail_limit.KEY_PREFIX).items():
             key_values.put(database, key, str(int(at_ms) + by_ms))
+
+
+async def test_chat_mails_do_not_count_as_replies(db):
+    async with opened(db) as store:
+        await store_draft(store, draft("v-1", "Hello"))
+        for key, is_reply in (("a", False), ("b", True)):
+            sent = sent_mails.SentMail(key, "v-1", "support", STRANGER, is_reply=is_reply)
+            await store.write(sent_mails.add, sent)
+        assert await store.read(sent_mails.count_replies, STRANGER, 0, only_automatic=False) == 1
 
 
 async def test_two_nodes_share_the_limit(db):

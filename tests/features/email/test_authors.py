@@ -6,7 +6,7 @@ from zmqchat.features.email.answers import channel
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.records import Draft
-from zmqchat.store.outbound import mail_limit
+from zmqchat.store.messages import mail_limit
 
 FORWARD = """See below.
 

@@ -26,6 +26,7 @@ from zmqchat.store.db.clock import TOLERANCE_MS, limit_ms
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import ColumnPosition, KeyPosition, LinkedPositions, Position
+from zmqchat.store.messages import mail_limit
 from zmqchat.store.models import (
     ConversationTable,
     DeliveryStateTable,
@@ -36,7 +37,6 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.models.desk import WaitMarkTable
 from zmqchat.store.notifications import looking
-from zmqchat.store.outbound import mail_limit
 from zmqchat.tasks import PeriodicTask
 
 log = logging.getLogger(__name__)

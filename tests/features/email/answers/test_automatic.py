@@ -16,10 +16,10 @@ from zmqchat.features.email.intake import away_reply
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.store.cases import case_entries, closing
 from zmqchat.store.channels import allowance
+from zmqchat.store.messages import mail_limit
 from zmqchat.store.models import MessageTable, fetch_rows
 from zmqchat.store.models.channels import ReplyRouteTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
-from zmqchat.store.outbound import mail_limit
 
 DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 ANN, BOB = "ann@home.example", "bob@home.example"

@@ -11,9 +11,8 @@ from zmqchat.config import Mail
 from zmqchat.features.email.answers import channel
 from zmqchat.features.email.answers.origin import MailboxOrigin
 from zmqchat.protocol.delivery import DeliveryState
-from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages import customer_profile, mail_limit
 from zmqchat.store.messages.delivery_states import DeliveryResult, record
-from zmqchat.store.outbound import mail_limit
 
 INDEX = base64.b64encode(bytes([1, 220, *range(20)])).decode()
 
