@@ -107,6 +107,7 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         Meta(ge=0, le=_PETABYTE),
         "Disk space, in bytes, that uploads must leave free so that an SQLite database can still"
         " store messages. E-mail and files from messengers wait while less is free."
+        " Visitors whom no agent has answered must leave twice as much, but at most 512 MiB more."
         " With a database server, it only sets when a node warns about its machine's disk.",
     ] = 512 * 1024 * 1024
     files_per_min: Annotated[

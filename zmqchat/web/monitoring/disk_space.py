@@ -11,6 +11,7 @@ from typing import NamedTuple
 from zmqchat.config import Config
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.messages.files import get_visitor_margin
 
 # The warning starts this many reserves above the reserve.
 WARNING_MARGIN = 3
@@ -38,6 +39,8 @@ class DiskSpace(NamedTuple):
         free = f"only {self.free_bytes / 1e6:,.0f} MB free"
         if self.is_exhausted:
             return self.full_warning or f"{free}; uploads are rejected, and incoming files wait"
+        if self.free_bytes < self.reserved_bytes + get_visitor_margin(self.reserved_bytes):
+            free += ", so new visitors cannot send files"
         if self.free_bytes < self.warning_bytes:
             return f"{free}; below {self.reserved_bytes / 1e6:,.0f} MB, no files are accepted"
         return ""
