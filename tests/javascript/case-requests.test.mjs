@@ -35,3 +35,18 @@ test("a label follows a newer version only if it has certainly not been applied"
   await assert.rejects(repeated.requests.changeLabels("ann", { add: [1] }, 10), Refused);
   assert.deepEqual(repeated.versions, [10, 10]);
 });
+
+test("spam blocks a chat's customer and its undo unblocks, but neither does for e-mail", async () => {
+  const sent = [];
+  const send = async (route, { body }) => {
+    sent.push([route.split("/").pop(), body?.act, body?.spam].join(" ").trim());
+    return { data: {} };
+  };
+  const requests = new CaseRequests({ changes: { send } }, {}, () => {});
+  for (const conversation of ["ann", "v-email-0123456789abcdef"]) {
+    for (const act of ["done", "reopen"]) {
+      await requests.send({ ...TARGET, conversation }, { act, spam: true });
+    }
+  }
+  assert.deepEqual(sent, ["case block true", "case unblock true", "spam", "not-spam"]);
+});

@@ -96,6 +96,7 @@ test("the next conversation must still have the status of the filter", () => {
     urgent: { status: "open", urgent: true },
     snoozed: { status: "open", urgent: true, snoozed: true },
     done: { status: "done", urgent: true },
+    blocked: { status: "done", blocked: true },
     unwritten: null,
   };
   for (const [status, ...expected] of [
@@ -103,7 +104,8 @@ test("the next conversation must still have the status of the filter", () => {
     ["open", "open", "urgent"],
     ["urgent", "urgent"],
     ["snoozed", "snoozed"],
-    ["done", "done"],
+    ["done", "done", "blocked"],
+    ["blocked", "blocked"],
   ]) {
     const wanted = Object.keys(states).filter((name) => hasWantedStatus({ status }, states[name]));
     assert.deepEqual(wanted, expected, status);

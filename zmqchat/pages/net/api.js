@@ -3,7 +3,6 @@
  *
  * @typedef {import("../client/protocol.js").Head} Head
  * @typedef {import("../client/protocol.js").Names} Names
- * @typedef {import("../client/protocol.js").Colleague} Colleague
  * @typedef {import("../client/protocol.js").Identity} Identity
  *
  * @typedef {{heads: Head[], displayNames: Names, hasMore: boolean, rulesVersion?: string}} HeadPage
@@ -112,11 +111,6 @@ export class Api extends ChatApi {
     const query = { excerpt: EXCERPT_CHARS, limit, list: "waiting", order: "queue", deadlines: "adjusted" };
     const result = await this.request({ path, query });
     return { ...result, heads: result.data };
-  }
-
-  /** @returns {Promise<Colleague[]>} all team members */
-  async listTeam() {
-    return (await this.request({ path: "/api/team" })).data;
   }
 
   /** @returns {Promise<{teams: import("../client/protocol.js").TeamInfo[], restricted: boolean}>} */

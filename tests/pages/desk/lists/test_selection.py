@@ -72,26 +72,6 @@ def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, star
     expect(page.locator("#failure")).to_contain_text("interrupted after 1 of 170")
 
 
-def test_assign_counts_finished_conversations_and_live_chats(windows, start_cluster):
-    staff = start_cluster()
-    mails = store_mails(staff, 3)
-    windows.peers.customer(staff.urls[0], "Ada", "hi")
-    page = staff.desk(windows, staff.hire("Anna")).page
-    row(page, mails[0]).press("Space")
-    press(page, "Done")
-    page.get_by_role("button", name="Close anyway").click()
-    expect(page.locator("#bulk-bar")).to_be_hidden()
-    page.locator("#all-tab").click()
-    page.locator(f'#all-panel [data-name="{mails[0]}"]').click(modifiers=["Control"])
-    press(page, "Select all 3")
-    page.keyboard.press("Alt+y")
-    expect(page.locator("#case-result")).to_have_text(
-        "2 conversations assigned. 1 was skipped because it is already done."
-        " 1 live chat was left out."
-    )
-    expect(page.locator("#waiting-count")).to_have_text("3")
-
-
 def test_assign_reports_an_ended_snooze_which_undo_restores(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 2)

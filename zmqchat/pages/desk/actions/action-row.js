@@ -34,10 +34,12 @@ import {
   isReadOnly,
   renderers,
   roster,
+  spamGate,
   team,
   typingTracker,
 } from "../components.js";
 import { answerChanged } from "../state/signals.js";
+import { chooseReopening, offersSpam } from "./action-rules.js";
 import { showDuplicateItems } from "./duplicates.js";
 import { trackTakeover } from "./takeover.js";
 import { usesMail } from "../conversation/channels.js";
@@ -76,7 +78,7 @@ export function activateActionRow() {
   onClick(snoozeButton, () =>
     shownCase?.snoozed ? changeCase("unsnooze") : snooze(anchorFor(snoozeButton)),
   );
-  onClick(done, () => (shownCase?.status === "done" ? changeCase("reopen") : markDone()));
+  onClick(done, () => (shownCase?.status === "done" ? changeCase(chooseReopening(shownCase, entries.isSpam).act) : markDone()));
   makeMenu(button("case-done-more"), "done-menu", () => showDuplicateItems(button("case-spam")));
   onClick(button("case-spam"), () => submitAction(SPAM));
   onClick(button("case-other-customer"), () => answerSomebodyElse());
@@ -182,8 +184,8 @@ function render(current) {
   for (const action of [snoozeButton, done, wait, urgent]) action.hidden = isLocked;
   assignButton.hidden = take.hidden = isLocked || team === null;
   button("case-done-more").hidden = button("case-no-answer").hidden = isLocked || current.status === "done";
-  button("case-spam").hidden = button("case-no-answer").hidden || !usesMail(chat.name);
-  byId("case-spam-hint", HTMLElement).hidden = !details.ownContact;
+  button("case-spam").hidden = button("case-no-answer").hidden || !offersSpam(chat.name, spamGate.isOpen);
+  const spamHint = usesMail(chat.name) ? details.ownContact && t("case.spam_hint") : t("case.spam_chat_hint");
   button("case-other-customer").hidden = !canRedirect();
   if (current === null) return;
   const isDone = current.status === "done";
@@ -197,7 +199,9 @@ function render(current) {
     "case-assign-detail": assignee,
     "case-snooze-text": t(current.snoozed ? "case.unsnooze" : "case.snooze"),
     "case-snooze-item": t(current.snoozed ? "case.unsnooze" : "case.snooze_choose"),
-    "case-done-text": t(isDone ? (entries.isSpam ? "case.not_spam" : "case.reopen") : "case.done"),
+    "case-done-text": t(isDone ? chooseReopening(current, entries.isSpam).text : "case.done"),
+    "case-spam-hint": spamHint,
+    "case-spam-item-hint": spamHint,
     "case-take-text": t(team?.isMine(current) ? "case.unassign" : "case.take"),
     "case-urgent-text": t(current.urgent ? "case.mark_not_urgent" : "case.mark_urgent"),
   };

@@ -54,7 +54,8 @@ export function showChatHeading(name, caseState, isLoading) {
  * @param {string} name
  * @param {Case} caseState
  */
-function timingText(name, { status, waitingSince, snoozed, snoozedUntil }) {
+function timingText(name, { status, blocked, waitingSince, snoozed, snoozedUntil }) {
+  if (blocked) return t("people.blocked");
   if (status === "done") return t("case.is_done");
   if (snoozed) {
     if (!snoozedUntil) return t("case.snoozed_until_reply");

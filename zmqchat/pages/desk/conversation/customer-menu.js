@@ -11,7 +11,7 @@ import { describeActionError } from "../actions/action-result.js";
 import { account, caseRequests, currentCase, details, isReadOnly, person } from "../components.js";
 import { downloadData, eraseData, loadErasureSize } from "../persons/person-data.js";
 import { findAndLink } from "../persons/person-panel.js";
-import { findContactToBlock } from "./block-scope.js";
+import { listBlockEffects } from "./block-scope.js";
 import { openTranscriptPanel } from "./transcript-panel.js";
 
 /**
@@ -84,9 +84,9 @@ async function showErrors(action) {
  */
 async function toggleBlock(customer, isBlocked) {
   const target = { conversation: customer, seen: null, seq: 0, version: currentCase()?.version };
-  const address = findContactToBlock(details.current ?? {});
-  const scope = address && ` ${t("details.block_contact", { address })}`;
-  const question = t("details.block_question", { name: names.get(customer) }) + scope;
+  const effects = listBlockEffects(customer, details.current ?? {});
+  const scope = effects.map((text) => t(text, { address: details.current?.contact ?? "" })).join(" ");
+  const question = t("details.block_question", { name: names.get(customer), scope });
   const answers = { yes: t("details.block_yes"), no: t("details.block_no") };
   if (!isBlocked && !(await confirmDialog(question, answers))) return;
   await caseRequests.send(target, { act: isBlocked ? "unblock" : "block" });

@@ -54,6 +54,7 @@ import {
   renderers,
   replies,
   search,
+  spamGate,
   suggestions,
   team,
 } from "../components.js";
@@ -172,6 +173,11 @@ const GO = [
   {
     ...list("desk.snoozed", "all-tab"),
     run: () => navigation.openList({ tab: "all", filter: { status: "snoozed" } }),
+  },
+  {
+    ...list("people.blocked", "all-tab"),
+    run: () => navigation.openList({ tab: "all", filter: { status: "blocked" } }),
+    when: () => spamGate.state !== "closed",
   },
   list("filter.title", "filter-open"),
   { text: "bulk.select", icon: "done", run: startSelection, when: () => !isReadOnly && lists.shown.length > 0 },

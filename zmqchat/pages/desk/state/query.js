@@ -23,6 +23,7 @@ export const STATUSES = Object.freeze({
   urgent: ({ urgent }) => urgent,
   snoozed: ({ snoozed }) => snoozed,
   done: ({ status }) => status === "done",
+  blocked: ({ blocked }) => blocked,
 });
 
 /** @param {Query} query whether its rows come from a search, instead of following events */

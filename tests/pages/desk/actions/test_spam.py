@@ -1,0 +1,70 @@
+"""Spam in chats: many at once, one by mistake, and the way back."""
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.pages.desk.lists.backlog import first_row, row
+from tests.support.browser.accessibility import is_accessible
+
+pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+
+def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_cluster):
+    staff = start_cluster()
+    for name in ("Ann", "Links", "Pills"):
+        windows.peers.absent_customer(staff.urls[0], name, f"This is {name}")
+    ada = windows.peers.customer(staff.urls[0], "Ada", "hi")
+    desk = staff.desk(windows, staff.hire("Anna"))
+    page, result = desk.page, desk.page.locator("#case-result")
+    waiting = page.locator("#waiting-panel .name")
+    everybody = ["Ada", "Ann", "Links", "Pills"]
+    desk.open_tab("Waiting")
+    expect(waiting).to_have_text(everybody)
+
+    def mark_all_as_spam(message=""):
+        desk.person("Links").press("Space")
+        page.locator("#bulk-all").click()
+        if message:
+            row(page, ada.user).click()
+            ada.say(message)
+        page.locator("#bulk-bar").get_by_role("button", name="Spam").click()
+
+    mark_all_as_spam()
+    expect(result).to_have_text("Marked as spam: 3. 1 live chat was left out.")
+    page.keyboard.press("Alt+r")
+    expect(result).to_have_text("Undone for 3 conversations.")
+    expect(waiting).to_have_text(everybody)
+    expect(page.locator("#waiting-panel .tag:visible")).to_have_count(0)
+
+    windows.expect_outage()  # the node may be the first to know of the message
+    mark_all_as_spam("one more thing")
+    expect(result).to_have_text("Marked as spam: 3. 1 was skipped because it has changed.")
+    expect(waiting).to_have_text(["Ada"])
+    first_row(page).click()
+    desk.sees("one more thing")
+    desk.wait_for_actions()
+    page.keyboard.press("Alt+q")
+    expect(result).to_have_text("Spam: Ada")
+
+    page.reload()  # which ends "Undo"
+    desk.wait_for_lists()
+    desk.filter_by("Status", "Blocked")
+    expect(page.locator("#all-panel .tag")).to_have_text(["Blocked"] * 4)
+    desk.select("Ann")
+    is_accessible(page)
+    page.get_by_role("button", name="Not spam").click()
+    expect(page.locator("#case-done")).to_have_text("Done")
+    expect(page.locator("#customer-blocked")).to_be_empty()
+    desk.sees("This is Ann")
+    page.locator("#filter-clear").click()
+    desk.open_tab("Waiting")
+    expect(waiting).to_have_text(["Ann"])
+
+    page.locator("#customer-menu").click()
+    page.get_by_role("menuitem", name="Block…").click()
+    expect(page.locator(".question")).to_contain_text("only the browser that they use now")
+    page.get_by_role("button", name="Block", exact=True).click()
+    expect(waiting).to_have_count(0)
+    desk.wait_for_actions()
+    page.get_by_role("button", name="Unblock").click()
+    expect(waiting).to_have_text(["Ann"])
