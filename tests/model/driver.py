@@ -361,6 +361,11 @@ class Driver:
     def case(self, customer: str):
         return self._read(case_entries.read_case, customer)
 
+    def is_shown_as_blocked(self, customer: str) -> bool | None:
+        """Return None if retention has deleted the conversation."""
+        row = self._read(topics.find_conversation, customer)
+        return None if row is None else self.case(customer).blocked is True
+
     def close_duplicate(self, agent: str, customer: str, target: str, seq: int) -> None:
         action, viewer = (
             case_events.Close((agent, agent), seq),

@@ -487,9 +487,11 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         if other_since != self.product.waiting_since(OTHER[customer]):
             self._release_target(self.records[OTHER[customer]])
         record = self.records[customer]
+        if action == "UndoSpam" and record.is_blocked_as_spam:
+            record.unblock(self.now_ms)
         record.reopen_by_agent(self.now_ms)
         record.is_handover_closed = False
-        if action != "Reopen":
+        if action in ("Take", "GiveBack"):
             record.chosen_assignee = by if action == "Take" and by in self.present else None
             record.is_taken, record.handover = True, None
         self._accept_end_of_snooze(customer)
@@ -526,6 +528,17 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             record.unblock(self.now_ms)
         else:
             record.block(self.now_ms, by)
+
+    @event(1, by=people, customer=customers, is_stale=seldom)
+    def block_spam(self, by, customer, is_stale=False):
+        record, seen = self.records[customer], self._last_seq(customer) - is_stale
+        self.product.act(by, customer, "BlockSpam", seq=seen)
+        self._check_was_read(record, seen)
+        record.block_spam(self.now_ms, by)
+
+    @event(6, when=lambda record: record.is_blocked, by=people, customer=customers)
+    def undo_spam(self, by, customer):
+        self.reopen_or_take(by, customer, "UndoSpam")
 
     @event(4, age=st.integers(0, 3), is_late=seldom)
     def repeat_action(self, age, is_late):
@@ -730,6 +743,8 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         views = self.product.views()
         for customer, record in self.records.items():
             checks.check_not_forgotten(record, views[customer])
+            is_blocked = self.product.is_shown_as_blocked(customer)
+            require(is_blocked in (None, record.is_blocked), "wrong block", record)
             if self.was_set_back:
                 self._check_after_set_back(customer, views[customer])
             else:

@@ -95,6 +95,7 @@ class Record:
     is_done: bool = False
     closed_by_person_ms: int | None = None  # None once the conversation is open again
     is_blocked: bool = False
+    is_blocked_as_spam: bool = False  # the last closing was Spam, and made the block
     is_rated: bool = False  # a further rating replaces the last one
     topic_ms: int = 0  # the start of the current topic
     previous_topic_ms: int = 0
@@ -326,6 +327,7 @@ class Record:
         self._end_wait(now_ms, closed_as="thanks" if is_thanks else "done", closed_by=agent)
         self.is_done, self.snoozed_until_ms, self.is_handover_closed = True, None, True
         self.closed_by_person_ms = now_ms if agent else None
+        self.is_blocked_as_spam = False
 
     def _waits_with_thanks(self) -> bool:
         since_ms = self.since_ms or math.inf
@@ -342,8 +344,13 @@ class Record:
         self.close(now_ms, agent, needs_none=True)
         self.is_blocked, self.is_rated = True, was_rated
 
+    def block_spam(self, now_ms: int, agent: str) -> None:
+        was_blocked = self.is_blocked
+        self.block(now_ms, agent)
+        self.is_blocked_as_spam, self.is_rated = not was_blocked, False
+
     def unblock(self, now_ms: int) -> None:
-        self.is_blocked = False
+        self.is_blocked = self.is_blocked_as_spam = False
         if self._last_wait_closed_as("blocked") and not self._answer_since_closing():
             self.resume_wait(now_ms)
 

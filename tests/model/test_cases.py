@@ -99,6 +99,9 @@ BY_BOT = step("answer", by="bot")
 HAND_OVER_ALL = step("hand_over_all", to="ben")
 HELPED = step("article_helps")
 DUPLICATE = step("close_as_duplicate", by="anna", customer="yan")
+SPAM = step("block_spam", by="anna")
+UNDO_SPAM = step("undo_spam", by="anna")
+BLOCK = step("toggle_block", by="root")
 CONTINUED = step("chat_continues_by_mail")
 MARK = step("mark", by="anna", action="MarkUnanswered")
 LONG_SNOOZE = [step("snooze", by="anna", delay_ms=30 * MINUTE_MS, is_stale=False), *[LATER] * 3]
@@ -242,6 +245,10 @@ STORIES = {
         MAIL,
         step("close_as_spam", by="anna"),
     ],
+    "spam is undone": [SNOOZE, SPAM, SPAM, BLOCK, SPAM, *REPEATS, UNDO_SPAM, *REPEATS, ANSWER],
+    "spam stops a scheduled answer": [SCHEDULE, SPAM, LATER, UNDO_SPAM],
+    "undoing spam keeps an earlier block": [BLOCK, TAKE, SPAM, UNDO_SPAM],
+    "an answer is withdrawn from spam": [ANSWER, SPAM, WITHDRAW, UNDO_SPAM],
     "a letter leaves after Done": [MAIL, LETTER, CLOSE, LATER],
     "a letter is undone after Done": [MAIL, LETTER, CLOSE, UNDO, LATER],
     "a second letter is undone after Done": [MAIL, REPLY, LETTER, CLOSE, UNDO],
