@@ -164,6 +164,13 @@ class Story:
             print(reader.observer.name, "returns" if reader.is_away else "leaves")
             await (reader.arrive() if reader.is_away else reader.leave())
 
+    async def resume_and_leave(self) -> None:
+        """Let the resuming clients leave with a position by the present clock."""
+        if not self._readers[-1].is_away:
+            await self.come_or_go()
+        await self.come_or_go()
+        await self.come_or_go()
+
     async def chat(self) -> None:
         node = self.rng.choice(self.nodes)
         await self.write(node, REGULAR)
@@ -218,7 +225,9 @@ class Story:
         """Wait for a minute with a right clock, then check all that must have recovered."""
         for node in self.nodes:
             await self.add_customer(node)
+        snoozed = await self.snooze(30)
         await self.wait(60, ticks=6)
+        assert not (await self.cases())[snoozed]["snoozed"], "no node runs the timed jobs"
         await self._check_search()
         await self._check_deadlines()
         await self._check_deliveries()

@@ -27,14 +27,13 @@ async def test_stepped_clocks(tmp_path, monkeypatch, seed):
                 await step()
             story.set_database_clock(lead_s)
             await story.wait(10, ticks=2)
-            await story.come_or_go()
             await story.chat()
             await story.wait()
+            await story.resume_and_leave()
             if is_running:
                 story.set_database_clock(0)
             else:
                 await story.restart_all()
-            await story.come_or_go()
             await story.check_recovery()
             await story.check_old_waits()
 
