@@ -42,8 +42,7 @@ class FormerAgents:
     def _update(self, database: Database) -> None:
         now_ms = self._clock(database.cursor())
         if self._reload.is_active(now_ms):
-            since_ms = min(self._polled_ms, now_ms) - LOOK_BACK_MS
-            changed = dict(_select_changed(database, since_ms))
+            changed = dict(_select_changed(database, self._polled_ms - LOOK_BACK_MS))
             names = self._names.union(changed)
             self._names = frozenset(name for name in names if changed.get(name, True))
         else:

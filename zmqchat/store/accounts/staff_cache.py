@@ -31,14 +31,14 @@ class StaffCache:
             self._staff = read_staff(database)
             return self._staff
         now_ms = clock(database.cursor())
-        if is_stale or not self._reload.is_active(now_ms) or self._has_changed(database, now_ms):
+        if is_stale or not self._reload.is_active(now_ms) or self._has_changed(database):
             self._staff = read_staff(database)
             self._reload.start(now_ms, MAX_AGE_MS)
         self._polled_ms = now_ms
         return self._staff
 
-    def _has_changed(self, database: Database, now_ms: int) -> bool:
-        since_ms = min(self._polled_ms, now_ms) - LOOK_BACK_MS
+    def _has_changed(self, database: Database) -> bool:
+        since_ms = self._polled_ms - LOOK_BACK_MS
         changed = _select_changed(database, since_ms, len(self._staff))
         return (
             len(changed) == len(self._staff)  # there may be more

@@ -134,8 +134,11 @@ class Pause:
 
     >>> pause = Pause()
     >>> pause.start(50_000, 1000)
-    >>> [pause.is_active(now_ms) for now_ms in (47_999, 48_000, 50_999, 51_000)]
-    [False, True, True, False]
+    >>> [pause.is_active(now_ms) for now_ms in (48_000, 50_999, 51_000)]
+    [True, True, False]
+    >>> pause.start(50_000, 60_000)
+    >>> [pause.is_active(now_ms) for now_ms in (90_000, 87_999, 90_000)]
+    [True, False, False]
     """
 
     def __init__(self) -> None:
@@ -148,4 +151,7 @@ class Pause:
         self._period_ms = range(0)
 
     def is_active(self, now_ms: int) -> bool:
-        return self._period_ms.start <= now_ms < self._period_ms.stop
+        if now_ms < self._period_ms.start:
+            self.end()
+        self._period_ms = range(now_ms - TOLERANCE_MS, self._period_ms.stop)
+        return now_ms < self._period_ms.stop
