@@ -116,6 +116,8 @@ class ColumnPosition(NamedTuple):
     where: Any = True
     keeps_lead: bool = True  # if not, such a time becomes the present
     along: Sequence[Any] = ()  # further columns of the row, which move with it if they are ahead
+    recent_by: Any = None  # an indexed time, by which only the rows of the last day are read
+    needs_trust: bool = False  # see `LinkedPositions`
 
 
 class KeyPosition(NamedTuple):
@@ -124,9 +126,10 @@ class KeyPosition(NamedTuple):
     key: str
     lead_ms: int = 0
     is_prefix: bool = False
-    time_of: Callable[[str], int] = int  # finds the time in a value
-    # Receives a value that is ahead and the present plus the lead, and returns the new value.
-    replace: Callable[[str, int], str] = lambda _, time_ms: str(time_ms)
+    pattern: str = r"(\d+)"  # its groups are the times in a value
+    to_ms: Callable[[int], int] = int  # if they have another unit; this requires ``restart``
+    restart: str | None = None  # replaces the whole value, if the present would skip work
+    voids: str | None = None  # the key of a result that depends on it, and is deleted
 
 
 class LinkedPositions(NamedTuple):

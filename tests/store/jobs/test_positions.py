@@ -29,9 +29,8 @@ case = ConversationTable
 # The times that no `ColumnPosition` of the list names.
 OTHER_TIMES = {
     "moved by a function, or only at a start": """
-        conversation.waiting_since conversation.woken_at conversation.typed_at
-        conversation.person_asked_at conversation.updated_at wait_mark.since wait_mark.at
-        wait_mark.start event.at event.due_at""",
+        conversation.waiting_since conversation.woken_at conversation.updated_at wait_mark.since
+        event.at event.due_at""",
     "chosen by a person": "conversation.snoozed_until alert_preference.paused_until",
     "decides about access, or about an erasure": """
         user.link_expires_at scoped_token.expires_at device.expires_at sign_out.at

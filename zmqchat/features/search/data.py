@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from zmqchat.features.search.notes import extract_words
-from zmqchat.features.search.word_index import LOST_POSITION
 from zmqchat.store.db import key_values
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
@@ -47,10 +46,10 @@ _WORD_POSITIONS = (
 )
 
 DATA = FeatureData(
-    # The present cannot replace these: it would claim that all earlier rows are indexed.
+    # The present alone would claim that all earlier rows are indexed.
     positions=[
-        KeyPosition(key_values.SEARCH_SINCE, replace=lambda *_: "0"),
-        *(KeyPosition(key, replace=lambda *_: str(LOST_POSITION)) for key in _WORD_POSITIONS),
+        KeyPosition(key_values.SEARCH_SINCE, restart="0"),
+        *(KeyPosition(key, voids=key_values.WORDS_CHECKED) for key in _WORD_POSITIONS),
     ],
     personal_data=[
         PersonalData("note word", export=lambda *_: (), rows=_mention_words, after="case entry")

@@ -4,8 +4,8 @@ Rows that are dated in the future lie beyond every position, and can still chang
 their ids and times shows which of them must be read again. It is read at the start, and then only
 while there are such rows or the clock is behind its highest reading.
 
-All rows are checked once, newest first, if a stored position was in the future: an indexer may have
-passed over any of them. Earlier releases leave no trace of that, so their data is checked too.
+All rows are checked once, newest first, unless `WORDS_CHECKED` is stored. Earlier releases don't
+store it, and it is deleted if an indexer may have passed over rows; see `data`.
 """
 
 from __future__ import annotations
@@ -42,40 +42,22 @@ class WordRepair:
         self._unchecked: dict[WordIndexer, range] | None = None  # None before the first step
 
     def step(self, now_ms: int, highest_ms: int) -> bool:
-        """Check some rows; return whether there may be more.
-
-        Call this before the indexers' first step, which replaces their stored positions.
-        """
+        """Check some rows; return whether there may be more."""
         reader = self._transactions.reader
         if self._unchecked is None:
-            is_due = self._begin_full_check(now_ms)
+            is_due = key_values.get(reader, key_values.WORDS_CHECKED) is None
             self._unchecked = dict.fromkeys(self._indexers if is_due else (), range(MAX_NUMBER))
         if self._unchecked:
             rest = {one: left for one, ids in self._unchecked.items() if (left := one.check(ids))}
             if not rest:
-                self._set_checked(is_checked=True)
+                self._writer.write(self._save_checked)
             self._unchecked = rest
         has_more = [rows.step(reader, now_ms, highest_ms) for rows in self._future_rows]
         return any(has_more) or bool(self._unchecked)
 
-    def _begin_full_check(self, now_ms: int) -> bool:
-        """Return whether all rows must be checked, and store that for the next start."""
-        if key_values.get(self._transactions.reader, key_values.WORDS_CHECKED) is None:
-            return True
-        if is_due := any(one.read_stored_position(now_ms) is None for one in self._indexers):
-            self._set_checked(is_checked=False)
-        return is_due
-
-    def _set_checked(self, *, is_checked: bool) -> None:
-        def save() -> bool:
-            database = self._transactions.database
-            if is_checked:
-                key_values.lock(database, key_values.WORDS_CHECKED, "1")
-            else:
-                key_values.delete(database, key_values.WORDS_CHECKED)
-            return True
-
-        self._writer.write(save)
+    def _save_checked(self) -> bool:
+        key_values.lock(self._transactions.database, key_values.WORDS_CHECKED, "1")
+        return True
 
 
 class _FutureRows:

@@ -11,16 +11,16 @@ and end while the machine runs, so the repairs that would do lasting harm need m
 from __future__ import annotations
 
 import logging
+import re
 import time
 from collections.abc import Sequence
 
-import msgspec
 from peewee import Case, fn
 
 from zmqchat.store.accounts import sso_sessions
 from zmqchat.store.cases import case_entries, wait_marks
 from zmqchat.store.database import Store
-from zmqchat.store.db import believed_date, key_values, nodes
+from zmqchat.store.db import believed_date, key_values
 from zmqchat.store.db.bulk import BATCH_ROWS, paced
 from zmqchat.store.db.clock import TOLERANCE_MS, limit_ms
 from zmqchat.store.db.dialects.base import Database
@@ -63,16 +63,32 @@ def _pull_back_keys(transactions: Transactions, position: KeyPosition) -> int:
     changes = 0
     for key, value in stored.items():
         is_declared = position.is_prefix or key == position.key
-        if is_declared and position.time_of(value) > limit_ms(now_ms, position.lead_ms):
+        if is_declared and (new := _lower_value(position, value, now_ms)) != value:
             with transactions.write():
-                new = position.replace(value, now_ms + position.lead_ms)
                 changes += key_values.swap(transactions.database, key, value, new)
+                if position.voids:
+                    key_values.delete(transactions.database, position.voids)
     return changes
+
+
+def _lower_value(position: KeyPosition, value: str, now_ms: int) -> str:
+    if not (match := re.search(position.pattern, value)):
+        return value
+    for group, time_text in reversed(list(enumerate(match.groups(), 1))):
+        if time_text and position.to_ms(int(time_text)) > limit_ms(now_ms, position.lead_ms):
+            if position.restart is not None:
+                return position.restart
+            start, end = match.span(group)
+            value = f"{value[:start]}{now_ms + position.lead_ms}{value[end:]}"
+    return value
 
 
 def _pull_back_rows(transactions: Transactions, position: ColumnPosition) -> int:
     table, lead_ms = position.column.model, position.lead_ms
-    is_ahead = position.column > limit_ms(transactions.now_ms(), lead_ms)
+    now_ms = transactions.now_ms()
+    is_ahead = position.column > limit_ms(now_ms, lead_ms)
+    if position.recent_by is not None:
+        is_ahead &= position.recent_by > now_ms - DAY_MS
     query = table.select(table.id).where(is_ahead & position.where).limit(BATCH_ROWS)
     if not (ids := [row_id for (row_id,) in fetch_rows(transactions.reader, query)]):
         return 0
@@ -123,33 +139,23 @@ def _move_wait(database: Database, now_ms: int, row_id: int, old_ms: int, new_ms
     return changes
 
 
-def _pull_back_recent_cases(transactions: Transactions) -> int:
-    """Repair the cases that have changed lately, and the marks of running waits."""
-    table, mark = ConversationTable, WaitMarkTable
-    is_recent = table.updated_at > transactions.now_ms() - DAY_MS
-    waits = table.select().where(table.id == mark.conversation, table.waiting_since == mark.since)
-    positions = (
-        ColumnPosition(table.typed_at, where=is_recent),
-        ColumnPosition(table.person_asked_at, where=is_recent),
-        ColumnPosition(mark.at, where=fn.EXISTS(waits)),
-        ColumnPosition(mark.start, where=fn.EXISTS(waits)),
+_IS_OF_RUNNING_WAIT = fn.EXISTS(
+    ConversationTable.select().where(
+        ConversationTable.id == WaitMarkTable.conversation,
+        ConversationTable.waiting_since == WaitMarkTable.since,
     )
-    return sum(_pull_back_rows(transactions, position) for position in positions)
-
-
-def _read_stop_time(value: str) -> int:
-    return msgspec.json.decode(value, type=nodes.UnlistedNode).stopped_at_ms
-
-
-def _replace_stop_time(value: str, time_ms: int) -> str:
-    return msgspec.json.encode(msgspec.json.decode(value) | {"stopped_at_ms": time_ms}).decode()
-
+)
 
 CORE: Sequence[Position] = (
-    KeyPosition("unlisted_", is_prefix=True, time_of=_read_stop_time, replace=_replace_stop_time),
+    KeyPosition("unlisted_", is_prefix=True, pattern=r'"stopped_at_ms":(\d+)'),
     KeyPosition(mail_limit.KEY_PREFIX, is_prefix=True),
     LinkedPositions("waits", _pull_back_waits, needs_trust=True),
-    LinkedPositions("recent cases", _pull_back_recent_cases, needs_trust=True),
+    *(
+        ColumnPosition(column, recent_by=ConversationTable.updated_at, needs_trust=True)
+        for column in (ConversationTable.typed_at, ConversationTable.person_asked_at)
+    ),
+    ColumnPosition(WaitMarkTable.at, where=_IS_OF_RUNNING_WAIT, needs_trust=True),
+    ColumnPosition(WaitMarkTable.start, where=_IS_OF_RUNNING_WAIT, needs_trust=True),
     ColumnPosition(DeliveryStateTable.at),
     ColumnPosition(LookingTable.expires_at, looking.TTL_MS),
     ColumnPosition(SsoSessionTable.check_at, sso_sessions.CHECK_INTERVAL_MS, keeps_lead=False),
@@ -211,7 +217,7 @@ class PositionRepair:
 
     def _may_apply(self, position: Position) -> bool:
         """Trust a clock that has lasted, or that was set back to this machine's time."""
-        if not (isinstance(position, LinkedPositions) and position.needs_trust):
+        if isinstance(position, KeyPosition) or not position.needs_trust:
             return True
         is_corrected = self._set_backs > 0 and abs(self._store.time.skew_ms) <= TOLERANCE_MS
         return is_corrected or time.monotonic() >= self._steady_since + TRUST_AFTER_S

@@ -12,19 +12,8 @@ from zmqchat.store.declarations import KeyPosition
 
 MAX_NAME_CHARS = 200
 _PREFIX = "incident:"
-
-
-def _find_latest_time(value: str) -> int:
-    return max(map(int, value.split(" ", 3)[:3]))
-
-
-def _limit_times(value: str, now_ms: int) -> str:
-    """Lower the numbers that a value of either kind starts with."""
-    parts = value.split(" ", 3)
-    return " ".join([*(str(min(int(number), now_ms)) for number in parts[:3]), *parts[3:]])
-
-
-POSITION = KeyPosition(_PREFIX, is_prefix=True, time_of=_find_latest_time, replace=_limit_times)
+# A value is a recipient's time, or starts with a flag and two times.
+POSITION = KeyPosition(_PREFIX, is_prefix=True, pattern=r"(\d+)(?: (\d+) (\d+))?")
 
 
 def make_key(kind: str, item: str) -> str:
