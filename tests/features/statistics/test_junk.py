@@ -14,8 +14,9 @@ from zmqchat.features.statistics.csv_format import CSV_FORMATS
 from zmqchat.features.statistics.export_table import ExportTable
 from zmqchat.features.statistics.sources import ReportScope
 from zmqchat.protocol.cases import ClosingReason, Rating
-from zmqchat.store.cases import cases
-from zmqchat.store.cases.case_events import Block, Close, Reopen, Unblock
+from zmqchat.store.cases import cases, spam
+from zmqchat.store.cases.case_events import Block, BlockSpam, Close, Reopen, Unblock, UndoSpam
+from zmqchat.store.db.visibility import UNRESTRICTED
 
 ANNA, DAY = ("anna", "Anna"), "2026-12-14"
 SPAM = Close(ANNA, reason=ClosingReason.SPAM)
@@ -99,6 +100,19 @@ async def test_spam_covers_only_its_topic_and_only_while_it_stands(db):
         await day.write("ann")
         await day.write("ann", "anna")
         assert await day.count() == (2, 1, 1)
+
+
+async def test_a_chats_spam_ends_with_its_block(db):
+    day = Day()
+    async with opened(db, clock=lambda: day.now) as day.store:
+        for customer in "ann", "ben":
+            await day.write(customer)
+            await day.write(customer, "anna")
+            await day.store.write(spam.act, customer, BlockSpam(ANNA), UNRESTRICTED)
+        assert await day.count() == (0, 0, 2)
+        await day.store.write(spam.act, "ann", UndoSpam(ANNA), UNRESTRICTED)
+        db.run("UPDATE user SET disabled_at = NULL WHERE name = 'ben'")  # a command adds no entry
+        assert await day.count() == (2, 0, 0)
 
 
 async def test_unanswered_junk_is_shown_as_omitted(db):

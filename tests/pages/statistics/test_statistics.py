@@ -84,6 +84,13 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     page.get_by_role("dialog", name="1 rating").get_by_role("link", name="quick & kind").click()
     expect(log.get_by_text("quick & kind")).to_be_in_viewport()
 
+    staff.execute("UPDATE user SET disabled_at = 1 WHERE display_name = 'Wim'")
+    omitted = "Not counted, because blocked or spam: 1"
+    expect(numbers(petra).locator("#said-period")).to_contain_text(omitted)
+    expect(page.get_by_role("link", name="quick & kind")).to_have_count(0)
+    page.get_by_role("link", name="Over time").click()
+    expect(page.locator("#junk")).to_have_text(omitted)
+
 
 def test_lead_shares_out_and_opens_a_colleagues_list(windows, start_cluster):
     staff = start_cluster()

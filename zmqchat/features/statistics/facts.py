@@ -14,7 +14,7 @@ import zoneinfo
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
-from peewee import JOIN, SQL, fn
+from peewee import JOIN, SQL, Case, fn
 
 from zmqchat.config.open_time import SiteOpenTimes
 from zmqchat.config.targets import DeadlineRules
@@ -75,6 +75,7 @@ class Fact(NamedTuple):
     team: str | None
     has_bot: bool  # its agent is a bot
     is_timed: bool = True  # false if the question was imported before it had an answer
+    is_junk: bool = False  # only read for the counting "team"
     target_since: int | None = None  # when its target began to run; by default, ``since``
     labels: tuple[str, ...] = ()  # their ids; only read for grouping by label
 
@@ -112,13 +113,15 @@ class Period:
         """Whether a fact is part of the figures. For the team, a bot's work has only its row."""
         if self.counting == "all":
             return True
+        if fact.is_junk:
+            return False
         if fact.kind is FactKind.WAITING:
             # Before opening, it would look like an instant answer.
             return fact.is_timed and self.waited_ms(fact) > 0
         return not fact.has_bot or by == "agent" or self.scope.agent is not None
 
     def is_in_busy_hours(self, fact: Fact) -> bool:
-        if not (fact.is_timed or self.with_incoming):
+        if fact.is_junk or not (fact.is_timed or self.with_incoming):
             return False
         is_asked_here = self.days.boundaries[0] <= fact.since < self.days.boundaries[-1]
         return fact.kind in QUESTIONS and (is_asked_here or self.counting == "all")
@@ -190,6 +193,19 @@ def read_outlasting(
             yield fact
 
 
+def find_unanswered_junk(database: Database, period: Period) -> set[int]:
+    """Return the conversations with an unanswered wait that is junk. Most of these are no facts."""
+    if period.counting == "all":
+        return set()
+    source = sources.ended_waits()
+    query = source.select(period.scope, period.days).select(ConversationTable.id)
+    if period.lag_days:
+        query = query.where(source.timestamp <= int(period.cutoff_ms()))
+    # CASE spares the answered waits the costlier test.
+    is_junk = Case(None, [(source.agent.is_null(), source.is_junk)], 0)
+    return {one for (one,) in fetch_rows(database, query.where(is_junk == 1))}
+
+
 def _may_begin_before(since: Any, ms: int) -> Any:
     mark = WaitMarkTable
     marks = mark.select(mark.id).where(mark.conversation == ConversationTable.id, mark.start < ms)
@@ -258,7 +274,7 @@ def _select(
     source: ReportSource, period: Period, by: Grouping | None, row_id: Any, since: Any
 ) -> Any:
     scope = period.scope
-    query = (source.without_junk() if period.counting == "team" else source).select(scope)
+    query = source.select(scope)
     if by == "label":
         query = query.join(TopicLabelTable, JOIN.LEFT_OUTER, TopicLabelTable.topic == source.topic)
     agent = source.agent if scope.per_agent else SQL("NULL")
@@ -275,5 +291,6 @@ def _select(
         ConversationTable.team,
         fn.EXISTS(bots),
         source.is_timed,
+        source.is_junk if period.counting == "team" else SQL("0"),
         TopicLabelTable.label if by == "label" else SQL("NULL"),
     )

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import msgspec
 
 from zmqchat.features.labels import queries as labels
-from zmqchat.features.statistics import facts, omitted
+from zmqchat.features.statistics import facts
 from zmqchat.features.statistics.facts import Fact, FactKind, Grouping, Period
 from zmqchat.features.statistics.sources import DAY_MS
 from zmqchat.store.accounts import accounts
@@ -190,6 +190,7 @@ def read(
     # Measuring records a wait's site. Those with only a bot's work must not affect the open hours.
     for_bots = dataclasses.replace(period, open_times=copy.copy(period.open_times))
     asked: dict[tuple[int, int], set[int]] = collections.defaultdict(set)
+    junk = facts.find_unanswered_junk(database, period)
 
     def add_question(fact: Fact) -> None:
         asked[period.hour_of_week(fact.since)].add(fact.conversation)
@@ -198,6 +199,8 @@ def read(
                 tally.add_question(fact)
 
     for fact in facts.read(database, period, by="label" if "label" in groups else None):
+        if fact.is_junk:
+            junk.add(fact.conversation)
         if period.is_in_busy_hours(fact):
             add_question(fact)
         if period.counts(fact):
@@ -222,7 +225,7 @@ def read(
         per_agent=period.scope.per_agent,
         has_sites=has_sites,
         is_cut_off=period.lag_days > 0 and period.cutoff_ms() < period.days.boundaries[-1],
-        omitted_junk=omitted.count_junk(database, period),
+        omitted_junk=len(junk),
     )
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import msgspec
-from peewee import JOIN, SQL, fn
+from peewee import JOIN, SQL, Case, fn
 
 from zmqchat.features.statistics import sources
 from zmqchat.features.statistics.facts import Counting
@@ -12,6 +12,8 @@ from zmqchat.protocol.cases import Rating
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import CaseEntryTable, ConversationTable, UserTable, fetch_rows
+
+_JUNK = "junk"  # counted in place of its kind
 
 
 class ListedRating(msgspec.Struct, rename="camel"):
@@ -44,13 +46,13 @@ def read(
     counting: Counting,
 ) -> RatingPage:
     """List the bad ratings and then the good ones, each newest first."""
-    entry, source, omitted = CaseEntryTable, sources.ratings(), 0
-    if counting == "team":
-        omitted = source.select(scope, days).where(source.is_junk).count(database)
-        source = source.without_junk()
+    entry, source = CaseEntryTable, sources.ratings()
     query = source.select(scope, days)
-    by_kind = query.select(entry.kind, fn.COUNT(entry.id)).group_by(entry.kind)
+    kind = Case(None, [(source.is_junk, _JUNK)], entry.kind) if counting == "team" else entry.kind
+    by_kind = query.select(kind.alias("bucket"), fn.COUNT(entry.id)).group_by(SQL("bucket"))
     counts = dict(fetch_rows(database, by_kind))
+    if omitted := counts.get(_JUNK, 0):
+        query = query.where(~source.is_junk)
     agent = fn.COALESCE(UserTable.display_name, entry.assignee) if scope.per_agent else SQL("NULL")
     columns = entry.id, ConversationTable.customer, entry.agent, entry.kind, entry.msg, agent
     page = (

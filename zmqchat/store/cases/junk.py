@@ -1,15 +1,14 @@
 """The one rule for junk: a blocked customer's conversation, and a topic that stands closed as spam.
 
 Nothing is stored, so unblocking or reopening brings everything back. All conditions are for queries
-that include `ConversationTable`. Their subqueries are scalar, since MariaDB may answer EXISTS by
-first reading a whole table.
+that include `ConversationTable`.
 """
 
 from __future__ import annotations
 
 from typing import Any
 
-from peewee import SQL, fn
+from peewee import fn
 
 from zmqchat.protocol.cases import CaseAction, ClosingReason
 from zmqchat.protocol.client_events import Role
@@ -38,19 +37,24 @@ def _is_blocked() -> Any:
     disabled_at = user.select(user.disabled_at).where(
         user.name == ConversationTable.customer, user.role == Role.CUSTOMER.value
     )
-    return fn.COALESCE(disabled_at, -1) >= 0
+    return _is_found(disabled_at)
 
 
 def _is_closed_as_spam(is_in_topic: Any) -> Any:
-    """Spam may block as well, so unblocking takes it back too."""
+    """Unblocking takes spam back too. If spam made the block, that block alone decides."""
     later = CaseEntryTable.alias("junk_later")
-    unblocks = later.select(fn.COUNT(SQL("*"))).where(
+    unblocks = later.select(later.id).where(
         later.conversation == _CLOSING.conversation,
         later.id + 0 > _CLOSING.id,  # this and COALESCE leave only the index on conversation
         fn.COALESCE(later.kind, "") == str(CaseAction.UNBLOCK),
     )
-    topics = _TOPIC.select(fn.COUNT(SQL("*"))).join(_CLOSING, on=_CLOSING.id == _TOPIC.entry + 0)
+    topics = _TOPIC.select(_TOPIC.id).join(_CLOSING, on=_CLOSING.id == _TOPIC.entry + 0)
     is_spam = _CLOSING.added_reason == str(ClosingReason.SPAM)
-    stands = fn.COALESCE(unblocks, 0) == 0
+    stands = (fn.COALESCE(_CLOSING.kind, "") == str(CaseAction.DONE)) & ~_is_found(unblocks)
     found = topics.where(_TOPIC.conversation == ConversationTable.id, is_in_topic, is_spam, stands)
-    return fn.COALESCE(found, 0) > 0
+    return _is_found(found)
+
+
+def _is_found(numbers: Any) -> Any:
+    """Unlike EXISTS, which MariaDB may answer by first reading a whole table, it uses the index."""
+    return fn.COALESCE(numbers.limit(1), -1) >= 0
