@@ -151,7 +151,7 @@ class Pause:
         self._period_ms = range(0)
 
     def is_active(self, now_ms: int) -> bool:
-        if now_ms < self._period_ms.start:
-            self.end()
-        self._period_ms = range(now_ms - TOLERANCE_MS, self._period_ms.stop)
-        return now_ms < self._period_ms.stop
+        period_ms = self._period_ms
+        is_active = period_ms.start <= now_ms < period_ms.stop
+        self._period_ms = range(now_ms - TOLERANCE_MS, period_ms.stop) if is_active else range(0)
+        return is_active
