@@ -18,10 +18,13 @@ from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.declarations import ColumnPosition
+from zmqchat.store.jobs import positions
 from zmqchat.store.models.imports import ImportRunTable
 
 RUN_LEASE_MS = 30_000
 MAX_ERROR_CHARS = 1500
+_LEASE = ColumnPosition(ImportRunTable.renewed_at)  # repaired here: a command needs no node
 
 
 class RunState(enum.StrEnum):
@@ -73,7 +76,7 @@ def read(database: Database, now_ms: int) -> ImportRun | None:
 
 def begin(transactions: Transactions, request: ImportRequest, actor: str) -> ImportRun:
     """Replace the previous run, or raise `Refused`."""
-    _limit_lease(transactions)
+    positions.pull_back(transactions, _LEASE)
     database = transactions.database
     with transactions.serialized() as now_ms:
         _delete_ended(database, now_ms)
@@ -121,7 +124,7 @@ def abandon(transactions: Transactions, run: ImportRun) -> None:
 
 
 def request_stop(transactions: Transactions) -> ImportRun | None:
-    _limit_lease(transactions)
+    positions.pull_back(transactions, _LEASE)
     database = transactions.database
     with transactions.serialized() as now_ms:
         if run := read(database, now_ms):
@@ -132,13 +135,6 @@ def request_stop(transactions: Transactions) -> ImportRun | None:
 def clear(transactions: Transactions) -> None:
     with transactions.serialized() as now_ms:
         _delete_ended(transactions.database, now_ms)
-
-
-def _limit_lease(transactions: Transactions) -> None:
-    """After the clock was set back, give the holder one whole period to renew its lease."""
-    with transactions.serialized() as now_ms:
-        update = ImportRunTable.update(renewed_at=now_ms)
-        update.where(ImportRunTable.renewed_at > now_ms).execute(transactions.database)
 
 
 def _delete_ended(database: Database, now_ms: int) -> None:
