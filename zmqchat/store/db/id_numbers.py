@@ -11,7 +11,7 @@ from __future__ import annotations
 from zmqchat.protocol.mesh_frames import MAX_NODE
 from zmqchat.store.db import key_values, nodes
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.ids import MessageIds, is_from_future
+from zmqchat.store.db.ids import MessageIds
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.db.transactions import Transactions
 
@@ -25,8 +25,7 @@ def start_ids(transactions: Transactions, node: NodeRecord, highest_id: int) -> 
     with transactions.database.connection_context():
         spares = _read_spares(transactions.database)
     number = spares.pop(node.number, node.number)
-    needs_spare = number in spares.values() or is_from_future(highest_id, transactions.now_ms())
-    spare = take_spare(transactions, node) if needs_spare else None
+    spare = take_spare(transactions, node) if number in spares.values() else None
     return spare or MessageIds(number, highest_id, node.incarnation)
 
 

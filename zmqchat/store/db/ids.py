@@ -46,8 +46,9 @@ class MessageIds:
         self._next_tick = ((highest_id >> _NODE_BITS + _COUNTER_BITS) + 1) << _COUNTER_BITS
 
     def is_ahead(self, now_ms: int) -> bool:
-        """Whether the next id would be from the future."""
-        return is_from_future((self._next_tick & ~_COUNTER_MASK) << _NODE_BITS, now_ms)
+        """Whether the next id is too far in the future. Ids cannot follow a clock before 2020."""
+        next_ms = EPOCH_MS + (self._next_tick >> _COUNTER_BITS)
+        return now_ms >= _FIRST_NODE_MS and next_ms > now_ms + MAX_LEAD_MS
 
     def take(self, now_ms: int, count: int) -> list[int]:
         """Generate ``count`` ids for a time in milliseconds since 1970, lowest first."""
@@ -63,11 +64,6 @@ class MessageIds:
 def lowest_id(unix_ms: int) -> int:
     """Return the lowest possible id for a message created at ``unix_ms`` or later."""
     return max(0, unix_ms - EPOCH_MS) << _NODE_BITS + _COUNTER_BITS
-
-
-def is_from_future(message_id: int, now_ms: int) -> bool:
-    """Whether an id is too far ahead to continue from. Ids cannot follow a clock before 2020."""
-    return now_ms >= _FIRST_NODE_MS and message_id >= lowest_id(now_ms + MAX_LEAD_MS)
 
 
 def imported_id(unix_ms: int, number: int) -> int:
