@@ -52,6 +52,7 @@ def restore_on_new_cluster(nodes):
     commands = commands.replace(" extract ", " extract --offsite ")
     _authorize_key_of(commands)
     follow(commands + CONFIRM)
+    back_up()
 
 
 def _authorize_key_of(commands):

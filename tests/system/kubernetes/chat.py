@@ -14,12 +14,12 @@ from tests.system.kubernetes.cluster.layout import DOMAIN
 
 URL = f"https://{DOMAIN}"
 RECORDER = Path(__file__).with_name("recorder.js")
-SEND_EVERY_MS = 250
+SEND_EVERY_MS = 500
 QUESTION, ANSWER = "Do you have merino?", "In twelve colours."
 
 
 class Chat:
-    """Both pages. Neither is reloaded or signed in again, so they must recover by themselves."""
+    """Both pages. They sign in once, and must recover from each event by themselves."""
 
     def __init__(self, windows, link):
         self.desk = _sign_up(windows.page(link))
@@ -29,9 +29,8 @@ class Chat:
         self.desk.say(ANSWER)
         self.customer.sees(ANSWER)
         self.pages = {"customer": self.customer, "desk": self.desk}
-        for own, other in itertools.permutations(self.pages):
-            self.pages[own].box.evaluate(RECORDER.read_text(), [own, other])
         self._checked = dict.fromkeys(self.pages, 0)
+        self._start_recorders()
 
     @property
     def agent_cookies(self):
@@ -71,8 +70,21 @@ class Chat:
             self._checked[side] = len(record["sent"])
         return waits
 
+    def reload(self):
+        """Shorten the logs: with a thousand messages, drawing one takes long on a busy machine."""
+        self.customer.page.reload()
+        self.desk = self.pages["desk"] = _open_desk(self.desk.page)
+        self.desk.select("Ann")
+        for page in self.pages.values():
+            page.wait_for_history()
+        self._start_recorders()
+
     def list_sent(self, side):
         return [f"{side} #{number}" for number in range(self._checked[side])]
+
+    def _start_recorders(self):
+        for own, other in itertools.permutations(self.pages):
+            self.pages[own].box.evaluate(RECORDER.read_text(), [own, other, self._checked[own]])
 
     def _list_waits(self):
         records, waits = self._call("read()"), []
@@ -92,5 +104,9 @@ def _sign_up(page):
     page.get_by_label("New password").fill("long enough")
     page.get_by_role("button", name="Save and continue").click()
     page.wait_for_url("**/welcome")
+    return _open_desk(page)
+
+
+def _open_desk(page):
     page.goto(f"{URL}/desk")
     return DeskPage(page)

@@ -1,6 +1,6 @@
 // Runs in a chat page. Sends numbered messages, and records when the other side's appear.
-(box, [own, other]) => {
-  const sent = [];
+(box, [own, other, firstNumber]) => {
+  const sent = new Array(firstNumber); // times, by number
   const seen = [];
   const faults = new Set();
   let timer;

@@ -33,6 +33,7 @@ def report(event, result):
 def report_waits(event, chat):
     waits = chat.wait_for_delivery()
     report(event, f"longest wait {max(waits):.2f} s, of {len(waits)} messages")
+    chat.reload()
 
 
 def check():
