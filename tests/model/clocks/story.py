@@ -40,7 +40,7 @@ from zmqchat.web.server import open_sockets
 HOUR_S, DAY_S = 3600, 86_400
 LEADS_S = (3, 45, HOUR_S, 8 * HOUR_S, 47 * HOUR_S, 40 * DAY_S, 3 * 365 * DAY_S)
 TICK_S = 5
-RETENTION_DAYS = 30
+RETENTION_DAYS = 5 * 365  # above the leads, since what is dated in the past expires by that date
 REGULAR, OLD = "regular", "old"  # customers; the old one's message expires in just over two days
 ID_NUMBER_MASK = 0x3FF000
 
@@ -242,7 +242,9 @@ class Story:
     async def _check_search(self) -> None:
         for number, text in enumerate(self._history.sent):
             found = await answer(f"{self.nodes[number % 2].url}/api/search?q={text}")
-            assert [hit["message"]["msg"] for hit in found["data"]] == [text], "a text is not found"
+            assert [hit["message"]["msg"] for hit in found["data"]] == [text], (
+                f"{text} is not found"
+            )
         for number, (customer, name) in enumerate(self._names.items()):
             found = await answer(f"{self.nodes[number % 2].url}/api/search?q={name}")
             assert [one["user"] for one in found["customers"]] == [customer], "a name is not found"
