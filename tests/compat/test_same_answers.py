@@ -12,7 +12,9 @@ from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, data_of, sign_in, visitor
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.dates import believe
 from tests.support.processes import PATIENCE_S, ROOT
+from zmqchat.store.db.transactions import open_database
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -23,6 +25,8 @@ def cluster(tmp_path_factory, last_release, stored_files, garage_server):
     folder = tmp_path_factory.mktemp("mixed")
     db = TempSqlite(folder)
     restore(db, LAST)
+    with open_database(db.url, may_create=True) as transactions:
+        believe(transactions)  # the store's age would be a problem that only the new node reports
     file = {"auth": {"mode": "accounts"}, "mail": {"internal": True}, "sso": {"internal": True}}
     file |= {"assist": {"internal": True}, "orders": {"internal": True}}
     file["messenger_urls"] = NO_MESSENGERS
