@@ -9,6 +9,7 @@ import pytest
 from tests.features.importing.afterwards.old_tool import MAY_2015_MS, history, move_in
 from tests.features.privacy.copies import erase, run_retention
 from tests.features.suggestions.shop import ODD, REPLIES, open_shop
+from tests.store.jobs.repairs import repair_times
 from tests.support.client import DESK
 from zmqchat.config import Retention
 from zmqchat.features.installed import DATA
@@ -111,11 +112,12 @@ async def test_learning_continues_after_a_set_back(tmp_path, with_model, monkeyp
         await own.step()
         own._newest_id = ahead = 1 << 62
         await shop.store.write(learner._save_position, own._texts_hash, ahead)
+        await repair_times(shop.store)
         await shop.answer(await shop.receive(ODD), REPLIES["hours"])
         await own.step()
         assert own._newest_id < ahead
         assert await shop.ask(ODD) == ["hours"]
-        stored = await shop.store.read(learner.key_values.get, learner.POSITION)
+        stored = await shop.store.read(learner.key_values.get, learner.POSITION.key)
         assert int(stored.split()[1]) < ahead
 
 

@@ -8,11 +8,13 @@ from collections.abc import Iterator
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.ids import format_id
+from zmqchat.store.db.ids import format_id, time_of_id
+from zmqchat.store.db.records import LOOK_BACK_MS
 from zmqchat.store.declarations import (
     ColumnSpec,
     Dataset,
     FeatureData,
+    KeyPosition,
     PersonalData,
     Record,
     same_names,
@@ -51,7 +53,13 @@ _FIELDS: dict[str, ColumnSpec] = {
     "createTime": ("at", iso_time),
 }
 
+# The learner's pass, and the last message id that it has read.
+POSITION = KeyPosition(
+    "examples_position", -LOOK_BACK_MS, pattern=r" (\d+)$", to_ms=time_of_id, restart=""
+)
+
 DATA = FeatureData(
+    positions=[POSITION],
     personal_data=[PersonalData("reply example", _export, rows=_erase)],
     datasets=[Dataset("reply-examples", ReplyExampleTable, _FIELDS)],
     references=[(ReplyExampleTable.message, MessageTable.id)],

@@ -19,6 +19,7 @@ from zmqchat.errors import Refused
 from zmqchat.features.replies.library import Library
 from zmqchat.features.replies.records import Reply, digest
 from zmqchat.features.suggestions import examples, questions
+from zmqchat.features.suggestions.data import POSITION
 from zmqchat.features.suggestions.model.embedder import Embedder, ModelUnavailable
 from zmqchat.features.suggestions.questions import AskedQuestion
 from zmqchat.features.suggestions.reply_text import MAX_COMPARED_CHARS, ReplyMatcher
@@ -46,7 +47,6 @@ ACTIVE_PAUSE_FACTOR = 4  # otherwise, a pause lasts this many times as long as t
 MAX_PAUSE_S = 5.0
 POLL_INTERVAL_S = 1.0
 CLEAN_INTERVAL_S = 60.0
-POSITION = "examples_position"
 
 
 class _AnswerBatch(NamedTuple):
@@ -185,12 +185,12 @@ def _select_nth_newest(offset: int, until_id: int) -> Any:
 def _read_position(database: Database, texts_hash: str, now_ms: int) -> tuple[str, int]:
     """Return what identifies the current pass, and the last id that it has read."""
     pass_id = f"{texts_hash}{imported.last_import_ms(database) or ''}"
-    stored_id, _, position = (key_values.get(database, POSITION) or "").partition(" ")
-    if stored_id == pass_id and int(position) <= present_id(now_ms - LOOK_BACK_MS):
+    stored_id, _, position = (key_values.get(database, POSITION.key) or "").partition(" ")
+    if stored_id == pass_id:
         return pass_id, int(position)
     return pass_id, _nth_newest_id(database, HISTORY_MESSAGES, now_ms)
 
 
 def _save_position(transactions: Transactions, pass_id: str, position: int) -> None:
     with transactions.write():
-        key_values.put(transactions.database, POSITION, f"{pass_id} {position}")
+        key_values.put(transactions.database, POSITION.key, f"{pass_id} {position}")
