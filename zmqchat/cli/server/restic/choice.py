@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 
 import click
 
+from zmqchat.cli.server.backups import is_in_future
 from zmqchat.cli.server.restic import gaps
 from zmqchat.cli.server.restic.histories import split_histories
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
@@ -59,7 +60,7 @@ def choose_snapshot(
         raise StartError("there is no backup yet")
     if wanted is not None:
         return _find_by_id(snapshots, wanted)
-    if any(one.is_in_future for one in snapshots):
+    if any(is_in_future(one.time.timestamp()) for one in snapshots):
         raise _refusal("a backup is dated in the future, so check the clock", snapshots)
     history = _choose_history(snapshots)
     chosen = _find_sound(history, is_sound)
