@@ -89,6 +89,20 @@ async def test_one_pong_has_the_corrected_time(tmp_path, set_lead):
         assert now_ms <= corrected["now"] < fast_ms
 
 
+async def test_a_checkpoint_falls_with_the_clock(tmp_path, set_lead):
+    async with two_nodes(tmp_path) as (here, _, _):
+        desk = await here.enter(DESK)
+        set_lead(HOUR_S)
+        await here.store.time_ms()
+        for poll in (*here.checkpoints._polls, here.checkpoints.recheck):
+            await poll.run_once()
+        fast = here.checkpoints.get(desk.session)
+        set_lead(0)
+        await here.store.time_ms()
+        corrected = here.checkpoints.get(desk.session)
+        assert corrected.time <= await here.store.time_ms() < fast.time
+
+
 def end_import(transactions, time_ms):
     with transactions.write():
         key_values.put(transactions.database, key_values.IMPORTED_AT, str(time_ms))

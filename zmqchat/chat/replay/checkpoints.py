@@ -15,6 +15,7 @@ from collections.abc import Callable, Sequence
 
 import msgspec
 
+from zmqchat.chat.poll_position import lower_position
 from zmqchat.chat.presence.hint_log import HintLog
 from zmqchat.chat.sessions.event_filter import EventFilter
 from zmqchat.chat.sessions.hub import Session
@@ -61,18 +62,18 @@ class Checkpoints:
         self._time_ms = 0
         self._polled_at = -math.inf  # the same moment by `time.monotonic`
         self._hint_ms = 0  # later, since hints wait for no poll
+        self._hint_at = time.monotonic()
         self._hashed: tuple[object, ...] = ()
         self._settings_hash = b""
 
     def get(self, session: Session) -> Checkpoint:
         # A desk loads or replays everything from before its session.
-        start_ms = session.since_ms
-        has_hints = self._hints.has_received_all(start_ms, self.now_ms(), self._peers.running)
-        hint_ms = max(self._hint_ms, start_ms) if has_hints else 0
-        return Checkpoint(max(self._time_ms, start_ms), self.hash_settings(session), hint_ms)
-
-    def on_set_back(self) -> None:
-        self._time_ms = self._hint_ms = 0
+        start_ms, now_ms = session.since_ms, self.now_ms()
+        time_ms = self._time_ms and lower_position(self._time_ms, self._polled_at, now_ms)
+        hint_ms = 0
+        if self._hints.has_received_all(start_ms, now_ms, self._peers.running):
+            hint_ms = max(lower_position(self._hint_ms, self._hint_at, now_ms), start_ms)
+        return Checkpoint(max(time_ms, start_ms), self.hash_settings(session), hint_ms)
 
     def holds_hints(self, since_ms: int) -> bool:
         return self._hints.holds_all(since_ms, self.now_ms(), self._peers.running)
@@ -94,14 +95,15 @@ class Checkpoints:
         return hmac.digest(self._secret, encoded, "sha256")[:8]
 
     async def _advance(self) -> None:
-        now_ms = self.now_ms()
+        now_ms, now_at = self.now_ms(), time.monotonic()
         self._hints.expire(now_ms)
         polled_at = min(poll.last_success_began for poll in self._polls)
         time_ms = self._time_ms
         if polled_at > self._polled_at:
-            time_ms = now_ms - math.ceil((time.monotonic() - polled_at) * 1000)
+            time_ms = now_ms - math.ceil((now_at - polled_at) * 1000)
         for is_waiting in self._stages:
             while is_waiting():  # noqa: ASYNC110 - an event would cost time for every message
                 await asyncio.sleep(STAGE_POLL_S)
         await self._filter.wait_for_queued()
-        self._time_ms, self._polled_at, self._hint_ms = time_ms, polled_at, now_ms
+        self._time_ms, self._polled_at = time_ms, polled_at
+        self._hint_ms, self._hint_at = now_ms, now_at
