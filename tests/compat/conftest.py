@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat.releases import LAST, RELEASES, unpack
 from tests.compat.write_stores import restore_bucket
+from tests.support.releases import LAST, RELEASES, unpack
 
 
 @pytest.fixture(scope="module")

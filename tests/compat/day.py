@@ -10,11 +10,11 @@ from pathlib import Path
 
 from tornado.httpclient import AsyncHTTPClient
 
-from tests.compat.releases import run
 from tests.compat.staff import add_staff
 from tests.support.accounts import ask, bearer, data_of, visitor
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import PATIENCE_S, ZMQCHAT
+from tests.support.releases import run
 
 START_S = int(datetime.datetime(2026, 12, 22, 9, tzinfo=datetime.UTC).timestamp())
 STOPPED_CLOCK = str(Path(__file__).with_name("stopped_clock.py"))

@@ -3,7 +3,7 @@
 import json
 import re
 
-from tests.compat.releases import LAST, released
+from tests.support.releases import LAST, released
 
 PARAMETERS = {
     "seq": "1",

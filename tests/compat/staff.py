@@ -1,7 +1,7 @@
 """Accounts that a release creates itself; this version would migrate its database."""
 
-from tests.compat.releases import run
 from tests.support.accounts import PASSWORD, sign_in
+from tests.support.releases import run
 
 
 async def add_staff(source, cluster, program=("-m", "zmqchat")):

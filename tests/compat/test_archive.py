@@ -2,7 +2,6 @@
 
 import pytest
 
-from tests.compat.releases import RELEASES, run, unpack
 from tests.compat.write_stores import restore
 from tests.features.importing.sources.archive.archives import (
     TEAMS,
@@ -11,6 +10,7 @@ from tests.features.importing.sources.archive.archives import (
     read_datasets,
 )
 from tests.store.stores import TempSqlite
+from tests.support.releases import RELEASES, run, unpack
 from zmqchat.features.importing.format.report import ImportCounts
 
 pytestmark = pytest.mark.long

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from tests.cli import runner
-from tests.compat.releases import LAST, RELEASES, V0_6, by_release, unpack
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.releases import LAST, RELEASES, V0_6, by_release, unpack
 from zmqchat import config
 from zmqchat.cli.server.layout import ServerLayout
 from zmqchat.cli.server.upgrade import ServerUpgrade

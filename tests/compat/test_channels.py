@@ -4,11 +4,11 @@ import contextlib
 
 import pytest
 
-from tests.compat.releases import V0_4
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.settings.admin import admin_node
 from tests.support.client import eventually, until
 from tests.support.messengers.mocks import MOCKS
+from tests.support.releases import V0_4
 from zmqchat.config import Mail
 from zmqchat.features.email.intake.intake import Intake
 from zmqchat.store.channels import addresses

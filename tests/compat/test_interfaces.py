@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from tests.compat.releases import RELEASES, V0_2, V0_3, released, run
 from tests.support.processes import ROOT
+from tests.support.releases import RELEASES, V0_2, V0_3, released, run
 from zmqchat import config
 
 pytestmark = pytest.mark.programs("git")

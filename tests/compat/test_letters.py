@@ -13,8 +13,8 @@ from tests.compat.letters import (
     expecting_mails,
     list_letters,
 )
-from tests.compat.releases import V0_5, V0_6
 from tests.compat.write_stores import restore
+from tests.support.releases import V0_5, V0_6
 
 pytestmark = pytest.mark.long
 

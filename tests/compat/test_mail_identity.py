@@ -7,7 +7,6 @@ import json
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
-from tests.compat.releases import V0_10, by_release, run, unpack
 from tests.features.email.reading.mails import mail, part
 from tests.features.importing.sources.mbox.mailbox import SHOP, read_texts, run_import, write
 from tests.settings.admin import admin_node
@@ -15,6 +14,7 @@ from tests.support.accounts import ask, data_of
 from tests.support.client import eventually
 from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
 from tests.support.processes import PATIENCE_S
+from tests.support.releases import V0_10, by_release, run, unpack
 from zmqchat.config import MailboxConfig, Node
 from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.email.reading.parsing import describe_unread, parse_mail

@@ -5,7 +5,6 @@ import itertools
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
-from tests.compat.releases import V0_4, by_release, run, unpack
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.features.email.model.sink import Sink
 from tests.features.email.reading.mails import mail
@@ -14,6 +13,7 @@ from tests.support.accounts import Person, ask, cookie_of, data_of
 from tests.support.client import eventually
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import PATIENCE_S
+from tests.support.releases import V0_4, by_release, run, unpack
 from zmqchat.config import Mail
 
 pytestmark = pytest.mark.long

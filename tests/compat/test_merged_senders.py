@@ -9,7 +9,6 @@ from types import SimpleNamespace
 import pytest
 from tornado.httpclient import AsyncHTTPClient
 
-from tests.compat.releases import V0_8, by_release, unpack
 from tests.features.email.model.sink import Sink
 from tests.features.email.reading.mails import mail
 from tests.features.importing.sources.archive.archives import export_archive, import_archive
@@ -20,6 +19,7 @@ from tests.support.client import eventually
 from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
 from tests.support.jobs import SENDERS, keep_running
 from tests.support.processes import PATIENCE_S
+from tests.support.releases import V0_8, by_release, unpack
 from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
 from zmqchat.config import MailboxConfig, Node
 from zmqchat.features.backup import revocations

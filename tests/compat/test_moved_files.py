@@ -6,9 +6,9 @@ import zipfile
 
 import pytest
 
-from tests.compat.releases import V0_6, by_release, run, unpack
 from tests.features.file_store.moving import find_pointer, opened_with, send_file
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.releases import V0_6, by_release, run, unpack
 from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
 from zmqchat.store.db.migrate import MOVED_FILES

@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat.releases import RELEASES, V0_6, unpack
 from tests.support.accounts import PASSWORD
 from tests.support.processes import PATIENCE_S, ROOT
+from tests.support.releases import RELEASES, V0_6, unpack
 from tests.web.world import world
 
 

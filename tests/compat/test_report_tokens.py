@@ -4,10 +4,10 @@ import asyncio
 
 import pytest
 
-from tests.compat.releases import by_release, run
 from tests.support.accounts import ask, bearer
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.commands import run_command
+from tests.support.releases import by_release, run
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

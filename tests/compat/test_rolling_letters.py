@@ -22,7 +22,6 @@ from tests.compat.letters import (
     send_draft,
     stop_reminders,
 )
-from tests.compat.releases import LAST, by_release
 from tests.compat.staff import add_staff
 from tests.compat.write_stores import restore
 from tests.features.email.model.sink import Sink
@@ -30,6 +29,7 @@ from tests.store.stores import TempSqlite
 from tests.support.accounts import address_for, ask, connected_at, data_of, sign_in
 from tests.support.client import until
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.releases import LAST, by_release
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

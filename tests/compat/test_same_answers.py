@@ -7,13 +7,13 @@ import pytest
 
 from tests.compat.differences import differences
 from tests.compat.reads import released_reads
-from tests.compat.releases import LAST, by_release, run
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, data_of, sign_in, visitor
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.dates import believe
 from tests.support.processes import PATIENCE_S, ROOT
+from tests.support.releases import LAST, by_release, run
 from zmqchat.store.db.transactions import open_database
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]

@@ -8,9 +8,9 @@ import pytest
 from tests.compat.day import day_on
 from tests.compat.differences import differences
 from tests.compat.reads import DAYS, released_reads
-from tests.compat.releases import LAST, V0_5, unpack
 from tests.support.client import eventually
 from tests.support.processes import ROOT
+from tests.support.releases import LAST, V0_5, unpack
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat.releases import V0_10, run, unpack
 from tests.support.accounts import PASSWORD
 from tests.support.client import until
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import PATIENCE_S, ROOT, Process
+from tests.support.releases import V0_10, run, unpack
 from tests.support.wrong_clock import HOUR_S
 from zmqchat.client import Account, Client, Visitor
 

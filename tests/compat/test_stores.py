@@ -16,7 +16,9 @@ import msgspec
 import pytest
 
 from tests.compat.letters import ALL_RECIPIENTS, check_letters_leave
-from tests.compat.releases import (
+from tests.compat.write_stores import OBJECTS, UPGRADED_FROM, fill, restore, restore_bucket
+from tests.store.stores import TempDatabase, TempSqlite, opened
+from tests.support.releases import (
     LAST,
     RELEASES,
     V0_1,
@@ -31,8 +33,6 @@ from tests.compat.releases import (
     V0_10,
     unpack,
 )
-from tests.compat.write_stores import OBJECTS, UPGRADED_FROM, fill, restore, restore_bucket
-from tests.store.stores import TempDatabase, TempSqlite, opened
 from zmqchat.features.announcements import queries as announcements
 from zmqchat.features.backup import backup
 from zmqchat.features.customer_records import queries as records

@@ -12,7 +12,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.compat.releases import by_release, run
 from tests.support.accounts import (
     ask,
     bearer,
@@ -24,6 +23,7 @@ from tests.support.accounts import (
 from tests.support.client import DESK, V1Client, fetch, until
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import ROOT, ZMQCHAT, wait_until
+from tests.support.releases import by_release, run
 from tests.system.conversations import read, write
 from tests.tools.restarts.rolling import Crowd
 from tests.tools.restarts.scenario import SETTINGS

@@ -16,10 +16,10 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
-from tests.compat.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, unpack
 from tests.store.stores import TempDatabase, TempMysql, TempSqlite
 from tests.support.buckets import Garage
 from tests.support.databases import MariaServer
+from tests.support.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, unpack
 
 STORES = Path(__file__).parent / "stores"
 OBJECTS = STORES / "objects"  # the encrypted moved files of all stores, in hexadecimal

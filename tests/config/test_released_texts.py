@@ -5,7 +5,7 @@ import tomllib
 
 import pytest
 
-from tests.compat.releases import RELEASES, released
+from tests.support.releases import RELEASES, released
 from zmqchat.config import load
 
 

@@ -16,10 +16,10 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from tests.compat.releases import LAST, released
 from tests.store.stores import TempSqlite
 from tests.support.linux import require_linux
 from tests.support.processes import PATIENCE_S
+from tests.support.releases import LAST, released
 from tests.tools.bench import load, report
 from tests.tools.bench.__main__ import main
 from tests.tools.bench.filled import fill

@@ -8,10 +8,10 @@ from urllib.parse import parse_qs, urlsplit
 
 import pytest
 
-from tests.compat.releases import LAST, unpack
 from tests.support.accounts import PASSWORD
 from tests.support.client import eventually, until
 from tests.support.processes import PATIENCE_S
+from tests.support.releases import LAST, unpack
 from tests.tools.bench.builds import CHECKOUT, Build
 from tests.tools.bench.cluster import simulated_desks
 from tests.tools.bench.cluster.installation import Installation, Shape

@@ -10,9 +10,9 @@ import sys
 import pytest
 
 from tests.cli.runner import NODES
-from tests.compat.releases import RELEASES, V0_8, unpack
 from tests.compat.write_stores import restore as load_released_store
 from tests.store.stores import TempMysql, TempSqlite, draft, opened, store_draft
+from tests.support.releases import RELEASES, V0_8, unpack
 from tests.support.template_database import copy_template
 from zmqchat.cli.common import SUCCESS
 from zmqchat.features.backup import backup, server_restore

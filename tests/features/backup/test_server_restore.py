@@ -15,13 +15,13 @@ from types import SimpleNamespace
 import pytest
 
 from tests.cli.runner import NODES
-from tests.compat.releases import RELEASES, V0_1, unpack
 from tests.store.messages.uploading import CHUNK, upload, with_file
 from tests.store.snapshots import load_snapshot, take_snapshot
 from tests.store.stores import TempMysql, TempSqlite, draft, opened, store_draft
 from tests.support.database_clusters import HAPROXY, MAX_TRANSACTION_BYTES, Galera, GroupReplication
 from tests.support.databases import MysqlServer
 from tests.support.processes import PATIENCE_S, Process
+from tests.support.releases import RELEASES, V0_1, unpack
 from zmqchat.errors import StartError
 from zmqchat.features.backup import backup
 from zmqchat.features.backup.server_restore import MIN_LIMIT_BYTES

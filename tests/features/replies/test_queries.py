@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.compat import releases
 from tests.features.privacy.copies import TEXT, erase, places
 from tests.store.stores import TempDatabase, change_rules, opened
+from tests.support import releases
 from zmqchat.config.sections.data import Masking
 from zmqchat.errors import Refused
 from zmqchat.features.replies import csv_import, library

@@ -6,13 +6,13 @@ import re
 import pytest
 from playwright.sync_api import expect
 
-from tests.compat.releases import V0_2, released
 from tests.i18n.language_cases import MATCHES
 from tests.support.accounts import PASSWORD
 from tests.support.browser.sites import SECRET, Widget, shop_server
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
+from tests.support.releases import V0_2, released
 from zmqchat.i18n.catalogues import languages, read_catalogue
 from zmqchat.protocol.client_events import Role
 

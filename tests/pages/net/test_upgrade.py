@@ -8,12 +8,12 @@ from collections.abc import Iterator
 import pytest
 from playwright.sync_api import Page, Response, Route, expect
 
-from tests.compat.releases import LAST, by_release, unpack
 from tests.support.browser.pages import Windows
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.database_clusters import HAPROXY, is_listening
 from tests.support.ports import free_ports
 from tests.support.processes import Process, wait_until
+from tests.support.releases import LAST, by_release, unpack
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

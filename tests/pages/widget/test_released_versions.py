@@ -10,11 +10,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.compat.releases import LAST, RELEASES, V0_1, V0_2, by_release, released, unpack
 from tests.support.browser.pages import Windows
 from tests.support.browser.sites import AGENT, Website, Widget, shop_and_cluster, token_of, who
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.releases import LAST, RELEASES, V0_1, V0_2, by_release, released, unpack
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 

@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from tests import TIME_FACTOR
-from tests.compat.releases import LAST, unpack
 from tests.support.balancers import require_program
 from tests.support.processes import CACHE, Process
+from tests.support.releases import LAST, unpack
 from tests.support.wheels import copy_source
 
 PODMAN = Path(__file__).with_name("podman")

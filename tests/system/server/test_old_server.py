@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from tests.compat import releases
+from tests.support import releases
 from tests.system.server.installed_chat import INSTALL, SERIAL, UNPACK, URL, InstalledChat
 from tests.system.server.machine import PATIENCE_S, start_machine
 from zmqchat import __version__

@@ -8,11 +8,11 @@ from typing import NamedTuple
 import pytest
 from playwright.sync_api import expect
 
-from tests.compat.releases import LAST, by_release, unpack
 from tests.support.browser.pages import unpin
 from tests.support.browser.sites import Widget, shop_and_cluster, who
 from tests.support.browser.staff import Staff
 from tests.support.processes import wait_until
+from tests.support.releases import LAST, by_release, unpack
 from tests.support.waits import StoredWait, store_waits
 from zmqchat.protocol.client_events import Role
 

@@ -3,11 +3,11 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.compat.releases import LAST, by_release, unpack
 from tests.support.browser.letters import holding_letters, open_mail
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.mail_servers.accounts import text_of
+from tests.support.releases import LAST, by_release, unpack
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 

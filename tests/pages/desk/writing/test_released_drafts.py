@@ -3,10 +3,10 @@
 import pytest
 from playwright.sync_api import expect
 
-from tests.compat.releases import V0_5, by_release, unpack
 from tests.support.browser.letters import open_mail
 from tests.support.mail_servers.accounts import text_of
 from tests.support.processes import wait_until
+from tests.support.releases import V0_5, by_release, unpack
 from tests.support.template_database import copy_template
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
