@@ -76,6 +76,11 @@ export class Api extends ChatApi {
     return (await this.request({ path: `/api/customers/${encodeURIComponent(user)}/contact` })).data;
   }
 
+  /** Throw if the account is blocked or gone. It asks only once, since the caller paces repeats. */
+  async checkAccount() {
+    await this.requestOnce({ path: "/api/me" });
+  }
+
   /** @param {string} agent a display name */
   async getPublicProfile(agent) {
     return (await this.request({ path: "/api/public-profile", query: { agent } })).data;
