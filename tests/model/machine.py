@@ -322,8 +322,14 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
     @event(2, when=lambda record: record.standing("answer"), customer=customers)
     def edit_does_not_arrive(self, customer):
         self.product.fail_change(customer)
-        if not self.records[customer].is_blocked:
-            self.records[customer].mark_unanswered(self.now_ms)
+        record = self.records[customer]
+        if not record.is_blocked:
+            record.mark_unanswered(self.now_ms)
+            # A scheduled answer leaves this wait running from thanks that its author did not see.
+            written_ms = min((one.written_ms for one in record.scheduled), default=self.now_ms)
+            for one in record.messages:
+                if one.author == customer and one.sent_ms > written_ms:
+                    record.asked_ms.setdefault(one.sent_ms, one.sent_ms)
 
     @event(4, when=Record.mailed_answers, customer=customers, age=st.integers(0, 1))
     def answer_bounces(self, customer, age):
