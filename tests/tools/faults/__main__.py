@@ -14,8 +14,7 @@ import click
 from click.core import ParameterSource
 from rich.console import Console
 
-from tests.compat import releases
-from tests.support import mail_servers, mysql
+from tests.support import mail_servers, mysql, releases
 from tests.support.browser import chromium
 from tests.support.cluster_processes import OwnArgv
 from tests.support.database_clusters import Galera, GroupReplication
