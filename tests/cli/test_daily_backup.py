@@ -9,16 +9,19 @@ import shutil
 import tempfile
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
 from tests.cli.runner import NODES
+from tests.store.stores import TempMysql
 from tests.support.backups.targets import GARAGE, NSS_WRAPPER, SSHD, s3_bucket, sftp_server
 from tests.support.processes import ZMQCHAT, Process
 from tests.support.template_database import copy_template
+from zmqchat.cli import daily_backup
 from zmqchat.cli.common import ERROR, SUCCESS, load_config
-from zmqchat.cli.daily_backup import is_due, report_vanished_database
-from zmqchat.store.db import backup_health, backup_identity, key_values
+from zmqchat.cli.daily_backup import check_database, is_due
+from zmqchat.store.db import backup_health, backup_identity, key_values, migrate
 from zmqchat.store.db.backup_identity import ID_FILE
 from zmqchat.store.db.transactions import open_database
 
@@ -126,10 +129,10 @@ def test_service_reports_a_vanished_database_before_a_backup_is_due(run, tmp_pat
 
 def test_a_first_start_an_outage_and_the_same_database_are_not_reported(run):
     Path("nodes.yaml").write_text(SETTINGS)
-    report_vanished_database(load_config(None), Path("daily"))
+    assert not check_database(load_config(None), Path("daily"))
     copy_template(Path("zmqchat.db"))
     for _ in ("before the first backup", "after it"):
-        report_vanished_database(load_config(None), Path("daily"))
+        assert not check_database(load_config(None), Path("daily"))
         assert "has vanished" not in run("status").out
         assert run(*ONCE).code == SUCCESS
 
@@ -141,8 +144,61 @@ def test_a_report_that_crossed_a_restore_is_withdrawn(run):
     with open_database("sqlite:///zmqchat.db") as transactions:
         backup_health.record(transactions, backup_health.FILES, backup_identity.VANISHED)
     assert "has vanished" in run("status").out
-    report_vanished_database(load_config(None), Path("daily"))
+    assert check_database(load_config(None), Path("daily"))
     assert "has vanished" not in run("status").out
+
+
+def run_service(run, monkeypatch, steps):
+    """Run the service. Instead of each of its pauses, continue the generator ``steps``."""
+
+    def sleep(duration_s):
+        assert duration_s <= daily_backup.CHECK_INTERVAL_S
+        if next(steps, "ended") == "ended":
+            raise SystemExit(SUCCESS)
+
+    monkeypatch.setattr(daily_backup, "time", SimpleNamespace(time=time.time, sleep=sleep))
+    monkeypatch.setattr(daily_backup.signal, "signal", lambda *_: None)
+    result = run("daily-backup")
+    assert result.code == SUCCESS, result.err
+    return result
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not RESTIC, reason="needs restic")
+def test_service_follows_a_restore_on_a_new_machine(run, monkeypatch, server, tmp_path):
+    db = TempMysql(server)
+    Path("nodes.yaml").write_text(SETTINGS)
+    copy_template(Path("zmqchat.db"))
+    assert run("backup", "saved").code == SUCCESS
+    Path("nodes.yaml").write_text(f"{SETTINGS}database: {db.url}\n")
+    monkeypatch.setenv(KEY, "a" * 40)
+    monkeypatch.setenv(TARGET, str(tmp_path / "offsite"))
+    monkeypatch.setattr(daily_backup, "FIRST_RETRY_S", 2 * daily_backup.CHECK_INTERVAL_S)
+
+    def operate():
+        assert run("restore", "saved").code == SUCCESS
+        with open_database(db.url) as transactions:
+            migrate.mark_half_restored(transactions.database)
+            yield
+            migrate.mark_restored(transactions.database)
+        yield
+        yield
+        assert "until you run zmqchat confirm-restore" in run("status").out
+        assert run("confirm-restore").code == SUCCESS
+        yield
+        assert "confirm-restore" not in run("status").out
+        yield
+        assert run("daily-backup", "list", "--offsite").out.count("  verified") == 1
+
+    run_service(run, monkeypatch, operate())
+
+
+@pytest.mark.parametrize("step", ["_back_up", "check_database"])
+def test_service_logs_an_unexpected_error_and_continues(run, monkeypatch, step):
+    Path("nodes.yaml").write_text(SETTINGS)
+    monkeypatch.setattr(daily_backup, step, lambda *_, **__: 1 / 0)
+    log = run_service(run, monkeypatch, iter([None])).err
+    assert log.count("ZeroDivisionError: division by zero") == 2
 
 
 @pytest.mark.parametrize(

@@ -357,10 +357,11 @@ def confirm_new_db(config: Config) -> None:
     usual, so copy one first if you may need it.
     """
     from zmqchat.store.db import backup_health, backup_identity
+    from zmqchat.store.db.health_causes import CauseCode
 
     with open_database(config) as transactions:
         backup_identity.mark_chosen(transactions)
-        backup_health.clear_vanished(transactions)
+        backup_health.clear(transactions, CauseCode.DATABASE_VANISHED)
     click.echo("database confirmed: daily backups continue with it, and earlier ones will expire")
 
 

@@ -6,6 +6,7 @@ import contextlib
 import os
 import signal
 import time
+import traceback
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -119,27 +120,46 @@ def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None
     # An exception at an arbitrary point can get lost, or leave a lock held. The next run cleans up.
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     click.echo(f"backing up into {folder} every day at {HOUR_UTC:02}:00 UTC")
-    retries = 0
+    retries, is_outdated = 0, False
     while True:
         try:
-            if is_due(folder, time.time(), uses_restic=settings is not None):
+            if is_outdated or is_due(folder, time.time(), uses_restic=settings is not None):
                 _back_up(config, folder, settings, is_unattended=True)
-            else:
-                report_vanished_database(config, folder)
-        except (StartError, OSError) as error:
+        except ConfigError:
+            raise
+        except Exception as error:  # noqa: BLE001 - an exit would also end a restore in its container
             delay_s = backoff.exponential(retries, FIRST_RETRY_S, LONGEST_RETRY_S)
-            click.echo(f"the backup failed, checking again in {delay_s} s: {error}", err=True)
+            cause = error if isinstance(error, StartError | OSError) else traceback.format_exc()
+            click.echo(f"the backup failed, checking again in {delay_s} s: {cause}", err=True)
             retries += 1
         else:
             delay_s = CHECK_INTERVAL_S
             retries = 0
-        time.sleep(delay_s)
+        is_outdated = _watch_database(config, folder, delay_s)
 
 
-def report_vanished_database(config: Config, folder: Path) -> None:
-    """Record it if the database is not the one in the backups: nodes may lack the folder."""
+def _watch_database(config: Config, folder: Path, duration_s: float) -> bool:
+    """Wait, and check the database every minute. Return True as soon as that asks for a backup."""
+    while duration_s > 0:
+        try:
+            if check_database(config, folder):
+                return True
+        except Exception:  # noqa: BLE001 - the backups must continue
+            click.echo(f"cannot check the database: {traceback.format_exc()}", err=True)
+        time.sleep(min(duration_s, CHECK_INTERVAL_S))
+        duration_s -= CHECK_INTERVAL_S
+    return False
+
+
+def check_database(config: Config, folder: Path) -> bool:
+    """Record it if the database is not the one in the backups: nodes may lack the folder.
+
+    Withdraw a failure that a restore has caused, and then return True to repeat the backup.
+    """
     from zmqchat.cli.server.backups import find_database_id
     from zmqchat.store.db import backup_health, backup_identity
+    from zmqchat.store.db.health_causes import CauseCode
+    from zmqchat.store.jobs import restore_hold
 
     # The nodes report an unavailable database.
     with contextlib.suppress(StartError), open_database(config) as transactions:
@@ -147,8 +167,13 @@ def report_vanished_database(config: Config, folder: Path) -> None:
         if not current.may_follow(find_database_id(folder)):
             backup_health.record(transactions, backup_health.FILES, backup_identity.VANISHED)
             click.echo(f"error: {backup_identity.VANISHED.text}", err=True)
-        elif current.is_chosen:  # the last report may have waited for a restore's commit
-            backup_health.clear_vanished(transactions)
+            return False
+        # The last report may have waited for a restore's commit.
+        if current.is_chosen and backup_health.clear(transactions, CauseCode.DATABASE_VANISHED):
+            return True
+        if not restore_hold.is_held(transactions.database):
+            return backup_health.clear(transactions, CauseCode.RESTORE_UNCONFIRMED)
+    return False
 
 
 def is_due(folder: Path, now_s: float, *, uses_restic: bool = False) -> bool:

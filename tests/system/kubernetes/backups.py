@@ -8,7 +8,7 @@ from pathlib import Path
 
 from tests.support.backups.targets import sftp_server
 from tests.system.containers.machine import attempt, run
-from tests.system.kubernetes import database, guide
+from tests.system.kubernetes import database, guide, pods
 from tests.system.kubernetes.cluster.layout import ADDRESS
 from tests.system.kubernetes.guide import follow, read_commands
 
@@ -52,7 +52,7 @@ def restore_on_new_cluster(nodes):
     commands = commands.replace(" extract ", " extract --offsite ")
     _authorize_key_of(commands)
     follow(commands + CONFIRM)
-    back_up()
+    assert pods.count_restarts("zmqchat-backup") == 0
 
 
 def _authorize_key_of(commands):

@@ -11,7 +11,11 @@ from tests.system.containers.machine import run
 
 def list_nodes():
     """Return the nodes' pods by name, including those that are stopping."""
-    argv = ("kubectl", "get", "pods", "--selector=app=zmqchat", "--output=json")
+    return _list_pods("zmqchat")
+
+
+def _list_pods(app):
+    argv = ("kubectl", "get", "pods", f"--selector=app={app}", "--output=json")
     pods = json.loads(subprocess.check_output(argv))["items"]
     return {pod["metadata"]["name"]: pod for pod in pods}
 
@@ -21,8 +25,8 @@ def container(pod):
     return pod["status"].get("containerStatuses", [{}])[0]
 
 
-def count_restarts():
-    return sum(container(pod).get("restartCount", 0) for pod in list_nodes().values())
+def count_restarts(app="zmqchat"):
+    return sum(container(pod).get("restartCount", 0) for pod in _list_pods(app).values())
 
 
 def wait_for(condition, what):

@@ -21,7 +21,8 @@ from zmqchat.config import Config
 from zmqchat.errors import StartError, ZmqchatError
 from zmqchat.store.db import backup_health, backup_identity, believed_date
 from zmqchat.store.db.health import ServiceId
-from zmqchat.store.db.health_causes import Cause
+from zmqchat.store.db.health_causes import Cause, CauseCode, CodedCause
+from zmqchat.store.jobs import restore_hold
 from zmqchat.store.objects.comparison import MovedFiles
 
 FAILURES = (ZmqchatError, OSError, sqlite3.Error, peewee.PeeweeException, msgspec.DecodeError)
@@ -53,6 +54,7 @@ class BackupRun:
         self._is_sound = False
         self._is_consistent = False  # sound, and its moved files are known
         self._was_interrupted = False
+        self._was_held = False  # a step has found an unconfirmed restore
 
     def run(self) -> None:
         """Raise `StartError` unless every step succeeds."""
@@ -106,8 +108,10 @@ class BackupRun:
     def _record(self) -> None:
         try:
             with open_database(self._config) as transactions:
+                is_held = self._was_held or restore_hold.is_held(transactions.database)
                 for place, errors in self._errors.items():
-                    cause = _summarize(errors)
+                    will_repeat = is_held and place == backup_health.FILES
+                    cause = _summarize(errors, CauseCode.RESTORE_UNCONFIRMED if will_repeat else "")
                     backup_health.record(transactions, place, cause)
                     # A container's host name changes whenever it is replaced.
                     if place != backup_health.FILES:
@@ -181,7 +185,7 @@ class BackupRun:
         return "the backup is complete and intact"
 
 
-def _summarize(errors: list[str]) -> Cause | None:
+def _summarize(errors: list[str], code: str) -> Cause | None:
     if backup_identity.VANISHED.text in errors:
         return backup_identity.VANISHED
-    return "; ".join(errors) or None
+    return CodedCause("; ".join(errors), code) if errors else None

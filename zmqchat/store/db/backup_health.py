@@ -47,13 +47,18 @@ def split_host(service: ServiceId) -> tuple[ServiceId, str]:
     return ServiceId(service.kind, item), host
 
 
-def clear_vanished(transactions: Transactions) -> None:
-    """End the reports of a vanished database, and expect the next backups."""
-    for (service, _), result in health.read(transactions.database).items():
-        if result.failing_since and result.cause_code == CauseCode.DATABASE_VANISHED:
-            backup, _ = split_host(service)
-            forget(transactions, service)
-            expect(transactions, backup)
+def clear(transactions: Transactions, code: CauseCode) -> bool:
+    """End the failures with this cause, and expect the next backups. Return whether any ended."""
+    failing = [
+        service
+        for (service, _), result in health.read(transactions.database).items()
+        if result.failing_since and result.cause_code == code
+    ]
+    for service in failing:
+        backup, _ = split_host(service)
+        forget(transactions, service)
+        expect(transactions, backup)
+    return bool(failing)
 
 
 def forget(transactions: Transactions, *backups: ServiceId) -> None:

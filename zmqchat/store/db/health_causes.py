@@ -17,6 +17,7 @@ class CauseCode(enum.StrEnum):
     DISK_FULL = "disk_full"
     SENDER_QUOTA = "sender_quota"
     DATABASE_VANISHED = "database_vanished"
+    RESTORE_UNCONFIRMED = "restore_unconfirmed"  # any failure of `daily-backup` in that state
 
 
 @dataclasses.dataclass(frozen=True)

@@ -83,6 +83,7 @@ class SnapshotRun(BackupRun):
         with self._step(place), open_database(self._config) as transactions:
             is_held = restore_hold.is_held(transactions.database)
         if is_held:  # a trial recovery must neither add nor delete off-site backups
+            self._was_held = True
             self._errors[place].append(_PAUSED)
             return
         with self._step(place):
