@@ -19,7 +19,8 @@ def position(clock):
     async def read_time_ms():
         return clock.database_ms + clock.seconds * 1000
 
-    return poll_position.PollPosition(SimpleNamespace(time_ms=read_time_ms), 100)
+    clock.on_set_back = lambda callback: setattr(clock, "notify", callback)
+    return poll_position.PollPosition(SimpleNamespace(time_ms=read_time_ms, time=clock), 100)
 
 
 async def test_only_a_finished_poll_moves_the_position(clock, position):
@@ -46,3 +47,14 @@ async def test_window_covers_a_clock_jump(clock, position, jump_ms, since_ms):
     clock.seconds = 5
     clock.database_ms += jump_ms
     assert (await position.begin()).since_ms == since_ms
+
+
+async def test_window_covers_a_set_back_that_ended_before_it(clock, position):
+    window = await position.begin()
+    clock.set_back_to_ms = 20_000
+    clock.notify()
+    position.finish(window)
+    window = await position.begin()
+    assert window.since_ms == 19_900
+    position.finish(window)
+    assert (await position.begin()).since_ms == 49_900

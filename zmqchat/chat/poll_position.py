@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 from typing import NamedTuple
 
@@ -37,10 +38,17 @@ class PollPosition:
         self._checked_at = time.monotonic()
         self._store = store
         self._look_back_ms = look_back_ms
+        # The lowest time since the last poll, if the clock was set back. It may have risen again.
+        self._lowest_ms = sys.maxsize
+        store.time.on_set_back(self._note_set_back)
+
+    def _note_set_back(self) -> None:
+        self._lowest_ms = min(self._lowest_ms, self._store.time.set_back_to_ms)
 
     def skip(self) -> None:
         """Move to the present without a query, since no session needs the changes so far."""
         self.checked_ms, self._checked_at = None, time.monotonic()
+        self._lowest_ms = sys.maxsize
 
     async def begin(self, needed_since_ms: int | None = None) -> PollWindow:
         """Return the next window. ``needed_since_ms`` replaces the time of a skipped poll."""
@@ -52,8 +60,10 @@ class PollPosition:
             start_ms = min(needed_since_ms, now_ms)
         else:
             start_ms = lower_position(now_ms, self._checked_at, now_ms)
-        return PollWindow(start_ms - self._look_back_ms, now_ms, began_at)
+        return PollWindow(min(start_ms, self._lowest_ms) - self._look_back_ms, now_ms, began_at)
 
     def finish(self, window: PollWindow) -> None:
         """Call this only after handling all changes of the window."""
         self.checked_ms, self._checked_at = window.now_ms, window.began_at
+        if window.since_ms <= self._lowest_ms:
+            self._lowest_ms = sys.maxsize

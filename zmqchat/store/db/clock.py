@@ -70,6 +70,7 @@ class StoreClock:
         monotonic_ms: Callable[[], int] = _monotonic_ms,
     ) -> None:
         self.highest_ms = 0  # the highest reading of this run
+        self.set_back_to_ms = 0  # the reading that showed the last set-back
         self._loop = loop
         self._local = local
         self._monotonic_ms = monotonic_ms
@@ -106,7 +107,7 @@ class StoreClock:
             if started_ms >= self._last_started_ms:  # or else a newer statement was faster
                 self._estimate(reading_ms, started_ms)
                 # Only a reading from before this statement is certain to be the older one.
-                self._report_fall(min(previous_ms, self._last_ms) - reading_ms)
+                self._report_fall(min(previous_ms, self._last_ms), reading_ms)
                 self._last_ms, self._last_started_ms = reading_ms, started_ms
         return reading_ms
 
@@ -120,9 +121,10 @@ class StoreClock:
         elif self._offset_ms > max_ms:
             self._offset_ms = max(min_ms, max_ms - MAX_UNDERESTIMATE_MS)
 
-    def _report_fall(self, fall_ms: int) -> None:
-        if fall_ms <= TOLERANCE_MS:
+    def _report_fall(self, previous_ms: int, reading_ms: int) -> None:
+        if (fall_ms := previous_ms - reading_ms) <= TOLERANCE_MS:
             return
+        self.set_back_to_ms = reading_ms
         log.warning("the database's clock was set back by at least %.0f s", fall_ms / 1000)
         with contextlib.suppress(RuntimeError):  # the loop was closed before the store
             for callback in self._callbacks:
