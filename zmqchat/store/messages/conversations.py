@@ -220,7 +220,7 @@ def _force_updated_at_index(database: Database, query: Any) -> Any:
     return query.from_(peewee.NodeList((ConversationTable, index_hint)))
 
 
-STATE_ROW = (  # in the order of `ConversationState`
+STATE_ROW: tuple[Any, ...] = (  # in the order of `ConversationState`
     ConversationTable.customer,
     ConversationTable.last_seq,
     ConversationTable.customer_read_seq,
