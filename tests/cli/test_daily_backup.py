@@ -127,9 +127,8 @@ def test_service_reports_a_vanished_database_before_a_backup_is_due(run, tmp_pat
     assert "has vanished" in run("status").out
 
 
-def test_a_first_start_an_outage_and_the_same_database_are_not_reported(run):
+def test_a_first_start_and_the_same_database_are_not_reported(run):
     Path("nodes.yaml").write_text(SETTINGS)
-    assert not check_database(load_config(None), Path("daily"))
     copy_template(Path("zmqchat.db"))
     for _ in ("before the first backup", "after it"):
         assert not check_database(load_config(None), Path("daily"))
@@ -191,6 +190,23 @@ def test_service_follows_a_restore_on_a_new_machine(run, monkeypatch, server, tm
         assert run("daily-backup", "list", "--offsite").out.count("  verified") == 1
 
     run_service(run, monkeypatch, operate())
+
+
+@pytest.mark.usefixtures("expired")
+def test_service_logs_each_outage_and_its_end_once(run, monkeypatch):
+    os.utime(list_backups()[-1], (0, time.time() + 3600))  # no backup is due
+
+    def operate():
+        for old, new in 2 * [("zmqchat.db", "away.db"), ("away.db", "zmqchat.db")]:
+            Path(old).rename(new)
+            yield
+            yield
+
+    log = run_service(run, monkeypatch, operate()).err
+    warning = log[0]
+    assert warning.startswith("warning: cannot open the database, will retry: ")
+    assert "does not exist" in warning
+    assert log == 2 * [warning, "the database is available again"]
 
 
 @pytest.mark.parametrize("step", ["_back_up", "check_database"])

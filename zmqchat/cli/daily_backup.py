@@ -120,6 +120,7 @@ def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None
     # An exception at an arbitrary point can get lost, or leave a lock held. The next run cleans up.
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     click.echo(f"backing up into {folder} every day at {HOUR_UTC:02}:00 UTC")
+    watch = _DatabaseWatch(config, folder)
     retries, is_outdated = 0, False
     while True:
         try:
@@ -135,34 +136,55 @@ def _back_up_daily(config: Config, folder: Path, settings: ResticSettings | None
         else:
             delay_s = CHECK_INTERVAL_S
             retries = 0
-        is_outdated = _watch_database(config, folder, delay_s)
+        is_outdated = watch.wait(delay_s)
 
 
-def _watch_database(config: Config, folder: Path, duration_s: float) -> bool:
-    """Wait, and check the database every minute. Return True as soon as that asks for a backup."""
-    while duration_s > 0:
-        try:
-            if check_database(config, folder):
+class _DatabaseWatch:
+    """Checks the database between backups, and logs the start and the end of an outage."""
+
+    def __init__(self, config: Config, folder: Path) -> None:
+        self._config = config
+        self._folder = folder
+        self._is_unavailable = False
+
+    def wait(self, duration_s: float) -> bool:
+        """Wait, and check every minute. Return True as soon as a check asks for a backup."""
+        while duration_s > 0:
+            if self._check():
                 return True
+            time.sleep(min(duration_s, CHECK_INTERVAL_S))
+            duration_s -= CHECK_INTERVAL_S
+        return False
+
+    def _check(self) -> bool:
+        try:
+            is_outdated = check_database(self._config, self._folder)
+        except StartError as error:
+            if not self._is_unavailable:
+                click.echo(f"warning: cannot open the database, will retry: {error}", err=True)
+            self._is_unavailable = True
+            return False
         except Exception:  # noqa: BLE001 - the backups must continue
             click.echo(f"cannot check the database: {traceback.format_exc()}", err=True)
-        time.sleep(min(duration_s, CHECK_INTERVAL_S))
-        duration_s -= CHECK_INTERVAL_S
-    return False
+            return False
+        if self._is_unavailable:
+            click.echo("the database is available again", err=True)
+        self._is_unavailable = False
+        return is_outdated
 
 
 def check_database(config: Config, folder: Path) -> bool:
     """Record it if the database is not the one in the backups: nodes may lack the folder.
 
     Withdraw a failure that a restore has caused, and then return True to repeat the backup.
+    Raise `StartError` if the database is unavailable.
     """
     from zmqchat.cli.server.backups import find_database_id
     from zmqchat.store.db import backup_health, backup_identity
     from zmqchat.store.db.health_causes import CauseCode
     from zmqchat.store.jobs import restore_hold
 
-    # The nodes report an unavailable database.
-    with contextlib.suppress(StartError), open_database(config) as transactions:
+    with open_database(config) as transactions:
         current = backup_identity.read(transactions)
         if not current.may_follow(find_database_id(folder)):
             backup_health.record(transactions, backup_health.FILES, backup_identity.VANISHED)
