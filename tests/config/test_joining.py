@@ -83,4 +83,15 @@ def test_node_waits_until_the_name_of_its_database_resolves(tmp_path, monkeypatc
     monkeypatch.setattr(joining, "source_address", lookup)
     monkeypatch.setattr(joining, "RETRY_S", 0)
     assert joining.wait_for_host(config).mesh == "tcp://127.0.0.2:5561"
-    assert caplog.text.count("db.invalid is unknown") == 1
+    assert caplog.text.count("the database host db.invalid is unknown") == 1
+
+
+def test_an_unknown_forwarder_is_named_as_such(tmp_path, monkeypatch):
+    config = load_text(
+        tmp_path,
+        "join: {enabled: true}\nmesh: {insecure: true, topology: forwarder}\n"
+        "forwarders: [{name: f1, xsub: 'tcp://f.invalid:5559', xpub: 'tcp://f.invalid:5560'}]",
+    )
+    monkeypatch.setattr(joining, "source_address", Mock(side_effect=socket.gaierror))
+    with pytest.raises(StartError, match=r"the forwarder host f\.invalid is unknown"):
+        describe_host(config)

@@ -92,9 +92,10 @@ def find_own_address(config: Config) -> str:
                 return address
     if network:
         raise StartError(f"join.network: this host has no address in {network}")
+    role = "forwarder" if _forwarder_addresses(config) else "database"
     raise StartError(
-        f"cannot find this host's address: {targets[0].host} is unknown or has no route;"
-        " check that host, or set join.network"
+        f"cannot find this host's address: the {role} host {targets[0].host} is unknown or has no"
+        f" route; check the {role}'s address, or set join.network"
     )
 
 
@@ -120,9 +121,13 @@ def _targets(config: Config) -> list[Address]:
     if config.join.network:
         network = ipaddress.ip_network(config.join.network)
         return [Address(str(next(iter(network.hosts()))), 1)]
-    forwarders = config.forwarders if config.mesh.topology == "forwarder" else []
-    targets = list(filter(None, (parse_endpoint(one.xsub) for one in forwarders)))
+    targets = _forwarder_addresses(config)
     if database_url.is_server_url(config.database):
         server = database_url.parse(config.database)
         targets.append(Address(_LOOPBACK if server.socket else server.host, server.port))
     return targets or [Address(_LOOPBACK, 1)]
+
+
+def _forwarder_addresses(config: Config) -> list[Address]:
+    forwarders = config.forwarders if config.mesh.topology == "forwarder" else []
+    return list(filter(None, (parse_endpoint(one.xsub) for one in forwarders)))

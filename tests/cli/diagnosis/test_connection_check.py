@@ -1,4 +1,4 @@
-"""`zmqchat doctor` compares the cluster's connections with the database server's limit."""
+"""`zmqchat doctor` checks the login to the database server, and its connection limit."""
 
 from tests.store.stores import opened
 from zmqchat.cli.diagnosis.checks import Verdict, check_database
@@ -22,3 +22,10 @@ async def test_warning_if_the_nodes_need_more_than_the_server_allows(reused_mysq
             db.run(f"SET GLOBAL max_connections = {limit}")
     assert (enough.verdict, too_few.verdict) == (Verdict.OK, Verdict.WARNING)
     assert too_few.text == "up to 54 connections for 3 nodes; max_connections is 36"
+
+
+def test_advice_for_a_refused_login_names_the_password(server, monkeypatch):
+    config = Config(nodes=[], database=server.fresh())
+    monkeypatch.setenv("ZMQCHAT_DB_PASSWORD", "a wrong one")
+    (finding,) = check_database(config)
+    assert finding.advice.startswith("correct the password in ZMQCHAT_DB_PASSWORD")

@@ -59,7 +59,7 @@ async def test_a_private_certificate_is_trusted_if_configured(tmp_path: Path) ->
             assert (await ask(url, tls)).data == "fine"
         assert (await ask(url, Tls(ca=str(tmp_path / "stranger.pem")))).problem == (
             "its certificate is not trusted: unable to get local issuer certificate;"
-            " see tls.ca in nodes.yaml"
+            " to trust its issuer, set tls.ca or ZMQCHAT_TLS_CA"
         )
         elsewhere = await ask(f"https://127.0.0.1:{port}", Tls(ca=str(tmp_path / "ca.pem")))
         assert elsewhere.problem == (

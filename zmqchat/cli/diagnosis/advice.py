@@ -76,6 +76,10 @@ NAME_DATABASE = Advice(
     "correct its name in nodes.yaml, or create it and restore a backup",
     "correct its name in ZMQCHAT_DATABASE or nodes.yaml, or create it and restore a backup",
 )
+CORRECT_DATABASE_LOGIN = Advice(
+    "correct the password in ZMQCHAT_DB_PASSWORD, or the user in nodes.yaml",
+    "correct the password in ZMQCHAT_DB_PASSWORD, or the user in ZMQCHAT_DATABASE or nodes.yaml",
+)
 ADD_OFFSITE_TARGET = Advice(
     f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE},"
     " and make a first backup with zmqchat daily-backup --once",

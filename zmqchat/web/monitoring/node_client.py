@@ -222,11 +222,12 @@ def _describe_error(error: Exception) -> str:
 def _tls_reason(error: Exception) -> str:
     """Return OpenSSL's message; its error numbers are not errno values."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        advice = "" if error.verify_code in _NON_CA_ERRORS else "; see tls.ca in nodes.yaml"
+        advice = "" if error.verify_code in _NON_CA_ERRORS else _CA_ADVICE
         return f"{error.verify_message.rstrip('.')}{advice}"
     reason = getattr(error, "reason", None)
     return str(reason).replace("_", " ").lower() if reason else str(error)
 
 
+_CA_ADVICE = "; to trust its issuer, set tls.ca or ZMQCHAT_TLS_CA"
 # Codes of X509_verify_cert(3) for problems that another CA would not solve.
 _NON_CA_ERRORS = frozenset({9, 10, 62, 64})  # not yet valid, expired, host or IP mismatch

@@ -234,7 +234,8 @@ def test_user_that_requires_missing_tls_is_explained(
 ) -> None:
     with server_type(tmp_path / "server", server_type.WITHOUT_TLS) as server:
         server.run(f"ALTER USER '{USER}'@'127.0.0.1' REQUIRE SSL")
-        with pytest.raises(StartError, match="the server offers no TLS, so the user must not"):
+        causes = r"\) \(1045\); .* ZMQCHAT_DB_PASSWORD; also, the server offers no TLS, so the user"
+        with pytest.raises(StartError, match=causes):
             migrate(dialect_from_url(server.fresh()))
 
 
