@@ -329,10 +329,10 @@ def confirm_restore(config: Config) -> None:
 @with_config
 @click.argument("today", metavar="YYYY-MM-DD", type=click.DateTime(["%Y-%m-%d"]))
 def confirm_date(config: Config, today: datetime.datetime) -> None:
-    """Confirm today's date after a jump of the clock, or a long outage.
+    """Confirm today's date after a clock jump or an outage.
 
     Old data and backups then expire by the clock again. It fails if the database's clock shows
-    another date.
+    another date than YYYY-MM-DD.
     """
     from zmqchat.store.db import believed_date
     from zmqchat.store.db.transactions import OPERATOR
