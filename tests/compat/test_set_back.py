@@ -13,7 +13,7 @@ from tests.support.accounts import PASSWORD
 from tests.support.client import until
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import PATIENCE_S, ROOT, Process
-from tests.support.releases import V0_10, run, unpack
+from tests.support.releases import ADD_PEOPLE, V0_10, run, unpack
 from tests.support.wrong_clock import HOUR_S
 from zmqchat.client import Account, Client, Visitor
 
@@ -21,16 +21,6 @@ pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
 PHASES = ("fast", "corrected", "restarted", "reconnected")
 TEXTS = {f"{phase}-{kind}" for phase in PHASES for kind in ("old", "new")}
-ADD_PEOPLE = """
-import sys
-from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts import accounts
-from zmqchat.store.db.transactions import open_database
-
-with open_database(sys.argv[1]) as transactions:
-    for name, role in (("anna", Role.AGENT), ("carl", Role.CUSTOMER)):
-        accounts.add_user(transactions, name, role=role, display_name=None, password=sys.argv[2])
-"""
 READER = """
 import asyncio, sys
 from zmqchat.client import Account, Client, Message, Welcome

@@ -14,12 +14,13 @@ import pytest
 
 from tests.outbound.hooks import DROP, HANG, SECRET, Hook, documented_verifier
 from tests.store.stores import draft, store_draft
-from tests.support.client import DESK, V1Client, until
+from tests.support.client import DESK, V1Client, identity_of, until
 from tests.support.cluster_processes import ClusterProcesses
 from tests.web.one_node import one_node
 from zmqchat.config import Webhook
 from zmqchat.outbound import http
 from zmqchat.outbound.addresses import CheckedResolver, is_public
+from zmqchat.store.cases.case_events import BlockSpam, UndoSpam
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.outbound import event_queue
 
@@ -57,6 +58,19 @@ async def test_events_are_signed_complete_and_in_order(tmp_path: Path) -> None:
         assert not is_genuine(post.headers, post.body, b"x" * 32)
         post.headers["Webhook-Timestamp"] = "1797529050"
         assert not is_genuine(post.headers, post.body, SECRET.encode())
+
+
+async def test_spam_and_its_undo_are_reported(tmp_path: Path) -> None:
+    hook = Hook(tmp_path)
+    settings = webhook_settings(hook, events=["opened", "done"])
+    async with hook.serving(), one_node(tmp_path, **settings) as node:
+        await store_draft(node.services.store, draft("zoe", "help"))
+        desk, by = identity_of(DESK, agent=True), (DESK, DESK)
+        for count, action in enumerate((BlockSpam(by), UndoSpam(by)), 2):
+            await node.services.chat.cases.act(desk, "zoe", action)
+            await until("its event", lambda n=count: len(hook.taken) == n, lambda: hook.taken)
+    seen = [(event["kind"], "blocked" in event["case"]) for event in hook.taken[1:]]
+    assert seen == [("done", True), ("opened", False)]
 
 
 @pytest.mark.long
