@@ -19,12 +19,12 @@ function useClock({ mock }, random = 0.5) {
   };
 }
 
-function block(error = new Refused("blocked", "disabled")) {
+function block(error = new Refused("blocked", "disabled"), isVisible = () => false) {
   const times = [];
   const checks = new BlockChecks(async () => {
     times.push(Date.now() / 1000);
     throw error;
-  });
+  }, isVisible);
   checks.start();
   return { checks, times };
 }
@@ -42,6 +42,17 @@ test("checks of a block are quick at first, then rare, and end with it", async (
   const count = times.length;
   await wait(600, 2);
   assert.equal(times.length, count);
+});
+
+test("a visible chat checks at least every 30 seconds, until it is hidden", async (context) => {
+  const wait = useClock(context, 1);
+  let isVisible = true;
+  const { times } = block(undefined, () => isVisible);
+  await wait(1800, 180);
+  assert.equal(times.at(-1) - times.at(-2), 30);
+  isVisible = false;
+  await wait(600, 60);
+  assert.equal(times.at(-1) - times.at(-2), 450);
 });
 
 test("a return to the page checks, but at most every two seconds", async (context) => {

@@ -302,18 +302,25 @@ def test_a_blocked_visitor_loses_nothing(visit: Visit, staff: Staff) -> None:
     for is_reloaded in (False, True):
         if is_reloaded:
             page.reload()
-        expect(customer.status).to_have_text("Disconnected: this account may not be used any more")
+        expect(customer.status).to_have_attribute("data-state", "closed")
         expect(page.locator("#blocked")).to_be_visible()
+        expect(customer.box).to_be_visible()
+        expect(customer.box).not_to_be_editable()
+        customer.box.press("Enter")
+        expect(customer.box).to_have_value("a draft")
+        expect(page.locator("#log")).to_have_attribute("data-load-state", "loaded")
+        assert "account" not in page.locator("body").inner_text()
         expect(page.locator(".message", has_text="second")).to_be_visible()
         page.get_by_role("button", name="Settings").click()
-        expect(page.locator("#download")).to_be_visible()
-        expect(page.locator("#forget, #reconnect, #composer").filter(visible=True)).to_have_count(0)
+        expect(page.locator("#language")).to_be_visible()
+        offers = page.locator("#download, #forget, #reconnect, #composer button")
+        expect(offers.filter(visible=True)).to_have_count(0)
     visit.traffic.lets_out = lambda _wire, _event: True
     staff.enable(user)
     customer.sees("second")
     customer.sees("stored")
     assert customer.texts() == ["stored", "first", "second"]
-    expect(customer.box).to_be_visible()
+    expect(customer.box).to_be_editable()
     expect(customer.box).to_have_value("a draft")
 
     staff.disable(user)

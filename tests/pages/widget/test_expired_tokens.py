@@ -50,14 +50,14 @@ def test_a_blocked_user_does_not_become_a_guest(windows, shop, running):
     widget.box.fill("a draft")
     staff.disable("shop:kim")
     widget.page.reload()
-    expect(widget.frame.locator("#status")).to_contain_text("may not be used")
+    expect(widget.frame.locator("#status")).to_have_attribute("data-state", "closed")
 
     def stays_blocked(token):
         widget.page.goto(page_of(shop, token))
         widget.call("open")
         widget.wait_for("error")
         expect(widget.frame.locator("#blocked")).to_be_visible()
-        expect(widget.box).to_be_hidden()
+        expect(widget.frame.locator("#text:read-write")).to_have_count(0)
 
     widget.page.evaluate(END_IDENTITY)
     stays_blocked(make_token("shop:kim", is_expired=True))

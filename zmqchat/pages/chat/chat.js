@@ -13,7 +13,6 @@
  * @typedef {import("../client/protocol.js").ErrorData} ErrorData
  * @typedef {import("../client/protocol.js").ResumeResult} ResumeResult
  * @typedef {import("../client/protocol.js").ReadMark} ReadMark
- * @typedef {import("../client/rest.js").Refused} Refused
  * @typedef {import("./bubble.js").Entry} Entry
  *
  * @typedef {object} ChatHooks Let the desk show e-mails, and messages of other conversations.
@@ -43,6 +42,7 @@ import { interleave, buildRows, isBeforeLoaded } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
 import { unsentActions } from "./actions/unsent-actions.js";
 import { ReadMarks } from "../client/read-marks.js";
+import { Refused } from "../client/rest.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { hasFormatting } from "./formatting/parse.js";
 
@@ -449,7 +449,10 @@ export class Chat {
   }
 
   #showLoadState() {
-    showLoadState(byId("log", HTMLElement), this.#current?.loadState ?? LOADED, t("chat.log"));
+    const load = this.#current?.loadState ?? LOADED;
+    // The customer page explains a block itself.
+    const isBlocked = load.error instanceof Refused && load.error.code === "disabled";
+    showLoadState(byId("log", HTMLElement), isBlocked ? LOADED : load, t("chat.log"));
   }
 
   #renderNow() {

@@ -7,6 +7,7 @@
 import { checkOnWake } from "../client/wake.js";
 import { BLOCKED_PREFIX } from "../compose/clear-local-data.js";
 import { personalStorage } from "../ui/browser/storage.js";
+import { isPageVisible } from "../ui/browser/visibility.js";
 import { byId } from "../ui/dom.js";
 import { BlockChecks } from "./block-checks.js";
 
@@ -26,17 +27,17 @@ export function isBlockShown() {
   return !byId("blocked", HTMLElement).hidden;
 }
 
-/** @param {boolean} isBlocked customer.css then hides the other forms, and *Forget* */
+/** @param {boolean} isBlocked customer.css then hides what cannot work, and *Forget* */
 export function showBlock(isBlocked) {
   byId("blocked", HTMLElement).hidden = !isBlocked;
-  byId("composer", HTMLElement).hidden = isBlocked;
+  byId("text", HTMLTextAreaElement).readOnly = isBlocked;
   document.documentElement.classList.toggle("is-blocked", isBlocked);
 }
 
 /** @param {() => Promise<unknown>} check */
 export function makeBlockChecks(check) {
-  const checks = new BlockChecks(check);
+  const checks = new BlockChecks(check, isPageVisible);
   checkOnWake(checks);
-  addEventListener("focus", () => checks.checkNow());
+  for (const type of ["focus", "pointerdown"]) addEventListener(type, () => checks.checkNow());
   return checks;
 }
