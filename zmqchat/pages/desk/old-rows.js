@@ -13,7 +13,7 @@ import { desk } from "../chat/session.js";
 import { serverNow } from "../client/clock.js";
 import { listLocalConversations } from "../compose/clear-local-data.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
-import { lastAction } from "./actions/action-result.js";
+import { lastAction, runningSteps } from "./actions/action-result.js";
 import { makeQuery } from "./lists/paging.js";
 import { Forgetting } from "./state/forgetting.js";
 import { isSearch } from "./state/query.js";
@@ -53,6 +53,7 @@ function findInUse({ user, lists, person, search, listRowsInUse }) {
       ...listLocalConversations(user),
       ...lists.queue.scheduled.keys(),
       ...lastAction.rows,
+      ...[...runningSteps].flat().map(({ name }) => name),
       ...reached,
       ...panels.flat().map(({ conversation }) => conversation),
     ],

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.pages.desk.lists.backlog import first_row, row
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.traffic import disable_timeouts, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -29,8 +30,25 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
             ada.say(message)
         page.locator("#bulk-bar").get_by_role("button", name="Spam").click()
 
+    # A live customer is served while the action runs.
+    disable_timeouts(page)
+    held = []
+    page.route("**/case", lambda route: held.append(route))  # noqa: PLW0108 - needs a function
     mark_all_as_spam()
+    wait_for(page, 3, held)
+    row(page, ada.user).click()
+    desk.box.fill("One moment")
+    still_trying = page.get_by_text("Still trying…")
+    expect(still_trying).to_be_visible()
+    held.pop().continue_()
+    expect(still_trying).to_be_hidden()
+    while held:
+        held.pop().continue_()
     expect(result).to_have_text("Marked as spam: 3. 1 live chat was left out.")
+    page.unroute("**/case")
+    expect(desk.box).to_be_focused()
+    expect(page.locator("#bulk-bar")).to_be_hidden()
+    desk.box.fill("")
     page.keyboard.press("Alt+r")
     expect(result).to_have_text("Undone for 3 conversations.")
     expect(waiting).to_have_text(everybody)
@@ -48,6 +66,10 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
 
     page.reload()  # which ends "Undo"
     desk.wait_for_lists()
+    page.keyboard.press("Control+k")
+    page.keyboard.type("This is Pills")
+    expect(page.get_by_role("option", name="Blocked · This is Pills")).to_be_visible()
+    page.keyboard.press("Escape")
     desk.filter_by("Status", "Blocked")
     expect(page.locator("#all-panel .tag")).to_have_text(["Blocked"] * 4)
     desk.select("Ann")
@@ -62,7 +84,7 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
 
     page.locator("#customer-menu").click()
     page.get_by_role("menuitem", name="Block…").click()
-    expect(page.locator(".question")).to_contain_text("only the browser that they use now")
+    expect(page.locator(".question")).to_contain_text("only this browser on this website")
     page.get_by_role("button", name="Block", exact=True).click()
     expect(waiting).to_have_count(0)
     desk.wait_for_actions()

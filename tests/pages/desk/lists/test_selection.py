@@ -149,7 +149,6 @@ def test_assign_snooze_and_label_by_keyboard(windows, start_cluster):
     row(page, mails[0]).press("Space")
     with page.expect_request("**/case"):
         page.keyboard.press("Alt+y")
-    page.keyboard.press("Escape")
     row(page, mails[1]).press("Space")
     press(page, "Done")
     expect(page.locator("#failure")).to_contain_text("The previous action is still running.")

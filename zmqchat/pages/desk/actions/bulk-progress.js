@@ -10,10 +10,12 @@ import { showError, showToast } from "../../ui/toasts.js";
 
 const STORAGE_KEY = "zmqchat-bulk-progress";
 const WARNING_MS = 20_000;
+const STALLED_MS = 2000;
 
 export class BulkProgress {
   #done = 0;
   #count;
+  #timer = 0;
   #toast = showToast("", "good", Infinity);
 
   /** @param {number} count */
@@ -22,7 +24,11 @@ export class BulkProgress {
     this.#show();
   }
 
+  /** Some request is always pending, so "Still trying" is hidden until the progress stalls. */
   advance() {
+    this.#toast.classList.add("advancing");
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#toast.classList.remove("advancing"), STALLED_MS);
     this.#done += 1;
     this.#show();
   }

@@ -59,7 +59,8 @@ export function findCustomers(query, found, sources) {
     const match = customers.get(name);
     const heading = [subject || match?.subject, match?.email].filter(Boolean).join(" · ");
     const detail = heading || (newest ? displayText(newest) : match?.field ? "" : name);
-    return customerResult(name, detail, query, sources, match?.field);
+    const isBlocked = match?.isBlocked || roster.summary(name).case?.blocked;
+    return customerResult(name, markBlocked(isBlocked) + detail, query, sources, match?.field);
   });
 }
 
@@ -79,7 +80,7 @@ export function textResult(match, query, { names, roster, onJump }) {
     const parts = [...makeSubject(subject, query), author ? byline(author) : "", marker, ...body];
     const text = prependField(match.field, query, kind === "conversation" ? highlight(subject, query) : parts);
     const symbol = subject ? "email" : "speech";
-    return makeHit(kind === "note" ? "note-mode" : symbol, make("bdi", "", names.get(conversation)), text, makeTime(match.time));
+    return makeHit(kind === "note" ? "note-mode" : symbol, make("bdi", "", names.get(conversation)), [markBlocked(match.isBlocked), ...text], makeTime(match.time));
   };
   return { key: conversation, open: () => onJump(match), render };
 }
@@ -187,6 +188,11 @@ function makeTime(isoTime, format) {
  */
 function highlight(text, query) {
   return excerpt(text, query, EXCERPT_CHARS);
+}
+
+/** @param {boolean | undefined} isBlocked */
+function markBlocked(isBlocked) {
+  return isBlocked ? `${t("people.blocked")} · ` : "";
 }
 
 /** @param {string} name */

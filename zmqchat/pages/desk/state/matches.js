@@ -14,6 +14,7 @@
  * @property {string} [subject]
  * @property {string | null} [author] the agent who wrote it
  * @property {boolean} [isFile]
+ * @property {boolean} [isBlocked] whether its customer is blocked
  * @property {boolean} [byName] whether it comes first, because the query names its customer
  * @property {string} [email] of such a customer
  * @property {{name: string, value: string, unverified: boolean} | null} [field] whose value is the query

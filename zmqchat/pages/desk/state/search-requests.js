@@ -63,10 +63,11 @@ export class SearchRequests {
    */
   async preview(q, limit) {
     const { rows, ...page } = await this.#send({ q, limit, rows: limit });
-    const subjects = new Map(rows.map((row) => [row.conversation, row.subject]));
+    const byName = new Map(rows.map((row) => [row.conversation, row]));
     const matches = page.matches.map((one) => ({
       ...one,
-      subject: subjects.get(one.conversation),
+      subject: byName.get(one.conversation)?.subject,
+      ...(byName.get(one.conversation)?.case?.blocked && { isBlocked: true }),
     }));
     return { ...page, matches };
   }
