@@ -17,7 +17,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import case_entries, cases, snooze
 from zmqchat.store.cases.case_events import Snooze, SnoozeDue, Unsnooze
 from zmqchat.store.cases.case_rules import MAX_SNOOZE_MS
-from zmqchat.store.models import ConversationTable, EndedWaitTable, fetch_rows
+from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable, fetch_rows
 
 ANNA = ("anna", "Anna")
 STEP_MS = 1000
@@ -163,6 +163,11 @@ async def test_polling_uses_an_index(db):
         db.run(  # a server prefers to scan an empty table
             f"INSERT INTO {EndedWaitTable._meta.table_name}"
             " (conversation_id, site, since, ended_at) SELECT id, '', 1, 2 FROM conversation"
+        )
+        db.run(
+            f"INSERT INTO {CaseEntryTable._meta.table_name}"
+            " (conversation_id, kind, author, agent, msg, create_time)"
+            " SELECT id, 'snooze', '', '', '', 1 FROM conversation"
         )
         db.analyze()
         query = ConversationTable.select(ConversationTable.customer).where(snooze._is_due(1, 0))
