@@ -84,7 +84,7 @@ export class RatingList {
     const range =
       visible.length > 0 ? t("feedback.range", { first, last, count }) : t("feedback.empty");
     this.#rows.show(visible);
-    const junk = omittedJunk ? ` · ${t("trend.junk", { count: omittedJunk })}` : "";
+    const junk = omittedJunk ? " · " + t("trend.junk", { count: omittedJunk }) : "";
     setText(byId("said-period", HTMLElement), formatPeriod(filters) + junk);
     setText(byId("said-range", HTMLElement), range);
     setText(badButton, t("feedback.bad", { count: bad }));
