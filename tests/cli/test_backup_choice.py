@@ -99,7 +99,7 @@ def test_an_unreadable_snapshot_needs_an_id_and_stops_no_backup(run, first, monk
         assert first in result.out
         assert skipped in result.err[0]
 
-    monkeypatch.setattr(backups, "is_expired", lambda _: True)
+    monkeypatch.setattr(backups.ExpiryDates, "is_expired", lambda *_: True)
     for _ in range(3):
         assert "restic check failed" in "".join(run(*ONCE).err)
     listed = run("daily-backup", "list").out

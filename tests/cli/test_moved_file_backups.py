@@ -134,7 +134,7 @@ def test_local_backups_retain_and_restore_the_only_copy_of_a_lost_object(
     asyncio.run(garage.move(URL))
     ((name, _),) = set(garage.bucket.list_objects()) - known
     garage.bucket.delete(name)
-    monkeypatch.setattr(backups, "is_expired", lambda _: True)
+    monkeypatch.setattr(backups.ExpiryDates, "is_expired", lambda *_: True)
     for _ in range(backups.SPARED_COUNT + 1):
         assert "lacks 1 of 4" in run(*ONCE).err[-1]
     assert "1 of 4 added" in succeed(run, "daily-backup", "restore-files")

@@ -104,7 +104,7 @@ def test_nothing_is_pruned_until_a_refill_is_abandoned(run, monkeypatch):
         succeed(run, *ONCE)
         return len(run("daily-backup", "list", "--offsite").out.splitlines())
 
-    monkeypatch.setattr(backups, "is_expired", lambda _: True)
+    monkeypatch.setattr(backups.ExpiryDates, "is_expired", lambda *_: True)
     refill_lock.announce(config := load_config(Path("nodes.yaml")))  # as from another machine
     assert [count_after_a_night() for _ in range(4)] == [1, 2, 3, 4]
     assert "being refilled" in run("files", "prune", "--unused-for", "90d").err[-1]

@@ -149,7 +149,11 @@ async def test_alerts_follow_the_sender_that_uses_the_same_server(db):
 
 
 async def test_an_alert_leaves_after_the_clock_was_set_back(db):
-    async with waiting_customer(db, "phone") as (store, recorder, sender):
+    """The wait began under the right clock. One from the future moves, and gets a new alert."""
+    async with waiting_customer(db) as (store, recorder, sender):
+        recorder.now_ms += 60_000
+        await store.write(queue_alert, "phone")
         recorder.now_ms -= 60_000
+        assert await recorder.run(sender) == []
         await repair_times(store)
         assert await recorder.run(sender) == ["phone"]

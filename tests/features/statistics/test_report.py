@@ -232,5 +232,5 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
             report = await store.read(statistics.read, days, now, scope)
             assert (report.p90_ms, report.waiting, report.topics.done) == (wait_ms, 0, 1)
         for offset, comment in enumerate(["about anna", "about ben"]):
-            page = await store.read(read_ratings, days, ReportScope(label=tax), offset, 1)
+            page = await store.read(read_ratings, days, ReportScope(label=tax), offset, 1, "all")
             assert (page.good, page.bad, [row.msg for row in page.ratings]) == (1, 1, [comment])

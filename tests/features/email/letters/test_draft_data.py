@@ -242,6 +242,7 @@ async def test_a_browser_cannot_store_a_draft_of_an_expired_conversation(tmp_pat
     async with open_shop(tmp_path, database=db.url) as shop:
         _, answer, forward = await receive(shop)
         db.run("UPDATE conversation SET updated_at = 1, waiting_since = NULL")
+        db.run("UPDATE message SET create_time = 1")
         assert (await shop.store.write(purge.purge, DATA, days=7))["conversations"] == 1
         for key, fields in (("a", answer), ("f", forward)):
             assert (await save(shop, key, fields | {"msg": TEXT}))["state"] == "erased"
