@@ -48,6 +48,7 @@ def release(tmp_path_factory):
     return folder
 
 
+@pytest.mark.programs("git")
 def test_keys_are_those_of_0_10(release):
     gbk, raw = part("Hi", "text/plain; charset=gbk"), "图片".encode("gbk").decode()
     mails = [
