@@ -17,6 +17,10 @@ ALLOWED = {
         "store/db/dialects/sqlite_sql.py",
         "cli/diagnosis/checks.py",
     ),
+    "the status reports a jump of this machine's clock": (
+        "web/monitoring/node_status.py",
+        "web/monitoring/outages.py",
+    ),
     "an outside party checks a signature or a date against its own clock": (
         "features/alerts/push.py",
         "features/api_channel/messenger.py",

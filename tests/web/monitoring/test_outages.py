@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 
-from zmqchat.web.monitoring.outages import LOST_AFTER_S, ForwarderMonitor, SkewMonitor
+from zmqchat.web.monitoring.outages import (
+    LOST_AFTER_S,
+    ClockJumpDetector,
+    ForwarderMonitor,
+    SkewMonitor,
+)
 
 
 def test_a_lost_forwarder_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
@@ -32,3 +39,15 @@ def test_a_wrong_clock_is_logged_once(caplog: pytest.LogCaptureFixture) -> None:
         "the system clock is 45.0 s ahead of the database's clock: check NTP",
         "the system clock is back in sync with the database clock",
     ]
+
+
+def test_a_clock_that_jumps_is_reported(caplog: pytest.LogCaptureFixture) -> None:
+    """In the log, and for some minutes in the status; a clock that drifts is not."""
+    jumps, wall_s, now = ClockJumpDetector(), time.time(), time.monotonic()
+    assert not jumps.check(wall_s + 1.1, now + 1)
+    assert not jumps.describe_last_jump(now + 1)
+    assert jumps.check(wall_s - 3600 + 2, now + 2)
+    assert "jumped by -3600 s" in caplog.text
+    assert not jumps.check(wall_s - 3600 + 3, now + 3)
+    assert jumps.describe_last_jump(now + 122) == "it jumped by -3600 s, 2 min ago"
+    assert not jumps.describe_last_jump(now + 1000)

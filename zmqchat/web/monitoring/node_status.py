@@ -33,7 +33,7 @@ from zmqchat.tasks import align_to_grid
 from zmqchat.timeouts import scaled
 from zmqchat.web.monitoring.health_monitor import HealthMonitor
 from zmqchat.web.monitoring.health_report import ServiceHealth
-from zmqchat.web.monitoring.outages import ForwarderMonitor, SkewMonitor
+from zmqchat.web.monitoring.outages import ClockJumpDetector, ForwarderMonitor, SkewMonitor
 from zmqchat.web.monitoring.redundancy import RedundancyWatch
 from zmqchat.web.server.tls import Certificate
 
@@ -77,7 +77,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     # The most recent error for each entry in `failing`.
     last_errors: dict[str, str] = msgspec.field(default={}, name="answers")
     is_ready: bool = True  # the result of /readyz
-    clock_jump: str = ""  # a recent jump of the system clock; only 0.10 reports it
+    clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
     # The next four are released fields that only programs read.
@@ -128,6 +128,7 @@ class NodeMonitor:
             self.health.add_condition(ServiceId(ServiceKind.TLS, own.name), certificate.problem)
         self._forwarder_monitor = ForwarderMonitor()
         self._skew_monitor = SkewMonitor()
+        self._clock_jumps = ClockJumpDetector()
         self._certificate = certificate
         self._watched_file = watched_file
         self._settings = settings
@@ -155,6 +156,7 @@ class NodeMonitor:
                 self._samples.append(self._take_sample())
                 self._forwarder_monitor.check(self.forwarders, time.monotonic())
                 self._skew_monitor.check(self._clock.skew_ms)
+                self._clock_jumps.check(time.time(), time.monotonic())
 
     @property
     def loop_lag(self) -> float:
@@ -232,6 +234,7 @@ class NodeMonitor:
             failing={one.name: round(one.failing_seconds) for one in failing},
             last_errors={one.name: one.cause for one in failing},
             is_ready=cluster.not_ready_reason() is None and database_error is None,
+            clock_jump=self._clock_jumps.describe_last_jump(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
             restore_hold=report.restore_hold,
             feature_level=_REPORTED_LEVEL,
