@@ -37,7 +37,7 @@ def present_id(now_ms: int) -> int:
 
 
 def is_lost(since_ms: int, now_ms: int) -> bool:
-    """Whether a client's position is from the future, and so does not tell what it has missed."""
+    """Whether a client's position is in the future, so its missed changes cannot be listed."""
     return since_ms > now_ms + LOOK_BACK_MS
 
 
