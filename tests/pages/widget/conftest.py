@@ -19,7 +19,10 @@ from tests.support.cluster_processes import ClusterProcesses
 def running(
     tmp_path_factory: pytest.TempPathFactory,
 ) -> Iterator[tuple[Website, ClusterProcesses]]:
-    """Run a site and its cluster for all tests that do not break them."""
+    """Run a site and its cluster for all tests that do not break them.
+
+    Conversations outlast a test, so each test of this folder needs user ids of its own.
+    """
     with shop_and_cluster(tmp_path_factory.mktemp("shop"), shared=True) as both:
         yield both
 

@@ -43,12 +43,12 @@ def test_get_token_replaces_an_expired_token_and_identity(windows, shop):
 
 def test_a_blocked_user_does_not_become_a_guest(windows, shop, running):
     windows.expect_outage()
-    staff, token = Staff(running[1]), make_token("shop:kim")
+    staff, token = Staff(running[1]), make_token("shop:kai")
     widget = open_page(windows, page_of(shop, token))
     widget.call("open")
-    widget.say("from Kim")
+    widget.say("from Kai")
     widget.box.fill("a draft")
-    staff.disable("shop:kim")
+    staff.disable("shop:kai")
     widget.page.reload()
     expect(widget.frame.locator("#status")).to_have_attribute("data-state", "closed")
 
@@ -60,15 +60,15 @@ def test_a_blocked_user_does_not_become_a_guest(windows, shop, running):
         expect(widget.frame.locator("#text:read-write")).to_have_count(0)
 
     widget.page.evaluate(END_IDENTITY)
-    stays_blocked(make_token("shop:kim", is_expired=True))
-    assert widget.user == "shop:kim"
+    stays_blocked(make_token("shop:kai", is_expired=True))
+    assert widget.user == "shop:kai"
     widget.page.evaluate(
         """() => Object.keys(localStorage).filter((key) => /identity|blocked/.test(key))
             .forEach((key) => localStorage.removeItem(key))"""
     )
     stays_blocked(token)
-    staff.enable("shop:kim")
-    widget.sees("from Kim")
+    staff.enable("shop:kai")
+    widget.sees("from Kai")
     expect(widget.box).to_have_value("a draft")
 
 
