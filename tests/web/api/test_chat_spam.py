@@ -65,6 +65,19 @@ async def test_spam_blocks_and_undo_restores_the_wait(tmp_path, db):
         await write_to(here, "ann", "sales")
 
 
+async def test_a_disabled_agent_who_was_a_customer_is_not_blocked(tmp_path, db):
+    async with two_teams(tmp_path, database=db.url) as here:
+        path, name = await open_chat(here), here["ann"].user
+        store = here.node.services.store
+        await store.write(accounts.disable_user, name)
+        assert len(await list_rows(here, "filter=status:blocked")) == 1
+        db.run(f"UPDATE user SET role = 'agent' WHERE name = '{name}'")
+        (row,) = await list_rows(here)
+        assert "blocked" not in row["case"]
+        assert "blocked" not in (await call(here, "anna", path, {"act": "take"}))["case"]
+        assert await list_rows(here, "filter=status:blocked") == []
+
+
 async def test_spam_skips_an_unseen_edit(tmp_path):
     async with two_teams(tmp_path) as here:
         path = await open_chat(here)

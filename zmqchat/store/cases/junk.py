@@ -11,8 +11,8 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.protocol.cases import CaseAction, ClosingReason
-from zmqchat.protocol.client_events import Role
-from zmqchat.store.models import CaseEntryTable, ConversationTable, TopicTable, UserTable
+from zmqchat.store.db.rows import IS_BLOCKED
+from zmqchat.store.models import CaseEntryTable, ConversationTable, TopicTable
 
 _TOPIC, _CLOSING = TopicTable.alias("junk_topic"), CaseEntryTable.alias("junk_closing")
 
@@ -28,16 +28,7 @@ def at_seq(seq: Any) -> Any:
 
 
 def _is_junk(is_in_topic: Any) -> Any:
-    return _is_blocked() | _is_closed_as_spam(is_in_topic)
-
-
-def _is_blocked() -> Any:
-    """A customer may have become an agent, who is then disabled and not blocked."""
-    user = UserTable.alias("junk_user")
-    disabled_at = user.select(user.disabled_at).where(
-        user.name == ConversationTable.customer, user.role == Role.CUSTOMER.value
-    )
-    return _is_found(disabled_at)
+    return IS_BLOCKED | _is_closed_as_spam(is_in_topic)
 
 
 def _is_closed_as_spam(is_in_topic: Any) -> Any:

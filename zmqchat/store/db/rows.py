@@ -133,13 +133,17 @@ def _qualified_column(name: str) -> str:
     return "c.customer" if name == "conversation" else f"m.{name}"
 
 
-_ACCOUNT = UserTable.alias()
+# A customer may have become an agent, who is then disabled and not blocked.
+_ACCOUNT = UserTable.alias("blocked_user")
+_BLOCKED = (_ACCOUNT.disabled_at > 0) & (_ACCOUNT.role == Role.CUSTOMER.value)
+BLOCKED_NAMES = _ACCOUNT.select(_ACCOUNT.name).where(_BLOCKED)
 # Not EXISTS: MariaDB could turn that into a scan of all accounts.
-_DISABLED_AT = _ACCOUNT.select(_ACCOUNT.disabled_at).where(
-    _ACCOUNT.name == ConversationTable.customer
+IS_BLOCKED = (
+    fn.COALESCE(_ACCOUNT.select(_BLOCKED).where(_ACCOUNT.name == ConversationTable.customer), 0) > 0
 )
-IS_BLOCKED = fn.COALESCE(_DISABLED_AT, 0) > 0
-IS_BLOCKED_SQL = "(SELECT disabled_at > 0 FROM user WHERE name = conversation.customer)"
+IS_BLOCKED_SQL = (
+    "(SELECT disabled_at > 0 AND role = 'customer' FROM user WHERE name = conversation.customer)"
+)
 
 # Select lists: *_ROW for peewee, *_COLUMNS for plain SQL (m is the message, c its conversation).
 MESSAGE_ROW = tuple(

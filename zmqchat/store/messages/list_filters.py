@@ -11,9 +11,10 @@ from zmqchat.errors import InvalidField
 from zmqchat.protocol.names import MAX_NAME_CHARS, VISITOR_PREFIX
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
+from zmqchat.store.db.rows import BLOCKED_NAMES
 from zmqchat.store.db.visibility import IS_LISTED, Viewer, visible
 from zmqchat.store.messages.conversation_lists import SNOOZED_IDS
-from zmqchat.store.models import ConversationTable, UserTable
+from zmqchat.store.models import ConversationTable
 
 MAX_FILTERS = 90  # a request can have 100 arguments
 
@@ -33,7 +34,7 @@ _STATUSES = {
     "urgent": ConversationTable.is_urgent == 1,
     "done": ConversationTable.is_done == 1,
     # Reading the accounts once is much faster than `rows.IS_BLOCKED` for each conversation.
-    "blocked": _NAME.in_(UserTable.select(UserTable.name).where(UserTable.disabled_at > 0)),
+    "blocked": _NAME.in_(BLOCKED_NAMES),
 }
 
 
