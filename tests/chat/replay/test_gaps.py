@@ -57,6 +57,20 @@ async def test_each_action_alone(start):
             await stage.compare()
 
 
+async def test_spam_and_its_undo_are_replayed(start):
+    async with start() as stage:
+        junk, mistaken = stage.customers[:2]
+        for acts in ({junk: "block", mistaken: "block"}, {mistaken: "unblock"}):
+            await stage.begin_gap()
+            for name, act in acts.items():
+                await stage.shop.call(f"/api/conversations/{name}/case", {"act": act, "spam": True})
+            await stage.pause()
+            assert await stage.end_gap(stage.nodes[1]) == "replayed"
+            await stage.compare()
+        cases = (await stage.desk("describe"))["cases"]
+        assert [name for name, case in cases.items() if case.get("blocked")] == [junk]
+
+
 async def act(stage, count):
     weights = [1 if action in RELOADING else 3 for action in REPLAYED | RELOADING]
     for action in stage.rng.choices([*REPLAYED, *RELOADING], weights, k=count):
