@@ -68,6 +68,8 @@ def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluste
     expect(page.locator(".app-header")).to_be_hidden()
     expect(desk.bubble("Any news?")).to_be_in_viewport()
 
+    ben.mark_done(emma.user, "Any news?")  # backdating would hide the snooze from its job
+    emma.say("One more thing")
     ben.say("One moment, please", to=emma.user)
     desk.sees("One moment, please")
     with staff.transactions() as transactions, transactions.write():

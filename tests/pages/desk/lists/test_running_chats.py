@@ -52,11 +52,8 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     expect(row(page, held.user)).to_have_accessible_description("Unattended chats")
     expect(row(page, held.user).get_by_title("Maya")).to_be_visible()
     expect(page).to_have_title(re.compile(r"^\(2\) 1 unattended · "))
-    page.locator("#away").click()
-    expect(page.locator("#status-hint")).to_contain_text("8 running chats. No colleague")
-    page.keyboard.press("Escape")
 
-    sound = page.get_by_role("button", name="Turn the sound on")
+    sound = page.get_by_role("button", name="Turn the sound on")  # any click would turn it on
     for width, height in [(1366, 650), (360, 640)]:
         page.set_viewport_size({"width": width, "height": height})
         expect(row(page, new.user)).to_be_in_viewport(ratio=1)
@@ -64,6 +61,11 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
     sound.click()
     expect(sound).to_be_hidden()
     is_accessible(page)
+
+    page.set_viewport_size({"width": 1366, "height": 650})
+    page.locator("#away").click()
+    expect(page.locator("#status-hint")).to_contain_text("8 running chats. No colleague")
+    page.keyboard.press("Escape")
 
     # The only available colleague may not see one of the chats.
     admin = staff.peer(windows, staff.hire("Ada", role=Role.ADMIN))
@@ -82,7 +84,6 @@ def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(window
         page.keyboard.press("Escape")
         return re.findall(warning, hint)
 
-    page.set_viewport_size({"width": 1366, "height": 650})
     wait_for(page, 1, find_warning)
     page.goto(f"{staff.urls[0]}/profile")
     page.locator("#away").click()
