@@ -231,6 +231,11 @@ async def test_the_node_reports_arrivals_scheduled_answers_and_new_rules(tmp_pat
         await call(here, "lea", "/api/messages", {"msg": "hi", "receiver": ann, "deliverAt": due})
         await here.node.jobs.run("update the lists of desks")
         await until("hint", lambda: hints(anna, "scheduled") == [ann], lambda: anna.events)
+        assert hints(anna, "isOwn") == []
+        await call(here, "anna", "/api/messages", {"msg": "hi", "receiver": ann, "deliverAt": due})
+        await here.node.jobs.run("update the lists of desks")
+        await until("her own", lambda: hints(anna, "isOwn") == [True], lambda: anna.events)
+        assert hints(anna, "scheduled") == [ann, ann]
 
         await configure(here, "desk/-", **{"targets.chat_s": 420})
         await until("rules", lambda: len(set(hints(sam, "rulesVersion"))) == 2, lambda: sam.events)

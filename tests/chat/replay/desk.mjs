@@ -70,6 +70,11 @@ class GappedDesk extends Desk {
     return this.#outcome;
   }
 
+  /** The conversations in which the agent has scheduled an answer. */
+  listScheduled() {
+    return [...this.#page.lists.queue.scheduled.keys()];
+  }
+
   stop() {
     this.#page.connection.stop("signed_out");
   }

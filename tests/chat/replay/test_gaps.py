@@ -71,6 +71,15 @@ async def test_spam_and_its_undo_are_replayed(start):
         assert [name for name, case in cases.items() if case.get("blocked")] == [junk]
 
 
+async def test_a_desk_learns_of_an_answer_that_was_scheduled_on_another_device(start):
+    async with start() as stage:
+        await stage.desk("describe")  # waits for its requests
+        name, due_ms = stage.customers[0], stage.shop.services.clock.now_ms() + 86_400_000
+        await stage.write("anna", receiver=name, deliverAt=due_ms)  # not in the open conversation
+        await stage.current.jobs.run("update the lists of desks")
+        await eventually(lambda: stage.desk("listScheduled"), lambda names: names == [name])
+
+
 async def act(stage, count):
     weights = [1 if action in RELOADING else 3 for action in REPLAYED | RELOADING]
     for action in stage.rng.choices([*REPLAYED, *RELOADING], weights, k=count):

@@ -335,6 +335,7 @@
  * @property {CountChange} [counts]
  * @property {string} [rulesVersion]
  * @property {string} [scheduled] a conversation whose scheduled answers have changed
+ * @property {boolean} [isOwn] whether one of those answers is this agent's
  * @property {string} [replied] a conversation whose e-mail got a reply that is stored elsewhere
  * @property {boolean} [missed] whether a `replied` may have been lost
  *

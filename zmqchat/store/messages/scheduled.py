@@ -178,10 +178,14 @@ def release(transactions: Transactions, author: str, client_id: str) -> DueMessa
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
 
 
-def read_timetable(database: Database) -> set[tuple[str, str, int, bool]]:
-    """Return the receiver, client id, due time and hold of each answer, to detect changes."""
+def read_timetable(database: Database) -> set[tuple[str, str, bool, str, int, bool]]:
+    """Return a row for each answer, to detect changes.
+
+    It has the receiver, the author, whether it is a letter, the client id, due time and hold.
+    """
     table = ScheduledMessageTable
-    query = table.select(table.receiver, table.client_id, table.due_at, table.is_held)
+    columns = (table.receiver, table.author, table.letter.is_null(False))
+    query = table.select(*columns, table.client_id, table.due_at, table.is_held)
     return set(database.execute(query.where(table.agent.is_null(False))).fetchall())
 
 

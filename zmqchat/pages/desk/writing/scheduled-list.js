@@ -98,13 +98,14 @@ class ScheduledList {
         if ((key === KEY.WELCOME && this.#messages.key === null) || key === KEY.ERASED) this.reload();
         else if (key === KEY.CASE && reportsOwnAnswer(data.entry)) this.reload();
         else if (key === KEY.CASE && this.#pending.some((one) => one.letter && one.receiver === data.conversation)) this.#reloadSoon();
+        else if (key === KEY.LISTS && data.isOwn) this.#reloadSoon(); // perhaps on another device
         else if (key === KEY.MESSAGE) this.#onMessage(data);
       },
     });
     gapReplayed.subscribe(({ hasOwnScheduled }) => {
       if (hasOwnScheduled || this.#messages.data?.length !== 0) this.reload();
     });
-    // No event reports messages that were scheduled on another device.
+    // LISTS can be 15 s late, and nodes of 0.10 do not send `isOwn`.
     document.addEventListener("visibilitychange", () => document.hidden || this.reload());
     ownAnswerWatchers.add((conversation, clientIds) => this.#reloadIfOutdated(conversation, clientIds));
   }
