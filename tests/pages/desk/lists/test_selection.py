@@ -56,14 +56,17 @@ def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, start_cluster
 def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, start_cluster):
     staff = start_cluster()
     mails = store_mails(staff, 170)
-    page = staff.desk(windows, staff.hire("Anna")).page
+
+    def hold_others(page):  # before it loads: requests can slip past a route that is just added
+        page.route("**/case", lambda route: mails[0] in route.request.url and route.continue_())
+
+    page = staff.desk(windows, staff.hire("Anna"), prepare=hold_others).page
     expect(page.locator("#waiting-count")).to_have_text("170")
     row(page, mails[0]).press("Space")
     press(page, "Select all")
     expect(page.locator("#bulk-count")).to_have_text("170 selected")
 
     windows.expect_outage()
-    page.route("**/case", lambda route: mails[0] in route.request.url and route.continue_())
     page.keyboard.press("Alt+y")
     expect(page.locator("#toasts")).to_contain_text("1 of 170…")
     page.on("dialog", lambda dialog: dialog.accept())
