@@ -14,6 +14,7 @@ const REPLIES = [
   { name: "发票", titles: {}, texts: { zh: "请提供抬头和税号。" } },
   { name: "微信", titles: {}, texts: { zh: "请扫码。" } },
   { name: "14 days", titles: {}, texts: { en: "You have two weeks." } },
+  { name: "shipping", titles: { en: "Delivery within 3 days", ja: "配送 日数" }, texts: {} },
 ];
 
 // The text, the picker's search in it, and whether the guard holds it back.
@@ -37,6 +38,15 @@ const EXAMPLES = [
   ["见https://shop.example，/发票", "/发票", true],
   ["مرحبا،/استرداد", "/استرداد", true],
   ["نعم؟/١٤", "/١٤", true],
+  ["Yes. /DÉLI", "/DÉLI", true],
+  ["はい。/配送日", "/配送日", true],
+  ["/day", "/day", true],
+  ["5 € /day", "/day", false],
+  ["5 € /day.", "/day.", false],
+  ["Write <br />", "/>", false],
+  ["Open /terms.", "/terms.", false],
+  ["A /fund", "/fund", false],
+  ["5元，/票", "/票", false],
   ["5 /month", "/month", false],
   ["Keep the /receipt", "/receipt", false],
   ["Yes. /ref is a word", null, false],
@@ -61,6 +71,10 @@ test("the picker and the guard find the same search", () => {
     assert.equal(slash < 0 ? null : text.slice(slash), search, text);
     assert.equal(isReplySearch(text, REPLIES), isHeld, text);
   }
+});
+
+test("the spaces that an input method shows don't count", () => {
+  assert.deepEqual(filterReplies(REPLIES, "/r e ", true), [REPLIES[1]]);
 });
 
 test("names come first, and only they count within a text", () => {

@@ -3,7 +3,7 @@
  * checks that the two implementations agree.
  */
 
-import { DIGITS } from "./signs.js";
+import { DIGITS, foldSigns } from "./signs.js";
 
 // Invisible characters, and diacritics that users omit when searching.
 const IGNORED =
@@ -20,7 +20,7 @@ const MIN_PHONE_DIGITS = 7;
 // The scripts in which a word or a name can end without a space.
 export const UNSPACED = "[\u0e00-\u0eff\u3000-\ud7ff\u{20000}-\u{3ffff}]";
 const BEFORE_SCRIPT_CHANGE = new RegExp(`${UNSPACED}{2}(?=[0-9a-z]{3})|[0-9a-z]{3}(?=${UNSPACED}{2})`, "gu");
-export const OPTIONAL_SPACE = new RegExp(`(${UNSPACED}) +(?=${UNSPACED})`, "gu");
+const OPTIONAL_SPACE = new RegExp(`(${UNSPACED}) +(?=${UNSPACED})`, "gu");
 
 /**
  * @param {string} text
@@ -35,6 +35,23 @@ export function foldLetters(text) {
   if (/^[\0-\x7f]*$/.test(text)) return text.toLowerCase();
   const plain = text.normalize("NFKD").replace(IGNORED, "").toLowerCase();
   return plain.replace(/[^\0-\x7f]/g, (char) => REPLACEMENTS.get(char) ?? char).normalize("NFC");
+}
+
+/**
+ * Fold letters and signs: a Chinese keyboard writes the dot of "anna.roy" as "。".
+ * @param {string} text
+ */
+export function foldName(text) {
+  return foldSigns(foldLetters(text));
+}
+
+/**
+ * @param {string} name
+ * @returns {string[]} the folded name with and without optional spaces, as in "山田 太郎"
+ */
+export function listSpellings(name) {
+  const spaced = foldName(name);
+  return [spaced, spaced.replace(OPTIONAL_SPACE, "$1")];
 }
 
 /** @param {string} number */

@@ -3,7 +3,7 @@
  * `zmqchat/protocol/mentions.py`, which decides who is notified.
  */
 
-import { foldLetters, OPTIONAL_SPACE, UNSPACED } from "../../ui/search-text.js";
+import { foldName, listSpellings, UNSPACED } from "../../ui/search-text.js";
 import { foldSigns } from "../../ui/signs.js";
 
 // An @ after these is part of an e-mail address, a URL or a price.
@@ -48,9 +48,7 @@ export function findMentionQuery(text) {
  * @param {string} query
  */
 export function matchesName(name, query) {
-  const spaced = foldName(name);
-  const spellings = [spaced, spaced.replace(OPTIONAL_SPACE, "$1")];
-  return spellings.some((one) => ` ${one}`.includes(` ${foldName(query)}`));
+  return listSpellings(name).some((one) => ` ${one}`.includes(` ${foldName(query)}`));
 }
 
 /**
@@ -70,12 +68,4 @@ export function hasMention(text, { colleagues, teams }) {
       (name) => name && rest.startsWith(name) && !/^_?[a-z0-9]/.test(rest.slice(name.length)),
     );
   });
-}
-
-/**
- * A Chinese keyboard writes the dot of "anna.roy" as "。".
- * @param {string} text
- */
-function foldName(text) {
-  return foldSigns(foldLetters(text));
 }
