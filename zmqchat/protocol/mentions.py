@@ -18,10 +18,15 @@ AT_SIGNS = "@＠﹫"  # all that `fold_signs` turns into @, for a database query
 _WORD = re.compile(r"[^\s@,.;:!?]+")
 _LETTER = rf"[^\W_{UNSPACED}]"  # the other letters may directly follow a name
 _NAME_CONTINUATION = re.compile(rf"[-_]?{_LETTER}")
-# An @ is part of an e-mail address, a URL or a price if it follows a Latin letter, a digit, _ or /,
-# or if it stands between another word and a domain.
+_LATIN = "A-Za-zÀ-ÖØ-öø-ɏḀ-ỿ"
+# An @ after these belongs to an address, an account or a price, unless a name in another script
+# follows without a dot. The dot is read as typed, because 。 ends a sentence.
+_ATTACHED = re.compile(f"(?<=[0-9_{_LATIN}])@")
+_LATIN_START = re.compile(f"[{_LATIN}]")
+_UNDOTTED_NAME = re.compile(rf"(?![\w-]+[.．٫]{_LETTER})[^\W\d_]")
+# An @ is part of a URL after a slash, and of an e-mail address between a word and a domain.
 _AT = re.compile(
-    r"(?<![0-9A-Za-z_/À-ÖØ-öø-ɏḀ-ỿ])@"
+    r"(?<!/)@"
     rf"(?!(?:(?<={_LETTER}@)|(?<={_LETTER}[+-]@))(?:{_LETTER}|-)+\.(?!\d){_LETTER})"
 )
 _MAX_NAME_CHARS = 200
@@ -62,7 +67,13 @@ def has_mentions(note: str) -> bool:
 
 def find_mention_starts(text: str) -> list[int]:
     """Return the index after each @ that starts a mention."""
-    return [match.end() for match in _AT.finditer(fold_signs(text))]
+    folded = fold_signs(text)
+    return [
+        at.end()
+        for at in _AT.finditer(folded)
+        if not _ATTACHED.match(folded, at.start())
+        or (_UNDOTTED_NAME.match(text, at.end()) and not _LATIN_START.match(folded, at.end()))
+    ]
 
 
 def fold_name(text: str) -> str:
