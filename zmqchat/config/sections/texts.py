@@ -30,6 +30,7 @@ RETIRED_KEYS = frozenset(
         "assignment.title",
         "bell.open",
         "bell.open_first",
+        "bulk.upgrade_skipped",
         "case.taken_over",
         "change.points_down",
         "change.points_up",

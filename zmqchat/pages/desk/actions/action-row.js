@@ -34,7 +34,6 @@ import {
   isReadOnly,
   renderers,
   roster,
-  spamGate,
   team,
   typingTracker,
 } from "../components.js";
@@ -184,7 +183,7 @@ function render(current) {
   for (const action of [snoozeButton, done, wait, urgent]) action.hidden = isLocked;
   assignButton.hidden = take.hidden = isLocked || team === null;
   button("case-done-more").hidden = button("case-no-answer").hidden = isLocked || current.status === "done";
-  button("case-spam").hidden = button("case-no-answer").hidden || !offersSpam(chat.name, spamGate.isOpen);
+  button("case-spam").hidden = button("case-no-answer").hidden || !offersSpam(chat.name);
   const spamHint = usesMail(chat.name) ? details.ownContact && t("case.spam_hint") : t("case.spam_chat_hint");
   button("case-other-customer").hidden = !canRedirect();
   if (current === null) return;

@@ -5,15 +5,14 @@
  * @typedef {import("../../ui/i18n.js").Key} Key
  */
 
-import { usesMail, usesMessenger } from "../conversation/channels.js";
+import { usesMessenger } from "../conversation/channels.js";
 
 /**
  * Messengers have no "Spam": a block discards their messages, so a mistake would lose some.
  * @param {string | null} name
- * @param {boolean} canBlock whether all nodes support "Spam" for chats
  */
-export function offersSpam(name, canBlock) {
-  return usesMail(name) || (canBlock && !usesMessenger(name));
+export function offersSpam(name) {
+  return !usesMessenger(name);
 }
 
 /**
@@ -34,9 +33,9 @@ export function chooseReopening({ blocked }, isSpam) {
  * Return the selected rows that an action applies to, and count the others by the text that explains them.
  * @param {{picked: Map<string, Summary>, omitted: string[]}} selection
  * @param {import("../state/case-requests.js").Action} action
- * @param {{canBlock: boolean, missesWindow: (name: string) => boolean}} facts
+ * @param {(name: string) => boolean} missesWindow
  */
-export function findApplicable({ picked, omitted }, { act, spam }, { canBlock, missesWindow }) {
+export function findApplicable({ picked, omitted }, { act, spam }, missesWindow) {
   let rows = [...picked];
   /** @type {Map<Key, number>} */
   const leftOut = new Map();
@@ -45,8 +44,7 @@ export function findApplicable({ picked, omitted }, { act, spam }, { canBlock, m
     // Assigning would reopen a finished conversation.
     ["bulk.done_skipped", (_, row) => act !== "label" && row.case?.status === "done"],
     ["bulk.window_skipped", missesWindow],
-    ["bulk.messenger_skipped", (name) => spam && usesMessenger(name)],
-    ["bulk.upgrade_skipped", (name) => spam && !offersSpam(name, canBlock)],
+    ["bulk.messenger_skipped", (name) => spam && !offersSpam(name)],
   ];
   for (const [text, applies] of reasons) {
     const rest = rows.filter(([name, row]) => !applies(name, row));

@@ -18,7 +18,7 @@ import { kindName, listUsedKinds } from "../../shell/channel-kinds.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { dateFormatter, formatCount, t } from "../../ui/i18n.js";
 import { Popover } from "../../ui/popover.js";
-import { account, directory, lists, navigation, renderers, search, spamGate, team } from "../components.js";
+import { account, directory, lists, navigation, renderers, search, team } from "../components.js";
 import { labels } from "../state/label-directory.js";
 import { describeSearch } from "../search/search-status.js";
 import { isSearch, parseLink, refine, TABS } from "../state/query.js";
@@ -78,7 +78,6 @@ function listFields() {
   const colleagues = (team?.others ?? []).map(({ user }) => choice(user, team?.getName(user) ?? user));
   const own = account && !account.auditor ? [choice(account.user, staffName(account.displayName))] : [];
   const kinds = listUsedKinds();
-  const blocked = spamGate.state === "closed" ? [] : [choice("blocked", t("people.blocked"))];
   return [
     {
       name: "status",
@@ -89,7 +88,7 @@ function listFields() {
         ["urgent", t("case.urgent")],
         ["snoozed", t("desk.snoozed")],
         ["done", t("people.done")],
-        ...blocked,
+        ["blocked", t("people.blocked")],
       ],
     },
     {

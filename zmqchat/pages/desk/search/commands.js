@@ -54,7 +54,6 @@ import {
   renderers,
   replies,
   search,
-  spamGate,
   suggestions,
   team,
 } from "../components.js";
@@ -177,7 +176,6 @@ const GO = [
   {
     ...list("people.blocked", "all-tab"),
     run: () => navigation.openList({ tab: "all", filter: { status: "blocked" } }),
-    when: () => spamGate.state !== "closed",
   },
   list("filter.title", "filter-open"),
   { text: "bulk.select", icon: "done", run: startSelection, when: () => !isReadOnly && lists.shown.length > 0 },
