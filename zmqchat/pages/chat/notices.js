@@ -9,7 +9,7 @@
  * @property {number} seq of the quoted message, or 0
  * @property {string} page the URL to open if this page has been closed
  * @property {() => unknown} onOpen called when the notification is clicked
- * @property {() => unknown} [onShown]
+ * @property {import("../ui/browser/notifications.js").Matcher} isOutdated from `watchClosings`
  */
 
 import { canChime, chime } from "../ui/browser/chime.js";
@@ -61,10 +61,10 @@ export async function playSound(id, holdMs) {
  * @param {Notice} notice
  * @returns {Promise<boolean>} whether this tab has claimed the notification
  */
-export async function showNotice(id, holdMs, { conversation, title, text, seq, page, onOpen, onShown }) {
+export async function showNotice(id, holdMs, { conversation, title, text, seq, page, onOpen, isOutdated }) {
   if (!notifications.isOn || !canNotify() || !(await tryLock(`${id}/notification`, holdMs))) return false;
   const body = markDirection(truncate(text, MAX_CHARS));
-  notify(title, { body, tag: conversation, icon: "/pages/icon.svg", data: { page, seq } }, onOpen).then(onShown);
+  notify(title, { body, tag: conversation, icon: "/pages/icon.svg", data: { page, seq } }, onOpen, isOutdated);
   return true;
 }
 

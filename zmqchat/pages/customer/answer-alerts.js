@@ -8,6 +8,7 @@
 import { plainText } from "../chat/formatting/parse.js";
 import { bindAlertSwitches, claimAlert, playSound, showNotice, sound } from "../chat/notices.js";
 import { startAudio } from "../ui/browser/chime.js";
+import { watchClosings } from "../ui/browser/notifications.js";
 import { isPageVisible } from "../ui/browser/visibility.js";
 import { t } from "../ui/i18n.js";
 
@@ -37,6 +38,7 @@ export class AnswerAlerts {
     this.#newestSeq = seq;
     if (Date.parse(createTime) < this.#connectedAt) return;
     if (isLooking()) return void claimAlert(id, CLAIM_MS);
+    const isOutdated = watchClosings();
     // Each page of a site has a new frame, in which the customer may never click. Audio starts only
     // now, since it costs power even if idle.
     if (parent !== window && sound.isOn) await startAudio();
@@ -49,6 +51,7 @@ export class AnswerAlerts {
       conversation,
       page: location.href,
       onOpen: this.#onOpen,
+      isOutdated,
     });
   }
 }

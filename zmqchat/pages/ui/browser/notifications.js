@@ -4,6 +4,9 @@
  * They are shown through the service worker when one is registered, so that a push message can
  * replace a notification with the same tag. Android always needs the worker, because `new
  * Notification()` throws there.
+ *
+ * @typedef {(notification: {tag: string, data?: any}) => boolean} Matcher
+ * @typedef {{next?: Closing & {matches: Matcher}}} Closing
  */
 
 import { setRecent } from "../recent.js";
@@ -18,6 +21,23 @@ import {
 const clickHandlers = new Map();
 /** @type {Map<string, Notification>} the notifications shown without the worker, by tag */
 const ownNotifications = new Map();
+/** @type {Closing} the end of a linked list, of which only a watcher keeps earlier entries */
+let lastClosing = {};
+
+/**
+ * Start to record which notifications this page closes. Call this when reading the text for `notify`:
+ * until that text is shown, an edit, a withdrawal or an erasure finds nothing to close.
+ * @returns {Matcher} whether a notification would have been closed since this call
+ */
+export function watchClosings() {
+  const start = lastClosing;
+  return (notification) => {
+    for (let closing = start.next; closing; closing = closing.next) {
+      if (closing.matches(notification)) return true;
+    }
+    return false;
+  };
+}
 
 /** @param {string | null} [conversation] close the notifications about this one, or else all */
 export function closeNotifications(conversation = null) {
@@ -38,15 +58,22 @@ export function closeNotificationOf({ conversation, sender, seq, withdrawn = fal
 }
 
 /**
- * @param {Notification} notification
+ * @param {{tag: string, data?: any}} notification
  * @param {string} conversation
  */
 function isAbout({ tag, data }, conversation) {
   return tag === conversation || data?.page?.endsWith(`/c/${encodeURIComponent(conversation)}`);
 }
 
-/** @param {(notification: Notification) => boolean} matches */
-async function closeMatching(matches) {
+/** @param {Matcher} matches */
+function closeMatching(matches) {
+  lastClosing.next = { matches };
+  lastClosing = lastClosing.next;
+  return closeShown(matches);
+}
+
+/** @param {Matcher} matches */
+async function closeShown(matches) {
   for (const [tag, notification] of ownNotifications) {
     if (!matches(notification)) continue;
     notification.close();
@@ -61,9 +88,21 @@ async function closeMatching(matches) {
  * @param {string} title
  * @param {NotificationOptions & {tag: string}} options
  * @param {() => void} onClick
+ * @param {Matcher} isOutdated from `watchClosings`
  */
-export async function notify(title, options, onClick) {
-  if (await findWorker()) return notifyByWorker(title, options, onClick);
+export async function notify(title, options, onClick, isOutdated) {
+  const worker = await findWorker();
+  if (isOutdated(options)) return;
+  await (worker ? notifyByWorker : notifyByPage)(title, options, onClick);
+  if (isOutdated(options)) await closeShown((shown) => shown.tag === options.tag && isOutdated(shown));
+}
+
+/**
+ * @param {string} title
+ * @param {NotificationOptions & {tag: string}} options
+ * @param {() => void} onClick
+ */
+async function notifyByPage(title, options, onClick) {
   try {
     const notification = new Notification(title, options);
     ownNotifications.set(options.tag, notification);
