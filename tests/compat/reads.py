@@ -18,7 +18,10 @@ DAYS = "from=2026-12-20&to=2027-01-04"  # when the stores were written
 PERIODS = [DAYS, f"{DAYS}&counting=team"]
 FIGURES = ("conversations", "target", "unanswered", "wait")
 QUERIES = {
-    "/api/conversations": [f"list={name}" for name in ("waiting", "snoozed", "mine", "all")],
+    "/api/conversations": [
+        *(f"list={name}" for name in ("waiting", "snoozed", "mine", "all")),
+        "filter=status:blocked",
+    ],
     "/api/customers/{user}": ["", "record=1", "record=1&allAccounts=1"],
     "/api/letter-defaults": ["mailbox=trade"],
     "/api/notifications": ["", "grouped=1"],
@@ -27,7 +30,7 @@ QUERIES = {
     "/api/numbers/groups": [f"{one}&by={by}" for one in PERIODS for by in ("agent", "channel")],
     "/api/numbers/now": ["", "counting=team"],
     "/api/numbers/overview": [*PERIODS, f"{DAYS}&counting=team&incoming=1"],
-    "/api/ratings": [DAYS],
+    "/api/ratings": PERIODS,
     "/api/search": ["q=Leuchte", "q=blue"],
 }
 # They describe the answering node, or need a secret link or an id.

@@ -26,7 +26,7 @@ def cluster(tmp_path_factory, last_release, stored_files, garage_server):
     db = TempSqlite(folder)
     restore(db, LAST)
     with open_database(db.url, may_create=True) as transactions:
-        believe(transactions)  # the store's age would be a problem that only the new node reports
+        believe(transactions)  # only the old node takes a doubted date for a problem
     file = {"auth": {"mode": "accounts"}, "mail": {"internal": True}, "sso": {"internal": True}}
     file |= {"assist": {"internal": True}, "orders": {"internal": True}}
     file["messenger_urls"] = NO_MESSENGERS

@@ -86,6 +86,12 @@ async def organise_work(day):
     await day.write("fay", "Buy followers!")
     await day.act("root", "fay", "block")
 
+    await day.write("sly", "Buy likes!")
+    await day.act("anna", "sly", "block", spam=True)
+    await day.write("tia", "Is this the shop?")
+    await day.act("anna", "tia", "block", spam=True, seq=1)
+    await day.act("anna", "tia", "unblock", spam=True)
+
 
 async def use_bot(day):
     await day.write("gus", "What does shipping cost?")

@@ -31,6 +31,7 @@ from tests.support.releases import (
     V0_8,
     V0_9,
     V0_10,
+    V0_11,
     unpack,
 )
 from zmqchat.features.announcements import queries as announcements
@@ -44,6 +45,7 @@ from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.service import Search
 from zmqchat.protocol.client_events import Recipients, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes, Visit
+from zmqchat.protocol.mesh_frames import MAX_NODE
 from zmqchat.store.accounts import (
     absence,
     access_checks,
@@ -55,7 +57,7 @@ from zmqchat.store.accounts import (
 from zmqchat.store.cases import case_entries, cases, references, wait_marks
 from zmqchat.store.channels import addresses, contacts
 from zmqchat.store.database import Store
-from zmqchat.store.db import audit_log
+from zmqchat.store.db import audit_log, believed_date, id_numbers
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.migrate import has_moved_files_mark, migrate
 from zmqchat.store.db.transactions import open_database
@@ -120,6 +122,7 @@ CUSTOMERS[V0_9] = [
     "joy@home.example",
 ]
 CUSTOMERS[V0_10] = [*CUSTOMERS[V0_9], "Zed", "Zed"]
+CUSTOMERS[V0_11] = [*CUSTOMERS[V0_10], "Sly"]
 OLD_SEARCH_INDEX = ("indexed", "message_tokens")  # a running node of 0.4 has emptied it
 
 Rows = dict[str, list[dict[str, Any]]]
@@ -375,6 +378,20 @@ async def test_a_block_of_0_10_covers_the_tagged_address_and_its_threads(old: Ol
         assert not await store.read(contacts.is_blocked, "zed@home.example")
 
 
+@pytest.mark.parametrize("old", [V0_11], indirect=True)
+async def test_spam_a_spare_id_number_and_a_doubt_of_0_11_are_readable(old: Old) -> None:
+    stored = {row["key"]: row["value"] for row in old.after["setting"]}
+    (jump,) = believed_date.BelievedDate.decode(stored[believed_date.KEY]).jumps
+    assert (jump.size_ms, jump.wait_ms) == (10 * 86_400_000, 3 * 86_400_000)
+    async with store_of(old) as store:
+        assert list((await store.read(id_numbers._read_spares)).values()) == [MAX_NODE]
+        (sly,) = (one for one in await store.read(accounts.read) if one.display_name == "Sly")
+        (state,) = await store.read(conversations.get_states, [sly.name])
+        assert (state.case.status, state.case.blocked) == ("done", True)
+        (entry,) = await store.read(case_entries.list_entries, sly.name)
+        assert (entry.kind, entry.reason) == ("block", "spam")
+
+
 @pytest.mark.long
 async def test_the_last_release_works_with_newer_tables(
     make_db: Callable[[Path], TempDatabase], tmp_path: Path, garage
@@ -402,6 +419,7 @@ async def test_the_last_release_works_with_newer_tables(
         (V0_8, "features.backup", ["shipping"]),
         (V0_9, "features.backup", ["shipping"]),
         (V0_10, "features.backup", ["shipping"]),
+        (V0_11, "features.backup", ["shipping"]),
     ],
 )
 def test_a_released_backup_is_restored(

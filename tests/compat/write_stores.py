@@ -19,20 +19,12 @@ from typing import Any
 from tests.store.stores import TempDatabase, TempMysql, TempSqlite
 from tests.support.buckets import Garage
 from tests.support.databases import MariaServer
-from tests.support.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, unpack
+from tests.support.releases import RELEASES, unpack
 
 STORES = Path(__file__).parent / "stores"
 OBJECTS = STORES / "objects"  # the encrypted moved files of all stores, in hexadecimal
-# These releases continue the database of an earlier one, as an upgraded installation does.
-UPGRADED_FROM = {
-    V0_4: V0_3,
-    V0_5: V0_4,
-    V0_6: V0_5,
-    V0_7: V0_6,
-    V0_8: V0_7,
-    V0_9: V0_8,
-    V0_10: V0_9,
-}
+# From 0.4 on, a release continues the database of the one before, as an upgraded installation does.
+UPGRADED_FROM = dict(zip(RELEASES[3:], RELEASES[2:], strict=False))
 # The stores have an unfinished download, which a node would request from the real WhatsApp.
 NO_MESSENGERS = {"whatsapp": "http://127.0.0.1:1"}
 

@@ -11,4 +11,5 @@ RELEASES = (
     "f86e7c2b",
     "31dbc0ca",
     "1ab9a7ae",
+    "8fdaab48",
 )
