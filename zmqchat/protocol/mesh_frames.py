@@ -91,7 +91,7 @@ class Heartbeat(msgspec.Struct, frozen=True, array_like=True):
     hash: Count = 0  # hash of the session log at that version
     relays: Annotated[list[RelayedHeartbeat], msgspec.Meta(max_length=MAX_RELAYS)] = []
     has_database: bool = False  # whether its database server has just responded; 0.4 omits it
-    has_customer_hints: bool = False  # unused, but 0.10 sends it, so its position is taken
+    has_customer_hints: bool = False  # unused, but 0.11 sends it, so its position is taken
 
 
 class SessionEntry(msgspec.Struct, frozen=True, array_like=True):

@@ -14,7 +14,6 @@ from tests.web.world import signed
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
-from zmqchat.store.db import nodes
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
@@ -155,16 +154,9 @@ async def test_bots_and_tokens_need_what_block_needs(tmp_path):
             assert (await request(here, "faq", path, body)).code == plain.code
 
 
-@pytest.mark.parametrize("is_old", [False, True])
-async def test_spam_waits_for_old_nodes(tmp_path, monkeypatch, is_old):
-    monkeypatch.setattr(nodes, "FEATURE_LEVEL", nodes.FeatureLevel.CHAT_SPAM - is_old)
+async def test_released_pages_learn_that_spam_is_available(tmp_path):
     async with two_teams(tmp_path) as here:
-        path = await open_chat(here)
-        team = json.loads((await request(here, "anna", "/api/team")).body)
-        assert team["canBlockSpam"] is not is_old
-        assert (await request(here, "anna", path, SPAM)).code == (409 if is_old else 200)
-        await call(here, "anna", path, UNDO)
-        await call(here, "anna", path, {"act": "block", "seq": 0})
+        assert json.loads((await request(here, "anna", "/api/team")).body)["canBlockSpam"] is True
 
 
 async def test_only_chats_take_the_field(tmp_path):

@@ -7,7 +7,7 @@ from typing import Any
 from msgspec.structs import replace
 from peewee import fn
 
-from zmqchat.errors import ErrorCode, InvalidField, Refused
+from zmqchat.errors import InvalidField
 from zmqchat.protocol.cases import CLOSING_ACTIONS, Case, CaseAction, ClosingReason, Entry
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import get_customer_channel
@@ -15,18 +15,12 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases, repeats
 from zmqchat.store.cases.case_entries import EntryFinder
 from zmqchat.store.cases.case_events import BlockSpam, Reopen, Unblock, UndoSpam
-from zmqchat.store.db import nodes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.models import CaseEntryTable, UserTable
 
 Changes = list[tuple[Case, Entry]]  # in order; the last one has the request's id
-
-
-def is_available(database: Database) -> bool:
-    """Whether all nodes understand `BlockSpam`. Older ones would ask for a rating after it."""
-    return not nodes.list_outdated(database, nodes.FeatureLevel.CHAT_SPAM)
 
 
 def act(
@@ -37,8 +31,6 @@ def act(
         raise InvalidField("spam", "expected a chat, not an e-mail or a messenger's conversation")
     if isinstance(action, UndoSpam):
         return _undo(transactions, conversation, action, viewer)
-    if not is_available(transactions.reader):
-        raise Refused(ErrorCode.OLD_NODES)
     return _block(transactions, conversation, action, viewer)
 
 

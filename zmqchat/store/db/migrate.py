@@ -31,8 +31,8 @@ SCRIPTS = Path(__file__).parents[1] / "migrations"
 # The tables that list applied migrations, by the number of their first script. A node refuses to
 # start if a table that it knows lists an unknown migration. Each release therefore lists its
 # migrations in a new table, so that nodes of the previous release can start during an upgrade.
-# Releases 0.8 and 0.10 have no migration, but know `schema_addition_6` and `schema_addition_8`,
-# which must stay unused.
+# Releases 0.8, 0.10 and 0.11 have no migration, but know the tables that end in 6, 8 and 9, which
+# must stay unused.
 _TABLE_FROM = {
     0: "schema_migration",
     19: "schema_addition",
@@ -41,7 +41,7 @@ _TABLE_FROM = {
     56: "schema_addition_4",
     60: "schema_addition_5",
     64: "schema_addition_7",
-    65: "schema_addition_9",
+    65: "schema_addition_10",
 }
 TABLES = tuple(_TABLE_FROM.values())
 # Listed as a migration in the first table, this mark stops every release. Old ones print it.

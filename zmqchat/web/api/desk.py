@@ -15,7 +15,7 @@ from zmqchat.protocol.mentions import MentionReport
 from zmqchat.protocol.names import check_name, is_blank
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts.read_log import ReadKind
-from zmqchat.store.cases import case_entries, cases, repeats, spam
+from zmqchat.store.cases import case_entries, cases, repeats
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects.base import Database
@@ -139,8 +139,8 @@ class CaseActsHandler(ApiHandler):
         Without `until`, an unanswered customer is snoozed for 24 hours.
 
         With `spam`, `block` marks a chat as spam: `seq` and `seenTime` work as for `done`, and no
-        rating is asked for. It fails with `old_nodes` during an upgrade. With `spam`, `unblock`
-        undoes that: it reopens the case, and lifts no block but the one that `spam` made.
+        rating is asked for. With `spam`, `unblock` undoes that: it reopens the case, and lifts no
+        block but the one that `spam` made.
 
         A repeat with the same `clientId` changes nothing, and returns the current case with the
         first entry. If the caller has lost access, it fails with the reason `already_applied`.
@@ -345,8 +345,7 @@ class TeamHandler(ApiHandler):
         scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
     )
     async def get(self) -> None:
-        """`canBlockSpam` is false while an old node keeps `block` from accepting `spam`."""
-        can_block_spam = await self.services.store.read(spam.is_available)
+        """`canBlockSpam` is always true."""
         agents = await self.services.chat.availability.list_agents()
         get_presence = self.services.chat.availability.get_presence
         self.respond(
@@ -360,7 +359,7 @@ class TeamHandler(ApiHandler):
                 )
                 for agent in agents
             ],
-            canBlockSpam=can_block_spam,
+            canBlockSpam=True,
         )
 
     @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)
