@@ -11,31 +11,23 @@ import { Browser, pass } from "./alerts.mjs";
 const STEP_MS = 100;
 const LATER = 3600_000;
 
-/** A node that needs a step to respond, and sends PAUSE to the agent's desks. */
+/** A node that sends PAUSE to the agent's desks. */
 function startNode(t) {
   t.mock.timers.enable({ apis: ["setTimeout", "Date"] });
-  const node = { end: null, requests: 0, pauses: [] };
-  node.fetchEnd = async () => {
-    const end = node.end ?? 0;
-    node.requests += 1;
-    await new Promise((resolve) => setTimeout(resolve, STEP_MS));
-    return end;
-  };
+  const node = { pauses: [] };
   node.store = (end) => {
-    node.end = end;
     for (const pause of node.pauses) pause.set(end);
   };
   return node;
 }
 
-/** A desk in the background, which has just begun to load the pause. */
+/** A desk in the background. */
 function openDesk(t, node, page = {}) {
-  const pause = new KnownPause(node.fetchEnd, () => Date.now());
+  const pause = new KnownPause(() => Date.now());
   const browser = new Browser();
   const isPaused = () => pause.isActive;
   const rule = new AlertRule({ isWorking: () => false, ...page, isPaused, ...browser.outputs });
   rule.connected(0);
-  pause.load();
   node.pauses.push(pause);
   /** Let only this customer wait, and return who has sounded within the time. */
   const show = async (name, ms = BACKGROUND_DELAY_MS) => {
@@ -46,7 +38,7 @@ function openDesk(t, node, page = {}) {
   return { pause, show };
 }
 
-test("a pause set in one tab, and its end, reach the other without a request", async (t) => {
+test("a pause set in one tab, and its end, reach the other", async (t) => {
   const node = startNode(t);
   const [first, second] = [openDesk(t, node), openDesk(t, node)];
   assert.deepEqual(await second.show("ann"), ["ann"]);
@@ -56,7 +48,7 @@ test("a pause set in one tab, and its end, reach the other without a request", a
   assert.deepEqual([await first.show("bob"), await second.show("bob")], [[], []]);
   node.store(null);
   assert.deepEqual(await second.show("cat"), ["cat"]);
-  assert.deepEqual([node.requests, renders], [2, 2]);
+  assert.equal(renders, 2);
 });
 
 test("a pause silences the late sound of a chat in sight", async (t) => {
@@ -69,18 +61,9 @@ test("a pause silences the late sound of a chat in sight", async (t) => {
   assert.deepEqual(await show("bob", NO_INPUT_MS), []);
 });
 
-test("a page knows a stored pause without an event, until it runs out", async (t) => {
+test("a pause runs out without an event", async (t) => {
   const node = startNode(t);
-  node.end = 2 * BACKGROUND_DELAY_MS;
   const { show } = openDesk(t, node);
+  node.store(2 * BACKGROUND_DELAY_MS);
   assert.deepEqual([await show("ann"), await show("bob")], [[], ["bob"]]);
-});
-
-test("an older response does not undo an event", async (t) => {
-  const node = startNode(t);
-  const { pause } = openDesk(t, node);
-  await pass(t, 0);
-  node.store(LATER);
-  await pass(t, STEP_MS);
-  assert.equal(pause.end, LATER);
 });

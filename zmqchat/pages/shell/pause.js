@@ -1,9 +1,6 @@
-/** Connects known-pause.js to the node. */
+/** The page's one `KnownPause`. */
 
 import { serverNow } from "../client/clock.js";
-import { ownNode } from "../net/own-node.js";
 import { KnownPause } from "./known-pause.js";
 
-const fetchEnd = async () => (await ownNode.get("/api/me/alerts")).data.pausedUntil ?? 0;
-
-export const pause = new KnownPause(fetchEnd, serverNow);
+export const pause = new KnownPause(serverNow);

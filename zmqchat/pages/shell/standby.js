@@ -133,7 +133,6 @@ export class Standby {
 function startAgentControls({ user }) {
   const away = new AwayStatus(ownNode, user);
   const badge = new WaitingBadge(user, (isAway) => away.adoptInitial(isAway));
-  pause.load();
   return { away, badge, bell: startLinkedBell(ownNode) };
 }
 

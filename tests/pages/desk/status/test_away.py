@@ -66,8 +66,8 @@ def test_reloaded_desk_shows_the_pause_and_no_premature_state(windows, staff):
     ben, paused = staff.hire("Ben"), "Your alerts are paused until"
     desk = staff.desk(windows, ben)
     page, strip, other_tab = desk.page, desk.page.get_by_text(paused), desk.page.context.new_page()
-    with other_tab.expect_response("**/api/me/alerts"):
-        other_tab.goto(f"{staff.urls[0]}/desk")
+    other_tab.goto(f"{staff.urls[0]}/desk")
+    expect(other_tab.locator("#status")).to_have_attribute("data-state", "online")
     staff.peer(windows, ben).request(
         "/api/me/alerts", {"pausedUntil": int(time.time() + 3600) * 1000}
     )

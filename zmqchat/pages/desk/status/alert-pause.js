@@ -12,12 +12,10 @@ import { pause } from "../../shell/pause.js";
 
 export function activatePause() {
   byId("pause-end", HTMLElement).addEventListener("click", () => setPause(null));
-  // Upgrade from 0.10: its nodes send no PAUSE.
-  document.addEventListener("visibilitychange", () => document.hidden || pause.load());
   pause.onChanged = render;
   watchLanguage(render);
   watchTime(render);
-  pause.load();
+  render();
 }
 
 export function isPaused() {

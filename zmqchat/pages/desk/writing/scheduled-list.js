@@ -105,7 +105,7 @@ class ScheduledList {
     gapReplayed.subscribe(({ hasOwnScheduled }) => {
       if (hasOwnScheduled || this.#messages.data?.length !== 0) this.reload();
     });
-    // LISTS can be 15 s late, and nodes of 0.10 do not send `isOwn`.
+    // LISTS can be 15 s late.
     document.addEventListener("visibilitychange", () => document.hidden || this.reload());
     ownAnswerWatchers.add((conversation, clientIds) => this.#reloadIfOutdated(conversation, clientIds));
   }
