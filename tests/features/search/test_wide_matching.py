@@ -143,6 +143,27 @@ async def test_scripts_without_spaces_need_none(tmp_path, db, monkeypatch, few_r
 
 
 @pytest.mark.parametrize("few_rows", [1, 2000])
+async def test_a_name_and_a_number_need_no_space(tmp_path, db, monkeypatch, few_rows):
+    monkeypatch.setattr(scope, "FEW_ROWS", few_rows)
+    rows = (
+        ("孙丽华", "Order", "订单77123没到"),
+        ("王小明", "退款 20777", "你好"),
+        ("小李2024", "Order", "退款"),
+        ("Miller", "Order 250", "77123"),
+    )
+    expected = {
+        **dict.fromkeys(("孙丽华 77123", "孙丽华，77123", "77123、孙丽华", "孙丽华：77123"), (0,)),
+        **dict.fromkeys(("王小明20777", "20777王小明", "王小明#20777", "王小明，你好"), (1,)),
+        **dict.fromkeys(("小李2024", "小李2024 退款"), (2,)),
+        "miller，77123": (3,),
+        **dict.fromkeys(("王小明77123", '"孙丽华，77123"', "250,77123"), ()),
+    }
+    async with two_teams(tmp_path, database=db.url) as here:
+        await fill(here, rows)
+        assert {q: tuple(await find(here, q)) for q in expected} == expected
+
+
+@pytest.mark.parametrize("few_rows", [1, 2000])
 async def test_a_stored_subject_can_be_pasted(tmp_path, db, monkeypatch, few_rows):
     monkeypatch.setattr(scope, "FEW_ROWS", few_rows)
     words = " ".join(first + second for first in "bcdfghjk" for second in "lmnpqrstvw")

@@ -28,6 +28,10 @@ _PHONE = re.compile(rf"(?<!\S)(?:tel:)?(?!{_DATE})\(?([+0][0-9 ()./\u2010-\u2015
 _COUNTRY = "[17]|2[07]|3[0-469]|4[013-9]|5[1-8]|6[0-6]|8[1246]|9[0-58]|[2-9].."
 _PHONE_PREFIX = re.compile(rf"^(?:\+|00)(?:{_COUNTRY})0?|^0(?!0)")
 _WORD_CHAR = rf"[^\W_{UNSPACED}]"  # of the scripts that end words with spaces
+# The signs that stand for a space: those beside an unspaced script, and commas outside of numbers.
+_WORD_GAP = re.compile(
+    rf"(?<=[{UNSPACED}])[#:./()!?-]+|[:./()!?-](?=[{UNSPACED}])|[、。;]|(?<!\d),|,(?!\d)"
+)
 
 
 class SearchTerm(NamedTuple):
@@ -44,8 +48,10 @@ class SearchTerm(NamedTuple):
         return max(self.text.split() if is_literal else self.query.runs, key=len)
 
 
-def parse_query(text: str) -> tuple[str, list[SearchTerm]]:
+def parse_query(text: str, *, splits_words: bool = False) -> tuple[str, list[SearchTerm]]:
     """Return the first unquoted address or domain, and the terms. Raise `Refused` if invalid.
+
+    With ``splits_words``, ``王小明20777`` is two terms, unless the query is a long, pasted text.
 
     >>> address, terms = parse_query('Fwd: Zoë "Order B-17" @ACME.example +44 7700 900123')
     >>> address, [term.text for term in terms]
@@ -59,7 +65,12 @@ def parse_query(text: str) -> tuple[str, list[SearchTerm]]:
     text = drop_subject_prefixes(fold_letters(text))
     terms: list[SearchTerm] = []
     for index, part in enumerate(_PHRASE.split(text)):
-        terms += _parse_phrase(part) if index % 2 else _parse_words(part)
+        if index % 2:
+            terms += _parse_phrase(part)
+        elif splits_words and len(typed) <= MAX_CHARS:
+            terms += _parse_words(separate_scripts(_WORD_GAP.sub(" ", part)))
+        else:
+            terms += _parse_words(part)
     if not any(term.is_exact or term.query.grams for term in terms):  # such as "5 €"
         return address, [SearchTerm(text.strip(), SearchQuery.parse(text, MAX_TEXT_CHARS))]
     terms = list(dict.fromkeys(terms))

@@ -16,6 +16,9 @@ both terms are rare. Thousands of subjects have "order".
    "becker" and "voucher": one lookup in the index.
 4. `_post_filter` drops the hits of 2 and 3 that have "order" in neither text nor metadata.
 
+A word such as ``王小明20777`` may be one name, or a name and an order's number. Such a query is
+planned in both readings.
+
 `conversations` runs the plans, and merges their rows.
 """
 
@@ -59,8 +62,15 @@ class WideMatching:
         statements: SearchStatements,
         query: ConversationQuery,
         visible: Scope,
+        *,
+        splits_words: bool = False,
     ) -> None:
-        address, terms = parse_query(query.q)
+        address, terms = parse_query(query.q, splits_words=splits_words)
+        self._split_reading: WideMatching | None = None
+        if terms != parse_query(query.q, splits_words=True)[1]:
+            self._split_reading = WideMatching(
+                database, statements, query, visible, splits_words=True
+            )
         scope = narrow_to_query(database, visible, query, address, with_tags=True)
         if address or query.filters:
             scope = scope.resolve(database)
@@ -92,6 +102,8 @@ class WideMatching:
             yield from self._plan_terms()
         for scope in self.fields.list_scopes(self._without_address):
             yield QueryPlan(scope, is_by_name=True)
+        if self._split_reading is not None:
+            yield from self._split_reading.list_plans()
 
     def list_fallback_plans(self) -> Iterator[QueryPlan]:
         """Read a query that found nothing as a pasted subject with another customer's address.
