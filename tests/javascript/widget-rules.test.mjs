@@ -49,7 +49,7 @@ test("only a token that cannot be renewed stops waiting for a busy node", () => 
 });
 
 const [NODE, SHOP] = ["https://n1.example", "https://shop.example"];
-const read = (src, dataset = {}) => readTag({ src, dataset }, [NODE], SHOP);
+const read = (src, dataset = {}) => readTag({ src, dataset }, [NODE], SHOP, "accounts");
 
 test("the address fills in four options, and attributes win", () => {
   const src = `${NODE}/widget.js?site=a&title=on&boot=manual&connect=lazy&token=x&name=Ann`;
@@ -74,6 +74,13 @@ test("a tag without a site waits for boot, except on a node's own page", () => {
     assert.deepEqual(decide(src, { boot: "manual" }), ["manual", false], src); // `boot` names it
   }
   assert.deepEqual(decide(`${SHOP}/widget.js`), [undefined, false]);
+});
+
+test("in open mode, only a copy of the script waits for a site", () => {
+  const readBoot = (src) => readTag({ src, dataset: {} }, [NODE], SHOP, "open").options.boot;
+  assert.equal(readBoot(`${NODE}/widget.js`), undefined);
+  for (const src of ["", `${SHOP}/a.js`, `${NODE}/widget.js?boot=manual`])
+    assert.equal(readBoot(src), "manual", src);
 });
 
 /** An open chat. The site takes the focus back this often: at once, or in a timer. */

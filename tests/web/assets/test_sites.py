@@ -110,6 +110,14 @@ async def test_a_first_page_view_loads_at_most_13_kb(tmp_path: Path, accepted: s
     assert size <= 13_000
 
 
+@pytest.mark.parametrize("mode", ["open", "accounts"])
+async def test_the_script_knows_the_mode(tmp_path: Path, mode: str) -> None:
+    """Neither cluster has a site, but only in open mode may a tag leave it out."""
+    async with node_getter(tmp_path, Auth(mode=mode)) as get:
+        script = await get("/widget.js")
+    assert re.findall(r'=readTag\([^)]*"(\w+)"\)', script.body.decode()) == [mode]
+
+
 async def test_the_script_may_be_loaded_from_anywhere(tmp_path: Path) -> None:
     """No other file may; browsers cache it for a while and then revalidate."""
     async with node_getter(tmp_path, ACCOUNTS) as get:

@@ -88,6 +88,7 @@ class WidgetHandler(_SiteScriptHandler):
         urls = json.dumps(sorted(known))
         appearances = json.dumps(site_appearances(self._services.config))
         script = widget_script(version()).replace('["{{nodes}}"]', urls)
+        script = script.replace("{{mode}}", self._services.config.auth.mode)
         script = script.replace('"{{texts}}"', self._texts())
         self.set_header("Vary", "Accept-Language")
         self._send(script.replace("LOOKS={}", f"LOOKS={appearances}"), WIDGET_CACHE_CONTROL)
