@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import re
 import socket
 from collections import Counter
 from datetime import datetime
@@ -20,6 +22,8 @@ from tests.web.one_node import one_node
 from zmqchat.config import Webhook
 from zmqchat.outbound import http
 from zmqchat.outbound.addresses import CheckedResolver, is_public
+from zmqchat.outbound.webhooks import sample_event
+from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind, encode_event
 from zmqchat.store.cases.case_events import BlockSpam, UndoSpam
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.outbound import event_queue
@@ -58,6 +62,15 @@ async def test_events_are_signed_complete_and_in_order(tmp_path: Path) -> None:
         assert not is_genuine(post.headers, post.body, b"x" * 32)
         post.headers["Webhook-Timestamp"] = "1797529050"
         assert not is_genuine(post.headers, post.body, SECRET.encode())
+
+
+@pytest.mark.parametrize("kind", WEBHOOK_KINDS)
+def test_a_sample_contains_what_the_guide_names(kind: str) -> None:
+    guide = (Path(__file__).parents[2] / "docs/developers/webhooks.md").read_text(encoding="utf-8")
+    (contents,) = re.findall(rf"^\| `{kind}` \|[^|]*\|(.*)\|$", guide, re.MULTILINE)
+    optional = {"message", "case", "rating", "delivery", "email"}
+    event = json.loads(encode_event(sample_event(EventKind(kind), DESK, 0)))
+    assert optional & set(event) == optional & set(re.findall(r"`(\w+)`", contents))
 
 
 async def test_spam_and_its_undo_are_reported(tmp_path: Path) -> None:

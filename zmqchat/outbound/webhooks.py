@@ -21,6 +21,7 @@ from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult, Verdict
 from zmqchat.outbound.sender import MAX_CONCURRENT
 from zmqchat.protocol.cases import Case, Rating, Status
 from zmqchat.protocol.client_events import Message, iso_time
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryReport, DeliveryState
 from zmqchat.protocol.webhooks import (
     Event,
     EventKind,
@@ -166,7 +167,7 @@ class WebhookClient:
 def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
     """Return an event with all fields of its kind, about a customer who does not exist."""
     customer, now = "v-0000000000000000", iso_time(now_ms)
-    message = case = rating = None
+    message = case = rating = delivery = None
     if kind in (EventKind.MESSAGE, EventKind.EDITED):
         message = Message(
             "0" * 16, 1, customer, customer, desk_account, None, "Test", now, None, "text"
@@ -175,6 +176,8 @@ def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
             message = msgspec.structs.replace(message, version=1, edit_time=now)
     elif kind is EventKind.RATED:
         rating = RatingDetails(Rating.GOOD, "Test", None)
+    elif kind is EventKind.DELIVERY:
+        delivery = DeliveryReport(customer, 1, EMAIL_CHANNEL, DeliveryState.SENT, None, 1, now)
     elif kind is EventKind.DONE:
         case = Case(Status.DONE, None, None, version=2, entries=1)
     else:
@@ -183,5 +186,15 @@ def sample_event(kind: EventKind, desk_account: str, now_ms: int) -> Event:
     event_id = f"test-{secrets.token_hex(8)}"
     email = "test@example.com" if kind is EventKind.CUSTOMER else None
     return Event(
-        event_id, kind, now, customer, "Test", message, case, rating, test=True, email=email
+        event_id,
+        kind,
+        now,
+        customer,
+        "Test",
+        message,
+        case,
+        rating,
+        test=True,
+        delivery=delivery,
+        email=email,
     )
