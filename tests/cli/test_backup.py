@@ -81,7 +81,7 @@ def test_plain_file_is_restored_with_a_hold_and_stays_unchanged(run, chat, has_w
 def test_a_doubted_date_is_reported_until_it_is_confirmed(run, chat, monkeypatch):
     monkeypatch.setenv("ZMQCHAT_SECRET", "0123456789abcdef" * 4)
     chat.run("REPLACE INTO setting (key, value) VALUES ('believed_date', '[0,[]]')")
-    today = re.search(r"zmqchat confirm-date ([\d-]+)", run("status").out)[1]
+    today = re.search(r"note: date: .*zmqchat confirm-date ([\d-]+)", run("status").out)[1]
     assert f"the database's clock shows {today[:2]}" in "".join(
         run("confirm-date", "2001-01-01").err
     )

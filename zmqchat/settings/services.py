@@ -56,6 +56,8 @@ class Service(NamedTuple):
     card: Card | None = None
     origin: str = ""  # the scheme and host of a service that has no card
     problem: str = ""  # why its settings cannot be used
+    note: str = ""  # a finding that ordinary life can cause, and that is therefore no problem
+    notifies_admins: bool = False  # the admins' bell shows the note
     is_polled: bool = False  # a node reads it continuously, and records a result every minute
     advice: str = ""  # what ``zmqchat doctor`` suggests if it fails
     # Connects without sending anything, and returns the cause of a failure, or None.

@@ -98,6 +98,35 @@ def test_backups_expire_by_the_believed_date(layout, folder):
     assert list_names(folder) > {*EXPIRED, *RETAINED}
 
 
+@pytest.mark.parametrize(
+    ("days", "clock_day", "first_kept"),
+    [
+        (range(27), 26, 12),  # as if a node were running
+        (range(0, 140, 7), 133, 42),  # weekly backups
+        ([*range(-14, 1), 10], 10, -12),  # a boot ten days ahead
+        ([*range(-14, 1), *(1000 + hour / 24 for hour in range(20))], 1001, -12),
+        ([-3, -2, -1, 0, *range(1000, 1009)], 1009, -3),
+    ],
+)
+def test_newer_backups_expire_old_ones_while_the_believed_date_stands(days, clock_day, first_kept):
+    clock_s = clock_day * 86_400
+    dates = ExpiryDates(0, clock_s, clock_s).advance(day * 86_400 for day in days)
+    expired = dates.select_expired(days[::-1], lambda day: day * 86_400, lambda past: past[2:])
+    assert sorted(expired) == [day for day in days if day < first_kept]
+
+
+def test_backups_expire_while_no_node_runs(layout, folder):
+    with open_database(layout.database_url) as transactions, transactions.write() as now_ms:
+        believed_date.accept(transactions.database, now_ms - 1000 * 86_400_000)
+    for days in range(14):
+        file = shutil.copy(layout.data / "good", folder / f"2020-02-{days + 1:02}-030000.backup")
+        os.utime(file, (0, time.time() - days * 86_400))
+    CliRunner().invoke(server_backup, obj=layout)
+    assert {name for name in list_names(folder) if "2020-01" in name} == {
+        "2020-01-18-030000-damaged.backup"
+    }
+
+
 def test_a_fast_clock_of_the_backup_machine_deletes_nothing_early(layout, folder, monkeypatch):
     fast = types.SimpleNamespace(time=lambda: time.time() + 1000 * 86_400)
     monkeypatch.setattr("zmqchat.cli.server.backup_run.time", fast)

@@ -57,7 +57,7 @@ def test_checklist_and_restore_banner_are_controlled_by_admins(windows, start_cl
 
 
 def test_an_admin_confirms_a_doubted_date(windows, start_cluster):
-    staff = start_cluster()
+    staff = start_cluster(retention={"conversations_days": 30})
     with staff.transactions() as transactions:
         believe(transactions, 0)
     staff.set_password(DESK, "long enough")

@@ -6,7 +6,7 @@ import random
 
 import pytest
 
-from tests.store.stores import TempDatabase, draft, opened, store_draft
+from tests.store.stores import TempDatabase, TempSqlite, draft, opened, store_draft
 from tests.support.dates import believe
 from zmqchat.config import Retention
 from zmqchat.features.installed import DATA
@@ -50,10 +50,20 @@ async def count_after_retention(db: TempDatabase, store: Store, periods: Retenti
     return db.run("SELECT COUNT(*) FROM message")[0][0]
 
 
-def test_a_step_of_two_days_is_believed_and_a_larger_one_is_not():
-    assert BelievedDate(0).at_clock(2 * DAY) == BelievedDate(2 * DAY)
-    assert BelievedDate(0).at_clock(2 * DAY + 1) == BelievedDate(0, (DoubtedJump(2 * DAY + 1),))
+def test_a_step_of_five_days_is_believed_and_a_larger_one_is_not():
+    assert BelievedDate(0).at_clock(5 * DAY) == BelievedDate(5 * DAY)
+    assert BelievedDate(0).at_clock(5 * DAY + 1) == BelievedDate(0, (DoubtedJump(5 * DAY + 1),))
     assert BelievedDate(DAY).at_clock(5) == BelievedDate(5)
+
+
+def test_a_small_step_is_believed_while_a_jump_is_doubted():
+    doubted = BelievedDate(0).at_clock(30 * DAY)
+    assert doubted.at_clock(35 * DAY).at_clock(40 * DAY) == BelievedDate(10 * DAY, doubted.jumps)
+
+
+def test_the_weekends_that_release_0_11_doubted_are_believed():
+    stored = BelievedDate.decode(f"[0,[[{3 * DAY},{DAY}]]]")
+    assert stored.at_clock(4 * DAY) == BelievedDate(4 * DAY)
 
 
 def test_each_jump_has_its_own_wait_and_a_correction_removes_the_newest():
@@ -77,10 +87,10 @@ def test_a_clock_that_is_wrong_for_under_three_days_is_never_believed(seed):
     rng, real_ms, believed = random.Random(seed), START, BelievedDate(START)
     for _ in range(50):
         for _ in range(rng.randrange(3)):  # wrong boots
-            error_ms, running_ms = rng.randrange(5 * DAY, 4000 * DAY), rng.randrange(DAY)
+            error_ms, running_ms = rng.randrange(6 * DAY, 4000 * DAY), rng.randrange(DAY)
             believed = believed.at_clock(real_ms + error_ms).after_running(running_ms)
             real_ms += running_ms
-            assert believed.at_clock(real_ms + error_ms).date_ms <= real_ms + 2 * DAY
+            assert believed.at_clock(real_ms + error_ms).date_ms <= real_ms
         real_ms += rng.choice((0, DAY, 30 * DAY))  # an outage
         believed = believed.at_clock(real_ms).after_running(WAIT_MS)
         real_ms += WAIT_MS
@@ -124,18 +134,35 @@ async def test_after_a_months_outage_two_nodes_count_three_days_once(db):
         assert await count_after_retention(db, store) == 0
 
 
-async def test_data_expires_on_a_server_that_runs_only_in_office_hours(db):
+@pytest.mark.parametrize("hours", [1, 4, 10])
+@pytest.mark.parametrize("working_days", [5, 6])
+def test_an_office_computer_never_doubts_its_clock(hours, working_days):
+    holidays = (7, 88, 91)  # day 0 is a Monday; the last two are around Easter
+    believed = BelievedDate(0)
+    for day in range(365):
+        if day % 7 < working_days and day not in holidays:
+            believed = believed.at_clock(day * DAY)
+            assert believed == BelievedDate(day * DAY)
+            believed = believed.after_running(hours * HOUR)
+
+
+@pytest.mark.long
+async def test_an_office_computer_erases_in_time_and_its_doubt_after_a_holiday_ends(tmp_path):
+    db = TempSqlite(tmp_path)
     machine = Machine()
+    doubted_days = []
+    counts = {}
     async with machine.open(db) as store:
-        for day in range(56):
+        for day in (day for day in range(40) if day % 7 < 5 and not 14 <= day < 28):
             machine.clock_ms = START + day * DAY
-            if day % 7 < 5:
-                await machine.run(8, machine.boot(store), step_hours=8)
-                lag_ms = machine.clock_ms - await store.write(believed_date.now_ms)
-                assert 0 <= lag_ms < 14 * DAY
-            if day == 0:
-                await store_draft(store, draft("u1", "old"))
-        assert await count_after_retention(db, store, Retention(conversations_days=40)) == 0
+            await machine.run(9, machine.boot(store), step_hours=9)
+            if day in (0, 11):
+                await store_draft(store, draft("u1", "personal data"))
+            counts[day] = await count_after_retention(db, store)
+            if await store.read(believed_date.describe_doubt, machine.clock_ms):
+                doubted_days.append(day)
+    assert doubted_days == [28, 29, 30, 31, 32, 35, 36]  # the eighth day completes 72 hours
+    assert [counts[day] for day in (4, 8, 32, 36)] == [1, 0, 1, 0]
 
 
 async def test_confirming_covers_only_the_date_that_the_admin_saw(db):
@@ -146,6 +173,7 @@ async def test_confirming_covers_only_the_date_that_the_admin_saw(db):
         machine.clock_ms = START + 1000 * DAY
         assert not await store.write(believed_date.confirm, "ada", START + 30 * DAY)
         machine.clock_ms = START + 30 * DAY
+        assert not await store.write(believed_date.confirm, "ada", START + 27 * DAY)
         assert await count_after_retention(db, store) == 1
         for _ in range(2):
             assert await store.write(believed_date.confirm, "ada", START + 30 * DAY)

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from tests.store.stores import TempSqlite, draft, opened, store_draft
 from tests.support.accounts import ask, data_of, error_of
 from tests.support.dates import believe
 from tests.web.admin_requests import as_admin
 from tests.web.one_node import one_node
 from tests.web.world import add_people
-from zmqchat.config import Auth
+from zmqchat.config import Auth, Retention
 from zmqchat.features.privacy.purge import DAY_MS
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.settings import setup
@@ -65,18 +67,26 @@ async def test_retention_starts_once_the_restore_is_confirmed(tmp_path: Path) ->
         assert ("retention", "deleted messages 1") in audit()
 
 
-async def test_an_admin_is_notified_of_a_doubted_date_and_confirms_it(tmp_path: Path) -> None:
+@pytest.mark.parametrize("retention", [Retention(), Retention(files_days=30)])
+async def test_a_doubted_date_is_a_note_until_an_admin_confirms_it(tmp_path, retention) -> None:
     db = TempSqlite(tmp_path)
     async with opened(db) as store:
         await store.write(believe, DAY_MS)
     add_people(db.url)
-    async with one_node(tmp_path, database=db.url, auth=Auth()) as node:
+    async with one_node(tmp_path, database=db.url, auth=Auth(), retention=retention) as node:
         api, admin = f"{node.record.url}/api", await as_admin(node.record.url)
         await node.jobs.run("check the outside services")
-        assert db.run("SELECT DISTINCT kind FROM service_notification") == [("date",)]
-        (problem,) = data_of(await ask(f"{api}/cluster", admin))["troubles"]
-        assert "zmqchat confirm-date 2" in problem["text"]
-        date = data_of(await ask(f"{api}/setup", admin))["doubtedDate"]
+        notified = db.run("SELECT DISTINCT kind FROM service_notification")
+        assert notified == ([("date",)] if retention.files_days else [])
+        cluster = data_of(await ask(f"{api}/cluster", admin))
+        assert not [one for one in cluster["troubles"] if one["kind"] == "receiver"]
+        (note,) = cluster["notes"]
+        assert "zmqchat confirm-date 2" in note
+        (service,) = data_of(await ask(f"{api}/services", admin))
+        assert (service["kind"], service["isProblem"], service["isNote"]) == ("date", False, True)
+        setup = data_of(await ask(f"{api}/setup", admin))
+        assert setup["hasRetention"] == bool(retention.files_days)
+        date = setup["doubtedDate"]
         confirm = f"{api}/date/confirm"
         assert data_of(await ask(confirm, admin, {"date": date - 3 * DAY_MS}))["doubtedDate"]
         assert data_of(await ask(confirm, admin, {"date": date}))["doubtedDate"] is None

@@ -172,6 +172,7 @@ def summarize_effects(texts: Sequence[str]) -> str:
 
 
 def _list_notes(cluster: ClusterStatus) -> Iterator[str]:
+    yield from cluster.notes
     nodes_by_change = collections.defaultdict[tuple[str, bool], list[str]](list)
     for report in cluster.nodes:
         if node := report.status:

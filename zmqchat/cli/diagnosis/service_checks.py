@@ -116,7 +116,7 @@ async def _check(merged: MergedSettings, assessed: Assessed) -> Finding:
         return error_finding(SUBJECT, text, advice)
     if not is_well:
         is_only_slow = health.state == ServiceState.SLOW and cause is None
-        make_finding = warning_finding if is_only_slow or health.kind == "date" else error_finding
+        make_finding = warning_finding if is_only_slow or health.is_note else error_finding
         return make_finding(SUBJECT, f"{service.name}: {health.describe()}", advice)
     if service.is_paused:
         return ok_finding(SUBJECT, f"{service.name}: paused, {health.queued:,} queued")

@@ -90,9 +90,9 @@ class BackupRun:
             clock_ms = transactions.now_ms()
             believed_ms = believed_date.limit_ms(transactions.database, clock_ms)
             if doubt := believed_date.describe_doubt(transactions.database, clock_ms):
-                click.echo(f"warning: {doubt}", err=True)
-        times_s = (time.time(), clock_ms / 1000, believed_ms / 1000)
-        return backups.ExpiryDates(min(times_s), max(times_s))
+                click.echo(f"note: {doubt}", err=True)
+        clocks_s = (time.time(), clock_ms / 1000)
+        return backups.ExpiryDates(min(*clocks_s, believed_ms / 1000), max(clocks_s), min(clocks_s))
 
     def _check_identity(self) -> str:
         """Return the database's id, if it may be backed up here."""

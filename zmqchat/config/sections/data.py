@@ -126,3 +126,8 @@ class Retention(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = None
     files_days: Annotated[_Days, EDITABLE, "Days until a file is deleted."] = None
     audit_days: Annotated[_Days, EDITABLE, "Days until an audit log entry is deleted."] = None
+
+    @property
+    def is_set(self) -> bool:
+        """Whether any period is set."""
+        return self != Retention()

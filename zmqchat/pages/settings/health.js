@@ -36,7 +36,6 @@ const KINDS = {
   orders: ["pages.orders", "/settings/integrations#orders"],
   certificate: ["health.certificate", "/ops"],
   job: ["health.job", "/ops"],
-  date: ["bell.date", "/settings/data"],
   disk: ["health.disk", "/settings/data"],
   file_store: ["health.file_store", "/settings/data"],
   moved_files: ["health.file_store", "/settings/data"],
@@ -162,7 +161,6 @@ export function describeState({ kind, state, cause, causeCode, succeededAt, resp
     case "working":
       return t("health.working", { time: formatTimeAgo(succeededAt ?? 0) });
     case "failing":
-      if (kind === "date") return t("date.waiting");
       if (kind === "sender_check") return t("health.none_verified", { setting: t("mailbox.checking_server") });
       if (["disk", "node_disk", "database", "database_members"].includes(kind)) return cause;
       return t("health.failing", { cause: explainCause({ cause, causeCode }) });

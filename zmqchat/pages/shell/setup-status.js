@@ -71,7 +71,7 @@ export class SetupStatus {
     const data = this.#status.data?.data;
     if (!data) return;
     const texts = data.restoreHold ? [t("restore.held")] : [];
-    if (data.doubtedDate) {
+    if (data.doubtedDate && data.hasRetention) {
       texts.push(t("date.jumped", { date: formatDate(new Date(data.doubtedDate)) }), t("date.waiting"));
     }
     setText(byId("restore-text", HTMLElement), texts.join(" "));

@@ -52,8 +52,8 @@ def _is_worth_storing(last: BelievedDate, current: BelievedDate, running_ms: int
     """Nodes that stored every small change would keep restarting each other's count."""
     if len(current.jumps) != len(last.jumps):
         return True
-    if current.jumps:
-        return running_ms >= DOUBT_STORE_INTERVAL_MS
+    if current.jumps and running_ms >= DOUBT_STORE_INTERVAL_MS:
+        return True
     return abs(current.date_ms - last.date_ms) >= STORE_INTERVAL_MS
 
 

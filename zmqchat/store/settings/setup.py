@@ -41,6 +41,7 @@ class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
     nodes_without_channels: list[str]
     connected: dict[str, dict[str, str]] = {}
     doubted_date: int | None = None
+    has_retention: bool = False
 
 
 def read(

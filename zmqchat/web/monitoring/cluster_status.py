@@ -122,6 +122,7 @@ class ClusterStatus(msgspec.Struct, frozen=True):
     database: str
     problems: list[ClusterProblem] = msgspec.field(name="troubles")
     nodes: list[NodeReport]
+    notes: list[str] = []  # findings that need no action
 
 
 async def collect_status(
@@ -172,7 +173,8 @@ async def collect_status(
         problems += [ClusterProblem(ProblemKind.DATABASE, "status", text, text) for text in copies]
     order = list(ProblemKind)
     problems.sort(key=lambda problem: (order.index(problem.kind), problem.subject))
-    return ClusterStatus(config.cluster, config.database, problems, reports)
+    notes = {one.name: f"{one.name}: {one.describe()}" for one in services if one.is_note}
+    return ClusterStatus(config.cluster, config.database, problems, reports, list(notes.values()))
 
 
 def _machine_problem(name: str) -> ClusterProblem:

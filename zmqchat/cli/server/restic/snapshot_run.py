@@ -116,7 +116,8 @@ class SnapshotRun(BackupRun):
         """
         if len(split_histories(snapshots)) > 1:  # they expire together
             click.echo(f"warning: {repository} {_FORKED}", err=True)
-        expired = self._dates.select_expired(
+        dates = self._dates.advance(one.time.timestamp() for one in snapshots)
+        expired = dates.select_expired(
             snapshots,
             lambda one: one.time.timestamp(),
             lambda past: backups.without_spared(
