@@ -153,6 +153,23 @@ async def cancel(stage):
             await stage.shop.call(path, {"act": "cancel"}, who)
 
 
+@causes(Key.CASE)
+async def spam(stage):
+    """The sender can no longer write, so a new customer takes her place."""
+    name = pick(stage)
+    stage.customers.remove(name)
+    stage.blocked.append(name)
+    await stage.shop.call(f"/api/conversations/{name}/case", {"act": "block", "spam": True})
+    await stage.add_customer()
+
+
+@causes(Key.CASE)
+async def not_spam(stage):
+    if stage.blocked:
+        path = f"/api/conversations/{stage.blocked.pop()}/case"
+        await stage.shop.call(path, {"act": "unblock", "spam": True})
+
+
 @causes(Key.HIDDEN)
 async def hand_over(stage):
     """To the other team. The customer then writes, and is renamed."""

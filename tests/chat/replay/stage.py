@@ -9,15 +9,19 @@ import time
 from pathlib import Path
 
 from tests.settings.admin import admin_node
-from tests.support.accounts import address_for, connected, sign_in, visitor
+from tests.support.accounts import address_for, bearer, connected, sign_in, visitor
 from tests.support.client import eventually, until
 from tests.support.jobs import running
 from tests.support.shop import Shop
 from tests.support.team_shop import add_agent, create_mail_token, receive_mail, team_settings
 from tests.tools.bench.cluster import simulated_desks
 from tests.web.one_node import GENEROUS
+from tests.web.world import signed
 from zmqchat.config import Node
 from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.tokens import Purpose, Tokens
+from zmqchat.store.accounts import bots
+from zmqchat.store.db.nodes import cluster_secret
 
 POLLS = (
     "reload the settings",
@@ -42,6 +46,7 @@ class Stage:
         self.desk = functools.partial(desks.call, "anna")
         self.numbers = itertools.count()
         self.customers, self.sockets = [], {}
+        self.blocked = []
         self.letter = self.unreached = None
         self._desks = desks
         self._ahead_s = 0
@@ -79,6 +84,13 @@ class Stage:
         self.customers.append(person.user)
         await self.write(person.user)
         return person.user
+
+    async def add_bot(self, name):
+        store = self.shop.store
+        bot = await store.write(bots.renew, name, name)
+        tokens = Tokens(await store.write(cluster_secret), "zmqchat")
+        token = signed(tokens, Purpose.BEARER, sub=name, role="bot", pv=bot.password_version)
+        self.shop.people[name] = bearer(name, token)
 
     async def write(self, who, **fields):
         body = {"msg": self.make_text(), "clientId": f"c{next(self.numbers)}", **fields}

@@ -57,18 +57,29 @@ async def test_each_action_alone(start):
             await stage.compare()
 
 
-async def test_spam_and_its_undo_are_replayed(start):
+async def test_running_and_fresh_desks_count_the_same_messages_as_unread(start):
+    """A bot answers without marking the question as read."""
+    stories = {
+        "question answer question": 1,
+        "answer question notice": 2,
+        "answer notice": 0,
+        "answer notice question": 1,
+        "read notice": 0,
+    }
     async with start() as stage:
-        junk, mistaken = stage.customers[:2]
-        for acts in ({junk: "block", mistaken: "block"}, {mistaken: "unblock"}):
-            await stage.begin_gap()
-            for name, act in acts.items():
-                await stage.shop.call(f"/api/conversations/{name}/case", {"act": act, "spam": True})
-            await stage.pause()
-            assert await stage.end_gap(stage.nodes[1]) == "replayed"
-            await stage.compare()
-        cases = (await stage.desk("describe"))["cases"]
-        assert [name for name, case in cases.items() if case.get("blocked")] == [junk]
+        await stage.add_bot("helper")
+        names = stage.customers[: len(stories)]
+        for name, story in zip(names, stories, strict=True):
+            for step in story.split():
+                if step == "read":
+                    await actions.mark_read(stage, name, "sam")
+                elif step == "question":
+                    await stage.write(name)
+                else:
+                    await stage.write("helper", receiver=name, interim=step == "notice")
+        await stage.compare()
+        unread = (await stage.desk("describe"))["unread"]
+        assert [unread[name] for name in names] == list(stories.values())
 
 
 async def test_a_desk_learns_of_an_answer_that_was_scheduled_on_another_device(start):

@@ -197,6 +197,26 @@ async def test_read_marks_only_advance_and_never_pass_head(db: TempDatabase) -> 
         assert (row.customer_read_seq, row.desk_read_seq, row.unread) == (5, 5, 0)
 
 
+async def test_a_row_says_where_the_newest_unread_answer_ends(db: TempDatabase) -> None:
+    question, answer = draft("u1", "?"), draft("u1", "!", agent="anna")
+    notice = msgspec.structs.replace(answer, is_interim=True)
+    template = msgspec.structs.replace(notice, client_id="template:6")
+    drafts = (question, notice, answer, notice, question, notice, template, question)
+    async with opened(db) as store:
+
+        async def read_marks() -> tuple[int, int, int]:
+            (row,) = await store.read(conversation_lists.list_named, ["u1"])
+            return row.desk_read_seq, row.unread, row.answered_seq
+
+        for one, seq in zip(drafts, (0, 0, 3, 4, 4, 4, 7, 7), strict=True):
+            await send(store, one)
+            desk_read_seq, _, answered_seq = await read_marks()
+            assert (desk_read_seq, answered_seq) == (0, seq)
+        assert await read_marks() == (0, 8, 7)
+        await mark(store, "u1", Side.DESK, 7)
+        assert await read_marks() == (7, 1, 0)
+
+
 async def test_read_marks_in_one_batch_apply_in_order(db: TempDatabase) -> None:
     async with opened(db) as store:
         await write(store, "u1", 4, agent="Ann")

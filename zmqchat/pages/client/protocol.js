@@ -215,6 +215,7 @@
  * @property {number} deskReadSeq
  * @property {number} [unread] the messages after `deskReadSeq`, except withdrawn ones
  * @property {number[]} [withdrawnSeqs] the withdrawn messages after `deskReadSeq`
+ * @property {number} [answeredSeq] the end of the newest answer, if that is after `deskReadSeq`
  * @property {Message | null} lastMessage
  * @property {string} updatedAt
  * @property {Case} case

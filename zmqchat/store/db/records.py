@@ -128,6 +128,7 @@ class ConversationHead(msgspec.Struct, frozen=True, rename="camel"):
     unconfirmed: bool = False  # the last message is unread, and its delivery is unknown
     subject: str = ""  # of an e-mail thread
     contact: str = ""  # the address of an e-mail conversation
+    answered_seq: int = 0  # the end of the newest answer, if that is after desk_read_seq
 
 
 class ConversationState(NamedTuple):

@@ -19,6 +19,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.delivery import DeliveryState, FailureReason
 from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.topics import has_label, narrow_to_rare_label
+from zmqchat.store.channels.templates import TEMPLATE_PREFIX
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery
@@ -164,11 +165,35 @@ def _select_named(names: list[str]) -> Any:
     return _heads_query(UNRESTRICTED, None).where(ConversationTable.customer.in_(names), IS_LISTED)
 
 
+def _select_answered_seq() -> Any:
+    """Select the seq of the newest answer, or of the automatic messages that directly follow it.
+
+    Desks count these as read, while an answer moves the stored read mark only if nothing before it
+    is unread. The desk's ``roster.js`` applies the same rule to events.
+    """
+    table, answer, later = ConversationTable, MessageTable.alias(), MessageTable.alias()
+    is_template = fn.SUBSTR(answer.client_id, 1, len(TEMPLATE_PREFIX)) == TEMPLATE_PREFIX
+    questions = later.select(later.seq).where(
+        later.conversation == table.id, later.seq > answer.seq, later.receiver != table.customer
+    )
+    end = fn.COALESCE(questions.order_by(later.seq).limit(1), table.last_seq + 1)
+    answers = answer.select(end - 1).where(
+        answer.conversation == table.id,
+        answer.receiver == table.customer,
+        ~answer.is_interim | is_template,
+    )
+    newest = fn.COALESCE(answers.order_by(answer.seq.desc()).limit(1), 0)
+    return peewee.Case(None, [(table.last_seq > table.desk_read_seq, newest)], 0)
+
+
+_ANSWERED_SEQ = _select_answered_seq()
+
+
 def _heads_query(viewer: Viewer, label: int | None) -> Any:
     newest = (MessageTable.conversation == ConversationTable.id) & (
         MessageTable.seq == ConversationTable.last_seq
     )
-    query = ConversationTable.select(ConversationTable.id, *STATE_ROW, *MESSAGE_ROW)
+    query = ConversationTable.select(ConversationTable.id, *STATE_ROW, *MESSAGE_ROW, _ANSWERED_SEQ)
     if label is not None:
         query = query.where(has_label(label))
     return query.join(MessageTable, peewee.JOIN.LEFT_OUTER, on=newest).where(visible(viewer))
@@ -268,7 +293,8 @@ def _head_from_row(
     row: tuple[Any, ...], sort_value: int, viewer: Viewer, withdrawn: set[int]
 ) -> ConversationHead:
     row_id, state = row[0], state_from_row(row[1 : 1 + len(STATE_ROW)])
-    newest = MessageRow._make(row[1 + len(STATE_ROW) :])
+    newest = MessageRow._make(row[1 + len(STATE_ROW) : -1])
+    answered_seq = row[-1]
     # A message may have arrived, and been withdrawn, since the row was read.
     withdrawn_seqs = tuple(sorted(seq for seq in withdrawn if seq <= state.last_seq))
     return ConversationHead(
@@ -282,6 +308,7 @@ def _head_from_row(
         case=state.case,
         cursor=f"{sort_value}-{_cursor_key(state.conversation) if viewer.restricted else row_id}",
         withdrawn_seqs=withdrawn_seqs,
+        answered_seq=answered_seq if answered_seq > state.desk_read_seq else 0,
     )
 
 

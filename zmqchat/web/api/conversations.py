@@ -159,6 +159,10 @@ class ConversationsHandler(ApiHandler):
         `order=wake` implies `snoozed`, starts with the next to wake up, and takes neither `contact`
         nor `only`.
 
+        `unread` counts the messages after `deskReadSeq`, except withdrawn ones. The desk also
+        leaves out those up to `answeredSeq`: the newest answer, or the last of the automatic
+        messages that directly follow it. It is 0 unless it is greater than `deskReadSeq`.
+
         `excerpt` cuts longer messages to this many characters of plain text, at most 1,000.
         """
         query = self._parse_query()

@@ -6,7 +6,8 @@
  * conversation missing from the loaded list is removed, unless it got a message or a case
  * change during the load.
  *
- * The read mark is the seq of the last message that any agent has read.
+ * The read mark is the seq of the last message that any agent has read. An answer also moves it,
+ * and so does an automatic message directly after it. A row's `answeredSeq` follows the same rule.
  *
  * @typedef {import("../../client/protocol.js").Message} Message
  * @typedef {import("../../client/protocol.js").Head} Head
@@ -133,9 +134,10 @@ export class Roster {
     const { conversation, lastSeq, deskReadSeq, lastMessage, updatedAt } = head;
     const lastTime = lastMessage?.createTime ?? updatedAt;
     const newest = { newest: lastMessage, preview: head.question ?? lastMessage, newestSeq: lastSeq };
+    // Upgrade from 0.11: its rows have no `answeredSeq`.
     const isReply = lastMessage !== null && isByDesk(lastMessage);
-    const { withdrawnSeqs = [], subject = "", contact = "" } = head;
-    const read = { deskReadSeq: isReply ? lastSeq : deskReadSeq, withdrawnSeqs };
+    const { answeredSeq = isReply ? lastSeq : 0, withdrawnSeqs = [], subject = "", contact = "" } = head;
+    const read = { deskReadSeq: Math.max(deskReadSeq, answeredSeq), withdrawnSeqs };
     const listedAt = Date.parse(updatedAt);
     this.#update(conversation, { lastSeq, ...read, lastTime, listedAt, ...newest, case: head.case, subject, contact });
     this.#setFailure(conversation, lastSeq, head.failure ?? (head.unconfirmed ? UNCONFIRMED : null));
@@ -195,7 +197,8 @@ export class Roster {
     const { conversation, seq, createTime } = message;
     this.unhide(conversation);
     const initialReadSeq = seq === 1 ? 0 : null; // nothing precedes the first message
-    const deskReadSeq = isByDesk(message) ? seq : initialReadSeq;
+    const wasAllRead = (this.summary(conversation).deskReadSeq ?? initialReadSeq) === seq - 1;
+    const deskReadSeq = isByDesk(message) || (wasAllRead && isAutomatic(message)) ? seq : initialReadSeq;
     const newest = describeMessage(message);
     this.#update(conversation, { lastSeq: seq, deskReadSeq, lastTime: createTime, ...newest });
   }
