@@ -51,6 +51,7 @@ function openBrowser(hasWorker, onStep) {
     constructor(_title, options) {
       super();
       shown.add(Object.assign(this, options));
+      onStep("shown");
     }
 
     close() {
@@ -111,7 +112,9 @@ const ALERTS = {
 /** Return the texts that remain if `change` happens at that moment of an alert. */
 async function listRemaining(t, { start }, hasWorker, moment, change) {
   let hasChanged = false;
+  let wasShown = false;
   const onStep = (name) => {
+    wasShown ||= name === "shown";
     if (name !== moment || hasChanged) return;
     hasChanged = true;
     change();
@@ -125,6 +128,8 @@ async function listRemaining(t, { start }, hasWorker, moment, change) {
   onStep("after");
   await pass(t, 20, 1);
   assert.ok(hasChanged, moment);
+  const isEarly = ["delay", "locking", "finding the worker"].includes(moment);
+  if (isEarly) assert.equal(wasShown, shown.size > 0, "an outdated text appeared briefly");
   return [...shown].map(({ body }) => body);
 }
 
