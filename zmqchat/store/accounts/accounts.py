@@ -21,6 +21,7 @@ from zmqchat.protocol.names import check_name, name_key, parse_name
 from zmqchat.store.accounts import devices, first_sign_in, scoped_tokens
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password
 from zmqchat.store.accounts.roles import enabled_columns, role_columns, role_name
+from zmqchat.store.channels import missed_mail
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -286,6 +287,8 @@ def set_blocked(
     if account.role is not Role.CUSTOMER:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is not a customer")
     change(transactions.database, now_ms, name, disabled_at=now_ms if blocked else None)
+    if not blocked:
+        missed_mail.renew(transactions.database, now_ms, name)
     action = "user_disabled" if blocked else "user_enabled"
     audit_log.add(transactions, now_ms, AuditEntry(action, agent, subject=name))
 

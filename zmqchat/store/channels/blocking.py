@@ -13,7 +13,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases, repeats
 from zmqchat.store.cases.case_events import Block, Unblock
 from zmqchat.store.cases.case_state import WaitEnd
-from zmqchat.store.channels import contacts
+from zmqchat.store.channels import contacts, missed_mail
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import IS_LISTED, Viewer
@@ -46,6 +46,8 @@ def share(transactions: Transactions, customer: str) -> None:
     """Disable or enable the contact's other accounts like this one. No case changes."""
     with transactions.exclusive() as now_ms:
         is_block = accounts.get(transactions.database, customer).disabled
+        if not is_block:
+            missed_mail.renew(transactions.database, now_ms, customer)
         if address := _find_address(transactions.database, customer, is_block=is_block):
             _set_all(transactions, now_ms, address, is_block=is_block)
 

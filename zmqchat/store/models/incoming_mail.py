@@ -7,6 +7,9 @@ import peewee
 from zmqchat.store.models.base import Table, free_text, no_names
 from zmqchat.store.models.conversations import MessageTable
 
+KEPT_DAYS = 30  # for mail that was set aside
+KEPT_MS = KEPT_DAYS * 24 * 3600 * 1000
+
 
 class IncomingMailTable(Table):
     """A mail that became messages, was set aside, or, with neither, is still being stored."""
@@ -26,7 +29,8 @@ class IncomingMailTable(Table):
     # The sender; for a bounce, the failed recipient.
     address = no_names(peewee.CharField(255, index=True))
     at = peewee.BigIntegerField()
-    expires_at = peewee.BigIntegerField(null=True, index=True)  # null if it has messages
+    # Null if it has messages. See also `zmqchat.store.channels.missed_mail`.
+    expires_at = peewee.BigIntegerField(null=True, index=True)
     envelope = free_text(peewee.TextField())  # an `Envelope` in JSON
     body = free_text(peewee.TextField())
     folded = free_text(peewee.TextField())
@@ -75,4 +79,4 @@ class SetAsideMarkTable(Table):
 
     id = peewee.BigAutoField()
     agent = peewee.CharField(64, unique=True)
-    seen_until = peewee.BigIntegerField()  # a mail's ``at``, because SQLite reuses ids
+    seen_until = peewee.BigIntegerField()  # a time, because SQLite reuses ids

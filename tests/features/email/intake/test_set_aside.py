@@ -1,12 +1,13 @@
 """Automatic mail opens nothing, and received mail follows teams, erasure and retention."""
 
 import asyncio
+from datetime import datetime
 from urllib.parse import quote
 
 import pytest
 from msgspec.structs import replace
 
-from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop
+from tests.features.email.intake.shop import ANN, EVE, SALES, SUPPORT, TOM, open_shop, verified
 from tests.features.email.reading.mails import file, multipart, part
 from tests.features.privacy.copies import erase, places, run_retention
 from tests.store.stores import opened
@@ -19,6 +20,9 @@ from zmqchat.features.email.reading.mail import MailProblem
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import Key
+from zmqchat.store.accounts import accounts
+from zmqchat.store.channels import blocking
+from zmqchat.store.models.incoming_mail import KEPT_MS
 
 AWAY = {"Auto_Submitted": "auto-replied"}
 
@@ -42,7 +46,7 @@ async def test_automatic_mail_is_listed_until_it_is_taken_or_old(tmp_path, db):
 
         now_ms = await shop.store.time_ms()
         assert await shop.store.read(set_aside.find_expired, now_ms) == []
-        later_ms = now_ms + set_aside.KEPT_MS + 1
+        later_ms = now_ms + KEPT_MS + 1
         ids = await shop.store.read(set_aside.find_expired, later_ms)
         await shop.store.write(set_aside.delete_expired, ids, later_ms)
         assert (await shop.set_aside(), len(await shop.mails())) == ([], 1)
@@ -60,7 +64,7 @@ async def test_list_follows_the_teams_of_mailbox_and_conversation(tmp_path):
         assert (await request(shop.here, "anna", path)).code == 404
         assert (await shop.call("/api/set-aside?q=sam", who="anna"))["mails"] == []
         counts = await shop.call("/api/set-aside/counts", who="anna")
-        assert counts == {"new": 1, "total": 1, "mailboxes": {"support": 1}}
+        assert counts == {"new": 1, "total": 1, "mailboxes": {"support": 1}, "missed": 0}
         notes = f"/api/conversations/{annas['conversation']}/set-aside"
         assert await shop.call(notes, who="anna") == [annas]
         assert b"For Sam" in (await request(shop.here, "sam", f"{path}/original")).body
@@ -129,6 +133,58 @@ async def test_blocked_sender_reaches_no_mailbox(tmp_path):
         assert await shop.texts() == ["My order\n\none", "My order\n\nthree"]
 
 
+async def count_after_a_moment(shop, lift):
+    """Let Anna see all mail, call ``lift``, and return her counts of new and missed mail."""
+    mark = (await shop.call("/api/set-aside", who="anna"))["mark"]
+    assert (await shop.call("/api/set-aside/seen", {"mark": mark}, "anna"))["new"] == 0
+    await eventually(shop.store.time_ms, lambda now_ms: now_ms > mark)
+    await lift()
+    counts = await shop.call("/api/set-aside/counts", who="anna")
+    return counts["new"], counts["missed"]
+
+
+@pytest.mark.parametrize("way", ["chat", "block", "command", "spam", "no-reply"])
+async def test_taking_a_block_back_makes_the_missed_mail_new(tmp_path, db, way):
+    def enable(transactions):
+        accounts.enable_user(transactions, name)
+        blocking.share(transactions, name)
+
+    def act(**body):
+        return shop.call(f"/api/conversations/{name}/case", body)
+
+    mailboxes = [replace(SUPPORT, conversation_per="thread")]
+    async with open_shop(tmp_path, mailboxes, database=db.url) as shop:
+        sender = verified("no-reply@pay.example" if way == "no-reply" else ANN)
+        if way == "chat":
+            name = await shop.chat()
+            await act(act="block", spam=True)
+            await shop.reply(await shop.sent_key(name), "Missed")
+        else:
+            await shop.receive(**sender)
+            name = (await shop.call("/api/conversations"))[0]["conversation"]
+            is_block = way in ("block", "command")
+            await (
+                act(act="block") if is_block else shop.call(f"/api/conversations/{name}/spam", {})
+            )
+            await shop.receive("Missed", Subject="Hello?", **sender)
+        await shop.receive(From=EVE, X_Spam_Flag="YES")
+        lift = {
+            "chat": lambda: act(act="unblock", spam=True),
+            "block": lambda: act(act="unblock"),
+            "command": lambda: shop.store.write(enable),
+        }.get(way, lambda: shop.call(f"/api/conversations/{name}/not-spam", {}))
+        assert await count_after_a_moment(shop, lift) == (1, 1)
+        listed = await shop.set_aside("anna")
+        assert [one["preview"] for one in listed if one["isNew"]] == ["Missed"]
+        assert await count_after_a_moment(shop, shop.set_aside) == (0, 0)
+
+        # It is still deleted 30 days after its arrival.
+        later_ms = round(datetime.fromisoformat(listed[0]["time"]).timestamp() * 1000) + KEPT_MS + 1
+        ids = await shop.store.read(set_aside.find_expired, later_ms)
+        await shop.store.write(set_aside.delete_expired, ids, later_ms)
+        assert await shop.set_aside() == []
+
+
 @pytest.mark.long
 async def test_erased_mail_is_nowhere_and_does_not_return(tmp_path, db):
     def export(transactions, name):
@@ -156,7 +212,7 @@ async def test_retention_deletes_originals_with_files_and_the_rest_with_texts(tm
         await shop.receive("quokka", **AWAY)
         await shop.sent_key(await shop.customer(), copies=(TOM,))
         await shop.call(f"/api/conversations/{await shop.customer()}/case", {"act": "done"})
-        later_ms = await shop.store.time_ms() + set_aside.KEPT_MS // 2
+        later_ms = await shop.store.time_ms() + KEPT_MS // 2
     async with opened(db, clock=lambda: later_ms) as store:
         before = places(db, "quokka")
         await run_retention(store, Retention(files_days=7))

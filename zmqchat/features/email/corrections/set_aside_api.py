@@ -17,6 +17,7 @@ from zmqchat.features.email.intake.set_aside import SetAsideMail, SetAsideText
 from zmqchat.features.email.intake.set_aside_counter import SetAsideCounter, SetAsideCounts
 from zmqchat.protocol.client_events import MAX_NUMBER, Number
 from zmqchat.store.accounts.read_log import ReadKind
+from zmqchat.store.models.incoming_mail import KEPT_DAYS
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import ROW_ID, bounded_int, operation
 
@@ -124,8 +125,8 @@ class SetAsideHandler(_SetAsideHandler):
         )
         if words:
             await self.log_read(ReadKind.SEARCHED, detail=words)
-        retained = self.services.config.retention.conversations_days or set_aside.KEPT_DAYS
-        days = min(retained, set_aside.KEPT_DAYS)
+        retained = self.services.config.retention.conversations_days or KEPT_DAYS
+        days = min(retained, KEPT_DAYS)
         self.respond(SetAsidePage(mails, next_id is not None, days, next_id, mark))
 
 
@@ -140,7 +141,11 @@ class SetAsideCountsHandler(_SetAsideHandler):
         accounts_only=True,
     )
     async def get(self) -> None:
-        """Mail with the reason `spam`, `rule` or `blocked` is never `new`."""
+        """Mail with the reason `spam`, `rule` or `blocked` is not `new` when it arrives.
+
+        It becomes `new` when its sender is unblocked or marked as not spam. `missed` counts this
+        part of `new`.
+        """
         self.respond(await self.read_counts())
 
 

@@ -7,7 +7,7 @@ from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import queries, sender_rules
 from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.features.email.reading import relays
-from zmqchat.store.channels import addresses, routes
+from zmqchat.store.channels import addresses, missed_mail, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 
@@ -28,8 +28,10 @@ def add_rule(transactions: Transactions, customer: str, own: OwnAddresses) -> Se
 
 
 def delete_rule(transactions: Transactions, customer: str) -> None:
+    """Let the sender's mail in again, and show what was set aside meanwhile."""
     database = transactions.database
-    with transactions.write():
+    with transactions.write() as now_ms:
+        missed_mail.renew(database, now_ms, customer)
         known = addresses.find_by_customer(database, customer)
         if known is not None:
             mailbox_id = known.channel.removeprefix(CHANNEL_PREFIX)

@@ -20,15 +20,14 @@ from zmqchat.protocol.cases import NOTE
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import one_line
 from zmqchat.protocol.search_text import fold_letters
+from zmqchat.store.channels.missed_mail import IS_JUNK, IS_MISSED
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_see, visible
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models import CaseEntryTable, ConversationTable, fetch_rows
-from zmqchat.store.models.incoming_mail import IncomingMailTable, SetAsideMarkTable
+from zmqchat.store.models.incoming_mail import KEPT_MS, IncomingMailTable, SetAsideMarkTable
 
-KEPT_DAYS = 30
-KEPT_MS = KEPT_DAYS * 24 * 3600 * 1000
 PAGE_MAILS = 50
 PREVIEW_CHARS = 300
 MAX_QUERY_CHARS = 200
@@ -36,7 +35,6 @@ SEARCHED_MAILS = 2000  # per request
 _EXPIRED_PER_STEP = 5
 
 _RESPONSES = ("auto-reply", "bounce", "delayed", "complaint")  # follow a conversation to any team
-_NEVER_NEW = (AsideReason.SPAM, AsideReason.RULE, AsideReason.BLOCKED)
 _LIFTED_BY_RULE = (
     AsideReason.AUTO_REPLY,
     AsideReason.LIST,
@@ -102,8 +100,7 @@ def is_absence_note(customer: str) -> Any:
 
 
 def is_new(mark: int) -> Any:
-    table = IncomingMailTable  # unlike ``at``, ``expires_at`` has an index
-    return (table.expires_at > mark + KEPT_MS) & table.aside_reason.not_in([*map(str, _NEVER_NEW)])
+    return (IncomingMailTable.expires_at > mark + KEPT_MS) & (~IS_JUNK | IS_MISSED)
 
 
 def read_mark(database: Database, agent: str) -> int:
@@ -123,7 +120,7 @@ def list_page(
 ) -> tuple[list[SetAsideMail], int | None, int]:
     """Return the newest mails before an id, the ``before`` of the next page, and their mark."""
     table, limit = IncomingMailTable, SEARCHED_MAILS if words else PAGE_MAILS
-    query = table.select(table.id, table.at).where(where)
+    query = table.select(table.id, table.expires_at).where(where)
     if mailbox:
         query = query.where(table.mailbox == mailbox)
     position = table.id + 0  # so that the database reads by `expires_at`, and not all mail by id
@@ -138,7 +135,7 @@ def list_page(
             ids, next_id = ids[:-1], ids[-2]
     if not ids:
         return [], next_id, 0
-    mark = max(times[row_id] for row_id in ids)
+    mark = max(times[row_id] for row_id in ids) - KEPT_MS
     return _read_entries(database, table.id.in_(ids) & where, agent), next_id, mark
 
 
@@ -202,12 +199,18 @@ def _make_entry(row: Any) -> SetAsideMail:
 def find_expired(database: Database, now_ms: int) -> list[int]:
     """Return some mails that were set aside long ago, or were never completely stored."""
     table = IncomingMailTable
-    query = table.select(table.id).where(table.expires_at < now_ms).limit(_EXPIRED_PER_STEP)
+    query = table.select(table.id).where(_is_expired(now_ms)).limit(_EXPIRED_PER_STEP)
     ids = [row_id for (row_id,) in fetch_rows(database, query)]
     return [] if ids and restore_hold.is_held(database) else ids
 
 
 def delete_expired(transactions: Transactions, ids: list[int], now_ms: int) -> None:
     table = IncomingMailTable
-    for change in list_deletions(table.id.in_(ids) & (table.expires_at < now_ms)):
+    for change in list_deletions(table.id.in_(ids) & _is_expired(now_ms)):
         change.apply_gradually(transactions)
+
+
+def _is_expired(now_ms: int) -> Any:
+    table = IncomingMailTable
+    is_old = (table.expires_at < now_ms) | (IS_JUNK & (table.at < now_ms - KEPT_MS))
+    return (table.expires_at < now_ms + KEPT_MS) & is_old  # the first part selects the index

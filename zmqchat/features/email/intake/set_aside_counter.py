@@ -14,6 +14,7 @@ from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.intake import set_aside
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import set_aside_frame
+from zmqchat.store.channels.missed_mail import IS_JUNK
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
@@ -32,14 +33,17 @@ class SetAsideCounts(msgspec.Struct):
     new: int
     total: int
     mailboxes: dict[str, int]  # the total, by mailbox id
+    missed: int  # the new mails of senders whose block was taken back
 
 
 def read_counts(database: Database, where: Any, agent: str) -> SetAsideCounts:
     table = IncomingMailTable
     query = table.select(table.mailbox, fn.COUNT(table.id)).where(where).group_by(table.mailbox)
     totals = dict(fetch_rows(database, query))
-    new, _ = _tally(database, where & set_aside.is_new(set_aside.read_mark(database, agent)))
-    return SetAsideCounts(new, sum(totals.values()), totals)
+    is_new = where & set_aside.is_new(set_aside.read_mark(database, agent))
+    new, _ = _tally(database, is_new)
+    missed, _ = _tally(database, is_new & IS_JUNK)
+    return SetAsideCounts(new, sum(totals.values()), totals, missed)
 
 
 def mark_seen(transactions: Transactions, agent: str, mark: int) -> None:

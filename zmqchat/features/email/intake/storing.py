@@ -21,7 +21,6 @@ from zmqchat.features.email.intake.originals import Chunks, MailRow
 from zmqchat.features.email.intake.placement import Aside, Placement
 from zmqchat.features.email.intake.quota import QuotaCharge
 from zmqchat.features.email.intake.records import Envelope
-from zmqchat.features.email.intake.set_aside import KEPT_MS
 from zmqchat.features.email.intake.suggestion import suggest_customer
 from zmqchat.features.email.reading.mail import Mail, MailAddress, MailKind
 from zmqchat.features.persons import links
@@ -42,7 +41,7 @@ from zmqchat.store.db.records import Draft, Stored
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages.delivery_states import Recorded
 from zmqchat.store.models.channels import ChannelAddressTable
-from zmqchat.store.models.incoming_mail import IncomingMailTable
+from zmqchat.store.models.incoming_mail import KEPT_MS, IncomingMailTable
 
 MAX_STORED_CHARS = 100_000  # of the complete text, and of the folded text
 _MAX_DATE_MS = 2**42
