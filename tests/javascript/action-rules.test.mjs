@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { chooseReopening, findApplicable } from "../../zmqchat/pages/desk/actions/action-rules.js";
+import {
+  chooseReopening,
+  findApplicable,
+  nameClosing,
+} from "../../zmqchat/pages/desk/actions/action-rules.js";
 
 const [CHAT, MAIL, MESSENGER] = ["", "email-", "telegram-"].map((k) => `v-${k}0123456789abcdef`);
 const SPAM = { act: "done", spam: true };
@@ -11,7 +15,11 @@ function apply(action, missesWindow = () => false) {
   const names = [CHAT, MAIL, MESSENGER, "finished"];
   const summarize = (name) => ({ case: { status: name === "finished" ? "done" : "open" } });
   const picked = new Map(names.map((name) => [name, summarize(name)]));
-  const { rows, leftOut } = findApplicable({ picked, omitted: [CHAT, "live"] }, action, missesWindow);
+  const { rows, leftOut } = findApplicable(
+    { picked, omitted: [CHAT, "live"] },
+    action,
+    missesWindow,
+  );
   return [rows.map(([name]) => name), Object.fromEntries(leftOut)];
 }
 
@@ -33,6 +41,12 @@ test("a snooze leaves out a conversation whose reply window would close", () => 
 test("spam leaves out messengers", () => {
   const leftOut = { ...USUAL, "bulk.messenger_skipped": 1 };
   assert.deepEqual(apply(SPAM), [[CHAT, MAIL], leftOut]);
+});
+
+test("a warning names the button that closes the conversation", () => {
+  const ways = [{}, SPAM, { duplicateOf: MAIL }, { thanks: true }, { noAnswerNeeded: true }];
+  const texts = ["case.done", "case.spam", "case.duplicate", "thanks.close", "case.no_answer"];
+  assert.deepEqual(ways.map(nameClosing), texts);
 });
 
 test("one button brings back a closed conversation, also a blocked one", () => {

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE
+from tests.support.processes import wait_until
 from zmqchat.features.email.intake.set_aside import PAGE_MAILS
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
@@ -42,8 +43,9 @@ def record_sound(page):
     }""")
 
 
-def test_mail_is_counted_found_read_and_let_in(windows, staff, send_news):
-    page = staff.desk(windows, staff.hire("Ben")).page
+def test_mail_is_counted_found_read_and_let_in(windows, staff, shop, send_news):
+    desk = staff.desk(windows, staff.hire("Ben"))
+    page = desk.page
     footer, mail = page.locator("#set-aside-open"), page.locator("#set-aside-mail")
     rows = page.locator("#set-aside").get_by_role("option")
     send_news("BoxCo", "Cheap cartons")
@@ -93,6 +95,25 @@ def test_mail_is_counted_found_read_and_let_in(windows, staff, send_news):
         expect(customers).to_contain_text(text)
     expect(customers).not_to_contain_text("Linen")
     is_accessible(page)
+
+    page.reload()
+    desk.open_tab("Waiting")
+    shop.put(shop.compose(shop.address, "A pole broke.", from_="Ann <ann@home.example>"))
+    desk.person("Ann").click()
+    expect(page.locator("#log")).to_contain_text("A pole broke.")
+    desk.wait_for_actions()
+    page.keyboard.press("Alt+Q")
+    expect(page.locator("#case-result")).to_have_text("Spam: Ann")
+    shop.put(shop.compose(shop.address, "Hello?", from_="Ann <ann@home.example>"))
+
+    def count_all():
+        return page.request.get(f"{staff.urls[0]}/api/set-aside/counts").json()["data"]["total"]
+
+    wait_until(count_all, "the mail is set aside", state=count_all)
+    expect(footer).to_have_text("Set aside")
+    page.keyboard.press("Alt+R")
+    expect(page.locator("#toasts")).to_contain_text("1 e-mail arrived during the block")
+    expect(footer).to_have_text("Set aside 1 new")
 
 
 def test_a_live_chat_is_signalled_and_left_untouched(windows, staff, send_news):

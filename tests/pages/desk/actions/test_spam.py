@@ -14,6 +14,7 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
     staff = start_cluster()
     for name in ("Ann", "Links", "Pills"):
         windows.peers.absent_customer(staff.urls[0], name, f"This is {name}")
+    colleague = staff.peer(windows, staff.hire("Tom"))
     ada = windows.peers.customer(staff.urls[0], "Ada", "hi")
     desk = staff.desk(windows, staff.hire("Anna"))
     page, result = desk.page, desk.page.locator("#case-result")
@@ -56,10 +57,15 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
 
     windows.expect_outage()  # the node may be the first to know of the message
     mark_all_as_spam("one more thing")
-    expect(result).to_have_text("Marked as spam: 3. 1 was skipped because it has changed.")
+    expect(result).to_have_text("Marked as spam: 3. 1 was skipped because it has changed: Ada.")
     expect(waiting).to_have_text(["Ada"])
     first_row(page).click()
     desk.sees("one more thing")
+    desk.box.fill("Your tent left on")
+    for keys, action in (("Alt+c", "Done"), ("Alt+q", "Spam")):
+        desk.wait_for_actions()
+        page.keyboard.press(keys)
+        expect(page.locator("#answered-first")).to_contain_text(f"draft. Choose {action} again")
     desk.wait_for_actions()
     page.keyboard.press("Alt+q")
     expect(result).to_have_text("Spam: Ada")
@@ -82,11 +88,33 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
     desk.open_tab("Waiting")
     expect(waiting).to_have_text(["Ann"])
 
+    desk.box.fill("Sorry")
     page.locator("#customer-menu").click()
     page.get_by_role("menuitem", name="Block…").click()
     expect(page.locator(".question")).to_contain_text("only this browser on this website")
+    expect(page.locator(".question")).to_contain_text("unsent draft for Ann.")
     page.get_by_role("button", name="Block", exact=True).click()
     expect(waiting).to_have_count(0)
     desk.wait_for_actions()
     page.get_by_role("button", name="Unblock").click()
     expect(waiting).to_have_text(["Ann"])
+
+    # The node accepts "Undo" after a colleague's answer, but not after his decision.
+    bea = windows.peers.customer(staff.urls[0], "Bea", "hi")
+    cem = windows.peers.customer(staff.urls[0], "Cem", "hi")
+    expect(waiting).to_have_count(3)
+    desk.person("Ann").press("Space")
+    for customer in (bea, cem):
+        row(page, customer.user).click()
+    page.locator("#bulk-bar").get_by_role("button", name="Spam").click()
+    expect(page.get_by_role("dialog")).to_contain_text("unsent draft for Ann.")
+    page.get_by_role("button", name="Close anyway").click()
+    expect(result).to_have_text("Marked as spam: 3.")
+    colleague.request(f"/api/conversations/{cem.user}/case", {"act": "block"})
+    colleague.say("We will send a new one", to=bea.user)
+    desk.filter_by("Status", "Blocked")
+    expect(page.locator("#all-panel")).to_contain_text("We will send a new one")
+    page.keyboard.press("Alt+r")
+    expect(result).to_have_text(
+        "Undone for 2 conversations. 1 was skipped because it has changed: Cem."
+    )

@@ -16,6 +16,18 @@ export function offersSpam(name) {
 }
 
 /**
+ * Return the text of the button that closes a conversation in this way.
+ * @param {import("../state/case-requests.js").Action} action
+ * @returns {Key}
+ */
+export function nameClosing({ spam, duplicateOf, thanks, noAnswerNeeded }) {
+  if (spam) return "case.spam";
+  if (duplicateOf) return "case.duplicate";
+  if (thanks) return "thanks.close";
+  return noAnswerNeeded ? "case.no_answer" : "case.done";
+}
+
+/**
  * Return the action and the text of the button that replaces "Done". Reopening alone would leave a
  * blocked customer unable to write.
  * @param {{blocked?: boolean}} state of a closed case

@@ -9,11 +9,15 @@ import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
 import { Resource } from "../../net/resource.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
+import { showToast } from "../../ui/toasts.js";
 import { closeConversation, lists, panes, render, renderers, search } from "../components.js";
-import { gapReplayed } from "../state/signals.js";
+import { blockLifted, gapReplayed } from "../state/signals.js";
 import { fetchEntries } from "./entries.js";
 import { EntryList } from "./entry-list.js";
 import { EntryView } from "./entry-view.js";
+
+const MISSED_DELAY_MS = 500; // a bulk "Undo" lifts many blocks, and needs only one request
+const MISSED_TOAST_MS = 10_000;
 
 async function countNew() {
   const response = await nullIfNotFound(api.get("/api/set-aside/counts"));
@@ -33,6 +37,7 @@ export class SetAside {
   #counts = new Resource(countNew, render);
   /** The entries with the list's text. */
   #found = new Resource((text) => fetchEntries(api, text), render, { retriesSlowQuery: false });
+  #missedTimer = 0;
 
   constructor() {
     this.#opener.hidden = false;
@@ -41,6 +46,10 @@ export class SetAside {
     observers.push({ onEvent: (event) => this.#onEvent(event) });
     // A new connection gets SET_ASIDE only if the count is not zero.
     gapReplayed.subscribe(() => (this.#counts.data ? this.#counts.refresh() : undefined));
+    blockLifted.subscribe(() => {
+      clearTimeout(this.#missedTimer);
+      this.#missedTimer = setTimeout(() => this.#reportMissed(), MISSED_DELAY_MS);
+    });
     watchLanguage(() => {
       this.#list.render();
       this.#view.show(panes.setAside ?? 0);
@@ -145,6 +154,17 @@ export class SetAside {
       .send("/api/set-aside/seen", { body: { mark }, repeat: "safe", isBackground: true })
       .catch(rethrowUnexpected);
     await this.#counts.refresh();
+  }
+
+  /** After a failure, only the count below the lists shows these mails. */
+  async #reportMissed() {
+    const response = await api.get("/api/set-aside/counts").catch(rethrowUnexpected);
+    if (!response?.data.missed) return;
+    this.#counts.refresh();
+    const text = t("set_aside.missed", { count: response.data.missed });
+    document.querySelector(".missed-mail")?.remove();
+    showToast(text, "good", MISSED_TOAST_MS).classList.add("missed-mail");
+    byId("case-result", HTMLElement).append(` ${text}`); // for screen readers
   }
 
   #searchAgain() {

@@ -51,6 +51,9 @@ export const listsResynced = new Signal();
  */
 export const gapReplayed = new Signal();
 
+/** @type {Signal<void>} This agent has taken back a block or "Spam". */
+export const blockLifted = new Signal();
+
 /** @type {Signal<void>} The text or the files in the message field have changed. */
 export const answerChanged = new Signal();
 

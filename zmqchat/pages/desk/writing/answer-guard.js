@@ -1,7 +1,7 @@
 /**
  * Blocks the first attempt at an action and shows a warning; the second attempt succeeds. "Send" is
  * blocked if a colleague has just answered, or is typing. "Send and done" is blocked if the customer
- * has written in the meantime. "Done" is blocked if there is a draft, or no answer.
+ * has written in the meantime. Closing is blocked if there is a draft, or no answer.
  * For sending a letter, see seen/seen.js.
  *
  * @typedef {import("../../client/protocol.js").Message} Message
@@ -24,7 +24,7 @@ export class AnswerGuard {
   /** @type {{title: string, message: Message} | null} the message in the notice */
   #shown = null;
   #knowsOfTypist = false; // whether this draft was blocked while a colleague was typing
-  #warnedAbout = ""; // the conversation and its newest message, when "Done" was last blocked
+  #warnedAbout = ""; // the conversation, its newest message and the warning, when closing was last blocked
 
   /** @param {(conversation: string) => boolean} hasDraft */
   constructor(hasDraft) {
@@ -111,12 +111,12 @@ export class AnswerGuard {
   }
 
   /**
-   * Warn once, and again after each new message.
+   * Show each warning once, and again after each new message.
    * @param {import("../state/case-requests.js").CaseSnapshot} target
    * @param {string} warning "" if there is no reason to warn
    */
   mayClose({ conversation, seq }, warning) {
-    const state = `${conversation} ${seq}`;
+    const state = `${conversation} ${seq} ${warning}`;
     const isAllowed = warning === "" || this.#warnedAbout === state;
     if (!isAllowed) this.#warnedAbout = state;
     this.#setNotice(isAllowed ? [] : [warning]);
