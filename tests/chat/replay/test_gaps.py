@@ -95,7 +95,7 @@ async def act(stage, count):
     weights = [1 if action in RELOADING else 3 for action in REPLAYED | RELOADING]
     for action in stage.rng.choices([*REPLAYED, *RELOADING], weights, k=count):
         with pytest.MonkeyPatch.context() as patch:
-            if stage.rng.random() < 0.1:
+            if stage.rng.random() < 0.2:
                 patch.setattr(stage.nodes[1].services.chat, "on_chat", lambda *_: None)
             await action(stage)
             await stage.poll()
