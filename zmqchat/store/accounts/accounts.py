@@ -18,10 +18,9 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, parse_name
-from zmqchat.store.accounts import devices, first_sign_in, scoped_tokens
+from zmqchat.store.accounts import devices, first_sign_in, missed_mail, scoped_tokens
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password
 from zmqchat.store.accounts.roles import enabled_columns, role_columns, role_name
-from zmqchat.store.channels import missed_mail
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched

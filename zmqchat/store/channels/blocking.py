@@ -9,11 +9,11 @@ from peewee import fn
 
 from zmqchat.protocol.cases import Case, CaseAction, Entry
 from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts import accounts
+from zmqchat.store.accounts import accounts, missed_mail
 from zmqchat.store.cases import cases, repeats
 from zmqchat.store.cases.case_events import Block, Unblock
 from zmqchat.store.cases.case_state import WaitEnd
-from zmqchat.store.channels import contacts, missed_mail
+from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import IS_LISTED, Viewer

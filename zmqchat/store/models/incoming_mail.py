@@ -29,7 +29,7 @@ class IncomingMailTable(Table):
     # The sender; for a bounce, the failed recipient.
     address = no_names(peewee.CharField(255, index=True))
     at = peewee.BigIntegerField()
-    # Null if it has messages. See also `zmqchat.store.channels.missed_mail`.
+    # Null if it has messages. See also `zmqchat.store.accounts.missed_mail`.
     expires_at = peewee.BigIntegerField(null=True, index=True)
     envelope = free_text(peewee.TextField())  # an `Envelope` in JSON
     body = free_text(peewee.TextField())

@@ -7,7 +7,8 @@ from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import queries, sender_rules
 from zmqchat.features.email.intake.sender_rules import SenderAction, SenderRule
 from zmqchat.features.email.reading import relays
-from zmqchat.store.channels import addresses, missed_mail, routes
+from zmqchat.store.accounts import missed_mail
+from zmqchat.store.channels import addresses, routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 

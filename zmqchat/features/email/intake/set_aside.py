@@ -20,7 +20,7 @@ from zmqchat.protocol.cases import NOTE
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import one_line
 from zmqchat.protocol.search_text import fold_letters
-from zmqchat.store.channels.missed_mail import IS_JUNK, IS_MISSED
+from zmqchat.store.accounts.missed_mail import IS_JUNK, IS_MISSED
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.db.visibility import Viewer, may_see, visible

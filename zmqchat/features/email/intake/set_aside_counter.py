@@ -14,7 +14,7 @@ from zmqchat.features.email.accounts.accounts import MailAccounts
 from zmqchat.features.email.intake import set_aside
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import set_aside_frame
-from zmqchat.store.channels.missed_mail import IS_JUNK
+from zmqchat.store.accounts.missed_mail import IS_JUNK
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
