@@ -8,6 +8,8 @@ import msgspec
 
 EMAIL_CHANNEL = "email"
 
+TEMPLATE_PREFIX = "template:"  # starts the client id of a messenger's approved template
+
 
 class DeliveryState(enum.StrEnum):
     """How far an answer has come. A channel uses only the states that it can observe."""

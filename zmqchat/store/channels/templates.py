@@ -4,12 +4,10 @@ from __future__ import annotations
 
 from peewee import fn
 
-from zmqchat.protocol.delivery import DeliveryState
+from zmqchat.protocol.delivery import TEMPLATE_PREFIX, DeliveryState
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models import ConversationTable, DeliveryStateTable, MessageTable
-
-TEMPLATE_PREFIX = "template:"  # of the client id of an interim message
 
 
 def find_template_time(database: Database, customer: str, now_ms: int) -> int | None:

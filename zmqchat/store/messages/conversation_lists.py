@@ -16,10 +16,9 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol import client_events
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.protocol.delivery import DeliveryState, FailureReason
+from zmqchat.protocol.delivery import TEMPLATE_PREFIX, DeliveryState, FailureReason
 from zmqchat.store.cases.case_history import is_notice
 from zmqchat.store.cases.topics import has_label, narrow_to_rare_label
-from zmqchat.store.channels.templates import TEMPLATE_PREFIX
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.prepared import PreparedQuery

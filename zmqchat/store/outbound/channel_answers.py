@@ -17,14 +17,13 @@ from peewee import JOIN, fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Message, Role
-from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, TEMPLATE_PREFIX, DeliveryState, FailureReason
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
 from zmqchat.store.channels import routes, threads
-from zmqchat.store.channels.templates import TEMPLATE_PREFIX
 from zmqchat.store.db import believed_date, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched

@@ -13,11 +13,11 @@ from zmqchat.outbound.channels.channel import HandoverResult
 from zmqchat.outbound.results import ObsoleteError
 from zmqchat.protocol.channels import Capabilities
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.protocol.delivery import DeliveryState, FailureReason
+from zmqchat.protocol.delivery import TEMPLATE_PREFIX, DeliveryState, FailureReason
 from zmqchat.store.channels import addresses, receipts
 from zmqchat.store.channels.allowance import Allowance, get_allowance
 from zmqchat.store.channels.automatic_replies import get_announced_opening, get_away_allowance
-from zmqchat.store.channels.templates import TEMPLATE_PREFIX, find_template_time
+from zmqchat.store.channels.templates import find_template_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.models.channels import ChannelAddressTable
 from zmqchat.store.outbound.channel_answers import QueuedAnswer

@@ -6,7 +6,7 @@ It is an agent's interim message, and is stored together with a snooze.
 from __future__ import annotations
 
 from zmqchat.errors import NotApplicable
-from zmqchat.protocol.delivery import FailureReason
+from zmqchat.protocol.delivery import TEMPLATE_PREFIX, FailureReason
 from zmqchat.store.cases import case_history, cases
 from zmqchat.store.cases.case_events import Reopen, Snooze
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
@@ -33,7 +33,7 @@ def send(
             receiver=customer,
             agent=by[1],
             msg=_read_allowed_text(store, row, now_ms),
-            client_id=f"{templates.TEMPLATE_PREFIX}{row.last_seq}",
+            client_id=f"{TEMPLATE_PREFIX}{row.last_seq}",
             is_interim=True,
         )
         updates = [cases.apply(transactions, now_ms, row, Reopen(by))] if row.is_done else []
