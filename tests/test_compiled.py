@@ -59,7 +59,7 @@ def test_checkout_cannot_be_compiled(tmp_path, arguments):
     assert "a checkout cannot be compiled in place" in done.stderr
 
 
-@pytest.mark.long
+@pytest.mark.large
 @pytest.mark.timeout(1800)  # on a busy machine, the build alone can take ten minutes
 def test_compiled_wheel_passes_the_tests(tmp_path):
     if shutil.which("gcc") is None:

@@ -1,4 +1,4 @@
-"""Measures each test's CPU time, with its fixtures and child processes, and lists the slowest."""
+"""Measures each test's CPU time, with its fixtures and child processes, and lists it by file."""
 
 from __future__ import annotations
 
@@ -52,17 +52,21 @@ class CpuTimes:
     def pytest_terminal_summary(
         self, terminalreporter: pytest.TerminalReporter, config: pytest.Config
     ) -> None:
-        files, tests = Counter(), Counter()
+        files, tests, durations = Counter(), Counter(), Counter()
         for report in itertools.chain(*terminalreporter.stats.values()):
             if hasattr(report, "cpu_s"):
                 files[report.fspath] += report.cpu_s
+                durations[report.fspath] += report.duration
                 tests[report.nodeid] += report.cpu_s
         if (limit_s := config.getoption("--cpu-above")) is not None:
             terminalreporter.section(f"tests above {limit_s} s of CPU time")
             for test, seconds in tests.most_common():
                 if seconds > limit_s:
                     terminalreporter.line(f"{seconds:.2f} s {test}")
-        if len(files) > SLOWEST_FILES_SHOWN:
+        shown = None if config.getoption("--file-times") else SLOWEST_FILES_SHOWN
+        if shown is None or len(files) > shown:
             terminalreporter.section(f"slowest files, of {files.total():.0f} s of CPU time")
-            for file, seconds in files.most_common(SLOWEST_FILES_SHOWN):
-                terminalreporter.line(f"{seconds:.0f} s {file}")
+            for file, seconds in files.most_common(shown):
+                terminalreporter.line(
+                    f"{seconds:.1f} s CPU, {durations[file]:.1f} s in all: {file}"
+                )

@@ -34,6 +34,7 @@ def test_nothing_is_lost_whatever_breaks(tmp_path: Path) -> None:
     assert results["acknowledged"] > 500
 
 
+@pytest.mark.large
 async def test_presence_is_timed_after_a_silent_host(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

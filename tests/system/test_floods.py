@@ -32,7 +32,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
 from zmqchat.web.limits.proxies import FORWARDED_FOR
 
-pytestmark = [pytest.mark.cluster, pytest.mark.long]
+pytestmark = [pytest.mark.cluster, pytest.mark.large]
 
 PACE_S = 0.02  # interval between a customer's messages
 CUSTOMERS = 3
@@ -268,7 +268,7 @@ def tls_prefixes() -> tuple[bytes, bytes]:
 
 
 @pytest.mark.skipif(shutil.which("openssl") is None, reason="needs openssl")
-@pytest.mark.parametrize("sources", [16, pytest.param(40, marks=pytest.mark.large)])
+@pytest.mark.parametrize("sources", [16, 40])
 async def test_abandoned_tls_handshakes(tmp_path: Path, sources: int) -> None:
     """Memory is bounded for any number of addresses, and new clients are still served.
 
@@ -329,7 +329,7 @@ async def test_password_guessing_does_not_lock_out_a_known_browser(tmp_path: Pat
         assert await sign_in_after_guesses(cluster.urls[0], cookie) == 200
 
 
-@pytest.mark.parametrize("count", [300, pytest.param(1000, marks=pytest.mark.large)])
+@pytest.mark.parametrize("count", [300, 1000])
 async def test_a_flood_of_sign_ins(tmp_path: Path, count: int) -> None:
     """Only the guessing client is throttled, and few passwords are checked at all."""
     limits = {"customer": {"messages_per_s": 100}}

@@ -27,7 +27,7 @@ from tests.tools.bench.servers import Servers
 from tests.tools.bench.settings import Settings
 from tests.tools.bench.threads import threads
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.large
 
 ROOT = Path(__file__).parents[2]
 FAULTS = {"lost", "doubled", "out_of_order", "unindexed", "undelivered", "errors", "disconnects"}
@@ -78,7 +78,6 @@ def test_wide_load_reaches_a_shop_through_a_forwarder(tmp_path: Path) -> None:
     assert found["webhook_events"]["median"] == 2 * 201  # opened and waiting; includes the probe
 
 
-@pytest.mark.large
 @pytest.mark.cluster
 def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
     released(LAST, "setup.cfg")  # skips the test without the git history
@@ -90,7 +89,6 @@ def test_windowed_load_is_compared_with_a_release(tmp_path: Path) -> None:
     assert ours[f"messages_per_cpu_s_to_{LAST}_windowed"]["median"] == pytest.approx(ratio)
 
 
-@pytest.mark.large
 @pytest.mark.cluster
 def test_latency_is_measured_while_agents_ask_hanging_endpoints(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "assist", "--agents", "2")
@@ -99,14 +97,12 @@ def test_latency_is_measured_while_agents_ask_hanging_endpoints(tmp_path: Path) 
     assert {"p99_ms", "model_hung", "shop_refused"} < figures["assist"].keys()
 
 
-@pytest.mark.large
 def test_threads_of_one_sender_are_measured(tmp_path: Path) -> None:
     start = threads(Settings(threads=75), tmp_path)["thread_start_verified"]
     assert start["statements_50"] > 0
     assert start["instructions_75"] > 0
 
 
-@pytest.mark.large
 def test_installed_build_does_not_run_the_checkout(tmp_path: Path) -> None:
     venv.create(tmp_path, symlinks=True)
     with _bench(tmp_path, "--build", str(tmp_path)) as bench:
@@ -114,7 +110,6 @@ def test_installed_build_does_not_run_the_checkout(tmp_path: Path) -> None:
     assert "No module named zmqchat" in errors
 
 
-@pytest.mark.large
 @pytest.mark.cluster
 def test_latency_is_measured_at_a_fixed_rate_with_a_webhook(tmp_path: Path) -> None:
     found = _measured(tmp_path, "--only", "https")["https"]
@@ -127,7 +122,6 @@ def test_latency_is_measured_at_a_fixed_rate_with_a_webhook(tmp_path: Path) -> N
     assert ranks[0] > 0
 
 
-@pytest.mark.large
 @pytest.mark.cluster
 def test_idle_nodes_and_a_chosen_rate_after_a_warm_up(tmp_path: Path) -> None:
     options = ("--rates", "400", "--seconds", "1", "--warm-up", "100", "--texts", "varied")
@@ -138,7 +132,6 @@ def test_idle_nodes_and_a_chosen_rate_after_a_warm_up(tmp_path: Path) -> None:
     assert 20 < figures["idle"]["mb_per_node"]["median"] < 300
 
 
-@pytest.mark.large
 async def test_a_backlog_that_never_drains_is_a_fault(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -151,7 +144,6 @@ async def test_a_backlog_that_never_drains_is_a_fault(
     assert report.faults(result) == ["wide: unindexed 6 to 6, expected 0"]
 
 
-@pytest.mark.large
 @pytest.mark.cluster
 def test_idle_sessions_are_compared_with_bare_tornado(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "connects", "--connects", "100")
@@ -162,7 +154,6 @@ def test_idle_sessions_are_compared_with_bare_tornado(tmp_path: Path) -> None:
         assert ours[f"{name}_to_bare_connects"]["median"] == pytest.approx(ratio)
 
 
-@pytest.mark.large
 @pytest.mark.cluster
 def test_fan_out_reaches_every_session(tmp_path: Path) -> None:
     """200 messages to 5 sessions are 1,000 deliveries."""
@@ -170,7 +161,6 @@ def test_fan_out_reaches_every_session(tmp_path: Path) -> None:
     assert found["deliveries"]["median"] == 1000
 
 
-@pytest.mark.large
 def test_bare_echo_is_measured_as_baseline(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "echo", "--warm-up", "100")
     assert figures["echo_windowed"]["messages"]["median"] == 200
@@ -198,7 +188,6 @@ def test_an_unknown_build_is_named(tmp_path: Path) -> None:
     assert "expected a virtual environment or a commit" in errors
 
 
-@pytest.mark.large
 def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
     with _bench(tmp_path, "--only", "echo", "--seconds", "60", "--texts", "same") as bench:
         children = _children_at_work(bench.pid)
@@ -209,7 +198,6 @@ def test_sigterm_stops_servers_and_removes_folder(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
-@pytest.mark.large
 def test_servers_do_not_outlive_a_bench_that_was_killed(tmp_path: Path) -> None:
     """SIGKILL allows no cleanup, so the servers must exit by themselves."""
     with _bench(tmp_path, "--only", "echo", "--seconds", "60", "--texts", "same") as bench:
@@ -248,7 +236,6 @@ def _cpu_ticks(pid: int) -> int:
     return int(fields[11]) + int(fields[12])
 
 
-@pytest.mark.large
 @pytest.mark.usefixtures("mail_servers")
 def test_mail(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "mail", "--quick")
@@ -257,14 +244,12 @@ def test_mail(tmp_path: Path) -> None:
     assert figures["chat_alone"].keys() == figures["mail_to_desk"].keys()
 
 
-@pytest.mark.large
 def test_channels(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "channels", "--quick", "--messages", "50")
     assert figures["channel_messages"]["messages_per_cpu_s"]["median"] > 0
     assert figures["answers_alone"].keys() == figures["answers_beside_stalled_channel"].keys()
 
 
-@pytest.mark.large
 def test_import(tmp_path: Path) -> None:
     figures = _measured(tmp_path, "--only", "import", "--import-sizes", "250", "--seconds", "0.2")
     assert figures["import_250"]["lost"]["most"] == 0

@@ -162,7 +162,7 @@ def test_an_old_clusters_memory_is_compared_with_its_youth_and_its_costs_with_a_
 
 
 @pytest.mark.cluster
-@pytest.mark.long
+@pytest.mark.large
 async def test_an_ageing_cluster_forgets_all_conversations_and_repeats_nothing(tmp_path):
     run = await Ageing(QUICK_AGEING, tmp_path, print).measure()
     result = report.summary([run])

@@ -12,7 +12,7 @@ from zmqchat.features.search.service import Search
 from zmqchat.store.messages import conversations
 
 
-@pytest.mark.long
+@pytest.mark.large
 async def test_store_can_read_search_and_extend_a_filled_database(tmp_path: Path) -> None:
     place = TempSqlite(tmp_path)
     fill(place.path, 1000, 20)

@@ -14,7 +14,7 @@ from tests.tools.bench.filled import fill
 from tests.tools.growth import searches
 
 
-@pytest.mark.long
+@pytest.mark.large
 def test_a_missed_message_fails_its_searches_only(tmp_path: Path) -> None:
     place = TempSqlite(tmp_path)
     fill(place.path, 2000, 40)
@@ -24,7 +24,7 @@ def test_a_missed_message_fails_its_searches_only(tmp_path: Path) -> None:
     assert failed == ["货"]
 
 
-@pytest.mark.long
+@pytest.mark.large
 def test_the_counted_node_stores_and_indexes_in_equal_batches(tmp_path: Path) -> None:
     place = TempSqlite(tmp_path)
     argv = (sys.executable, "-m", "tests.tools.growth.counted_node", str(place.path), "0", "100")

@@ -123,7 +123,7 @@ def test_our_changelog_and_policy_take_two_releases(tmp_path):
         ),
     ],
 )
-@pytest.mark.long
+@pytest.mark.large
 def test_failure_changes_nothing(preparation, arguments, message):
     shell(preparation)
     check_fails_without_changes(arguments, message)
@@ -131,7 +131,7 @@ def test_failure_changes_nothing(preparation, arguments, message):
 
 @in_project
 @needs_gcc
-@pytest.mark.long
+@pytest.mark.large
 def test_failure_of_the_last_step_removes_tag_and_files():
     Path(".git/index.lock").touch()
     check_fails_without_changes("1.1.0", "git merge")
@@ -139,7 +139,7 @@ def test_failure_of_the_last_step_removes_tag_and_files():
 
 @in_project
 @needs_gcc
-@pytest.mark.long
+@pytest.mark.large
 def test_release_is_tagged_and_can_be_rebuilt():
     done = release("2.0.0")
     assert done.returncode == 0, done.stderr

@@ -19,7 +19,7 @@ from tests.tools.bench.cluster.page_views import find_chromium, run_chromium
 from tests.tools.bench.cluster.people import People
 from zmqchat.protocol.client_events import Key
 
-pytestmark = pytest.mark.long
+pytestmark = pytest.mark.large
 
 MENU_OF = {"case-take": "#case-more", "send-done": "#send-more"}
 REPEATED_BY_TIMER = (f"EVENT {Key.TYPING}", "GET /api/conversations/ID/scheduled")

@@ -109,6 +109,9 @@ def test_the_tests_of_both_languages_count_once_each(tmp_path):
 
 def test_cpu_time_includes_running_and_ended_children(tmp_path):
     require_linux()
-    _, lines = run_checks(tmp_path, f"{pytest_command(tmp_path, CPU_USERS)} --cpu-above=0.4")
+    command = f"{pytest_command(tmp_path, CPU_USERS)} --cpu-above=0.4 --file-times"
+    _, lines = run_checks(tmp_path, command)
+    (file_time,) = re.findall(r"^([\d.]+) s CPU, [\d.]+ s in all: ", "\n".join(lines), re.MULTILINE)
+    assert float(file_time) >= 0.8
     listed = set(re.findall(r"^[\d.]+ s \S+::(\w+)$", "\n".join(lines), re.MULTILINE))
     assert listed - {"test_first"} == {"test_running_child", "test_ended_child"}
