@@ -10,7 +10,6 @@ from playwright.sync_api import expect
 from tests.pages.settings.forms import click, enter, go_to, is_saved, open_as
 from tests.pages.templates import PAGES
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.traffic import route_once
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -97,7 +96,7 @@ def test_typed_text_survives_a_slow_save_an_outage_and_a_conflict(windows, staff
         assert route.fetch().ok
         route.abort()
 
-    route_once(page, "**/api/replies", type_more)
+    page.route("**/api/replies", type_more, times=1)
     with page.expect_response("**/api/replies"):  # that of the repeat
         click(page, "Save")
     expect(page.get_by_role("button", name="Hours EN Draft")).to_be_visible()

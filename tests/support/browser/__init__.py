@@ -8,6 +8,7 @@ from collections.abc import Iterator
 
 from playwright.sync_api import Browser, expect, sync_playwright
 
+from tests.support.browser.routes import reliable_routes
 from tests.support.isolation import MACHINE_PATH, locate
 from tests.support.processes import PATIENCE_S
 
@@ -35,7 +36,7 @@ def chromium() -> Iterator[Browser | None]:
         yield None
         return
     expect.set_options(timeout=PATIENCE_S * 1000)
-    with sync_playwright() as playwright:
+    with reliable_routes(), sync_playwright() as playwright:
         env = os.environ | {"PATH": MACHINE_PATH}  # distributions start it with a shell script
         browser = playwright.chromium.launch(executable_path=program, args=list(ARGUMENTS), env=env)
         yield browser

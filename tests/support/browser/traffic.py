@@ -144,19 +144,6 @@ def wait_for(
         tab.wait_for_timeout(20)
 
 
-def route_once(page: Page, url: str, handle: Callable[[Route], None]) -> None:
-    """Like ``times=1``, for a test that awaits the next request.
-
-    That option ends the interception, and Playwright never reports a request that starts just then.
-    """
-    handlers = iter([handle])
-
-    def dispatch(route: Route) -> None:
-        next(handlers, Route.fallback)(route)
-
-    page.route(url, dispatch)
-
-
 NO_TIMEOUTS = """{
     const send = window.fetch;
     window.fetch = (url, options) => send(url, { ...options, signal: null });

@@ -20,7 +20,6 @@ from tests.support.browser.traffic import (
     Traffic,
     all_except,
     disable_timeouts,
-    route_once,
     wait_for,
 )
 from zmqchat.protocol.cases import Rating
@@ -41,12 +40,6 @@ RECORD_INPUTS = """() => {
     const record = ({ type, key }) => ["Alt", "Control"].includes(key) || inputs.push(type);
     for (const type of ["keydown", "pointerdown"]) addEventListener(type, record, true);
 }"""
-
-
-@pytest.fixture
-def staff(start_cluster):
-    """Each test has its own node, since it depends on the whole queue."""
-    return start_cluster()
 
 
 class Hands:
@@ -256,7 +249,7 @@ def test_a_lost_take_is_repeated_without_effect_and_a_takeover_is_explained(wind
         route.abort()
 
     windows.expected_error = re.compile("ERR_FAILED.*/case")
-    route_once(page, "**/case", lose_response)
+    page.route("**/case", lose_response, times=1)
     expect(page.locator("#case-take")).not_to_have_attribute("hidden", "")
     with page.expect_response("**/case") as repeat:
         page.keyboard.press("Alt+y")
