@@ -1,9 +1,9 @@
 """A real Chromium, and real nodes for it to talk to.
 
-`urls` and `staff` serve all tests of a file, with one node unless the file sets ``NODES``. A test
-that stops or reconfigures nodes, or depends on the whole queue, uses `start_cluster`.
+Each test has its own nodes and database. `urls` and `staff` start one node unless the file sets
+``NODES``; `start_cluster` takes other settings.
 
-Everything lives for this package only: while Playwright is started, its event loop counts as
+The browser lives for this package only: while Playwright is started, its event loop counts as
 running, and the asyncio tests of other packages could not start theirs.
 """
 
@@ -25,6 +25,8 @@ from tests.support.browser.pages import Windows
 from tests.support.browser.sites import Website, shop_and_cluster
 from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
+from tests.support.mail_servers import MailServers
+from tests.support.mail_servers.accounts import Account
 from zmqchat.protocol.client_events import Role
 
 ACCOUNTS = {"mode": "accounts"}
@@ -57,36 +59,35 @@ def windows(browser: Browser, contexts: ContextPool) -> Iterator[Windows]:
     assert opened.complaints == []
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def node_count(request: pytest.FixtureRequest) -> int:
     return int(getattr(request.module, "NODES", 1))
 
 
-@pytest.fixture(scope="module")
-def urls(tmp_path_factory: pytest.TempPathFactory, node_count: int) -> Iterator[list[str]]:
+@pytest.fixture
+def urls(start_cluster: Callable[..., Staff], node_count: int) -> list[str]:
     """Start nodes in open mode."""
-    with ClusterProcesses(tmp_path_factory.mktemp("nodes"), nodes=node_count) as cluster:
-        yield cluster.urls
+    return start_cluster(node_count, port_group="open", auth={"mode": "open"}).urls
 
 
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory: pytest.TempPathFactory, node_count: int) -> Iterator[Staff]:
+@pytest.fixture
+def staff(start_cluster: Callable[..., Staff], node_count: int) -> Staff:
     """Start nodes in accounts mode."""
-    folder = tmp_path_factory.mktemp("staff")
-    with ClusterProcesses(folder, nodes=node_count, auth=ACCOUNTS) as cluster:
-        yield Staff(cluster)
+    return start_cluster(node_count, port_group="accounts")
 
 
-@pytest.fixture(scope="module")
-def mailing_staff(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Staff]:
+@pytest.fixture
+def mailing_staff(
+    mail_server: SmtpServer, start_cluster: Callable[..., Staff], tmp_path: Path
+) -> Staff:
     """Start a node that has a mail server, and so asks customers for their address."""
-    folder = tmp_path_factory.mktemp("mailing")
-    with SmtpServer(folder) as server, pytest.MonkeyPatch.context() as patch:
-        patch.setenv("SSL_CERT_FILE", str(server.certificate))
-        mail = mail_section(server, folder)
-        with ClusterProcesses(folder, nodes=1, auth=ACCOUNTS, mail=mail) as cluster:
-            patch.undo()  # the nodes of later tests may need to trust other servers
-            yield Staff(cluster)
+    return start_cluster(port_group="accounts", mail=mail_section(mail_server, tmp_path))
+
+
+@pytest.fixture
+def mailbox(shared_mail_servers: MailServers) -> Account:
+    """Create an empty mailbox for the desk."""
+    return shared_mail_servers.account("support")
 
 
 @pytest.fixture
@@ -97,7 +98,7 @@ def mail_server(tmp_path: Path) -> Iterator[SmtpServer]:
 
 @pytest.fixture
 def start_cluster(tmp_path: Path, windows: Windows) -> Iterator[Callable[..., Staff]]:
-    """Start nodes for one test, with these keys in nodes.yaml; the default is accounts mode.
+    """Start nodes with these keys in nodes.yaml; the default is accounts mode.
 
     The windows close before the nodes stop, since open pages would log failed reconnects.
     """
@@ -112,17 +113,20 @@ def start_cluster(tmp_path: Path, windows: Windows) -> Iterator[Callable[..., St
 
 
 @pytest.fixture(scope="module")
-def page(browser: Browser, contexts: ContextPool, urls: list[str]) -> Iterator[Page]:
-    """Open a page in which the tests of a file import single modules."""
-    windows = Windows(browser, contexts)
-    yield windows.customer(urls[0]).page
-    windows.close()
+def page(
+    browser: Browser, contexts: ContextPool, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Page]:
+    """Open a page in which the tests of a file import single modules; they store nothing."""
+    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1) as cluster:
+        windows = Windows(browser, contexts)
+        yield windows.customer(cluster.urls[0]).page
+        windows.close()
     assert windows.complaints == []
 
 
 @pytest.fixture
-def own_shop(tmp_path: Path, windows: Windows) -> Iterator[tuple[Website, Staff]]:
-    """Run a site and two nodes for one test; its agent is an admin."""
+def admin_shop(tmp_path: Path, windows: Windows) -> Iterator[tuple[Website, Staff]]:
+    """Run a site and two nodes, whose agent is an admin; new ports let it change the site."""
     with shop_and_cluster(tmp_path, role=Role.ADMIN) as (shop, cluster):
         yield shop, Staff(cluster)
         windows.close()

@@ -28,7 +28,7 @@ class FirstChat(NamedTuple):
     desk_link: str
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def chat(programs: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[FirstChat]:
     """Run `zmqchat up` in an empty folder and read the URLs that it prints."""
     folder = tmp_path_factory.mktemp("empty")

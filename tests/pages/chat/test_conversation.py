@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 
 import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import PHONE_WIDTH_PX, DeskPage, Windows
 from tests.support.browser.phones import PHONE
-from tests.support.cluster_processes import ClusterProcesses
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -22,12 +20,12 @@ HOSTILE = (
 )
 
 
-@pytest.fixture(scope="module")
-def urls(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
+@pytest.fixture
+def urls(start_cluster) -> list[str]:
     """Start two nodes where the desk may be open more than once."""
-    folder = tmp_path_factory.mktemp("shared")
-    with ClusterProcesses(folder, nodes=2, sessions={"agent": "many"}) as cluster:
-        yield list(cluster.urls)
+    return start_cluster(
+        2, port_group="open", auth={"mode": "open"}, sessions={"agent": "many"}
+    ).urls
 
 
 @pytest.fixture

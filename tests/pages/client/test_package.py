@@ -173,11 +173,11 @@ def test_event_types_match_the_node_and_the_manual(project):
     compile_strictly(project, "events.ts")
 
 
-@pytest.fixture(scope="module")
-def staff(project, tmp_path_factory):
+@pytest.fixture
+def staff(project, tmp_path):
     if "experimental-websocket" not in run(project, "node", "--help"):
         pytest.skip("Node.js 20.10 or later is missing")
-    with shop_nodes(tmp_path_factory.mktemp("nodes"), "https://shop.example.com") as staff:
+    with shop_nodes(tmp_path, "https://shop.example.com") as staff:
         yield staff
 
 

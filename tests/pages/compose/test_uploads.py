@@ -26,7 +26,7 @@ from tests.support.browser.attachments import (
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.timers import pause_clock
 from tests.support.browser.traffic import Traffic, wait_for
-from tests.support.cluster_processes import NO_LIMITS, ClusterProcesses
+from tests.support.cluster_processes import NO_LIMITS
 from zmqchat.protocol.client_events import Key
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -34,10 +34,9 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 LIMITS = {**NO_LIMITS, "file_bytes": 1_000_000}  # a small photo exceeds it
 
 
-@pytest.fixture(scope="module")
-def urls(tmp_path_factory):
-    with ClusterProcesses(tmp_path_factory.mktemp("node"), nodes=1, limits=LIMITS) as cluster:
-        yield cluster.urls
+@pytest.fixture
+def urls(start_cluster):
+    return start_cluster(port_group="open", auth={"mode": "open"}, limits=LIMITS).urls
 
 
 class Line:

@@ -7,12 +7,11 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.mail.server import mail_section, trusted_mail_server
+from tests.pages.mail.server import mail_section
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.sites import open_page, shop_server
-from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import ClusterProcesses, with_patience
+from tests.support.cluster_processes import with_patience
 from zmqchat.features.replies import queries
 from zmqchat.features.self_service import feature
 from zmqchat.protocol.client_events import Role
@@ -23,15 +22,15 @@ TITLE, QUESTION = "Returns and <b>exchanges</b>", "Can I return yarn?"
 TEXT = "You can return yarn within **30 days**.\n\n## How it works\n1. Pack it.\n2. Post it."
 
 
-@pytest.fixture(scope="module")
-def website(tmp_path_factory):
-    with shop_server(tmp_path_factory.mktemp("website")) as website:
+@pytest.fixture
+def website(tmp_path):
+    with shop_server(tmp_path, __name__) as website:
         yield website
 
 
-@pytest.fixture(scope="module")
-def shop(tmp_path_factory, website):
-    folder, today = tmp_path_factory.mktemp("shop"), datetime.now(UTC).date()
+@pytest.fixture
+def shop(website, mail_server, start_cluster, tmp_path):
+    today = datetime.now(UTC).date()
     closed = [f"{today}..{today + timedelta(days=2)}"]
     site = {
         "name": "shop",
@@ -41,16 +40,12 @@ def shop(tmp_path_factory, website):
         "question_articles": ["returns Send it back?"],
     }
     auth = {"mode": "accounts", "sites": [site]}
-    with (
-        trusted_mail_server(folder) as server,
-        ClusterProcesses(folder, nodes=1, auth=auth, mail=mail_section(server, folder)) as cluster,
-    ):
-        staff = Staff(cluster)
-        website.nodes, website.chat = cluster.urls, cluster.urls[0]
-        with staff.transactions() as transactions:
-            details = {"public": True, "slug": "returns", "titles": {"en": TITLE}}
-            queries.save(transactions, "returns", {"en": TEXT}, **details)
-        yield staff
+    staff = start_cluster(port_group=__name__, auth=auth, mail=mail_section(mail_server, tmp_path))
+    website.nodes, website.chat = staff.urls, staff.urls[0]
+    with staff.transactions() as transactions:
+        details = {"public": True, "slug": "returns", "titles": {"en": TITLE}}
+        queries.save(transactions, "returns", {"en": TEXT}, **details)
+    return staff
 
 
 def press(page, name):

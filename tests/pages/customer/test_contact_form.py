@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.mail.server import links_in, mail_section, trusted_mail_server
+from tests.pages.mail.server import links_in, mail_section
 from tests.support.browser.pages import CustomerPage, Windows, open_contact_form
 from tests.support.browser.sites import SECRET, open_page, shop_server
 from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -20,33 +18,19 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 GREEN = "rgb(0, 102, 51)"
 
 
-@contextlib.contextmanager
-def run_shop(folder):
+@pytest.fixture
+def running(mail_server, start_cluster, tmp_path):
     """Run a green shop among two sites, with a queue position and a mail server."""
-    (folder / "shop.secret").write_text(SECRET)
-    with trusted_mail_server(folder) as office, shop_server(folder) as shop:
+    (tmp_path / "shop.secret").write_text(SECRET)
+    with shop_server(tmp_path, __name__) as shop:
         auth = shop.settings()
         auth["sites"][0]["look"] = {"name": "Wool", "colour": "#006633"}
         auth["sites"].append({"name": "outlet", "contact": {"question": {"en": "Who is writing?"}}})
-        mail = mail_section(office, folder, after_s=1)
+        mail = mail_section(mail_server, tmp_path, after_s=1)
         routing = {"show_queue_position": True}
-        with ClusterProcesses(folder, nodes=1, auth=auth, mail=mail, routing=routing) as cluster:
-            shop.nodes, shop.chat = cluster.urls, cluster.urls[0]
-            yield shop, Staff(cluster), office
-
-
-@pytest.fixture(scope="module")
-def running(tmp_path_factory):
-    with run_shop(tmp_path_factory.mktemp("shop")) as parts:
-        yield parts
-
-
-@pytest.fixture
-def mailing_shop(tmp_path, windows):
-    """Run a shop for one test, since the mail server starts a thread when it gets a mail."""
-    with run_shop(tmp_path) as parts:
-        yield parts
-        windows.close()
+        staff = start_cluster(port_group=__name__, auth=auth, mail=mail, routing=routing)
+        shop.nodes, shop.chat = staff.urls, staff.urls[0]
+        yield shop, staff, mail_server
 
 
 def write(windows, shop, calls=""):
@@ -62,8 +46,8 @@ def has_shop_look(page, title="Wool"):
     expect(page.get_by_role("heading", level=1)).to_have_text(title)
 
 
-def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, mailing_shop):
-    shop, staff, office = mailing_shop
+def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, running):
+    shop, staff, office = running
     widget = write(windows, shop)
     field = widget.frame.locator("#address")
     expect(field).to_be_focused()

@@ -8,12 +8,10 @@ from datetime import UTC, datetime, timedelta
 import pytest
 from playwright.sync_api import expect
 
-from tests.pages.mail.server import mail_section, trusted_mail_server
+from tests.pages.mail.server import mail_section
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
-from tests.support.browser.staff import Staff
 from tests.support.browser.timers import pause_clock
-from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -23,21 +21,16 @@ QUESTION = "Where can we send our answer?"
 IN_CHAT = "You'll find our answer here when you come back."
 
 
-@pytest.fixture(scope="module")
-def shop(tmp_path_factory):
+@pytest.fixture
+def shop(mail_server, start_cluster, tmp_path):
     """Run a node with a mail server, a site that is closed for three days, and an open one."""
-    folder, today = tmp_path_factory.mktemp("shop"), datetime.now(UTC).date()
+    today = datetime.now(UTC).date()
     closed = [f"{today}..{today + timedelta(days=2)}"]
     hours = dict.fromkeys(("weekdays", "sat", "sun"), "9:00-17:00")
     hours |= {"time_zone": "UTC", "closed": closed}
     sites = [{"name": "closed", "hours": hours, "privacy_url": PRIVACY_URL}, {"name": "open"}]
-    with trusted_mail_server(folder) as server:
-        settings = {
-            "auth": {"mode": "accounts", "sites": sites},
-            "mail": mail_section(server, folder),
-        }
-        with ClusterProcesses(folder, nodes=1, **settings) as cluster:
-            yield Staff(cluster)
+    auth = {"mode": "accounts", "sites": sites}
+    return start_cluster(port_group=__name__, auth=auth, mail=mail_section(mail_server, tmp_path))
 
 
 class Visitor(CustomerPage):

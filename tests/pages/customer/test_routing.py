@@ -9,8 +9,8 @@ from zmqchat.protocol.client_events import Key
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_only_the_url_parts_that_rules_name_are_sent(windows, own_shop):
-    (shop, staff), traffic = own_shop, Traffic()
+def test_only_the_url_parts_that_rules_name_are_sent(windows, admin_shop):
+    (shop, staff), traffic = admin_shop, Traffic()
     admin = staff.peer(windows, sites.AGENT)
     rules = {"name": "Billing", "pages": ["/?page=billing#/café", "/?page=other"]}
     admin.request("/api/settings/team/billing", {"changes": rules})

@@ -87,9 +87,8 @@ def test_phone_shows_one_pane_at_a_time(staff, windows):
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "false")
 
 
-def test_waiting_customers_get_the_room(start_cluster, windows):
+def test_waiting_customers_get_the_room(staff, windows):
     """One row of tabs, the checklist after the rows, and a list that stays where it was."""
-    staff = start_cluster()
     for number in range(8):
         windows.peers.customer(staff.urls[0], f"Customer {number}", "hello")
     windows.context = {"viewport": SMALL_PHONE}

@@ -38,12 +38,6 @@ EVERYTHING = """() => JSON.stringify([
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.fixture
-def staff(start_cluster):
-    """Each test has its own node, since an erasure reaches every desk."""
-    return start_cluster()
-
-
 def open_desk(windows, staff, user):
     desk = staff.desk(windows, user, prepare=lambda page: page.add_init_script(NOTIFICATIONS))
     desk.open_tab("All")

@@ -1,12 +1,11 @@
 """A mail opens in one round trip, and the next one loads together with the action."""
 
-import itertools
 import re
 
 import pytest
 from playwright.sync_api import expect
 
-from tests.support.browser.letters import holding_letters, staff_with_mailbox
+from tests.support.browser.letters import holding_letters, mailbox_keys
 from tests.support.browser.traffic import (
     RequestLog,
     Traffic,
@@ -36,19 +35,11 @@ NO_LONG_TIMERS = """() => {
     const start = window.setTimeout;
     window.setTimeout = (run, ms, ...rest) => (ms >= 3000 ? 0 : start(run, ms, ...rest));
 }"""
-_numbers = itertools.count()
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    folder = tmp_path_factory.mktemp("trips")
-    with staff_with_mailbox(folder, mailbox, own_argv=holding_letters) as staff:
-        yield staff
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    return start_cluster(port_group="accounts", own_argv=holding_letters, **mailbox_keys(mailbox))
 
 
 class Shop:
@@ -61,8 +52,8 @@ class Shop:
         self.page = self.desk.page
         self.desk.open_tab("All")
         self.subjects = {}
-        for sender in ("ann", "bob", "eva"):
-            subject = f"Tent {next(_numbers)}"
+        for number, sender in enumerate(("ann", "bob", "eva")):
+            subject = f"Tent {number}"
             account = mail_servers.account(sender)
             mailbox.put(account.compose(mailbox.address, f"Where is {subject}?", subject=subject))
             self.subjects[self.desk.person(subject).get_attribute("data-name")] = subject
@@ -114,11 +105,7 @@ class Shop:
 
 @pytest.fixture
 def shop(windows, staff, mailbox, mail_servers):
-    shop = Shop(windows, staff, mailbox, mail_servers)
-    yield shop
-    for head in shop.admin.request("/api/conversations?list=waiting"):
-        body = {"act": "done", "seq": head["lastSeq"], "seen": head["case"]["assignee"]}
-        shop.admin.request(f"/api/conversations/{head['conversation']}/case", body)
+    return Shop(windows, staff, mailbox, mail_servers)
 
 
 def test_each_mail_is_one_trip_away(shop):
@@ -179,12 +166,7 @@ def test_a_mail_that_is_erased_during_send_is_passed_over(shop, staff):
 
 @pytest.fixture
 def read_log(shop):
-    def switch(enabled):
-        shop.admin.request("/api/settings/read_log/-", {"changes": {"enabled": enabled}})
-
-    switch(True)
-    yield
-    switch(False)
+    shop.admin.request("/api/settings/read_log/-", {"changes": {"enabled": True}})
 
 
 @pytest.mark.usefixtures("read_log")
@@ -198,7 +180,7 @@ def test_a_refused_send_logs_no_read_of_the_next_mail(shop, windows):
     expect(shop.desk.log).to_contain_text("Do not ship.")
     expect(shop.desk.box).to_have_value("It ships today.")
     logged = {one["conversation"] for one in shop.admin.request("/api/read-log")}
-    assert logged & set(shop.subjects) == {first}  # the tests share one log
+    assert logged & set(shop.subjects) == {first}
 
 
 @pytest.mark.usefixtures("read_log")

@@ -16,8 +16,7 @@ from zmqchat.store.jobs import restore_hold
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_checklist_and_restore_banner_are_controlled_by_admins(windows, start_cluster):
-    staff = start_cluster()
+def test_checklist_and_restore_banner_are_controlled_by_admins(windows, staff):
     with staff.transactions() as transactions:
         restore_hold.begin(transactions)
     windows.peers.customer(staff.urls[0], "Visitor", "a first try")

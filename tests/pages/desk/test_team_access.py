@@ -46,9 +46,9 @@ class Company(Staff):
 
 
 @pytest.fixture
-def company(own_shop, windows):
+def company(admin_shop, windows):
     windows.expect_outage()  # requests for a hidden conversation return 404
-    shop, staff = own_shop
+    shop, staff = admin_shop
     return Company(shop, staff.cluster, windows)
 
 

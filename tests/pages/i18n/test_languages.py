@@ -9,8 +9,6 @@ from playwright.sync_api import expect
 from tests.i18n.language_cases import MATCHES
 from tests.support.accounts import PASSWORD
 from tests.support.browser.sites import SECRET, Widget, shop_server
-from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 from tests.support.releases import V0_2, released
 from zmqchat.i18n.catalogues import languages, read_catalogue
@@ -30,17 +28,14 @@ VISIBLE_TEXTS = """(body) => [...body.querySelectorAll("*")]
 ENGLISH_DAY = re.compile("|".join(calendar.day_name))
 
 
-@pytest.fixture(scope="module")
-def running(tmp_path_factory):
-    folder = tmp_path_factory.mktemp("languages")
-    (folder / "shop.secret").write_text(SECRET)
+@pytest.fixture
+def running(start_cluster, tmp_path):
+    (tmp_path / "shop.secret").write_text(SECRET)
     texts = [{"key": "composer.greeting", "text": {"de": "Moin!"}}]
-    with (
-        shop_server(folder) as shop,
-        ClusterProcesses(folder, nodes=1, auth=shop.settings(), texts=texts) as cluster,
-    ):
-        shop.nodes, shop.chat = cluster.urls, cluster.urls[0]
-        yield shop, Staff(cluster)
+    with shop_server(tmp_path, __name__) as shop:
+        staff = start_cluster(port_group=__name__, auth=shop.settings(), texts=texts)
+        shop.nodes, shop.chat = staff.urls, staff.urls[0]
+        yield shop, staff
 
 
 def phrases(tag):

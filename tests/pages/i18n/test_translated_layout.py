@@ -11,11 +11,9 @@ from tests.support import browser
 from tests.support.browser.accessibility import finish_animations
 from tests.support.browser.pages import open_contact_form
 from tests.support.browser.phones import SMALL_PHONE
-from tests.support.browser.sites import AGENT, open_page, shop_and_cluster
-from tests.support.browser.staff import Staff
+from tests.support.browser.sites import AGENT, open_page
 from tests.support.processes import wait_until
 from zmqchat.i18n.catalogues import languages, read_catalogue
-from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -49,20 +47,14 @@ def longest_language(catalogue):
 staff_languages = pytest.mark.parametrize("language", sorted({longest_language("desk"), "ar"}))
 
 
-@pytest.fixture(scope="module")
-def running(tmp_path_factory):
-    with shop_and_cluster(tmp_path_factory.mktemp("shop"), role=Role.ADMIN) as both:
-        yield both
+@pytest.fixture
+def shop(admin_shop):
+    return admin_shop[0]
 
 
-@pytest.fixture(scope="module")
-def shop(running):
-    return running[0]
-
-
-@pytest.fixture(scope="module")
-def staff(running):
-    return Staff(running[1])
+@pytest.fixture
+def staff(admin_shop):
+    return admin_shop[1]
 
 
 @pytest.fixture

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import Page, Response, Route, expect
@@ -43,27 +44,34 @@ frontend entrance{port}
 
 
 @pytest.fixture(scope="module")
-def entrances(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, str]]:
+def source(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """Unpack the last release."""
+    folder = tmp_path_factory.mktemp(LAST)
+    unpack(LAST, folder)
+    return folder
+
+
+@pytest.fixture
+def entrances(source: Path, tmp_path: Path, windows: Windows) -> Iterator[dict[str, str]]:
     """Run a node of the last release and one of this version, also behind a load balancer."""
     if HAPROXY is None:
         pytest.skip("haproxy is missing")
-    folder, source = tmp_path_factory.mktemp("mixed"), tmp_path_factory.mktemp(LAST)
-    unpack(LAST, source)
     ports = free_ports(len(WAYS))
     urls = [f"http://127.0.0.1:{port}" for port in ports]
 
     own_argv = by_release(source, {"n2"})
-    with ClusterProcesses(
-        folder, nodes=2, shared=True, own_argv=own_argv, allowed_origins=urls
-    ) as cluster:
+    with ClusterProcesses(tmp_path, nodes=2, own_argv=own_argv, allowed_origins=urls) as cluster:
         old, new = (url.removeprefix("http://") for url in cluster.urls)
         text = BALANCER.format(old=old, new=new)
         for port, (documents, files) in zip(ports, WAYS.values(), strict=True):
             text += ENTRANCE.format(port=port, documents=documents, files=files)
-        (folder / "haproxy.cfg").write_text(text)
-        with Process(folder / "haproxy.log", (HAPROXY, "-db", "-f", str(folder / "haproxy.cfg"))):
+        (tmp_path / "haproxy.cfg").write_text(text)
+        with Process(
+            tmp_path / "haproxy.log", (HAPROXY, "-db", "-f", str(tmp_path / "haproxy.cfg"))
+        ):
             wait_until(lambda: all(map(is_listening, ports)), "the balancer", state=lambda: ports)
             yield dict(zip((*WAYS, "old", "new"), (*urls, *cluster.urls), strict=True))
+            windows.close()
 
 
 @pytest.mark.parametrize(
@@ -86,12 +94,12 @@ def test_pages_get_their_files_from_and_chat_through_the_other_version(
 
     node = entrances[connected] if connected else None
     customer = windows.customer(entrances[way], node=node, prepare=prepare)
-    customer.enter(f"by {way}")
+    customer.enter("Kim")
     customer.say("hello")
     customer.sees("hello")
     desk = windows.desk(entrances[way], node=node, prepare=prepare)
     expect(desk.total).to_contain_text("online")
-    desk.select(f"by {way}")
+    desk.select("Kim")
     desk.sees("hello")
     desk.say("hi")
     customer.sees("hi")

@@ -13,8 +13,8 @@ from tests.support.processes import wait_until
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_settings_apply_at_the_next_page_view(windows, own_shop):
-    shop, _ = own_shop
+def test_settings_apply_at_the_next_page_view(windows, admin_shop):
+    shop, _ = admin_shop
     admin, api = windows.page("about:blank").request, f"{shop.nodes[1]}/api"
     account = {"name": AGENT, "password": PASSWORD}
     headers = {"X-XSRF-Token": admin.post(f"{api}/sign-in", data=account).json()["data"]["xsrf"]}

@@ -10,8 +10,7 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster, pytest.mark.long]
 
 
-def test_overdue_by_channel(windows, start_cluster):
-    staff = start_cluster()
+def test_overdue_by_channel(windows, staff):
     for name in ("Kim", "Eve"):
         windows.peers.customer(staff.urls[0], name, "help")
     staff.execute("UPDATE conversation SET waiting_since = waiting_since - 600000")

@@ -92,8 +92,7 @@ def test_rating_reaches_the_desk_and_the_statistics(windows: Windows, staff: Sta
     expect(page.locator("#junk")).to_have_text(omitted)
 
 
-def test_lead_shares_out_and_opens_a_colleagues_list(windows, start_cluster):
-    staff = start_cluster()
+def test_lead_shares_out_and_opens_a_colleagues_list(windows, staff):
     lea = staff.hire("Lea", role=Role.ADMIN)
     for agent in (staff.hire("Anna"), staff.hire("Ben"), lea):  # her page would connect her later
         staff.peer(windows, agent)
@@ -116,8 +115,7 @@ def test_lead_shares_out_and_opens_a_colleagues_list(windows, start_cluster):
     expect(page.locator("#all-count")).to_have_text("3")
 
 
-def test_figures_open_their_conversations(windows, start_cluster):
-    staff = start_cluster()
+def test_figures_open_their_conversations(windows, staff):
     lea = staff.hire("Lea", role=Role.ADMIN)
     kim = windows.peers.customer(staff.urls[0], "Kim", "is the tent dry?")
     staff.peer(windows, lea).say("yes", to=kim.user)

@@ -13,8 +13,7 @@ from zmqchat.protocol.client_events import Role
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_from_the_desk_and_at_disable_on_a_phone(windows, start_cluster):
-    staff = start_cluster()
+def test_from_the_desk_and_at_disable_on_a_phone(windows, staff):
     mia, _, _ = map(staff.hire, ("Mia", "Ben", "Priya"))
     store_mails(staff, 6)
     staff.execute("UPDATE conversation SET assignee = ?", mia)
@@ -44,8 +43,7 @@ def test_from_the_desk_and_at_disable_on_a_phone(windows, start_cluster):
     expect(page.locator("#bell-count")).to_have_text("6")
 
 
-def test_a_chosen_colleague_without_a_share_is_named(windows, start_cluster):
-    staff = start_cluster()
+def test_a_chosen_colleague_without_a_share_is_named(windows, staff):
     mia, _, _ = map(staff.hire, ("Mia", "Ben", "Priya"))
     store_mails(staff, 1)
     staff.execute("UPDATE conversation SET assignee = ?", mia)
@@ -58,8 +56,7 @@ def test_a_chosen_colleague_without_a_share_is_named(windows, start_cluster):
     expect(dialog).to_contain_text("gets 1")
 
 
-def test_the_palette_leads_to_snoozed_work_and_its_scheduled_answer(windows, start_cluster):
-    staff = start_cluster()
+def test_the_palette_leads_to_snoozed_work_and_its_scheduled_answer(windows, staff):
     fay = windows.peers.customer(staff.urls[0], "Fay", "hello").user
     tom = staff.peer(windows, staff.hire("Tom"))
     tom.say("One moment", to=fay)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, BrowserContext
@@ -15,16 +16,12 @@ from tests.support.browser.staff import Staff
 from tests.support.cluster_processes import ClusterProcesses
 
 
-@pytest.fixture(scope="package")
-def running(
-    tmp_path_factory: pytest.TempPathFactory,
-) -> Iterator[tuple[Website, ClusterProcesses]]:
-    """Run a site and its cluster for all tests that do not break them.
-
-    Conversations outlast a test, so each test of this folder needs user ids of its own.
-    """
-    with shop_and_cluster(tmp_path_factory.mktemp("shop"), shared=True) as both:
+@pytest.fixture
+def running(tmp_path: Path, windows: Windows) -> Iterator[tuple[Website, ClusterProcesses]]:
+    """Run a site and its cluster."""
+    with shop_and_cluster(tmp_path, port_group="shop") as both:
         yield both
+        windows.close()
 
 
 @pytest.fixture

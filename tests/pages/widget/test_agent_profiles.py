@@ -18,8 +18,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 TYPING_EXPIRY_MS = 6000  # as in chat/typing.js
 
 
-def test_customer_taps_a_question_sees_the_agent_and_rates(windows, own_shop):
-    shop, staff = own_shop
+def test_customer_taps_a_question_sees_the_agent_and_rates(windows, admin_shop):
+    shop, staff = admin_shop
     agent = staff.peer(windows, AGENT)
     agent.request("/api/profile", {"displayName": "Anna Lind"})
     page = staff.page(windows, AGENT, "/profile")

@@ -78,9 +78,9 @@ def test_card_on_a_phone_opens_the_chat_or_expires(windows, shop, agent):
     expect(widget.page.locator("zmqchat-widget .count")).to_be_visible()
 
 
-def test_an_erasure_removes_the_card(windows, own_shop):
+def test_an_erasure_removes_the_card(windows, admin_shop):
     windows.expect_outage()
-    shop, staff = own_shop
+    shop, staff = admin_shop
     widget = open_page(windows, shop.origin + shop.page())
     widget.launcher.click()
     widget.say("is it in stock?")

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import uuid
 
 import pytest
 from playwright.sync_api import expect
@@ -31,7 +30,7 @@ NO_TIMEOUT = """{
 
 
 def identify():
-    return f'zmqchat("identify", {who(uuid.uuid4().hex, "Zoe")})'
+    return f'zmqchat("identify", {who("7", "Zoe")})'
 
 
 def defer(page):
@@ -79,7 +78,7 @@ def test_a_lazy_widget_loads_its_frame_only_to_sign_in_and_to_chat(windows, shop
 def test_a_deferred_token_neither_outlasts_a_sign_out_nor_expires(windows, shop):
     widget = Widget(windows.page(shop.origin + shop.page(NO_TIMEOUT), prepare=defer))
     expect_deferred(widget)
-    user = {"token": token_of(uuid.uuid4().hex, "Zoe")}
+    user = {"token": token_of("7", "Zoe")}
     widget.call("identify", user)
     widget.page.evaluate('addEventListener("storage", () => said.push(["storage"]))')
     widget.page.context.new_page().goto(shop.origin + shop.page('zmqchat("shutdown")'))

@@ -41,9 +41,9 @@ def agent_at_second_node(windows: Windows, staff: Staff) -> Peer:
 
 
 def test_widget_fails_over_when_its_node_is_killed(
-    windows: Windows, own_shop: tuple[Website, Staff]
+    windows: Windows, admin_shop: tuple[Website, Staff]
 ) -> None:
-    shop, staff = own_shop
+    shop, staff = admin_shop
     windows.expect_outage()
     widget = open_page(windows, shop.origin + shop.page())
     widget.launcher.click()
@@ -61,10 +61,10 @@ def test_widget_fails_over_when_its_node_is_killed(
 
 
 def test_widget_stays_operable_while_all_nodes_are_frozen(
-    windows: Windows, own_shop: tuple[Website, Staff]
+    windows: Windows, admin_shop: tuple[Website, Staff]
 ) -> None:
     """A phone can close the chat meanwhile, and loads it from whichever node answers again."""
-    shop, staff = own_shop
+    shop, staff = admin_shop
     windows.expect_outage()
     widget = open_page(windows, shop.origin + shop.page())
     widget.page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import uuid
 from urllib.parse import urlsplit
 
 import pytest
@@ -49,7 +48,7 @@ def list_requests_of_view(widget: Widget, address: str) -> list[str]:
 
 
 def test_a_closed_chat_loads_only_unread_messages(windows: Windows, shop: Website, agent: Peer):
-    address = shop.origin + shop.page(f'zmqchat("identify", {who(uuid.uuid4().hex, "Zoe")})')
+    address = shop.origin + shop.page(f'zmqchat("identify", {who("7", "Zoe")})')
     widget = Widget(windows.page(address))
     widget.wait_for("status", 2)
     assert list_requests_of_view(widget, address) == [VISIT, ADDRESS]

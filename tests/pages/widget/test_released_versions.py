@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import urllib.request
-import uuid
 from pathlib import Path
 
 import pytest
@@ -80,7 +79,7 @@ def test_a_visitor_chats_by_a_released_widget(
 
 def check_users_without_id(first: Widget, prepare) -> None:
     """Only the token tells these users apart, which released widgets and frames ignore."""
-    ada, ben = ({"token": token_of(uuid.uuid4().hex, name)} for name in ("Ada", "Ben"))
+    ada, ben = ({"token": token_of(name.lower(), name)} for name in ("Ada", "Ben"))
     first.call("identify", ada)
     first.call("open")
     first.say("only for Ada")

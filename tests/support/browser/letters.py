@@ -1,28 +1,22 @@
 """Helpers for writing e-mails at the desk."""
 
-import contextlib
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import DeskPage
-from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import ClusterProcesses, with_constants
+from tests.support.cluster_processes import with_constants
 from tests.support.mail_servers.accounts import Account
 from zmqchat.features.email.letters import api
 
 holding_letters = with_constants(api, UNDO_MS=3_600_000)  # "Undo" lasts for an hour
 
 
-@contextlib.contextmanager
-def staff_with_mailbox(folder: Path, mailbox: Account, **keys: Any) -> Iterator[Staff]:
-    """Run one node with accounts, which reads a mailbox into one conversation per thread."""
-    settings = mailbox.settings(since="2020-01-01", conversation_per="thread")
-    auth = {"mode": "accounts"}
-    with ClusterProcesses(folder, nodes=1, auth=auth, mailboxes=[settings], **keys) as cluster:
-        yield Staff(cluster)
+def mailbox_keys(mailbox: Account, **settings: Any) -> dict[str, Any]:
+    """The keys of nodes.yaml that read a mailbox into one conversation per thread."""
+    return {
+        "mailboxes": [mailbox.settings(since="2020-01-01", conversation_per="thread", **settings)]
+    }
 
 
 def open_mail(desk: DeskPage, mailbox: Account, sender: Account, subject: str) -> str | None:

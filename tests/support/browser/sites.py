@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 import sys
 import time
@@ -18,6 +19,7 @@ from tests.support.browser.contexts import DENY, NODE_HOST, SHOP_HOST
 from tests.support.browser.pages import DeskPage, Windows, open_contact_form
 from tests.support.browser.traffic import wait_for
 from tests.support.cluster_processes import ClusterProcesses, OwnArgv
+from tests.support.ports import group_ports
 from tests.support.processes import Process
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
@@ -60,6 +62,8 @@ RECORD_CLOSE = """(root) => {
     });
 }"""
 
+_page_numbers = itertools.count(1)  # the browser may have cached an earlier site on the same port
+
 
 class Website:
     """A site served by a real HTTP server, and the cluster whose chat it embeds."""
@@ -70,7 +74,6 @@ class Website:
         self.chat = ""
         self.nodes: list[str] = []
         self._folder = folder
-        self._pages = 0
 
     def settings(self, **auth: Any) -> dict[str, Any]:
         """This site's settings for a nodes.yaml in the same folder as its secret."""
@@ -78,8 +81,7 @@ class Website:
         return {"mode": "accounts", "sites": [site], **auth}
 
     def put(self, text: str) -> str:
-        self._pages += 1
-        path = f"/page{self._pages}.html"
+        path = f"/page{next(_page_numbers)}.html"
         (self._folder / path[1:]).write_text(text, encoding="utf-8")
         return path
 
@@ -92,25 +94,30 @@ class Website:
 
 
 @contextlib.contextmanager
-def shop_server(folder: Path) -> Iterator[Website]:
+def shop_server(folder: Path, port_group: str | None = None) -> Iterator[Website]:
     """Serve a folder as a site's server would."""
     pages = folder / "pages"
     pages.mkdir()
-    argv = (sys.executable, "-u", "-m", "http.server", "0", "--bind", "127.0.0.1")
+    (port,) = group_ports(f"{port_group}/site", 1) if port_group else (0,)
+    argv = (sys.executable, "-u", "-m", "http.server", str(port), "--bind", "127.0.0.1")
     with Process(folder / "shop.log", (*argv, "--directory", str(pages))) as process:
         yield Website(pages, int(process.expect(r"Serving HTTP on 127\.0\.0\.1 port (\d+) .*")[1]))
 
 
 @contextlib.contextmanager
 def shop_and_cluster(
-    folder: Path, *, shared: bool = False, own_argv: OwnArgv | None = None, role: Role = Role.AGENT
+    folder: Path,
+    *,
+    port_group: str | None = None,
+    own_argv: OwnArgv | None = None,
+    role: Role = Role.AGENT,
 ) -> Iterator[tuple[Website, ClusterProcesses]]:
     """Run a site's server and two nodes in accounts mode, with an agent."""
     (folder / "shop.secret").write_text(SECRET)
     with (
-        shop_server(folder) as shop,
+        shop_server(folder, port_group) as shop,
         ClusterProcesses(
-            folder, nodes=2, shared=shared, own_argv=own_argv, auth=shop.settings()
+            folder, nodes=2, port_group=port_group, own_argv=own_argv, auth=shop.settings()
         ) as cluster,
     ):
         with cheap_hashes(), open_database(f"sqlite:///{cluster.database}") as transactions:

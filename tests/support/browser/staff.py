@@ -27,7 +27,7 @@ from zmqchat.store.db.transactions import Transactions, open_database
 
 
 class Staff:
-    """The agents of a cluster; each test adds its own."""
+    """The agents of a cluster."""
 
     def __init__(self, cluster: ClusterProcesses) -> None:
         self.cluster = cluster

@@ -11,12 +11,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 @pytest.fixture
-def staff(start_cluster):
-    """Each test has its own node, since it depends on the whole queue."""
-    return start_cluster()
-
-
-@pytest.fixture
 def queue(windows, staff):
     return [windows.peers.customer(staff.urls[0], name, "hi") for name in ("Ada", "Bea", "Cem")]
 

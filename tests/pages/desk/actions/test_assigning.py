@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import Locator, ViewportSize, expect
+from playwright.sync_api import Locator, expect
 
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.staff import Staff
@@ -22,8 +22,7 @@ def rows(desk: DeskPage) -> Locator:
     return desk.page.get_by_role("tabpanel").locator(".person")
 
 
-TALL: ViewportSize = {"width": 1280, "height": 1600}  # room for all rows
-ZOE, YAN = "Zoe Trail", "Yan Trail"
+ZOE, YAN = "Zoe", "Yan"
 
 
 def test_assignments_and_notes_reach_a_second_desk(windows: Windows, staff: Staff) -> None:
@@ -33,9 +32,8 @@ def test_assignments_and_notes_reach_a_second_desk(windows: Windows, staff: Staf
     anna = staff.desk(windows, staff.hire("Anna"))
     account = staff.hire("Boris")
     boris = staff.desk(windows, account, node=1)
-    for desk in (anna, boris):  # customers of other tests may be waiting too
+    for desk in (anna, boris):
         desk.open_tab("Waiting")
-        desk.page.set_viewport_size(TALL)
         expect(rows(desk).filter(has_text=ZOE)).to_have_count(1)
     expect(rows(anna).filter(has_text=YAN)).to_have_count(1)
     names = rows(anna).locator(".name").all_inner_texts()
@@ -79,10 +77,10 @@ def test_assignments_and_notes_reach_a_second_desk(windows: Windows, staff: Staf
 
 def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staff: Staff) -> None:
     """The draft stays unsent, and the desk shows that the assignee cannot answer."""
-    kay = windows.peers.customer(staff.urls[0], "Kay Trail", "hello")
+    kay = windows.peers.customer(staff.urls[0], "Kay", "hello")
     staff.hire("Yusuf")
     anna = staff.desk(windows, staff.hire("Anna"))
-    anna.select("Kay Trail")
+    anna.select("Kay")
     anna.box.fill("a draft")
     anna.page.keyboard.press("Alt+o")
     anna.page.keyboard.type("yus")
@@ -90,19 +88,17 @@ def test_assigning_by_keyboard_to_a_colleague_who_is_away(windows: Windows, staf
         "Yusuf"
     )
     anna.page.keyboard.press("Enter")
-    anna.return_to("Kay Trail")
+    anna.return_to("Kay")
     expect(anna.page.locator("#case-whose")).to_have_text("With Yusuf (away)")
     expect(anna.box).to_have_value("a draft")
     assert "a draft" not in kay.texts()
     anna.open_tab("Waiting")
-    anna.page.set_viewport_size(TALL)
-    expect(anna.person("Kay Trail")).to_contain_text("Yusuf (away)")
+    expect(anna.person("Kay")).to_contain_text("Yusuf (away)")
 
 
 @pytest.mark.parametrize("agents", [2, pytest.param(3, marks=pytest.mark.large)])
-def test_next_customer_skips_those_being_viewed(windows, start_cluster, agents):
+def test_next_customer_skips_those_being_viewed(windows, staff, agents):
     """Agents get different customers."""
-    staff = start_cluster(2)  # no other customers wait
     for name in ("Uma Next", "Una Next", "Udo Next"):
         windows.peers.customer(staff.urls[0], name, "hello").close()
     traffic = {name: Traffic() for name in ("Anna", "Ben", "Cleo")[:agents]}

@@ -10,12 +10,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
 @pytest.fixture
-def staff(start_cluster):
-    """Each test has its own node, since it depends on the whole queue."""
-    return start_cluster()
-
-
-@pytest.fixture
 def traffic():
     return Traffic()
 

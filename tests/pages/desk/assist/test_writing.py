@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.assist import Assist
-from tests.support.browser.letters import holding_letters, open_mail, staff_with_mailbox
+from tests.support.browser.letters import holding_letters, mailbox_keys, open_mail
 from tests.support.browser.phones import SMALL_PHONE, fits
 from tests.support.language_models.mock import MockModel
 from tests.support.processes import wait_until
@@ -17,37 +17,32 @@ QUESTION = "Can I return the wool?"
 DRAFT = "Return it within 30 days. <b>Refunds</b> take 3 days."
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def model():
     with MockModel() as mock:
+        mock.reply = DRAFT
         yield mock
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
+@pytest.fixture
+def staff(model, mailbox, start_cluster):
+    return start_cluster(
+        port_group="accounts",
+        assist=model.config,
+        own_argv=holding_letters,
+        **mailbox_keys(mailbox),
+    )
 
 
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, model, mailbox):
-    folder = tmp_path_factory.mktemp("assist")
-    with staff_with_mailbox(
-        folder, mailbox, assist=model.config, own_argv=holding_letters
-    ) as staff:
-        yield staff
-
-
-@pytest.fixture(autouse=True)
-def admin(windows, staff, model):
-    model.release()
-    model.reply, model.response = DRAFT, None
+@pytest.fixture
+def admin(windows, staff):
     admin = staff.peer(windows, staff.hire("Greta", role=Role.ADMIN))
     admin.request("/api/assist/test", {})
     return admin
 
 
 @pytest.fixture
-def desk(windows, staff):
+def desk(windows, staff, admin):  # noqa: ARG001 - the admin tests the model first
     desk = staff.desk(windows, staff.hire("Ben"))
     desk.open_tab("All")
     return desk

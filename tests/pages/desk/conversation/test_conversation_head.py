@@ -19,8 +19,7 @@ IS_ABOVE_KEYBOARD = """() => {
 }"""
 
 
-def test_row_and_heading_show_assignee_snooze_and_reminder(windows, start_cluster):
-    staff = start_cluster()
+def test_row_and_heading_show_assignee_snooze_and_reminder(windows, staff):
     account = staff.hire("Ben")
     desk = staff.desk(windows, account, prepare=overlay_keyboard)
     page = desk.page

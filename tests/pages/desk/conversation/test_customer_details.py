@@ -31,11 +31,12 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 NODES = 2
 
 
-@pytest.fixture(scope="module")
-def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Website]:
+@pytest.fixture
+def shop(tmp_path, windows: Windows) -> Iterator[Website]:
     """Run a site with its own users, and two nodes."""
-    with shop_and_cluster(tmp_path_factory.mktemp("shop")) as (shop, _):
+    with shop_and_cluster(tmp_path, port_group="shop") as (shop, _):
         yield shop
+        windows.close()
 
 
 def identify_with_site_data() -> str:

@@ -9,8 +9,6 @@ from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import CustomerPage
 from tests.support.browser.phones import SMALL_PHONE, fits
 from tests.support.browser.scrolling import scroll
-from tests.support.browser.staff import Staff
-from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Role
@@ -30,17 +28,10 @@ Subject: Needles
 Do you sell needles?"""
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    keys = {"auth": {"mode": "accounts"}, "mailboxes": [mailbox.settings(since="2020-01-01")]}
-    keys["mail"] = {"after_s": 1}
-    with ClusterProcesses(tmp_path_factory.mktemp("mailbox"), nodes=1, **keys) as cluster:
-        yield Staff(cluster)
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    mailboxes = [mailbox.settings(since="2020-01-01")]
+    return start_cluster(port_group="accounts", mailboxes=mailboxes, mail={"after_s": 1})
 
 
 def open_desk(windows, staff, customer):

@@ -11,7 +11,7 @@ from tests.features.email.reading.remote_content import make_active_html
 from tests.support.browser import engines
 from tests.support.browser.accessibility import is_accessible, passes_axe
 from tests.support.browser.attachments import png
-from tests.support.browser.letters import staff_with_mailbox
+from tests.support.browser.letters import mailbox_keys
 from tests.support.browser.phones import SMALL_PHONE, fits
 from tests.support.processes import wait_until
 
@@ -45,16 +45,9 @@ HAS_SETTLED = """() => [...document.querySelector("iframe").contentDocument.imag
     .every((image) => image.complete)"""
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    folder = tmp_path_factory.mktemp("letters")
-    with staff_with_mailbox(folder, mailbox) as staff:
-        yield staff
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    return start_cluster(port_group="accounts", **mailbox_keys(mailbox))
 
 
 def with_html(mail, html):

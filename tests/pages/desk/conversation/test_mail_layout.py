@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from tests.features.email.layout.samples import WORD, make_sample
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.attachments import png
-from tests.support.browser.letters import staff_with_mailbox
+from tests.support.browser.letters import mailbox_keys
 from tests.support.browser.phones import SMALL_PHONE, fits
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.store.models import MessageTable
@@ -25,15 +25,9 @@ ORDER = f"""<p>😀 Cancel the <span style="background:yellow">stove</span>, see
 <table border=1><tr><td>Hat<td>7</table></blockquote>"""
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    with staff_with_mailbox(tmp_path_factory.mktemp("layout"), mailbox) as staff:
-        yield staff
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    return start_cluster(port_group="accounts", **mailbox_keys(mailbox))
 
 
 def test_marks_and_pictures_stand_in_their_places(windows, staff, mailbox):

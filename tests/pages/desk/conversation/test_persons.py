@@ -43,9 +43,8 @@ def press(parent, name):
     parent.get_by_role("button", name=name, exact=True).click()
 
 
-def test_offer_link_unlink_download_and_erase(windows, start_cluster):
+def test_offer_link_unlink_download_and_erase(windows, staff):
     windows.expect_outage()
-    staff = start_cluster()
     add_customers(windows, staff)
     desk = staff.desk(windows, staff.hire("Greta", role=Role.ADMIN))
     colleague = staff.desk(windows, staff.hire("Anna"), node=-1)

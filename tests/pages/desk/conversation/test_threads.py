@@ -6,23 +6,16 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.letters import staff_with_mailbox
+from tests.support.browser.letters import mailbox_keys
 from tests.support.browser.phones import SMALL_PHONE, fits
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    folder = tmp_path_factory.mktemp("threads")
-    with staff_with_mailbox(folder, mailbox, mail={"after_s": 1}) as staff:
-        yield staff
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    return start_cluster(port_group="accounts", mail={"after_s": 1}, **mailbox_keys(mailbox))
 
 
 @pytest.fixture

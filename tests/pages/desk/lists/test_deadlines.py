@@ -57,8 +57,7 @@ def test_a_visitor_precedes_2000_mails_at_desks_on_two_nodes(windows, start_clus
 
 
 @pytest.mark.parametrize("hold", ["pointer", "focus", "selection", "scroll"])
-def test_a_chat_that_is_held_back_is_heard_and_shown(windows, start_cluster, hold):
-    staff = start_cluster()
+def test_a_chat_that_is_held_back_is_heard_and_shown(windows, staff, hold):
     mails = store_mails(staff, 40)
     desk = staff.desk(windows, staff.hire("Anna"))
     page = desk.page
@@ -94,8 +93,7 @@ def test_a_chat_that_is_held_back_is_heard_and_shown(windows, start_cluster, hol
         expect(page.locator("#waiting-tab")).to_have_accessible_description("1 here now")
 
 
-def test_a_chat_is_noticed_below_departed_rows_and_after_a_reconnect(windows, start_cluster):
-    staff = start_cluster()
+def test_a_chat_is_noticed_below_departed_rows_and_after_a_reconnect(windows, staff):
     mails = store_mails(staff, 20)
     traffic = Traffic()
     page = staff.desk(windows, staff.hire("Anna"), prepare=traffic.prepare).page
@@ -122,8 +120,7 @@ def test_a_chat_is_noticed_below_departed_rows_and_after_a_reconnect(windows, st
     expect(page.locator("body")).to_have_attribute("data-notes", "2")
 
 
-def test_texts_of_deadlines_and_windows(windows, start_cluster):
-    staff = start_cluster()
+def test_texts_of_deadlines_and_windows(windows, staff):
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.wait_for_lists()
     shown = run(
@@ -164,8 +161,7 @@ def test_a_window_closing_out_of_sight_signals_and_is_not_snoozed(windows, start
         expect(result).to_contain_text("1 conversation snoozed. 1 was skipped because the time")
 
 
-def test_a_link_filters_waiting_by_channel_and_assignee(windows, start_cluster):
-    staff = start_cluster()
+def test_a_link_filters_waiting_by_channel_and_assignee(windows, staff):
     mails, anna = store_mails(staff, 2), staff.hire("Anna")
     windows.peers.customer(staff.urls[0], "Ada", "hi")
     staff.execute("UPDATE conversation SET assignee = ? WHERE customer = ?", anna, mails[1])

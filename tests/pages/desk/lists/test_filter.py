@@ -54,8 +54,7 @@ def test_filters_combine_and_survive_a_reload(windows, staff):
     expect(page.locator("#away")).to_have_text("Away")
 
 
-def test_a_phone_keeps_the_filter_of_the_queue_and_counts_the_rest(windows, start_cluster):
-    staff = start_cluster()
+def test_a_phone_keeps_the_filter_of_the_queue_and_counts_the_rest(windows, staff):
     ben = staff.peer(windows, staff.hire("Ben"))
     label = ben.request("/api/labels", {"name": "Returns"})
     users = [windows.peers.customer(staff.urls[0], name, "hi").user for name in "ABCD"]
@@ -86,8 +85,7 @@ def test_a_phone_keeps_the_filter_of_the_queue_and_counts_the_rest(windows, star
     expect(queue).to_contain_text("3 more wait for colleagues")
 
 
-def test_hidden_customers_are_reached_and_the_filter_stays(windows, start_cluster):
-    staff = start_cluster()
+def test_hidden_customers_are_reached_and_the_filter_stays(windows, staff):
     store_mails(staff, 1)
     staff.peer(windows, staff.hire("Ben")).request("/api/labels", {"name": "Returns"})
     anna = staff.hire("Anna")

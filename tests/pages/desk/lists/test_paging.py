@@ -11,8 +11,7 @@ from tests.support.waits import StoredWait, store_waits
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_counts_and_next_reach_beyond_the_loaded_rows(windows, start_cluster):
-    staff = start_cluster()
+def test_counts_and_next_reach_beyond_the_loaded_rows(windows, staff):
     anna = staff.hire("Anna")
     greta = staff.hire("Greta")
     start = int(time.time() * 1000) - HOUR_MS
@@ -47,19 +46,17 @@ def test_counts_and_next_reach_beyond_the_loaded_rows(windows, start_cluster):
     expect(page.get_by_text("300 of your customers are waiting")).to_be_visible()
 
 
-def test_the_queue_shows_before_the_connection_opens(windows, start_cluster):
+def test_the_queue_shows_before_the_connection_opens(windows, staff):
     def hold_connection(page):
         page.route("**/getWebSocketAddress/**", lambda route: route.abort())
 
-    staff = start_cluster()
     windows.expect_outage()
     windows.peers.customer(staff.urls[0], "Eva", "a tent, please")
     page = staff.page(windows, staff.hire("Anna"), "/desk", prepare=hold_connection)
     expect(first_row(page)).to_contain_text("a tent, please")
 
 
-def test_a_click_survives_the_end_of_a_scroll(windows, start_cluster):
-    staff = start_cluster()
+def test_a_click_survives_the_end_of_a_scroll(windows, staff):
     start = int(time.time() * 1000) - HOUR_MS
     with staff.transactions() as transactions:
         store_waits(transactions, [StoredWait(f"c{n}", start + n, start + n) for n in range(60)])

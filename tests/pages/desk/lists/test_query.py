@@ -76,8 +76,7 @@ def test_only_a_new_search_drops_the_filters(windows, staff):
 
 
 @pytest.mark.parametrize("kind", ["label", "text"])
-def test_done_stays_in_the_list_and_stops_at_its_end(windows, start_cluster, kind):
-    staff = start_cluster()  # other tests' customers count as in the chat for a minute
+def test_done_stays_in_the_list_and_stops_at_its_end(windows, staff, kind):
     colleague = staff.peer(windows, staff.hire("Greta"))
     label = colleague.request("/api/labels", {"name": kind})
     for name in ("Eva", "Finn"):

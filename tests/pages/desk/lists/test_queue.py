@@ -6,8 +6,7 @@ from playwright.sync_api import expect
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 
-def test_handover_keeps_its_turn_and_a_scheduled_answer_is_skipped(windows, start_cluster):
-    staff = start_cluster()
+def test_handover_keeps_its_turn_and_a_scheduled_answer_is_skipped(windows, staff):
     account, greta = staff.hire("Anna"), staff.peer(windows, staff.hire("Greta"))
     ada, bea, cem = (windows.peers.customer(staff.urls[0], n, "hi") for n in ("Ada", "Bea", "Cem"))
     anna = staff.peer(windows, account)

@@ -23,8 +23,7 @@ BLOCK_SOUND = """
 """
 
 
-def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(windows, start_cluster):
-    staff = start_cluster()
+def test_a_loaded_desk_shows_eight_chats_a_new_customer_and_blocked_sound(windows, staff):
     account = staff.hire("Anna")
     anna = staff.peer(windows, account)
     *chats, new = (windows.peers.customer(staff.urls[0], f"No. {n}", "hi") for n in range(9))

@@ -22,8 +22,7 @@ def undo(page, count):
     expect(page.locator("#case-result")).to_have_text(f"Undone for {count} conversations.")
 
 
-def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, start_cluster):
-    staff = start_cluster()
+def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, staff):
     mails = store_mails(staff, 120)
     ada = windows.peers.customer(staff.urls[0], "Ada", "hi")
     page = staff.desk(windows, staff.hire("Anna")).page
@@ -53,8 +52,7 @@ def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, start_cluster
     expect(row(page, mails[0]).locator(".overdue")).to_have_text("1 h late")
 
 
-def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, start_cluster):
-    staff = start_cluster()
+def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, staff):
     mails = store_mails(staff, 170)
 
     def hold_others(page):  # before it loads: requests can slip past a route that is just added
@@ -75,8 +73,7 @@ def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, star
     expect(page.locator("#failure")).to_contain_text("interrupted after 1 of 170")
 
 
-def test_assign_reports_an_ended_snooze_which_undo_restores(windows, start_cluster):
-    staff = start_cluster()
+def test_assign_reports_an_ended_snooze_which_undo_restores(windows, staff):
     mails = store_mails(staff, 2)
     page = staff.desk(windows, staff.hire("Anna")).page
     row(page, mails[0]).press("Space")
@@ -94,8 +91,7 @@ def test_assign_reports_an_ended_snooze_which_undo_restores(windows, start_clust
     expect(page.locator("#waiting-count")).to_have_text("1")
 
 
-def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, start_cluster):
-    staff = start_cluster()
+def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, staff):
     mails = store_mails(staff, 8)
     page = staff.desk(windows, staff.hire("Anna")).page
     for name in mails[1:4]:
@@ -106,8 +102,7 @@ def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, start_cluster
     expect(row(page, mails[4])).to_be_focused()
 
 
-def test_the_next_customer_can_be_answered_after_an_action(windows, start_cluster):
-    staff = start_cluster()
+def test_the_next_customer_can_be_answered_after_an_action(windows, staff):
     mails = store_mails(staff, 2)
     page = staff.desk(windows, staff.hire("Anna")).page
     row(page, mails[0]).press("Space")
@@ -119,8 +114,7 @@ def test_the_next_customer_can_be_answered_after_an_action(windows, start_cluste
     expect(page.locator("#text")).to_be_focused()
 
 
-def test_assign_snooze_and_label_by_keyboard(windows, start_cluster):
-    staff = start_cluster()
+def test_assign_snooze_and_label_by_keyboard(windows, staff):
     mails = store_mails(staff, 4)
     staff.hire("Greta")
     page = staff.desk(windows, staff.hire("Anna")).page
@@ -197,8 +191,7 @@ def test_an_unconfirmed_answer_is_shown_and_counts_as_none(windows, start_cluste
         expect(page.locator("#waiting-tab")).to_be_focused()
 
 
-def test_a_long_press_selects_on_a_phone(windows, start_cluster):
-    staff = start_cluster()
+def test_a_long_press_selects_on_a_phone(windows, staff):
     mails = store_mails(staff, 3)
     windows.context = {"viewport": {"width": 320, "height": 640}, "has_touch": True}
     page = staff.desk(windows, staff.hire("Anna")).page
@@ -218,8 +211,7 @@ def test_a_long_press_selects_on_a_phone(windows, start_cluster):
     expect(page.locator("#waiting-count")).to_have_text("1")
 
 
-def test_no_answer_needed_from_the_menu_and_the_palette(windows, start_cluster):
-    staff = start_cluster()
+def test_no_answer_needed_from_the_menu_and_the_palette(windows, staff):
     mails = store_mails(staff, 2)
     desk = staff.desk(windows, staff.hire("Anna"))
     page = desk.page
@@ -237,8 +229,7 @@ def test_no_answer_needed_from_the_menu_and_the_palette(windows, start_cluster):
     assert ("closed",) not in reasons
 
 
-def test_a_reminder_draft_ends_with_its_selection(windows, start_cluster):
-    staff = start_cluster()
+def test_a_reminder_draft_ends_with_its_selection(windows, staff):
     mails = store_mails(staff, 2)
     page = staff.desk(windows, staff.hire("Anna")).page
     is_stored = "() => JSON.stringify([localStorage, sessionStorage]).includes('Call back')"

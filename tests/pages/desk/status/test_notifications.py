@@ -48,12 +48,6 @@ BACKGROUND_DELAY_MS = 200
 LOCK_MS = 10_000
 
 
-@pytest.fixture
-def own_urls(start_cluster) -> list[str]:
-    """A node without customers of earlier tests, for whom a desk would notify when it loads."""
-    return start_cluster(auth={"mode": "open"}).urls
-
-
 def prepare(page: Page) -> None:
     """Record the notifications of a page that is about to be loaded."""
     page.add_init_script(f"({COUNT_NOTICES})()")
@@ -155,10 +149,10 @@ def test_one_sound_per_burst(windows: Windows, urls: list[str]) -> None:
 
 
 def test_notification_permission_is_requested_only_on_click(
-    windows: Windows, own_urls: list[str]
+    windows: Windows, urls: list[str]
 ) -> None:
     """Notifications show sender and text and open the conversation; a denial is reported."""
-    customer, desk = open_desk(windows, own_urls, "Pavel")
+    customer, desk = open_desk(windows, urls, "Pavel")
     assert desk.page.evaluate("window.asked") == 0
     ask_for_notifications(desk.page)
     leave(desk.page)
@@ -268,12 +262,10 @@ CLICK = """async (notification) => {
 }"""
 
 
-def test_a_service_worker_shows_notifications_on_android(
-    windows: Windows, own_urls: list[str]
-) -> None:
+def test_a_service_worker_shows_notifications_on_android(windows: Windows, urls: list[str]) -> None:
     """A click on one opens its conversation."""
-    customer = windows.peers.customer(own_urls[0], "Tilda", "hello")
-    desk = windows.desk(own_urls[0], prepare=lambda page: page.add_init_script(f"({ANDROID})()"))
+    customer = windows.peers.customer(urls[0], "Tilda", "hello")
+    desk = windows.desk(urls[0], prepare=lambda page: page.add_init_script(f"({ANDROID})()"))
     desk.open_tab("All")
     expect(desk.person("Tilda")).to_be_visible()
     ask_for_notifications(desk.page)
@@ -283,6 +275,6 @@ def test_a_service_worker_shows_notifications_on_android(
     ((is_active, title, options),) = desk.page.evaluate("window.notified")
     assert (is_active, title, options["body"]) == (True, "Tilda", "look here")
     workers = desk.page.context.service_workers  # a reused context lists those of earlier nodes
-    (worker,) = (one for one in workers if one.url.startswith(f"{own_urls[0]}/"))
+    (worker,) = (one for one in workers if one.url.startswith(f"{urls[0]}/"))
     worker.evaluate(CLICK, options)
     expect(desk.selected).to_have_text("Tilda")

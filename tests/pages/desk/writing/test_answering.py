@@ -146,10 +146,10 @@ def test_the_desk_shows_a_scheduled_answer_that_was_not_sent(windows, staff):
 
 def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     """They stay apart from any newer draft, in their own conversation."""
-    for name in ("Ivo Trail", "Ida Trail"):
+    for name in ("Ivo", "Ida"):
         windows.peers.customer(staff.urls[0], name, "hello")
     desk = staff.desk(windows, staff.hire("Anna"))
-    desk.select("Ivo Trail")
+    desk.select("Ivo")
     asked: list[Route] = []
 
     def hold(route: Route) -> None:
@@ -171,12 +171,12 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     note.press("Enter")
     wait_for(desk, 1, asked)
     desk.draft_note("three")
-    desk.select("Ida Trail")
+    desk.select("Ida")
     desk.draft_note("of Ida")
     asked.pop().fulfill(json={"code": 0, "msg": "still no"})
     expect(desk.page.locator("#failure")).to_have_text("still no")
     expect(note).to_have_value("of Ida")
-    desk.select("Ivo Trail")
+    desk.select("Ivo")
     expect(note).to_have_value("three")
     expect(returned).to_have_text(["one", "two"])  # an unchanged note keeps its id and place
 

@@ -9,9 +9,7 @@ from playwright.sync_api import expect
 from tests.support.browser import letters
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE, fits
-from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import disable_timeouts
-from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import wait_until
 from tests.support.scoped_tokens import make_token
 
@@ -21,20 +19,10 @@ ALIAS = "trade@shop.example"
 SEND = "**/api/drafts/*/send"
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    settings = mailbox.settings(
-        since="2020-01-01", conversation_per="thread", aliases=[ALIAS], signature="4 Mill Lane"
-    )
-    keys = {"auth": {"mode": "accounts"}, "mailboxes": [settings]}
-    keys["own_argv"] = letters.holding_letters
-    with ClusterProcesses(tmp_path_factory.mktemp("letters"), nodes=1, **keys) as cluster:
-        yield Staff(cluster)
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    keys = letters.mailbox_keys(mailbox, aliases=[ALIAS], signature="4 Mill Lane")
+    return start_cluster(port_group="accounts", own_argv=letters.holding_letters, **keys)
 
 
 @pytest.fixture
@@ -243,8 +231,6 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
     expect(page.locator("#case-next")).to_be_enabled()  # the queue may have been empty
     page.keyboard.press("Alt+U")
     desk.open_tab("Waiting")
-    # It is behind the customers of earlier tests, and only rows near the screen are rendered.
-    page.locator("#waiting-panel").evaluate("panel => panel.scrollTo(0, panel.scrollHeight)")
     desk.select("Your order")
     expect(desk.log).to_contain_text("Back on <b>Monday</b>")
 

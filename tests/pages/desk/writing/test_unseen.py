@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.letters import holding_letters, open_mail, staff_with_mailbox
+from tests.support.browser.letters import holding_letters, mailbox_keys, open_mail
 from tests.support.browser.scrolling import scroll
 from tests.support.browser.traffic import Traffic, disable_timeouts, wait_for
 from zmqchat.protocol.client_events import Key
@@ -28,16 +28,9 @@ SHOW_FIVE_LINES = """(text) => {
 ASKS_BEFORE_CLOSING = """!dispatchEvent(new Event("beforeunload", { cancelable: true }))"""
 
 
-@pytest.fixture(scope="module")
-def mailbox(shared_mail_servers):
-    return shared_mail_servers.account("support")
-
-
-@pytest.fixture(scope="module")
-def staff(tmp_path_factory, mailbox):
-    folder = tmp_path_factory.mktemp("unseen")
-    with staff_with_mailbox(folder, mailbox, own_argv=holding_letters) as staff:
-        yield staff
+@pytest.fixture
+def staff(mailbox, start_cluster):
+    return start_cluster(port_group="accounts", own_argv=holding_letters, **mailbox_keys(mailbox))
 
 
 @pytest.fixture
