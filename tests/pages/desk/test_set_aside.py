@@ -112,7 +112,7 @@ def test_mail_is_counted_found_read_and_let_in(windows, staff, shop, send_news):
     wait_until(count_all, "the mail is set aside", state=count_all)
     expect(footer).to_have_text("Set aside")
     page.keyboard.press("Alt+R")
-    expect(page.locator("#toasts")).to_contain_text("1 e-mail arrived during the block")
+    expect(page.locator("#toasts")).to_contain_text("1 missed e-mail is in Set aside")
     expect(footer).to_have_text("Set aside 1 new")
 
 

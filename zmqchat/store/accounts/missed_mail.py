@@ -1,7 +1,7 @@
 """Makes a sender's set-aside mail count as new when an agent takes back a block or *Spam*.
 
-A set-aside mail is new from ``expires_at - KEPT_MS`` on, which is its arrival at first. Moving
-``expires_at`` renews it, and shows that it was missed. It is still deleted `KEPT_MS` after ``at``.
+A mail is set aside for `KEPT_MS`, and counts as new from the start of that period. `renew` starts
+the period again, which also leaves the agents time to read a mail that was about to expire.
 """
 
 from __future__ import annotations

@@ -178,11 +178,11 @@ async def test_taking_a_block_back_makes_the_missed_mail_new(tmp_path, db, way):
         assert [one["preview"] for one in listed if one["isNew"]] == ["Missed"]
         assert await count_after_a_moment(shop, shop.set_aside) == (0, 0)
 
-        # It is still deleted 30 days after its arrival.
+        # Its 30 days have started again, unlike those of the other mail.
         later_ms = round(datetime.fromisoformat(listed[0]["time"]).timestamp() * 1000) + KEPT_MS + 1
         ids = await shop.store.read(set_aside.find_expired, later_ms)
         await shop.store.write(set_aside.delete_expired, ids, later_ms)
-        assert await shop.set_aside() == []
+        assert [one["preview"] for one in await shop.set_aside()] == ["Missed"]
 
 
 @pytest.mark.long

@@ -199,18 +199,12 @@ def _make_entry(row: Any) -> SetAsideMail:
 def find_expired(database: Database, now_ms: int) -> list[int]:
     """Return some mails that were set aside long ago, or were never completely stored."""
     table = IncomingMailTable
-    query = table.select(table.id).where(_is_expired(now_ms)).limit(_EXPIRED_PER_STEP)
+    query = table.select(table.id).where(table.expires_at < now_ms).limit(_EXPIRED_PER_STEP)
     ids = [row_id for (row_id,) in fetch_rows(database, query)]
     return [] if ids and restore_hold.is_held(database) else ids
 
 
 def delete_expired(transactions: Transactions, ids: list[int], now_ms: int) -> None:
     table = IncomingMailTable
-    for change in list_deletions(table.id.in_(ids) & _is_expired(now_ms)):
+    for change in list_deletions(table.id.in_(ids) & (table.expires_at < now_ms)):
         change.apply_gradually(transactions)
-
-
-def _is_expired(now_ms: int) -> Any:
-    table = IncomingMailTable
-    is_old = (table.expires_at < now_ms) | (IS_JUNK & (table.at < now_ms - KEPT_MS))
-    return (table.expires_at < now_ms + KEPT_MS) & is_old  # the first part selects the index
