@@ -63,7 +63,8 @@ class SnapshotRun(BackupRun):
         with self._step(self._place):
             spared_count = max(0, backups.SPARED_COUNT - verified_count)
             if self._may_prune():
-                backups.delete_expired(self._folder, self._dates, spared_count, self._suffix or "*")
+                dates = self._dates.advance(one.time.timestamp() for one in snapshots or ())
+                backups.delete_expired(self._folder, dates, spared_count, self._suffix or "*")
         with self._step(self._place):
             self._copy_database(staging, lambda file: _write_previous(local, file))
             self._add_files(staging)
