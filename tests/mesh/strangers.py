@@ -34,9 +34,11 @@ def bind_anywhere(raw: zmq.SyncSocket) -> str:
 def watching_losses(raw: zmq.SyncSocket) -> Iterator[Callable[[], bool]]:
     """Yield a function that returns whether the socket has lost a connection."""
     monitor = raw.get_monitor_socket(zmq.EVENT_DISCONNECTED)
-    yield lambda: bool(monitor.poll(0))
-    raw.disable_monitor()
-    monitor.close()
+    try:
+        yield lambda: bool(monitor.poll(0))
+    finally:
+        raw.disable_monitor()
+        monitor.close()
 
 
 async def wait_for_subscription(publisher: zmq.SyncSocket, topic: bytes) -> None:

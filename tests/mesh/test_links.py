@@ -18,6 +18,7 @@ from tests.mesh.strangers import (
     listening,
     raw_socket,
     wait_for_subscription,
+    watching_losses,
 )
 from tests.support.client import until
 from tests.support.processes import PATIENCE_S
@@ -134,6 +135,26 @@ async def test_link_closed_by_an_oversized_frame_is_reconnected(
         logging.WARNING
     ]  # not twice in a minute
     assert endpoint in caplog.text
+
+
+async def test_links_that_break_together_are_repaired_and_no_other_is_cut(listener, publisher):
+    """With this many links, libzmq reuses the memory of an abandoned one for a new one."""
+    listener.socket.setsockopt(zmq.MAXMSGSIZE, 100)
+    with contextlib.ExitStack() as stack:
+        broken = [stack.enter_context(raw_socket(zmq.XPUB)) for _ in range(8)]
+        listener.start(*map(bind_anywhere, (publisher, *broken)))
+        for one in (publisher, *broken):
+            await wait_for_subscription(one, TOPIC)
+        is_cut = stack.enter_context(watching_losses(publisher))
+        for turn in (1, 2):
+            for one in broken:
+                one.send(TOPIC * 100)
+            await listener.counts_repaired(turn * len(broken))
+            for number, one in enumerate(broken):
+                await listener.hears(one, b"m/%d/%d" % (turn, number))
+        await listener.hears(publisher, b"m/untouched")
+        assert not is_cut()
+        assert listener.changes.count(LinkState.LOST) == 2 * len(broken)
 
 
 async def test_valid_publisher_replacing_a_hostile_one_is_received(

@@ -139,9 +139,7 @@ class Links:
                 self._set_state(endpoint, LinkState.LOST, requested)
             self._forget(endpoint)
             self._disconnect(endpoint)
-        for endpoint, _ in resolved_endpoints.items() - previous.items():
-            self._connect(endpoint)
-        self._on_socket_call()
+        self._connect_all(endpoint for endpoint, _ in resolved_endpoints.items() - previous.items())
 
     def close(self) -> None:
         """Call this before the socket is closed."""
@@ -150,6 +148,20 @@ class Links:
         for check in self._port_checks.values():
             check.cancel()
         self._event_monitor.close()
+
+    def _connect_all(self, endpoints: Iterable[str]) -> None:
+        """Connect to these endpoints, and reconnect the links that may be abandoned.
+
+        libzmq keeps the address of an abandoned link's freed memory, which a new link may reuse.
+        Disconnecting the abandoned link would then silently close the new one, so it comes first.
+        """
+        abandoned = list(self._watchdogs)
+        for endpoint in abandoned:
+            self._cancel_watchdog(endpoint)
+            self._disconnect(endpoint)
+        for endpoint in {*endpoints, *abandoned}:
+            self._connect(endpoint)
+        self._on_socket_call()
 
     def _connect(self, endpoint: str) -> None:
         self._server_keys.prepare(self.socket, endpoint)
@@ -238,20 +250,20 @@ class Links:
 
     def _on_watchdog(self, endpoint: str) -> None:
         self._event_monitor.run()  # after a process pause, a queued event may cancel the watchdog
-        if self._watchdogs.pop(endpoint, None) is None:
+        if endpoint not in self._watchdogs:
             return
-        self._throttled_log.warn(
-            "connection closed after a ZeroMQ protocol error, reconnecting", endpoint
-        )
-        self._counts.broken_links += 1
-        self._broken.add(endpoint)
+        for broken in self._watchdogs:  # they are reconnected together; see `_connect_all`
+            self._throttled_log.warn(
+                "connection closed after a ZeroMQ protocol error, reconnecting", broken
+            )
+            self._counts.broken_links += 1
+            self._broken.add(broken)
         self._reconnect(endpoint)
 
     def _reconnect(self, endpoint: str) -> None:
         self._cancel_watchdog(endpoint)
         self._disconnect(endpoint)
-        self._connect(endpoint)
-        self._on_socket_call()
+        self._connect_all([endpoint])
 
 
 class Monitor(SocketReader[list[bytes]]):
