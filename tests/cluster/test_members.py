@@ -279,6 +279,25 @@ def test_restored_link_waits_for_a_beat() -> None:
     assert health(members, 7) is Health.ALIVE
 
 
+def test_link_stays_broken_while_a_third_node_reconnects_restarts_and_leaves() -> None:
+    members = cluster(7, 8)
+    members.on_link(7, 1.0, up=False, refused=True)
+    members.on_link(8, 1.1, up=True)
+    members.on_heartbeat(8, 200, beat(1), 1.2)
+    members.on_heartbeat(8, 200, beat(2, state=NodeState.LEAVING), 1.3)
+    members.on_tick(1.0 + REFUSED_TIMEOUT_S)
+    assert health(members, 7) is Health.DOWN
+
+
+def test_node_that_left_stays_away_after_a_third_node_has_left() -> None:
+    members = cluster(7, 8, 9)
+    for node in (7, 8):
+        members.on_heartbeat(node, 100, beat(2, state=NodeState.LEAVING), 1.0)
+    assert not members.on_heartbeat(7, 100, beat(3), 1.1)
+    assert events_of(members) == [(Transition.LEFT, 7), (Transition.LEFT, 8)]
+    assert list(members.active) == [9]
+
+
 def test_process_pause_shifts_all_deadlines() -> None:
     members = cluster(7, 8)
     members.pause(60.0, 62.0, 61.0)
@@ -315,6 +334,18 @@ def test_isolated_node_defers_marking_others_down() -> None:
     assert {health(members, node) for node in range(1, 9)} == {Health.SUSPECT}
     members.on_tick(D + ISOLATION_GRACE_S)
     assert {health(members, node) for node in range(1, 9)} == {Health.DOWN}
+
+
+def test_second_isolation_is_deferred_like_the_first() -> None:
+    nodes, members = range(1, 9), Members()
+    for start in (0, 100):
+        for node in nodes:
+            members.on_heartbeat(node, 100, beat(1 + start), start)
+        for elapsed_s in (3.0, D, D + ISOLATION_GRACE_S - 0.1):
+            members.on_tick(start + elapsed_s)
+        assert {health(members, node) for node in nodes} == {Health.SUSPECT}
+        members.on_tick(start + D + ISOLATION_GRACE_S)
+        assert {health(members, node) for node in nodes} == {Health.DOWN}
 
 
 def test_confirmed_failures_are_not_deferred() -> None:

@@ -321,6 +321,8 @@ class Members:
         if self._is_disconnected or now < self._grace_until:
             return
         self._deferred_until = None
+        if self._isolation_ends_at != math.inf:
+            self._defer_if_isolated(now)  # notices its end, so that the next one is deferred too
         for node in self._deadlines.due(now):
             member = self._members[node]
             if member.health is Health.ALIVE:
