@@ -46,8 +46,8 @@ class Visitor(CustomerPage):
         self.notice.get_by_role("button", name=name).click()
 
 
-def ask(windows, shop, site, text="Which yarn?", **options):
-    visitor = Visitor(windows.page(f"{shop.urls[0]}/?site={site}", **options))
+def ask(windows, shop, site, text="Which yarn?"):
+    visitor = Visitor(windows.page(f"{shop.urls[0]}/?site={site}"))
     expect(visitor.status).to_have_attribute("data-state", "online")
     visitor.say(text)
     visitor.sees(text)
@@ -168,9 +168,11 @@ def test_no_thanks_is_remembered_and_can_be_undone(windows, shop):
 
 def test_an_open_shop_asks_after_a_wait_and_interrupts_no_typing(windows, shop):
     agent = shop.peer(windows, shop.hire("Ben"))
-    visitor = ask(windows, shop, "open", prepare=lambda page: page.clock.install())
-    page = visitor.page
-    expect(page.locator("#availability")).to_have_text("We're here")
+    page = windows.page(f"{shop.urls[0]}/?site=open", prepare=lambda page: page.clock.install())
+    visitor = Visitor(page)
+    expect(page.locator("#availability")).to_have_text("We're here")  # nodes report it with a delay
+    visitor.say("Which yarn?")
+    visitor.sees("Which yarn?")
     visitor.box.fill("and also")
     expect(visitor.notice).to_be_hidden()
     page.clock.fast_forward("02:00")
