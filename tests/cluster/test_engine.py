@@ -144,7 +144,7 @@ def test_missed_log_version_is_requested_and_applied() -> None:
     ]
     one.on_frame(PEER, answer[0], 1.31)
     assert one.online.users == {"u1": ONLINE}
-    assert len(one.sync.requester) == 0
+    assert one.sync.requester.target(7) is None
 
 
 def test_sync_request_for_an_older_incarnation_is_ignored() -> None:
@@ -234,6 +234,24 @@ def test_users_of_a_dead_node_go_unknown_then_offline_and_recover() -> None:
     assert one.online.users == {"u1": ONLINE}
 
 
+def test_users_of_a_third_node_notice_nothing_of_two_crashes_and_a_restart() -> None:
+    one = make_engine()
+    one.on_frame(PEER, beat(1), 0.0)
+    one.on_frame(PEER, Delta(0, 1, [entry(1, "stays")], [], 0), 0.0)
+    for start, incarnation in ((0.0, 100), (12.0, 200)):
+        crashing = Header(8, incarnation, 0)
+        one.on_frame(crashing, beat(1), start)
+        one.on_frame(crashing, Delta(0, 1, [entry(1, "goes")], [], 0), start)
+        assert one.online.users == {"stays": ONLINE, "goes": ONLINE}
+        effects: list[Effect] = []
+        for second in range(int(start) + 1, int(start) + 13):
+            effects += run(one, second)
+            effects += one.on_frame(PEER, Probe(1), second)
+        found = changes(effects)
+        assert [user for change in found for user in change.unknown + change.closed] == ["goes"] * 2
+        assert [entry.user for entry in one.peer_logs.sessions(7)] == ["stays"]
+
+
 def test_users_of_a_draining_node_linger_longer() -> None:
     one = make_engine()
     one.on_frame(PEER, beat(1, state=NodeState.DRAINING), 0.0)
@@ -249,11 +267,11 @@ def test_draining_is_repeated_and_leaving_is_sent_last() -> None:
     """A beat may be lost. Pending deltas are published first."""
     one = make_engine()
     run(one, 2.0)
-    effects = [*one.change_state(NodeState.DRAINING, 2.0), *run(one, 2.3)]
-    states = [control.state for control, _ in published(effects) if isinstance(control, Heartbeat)]
-    assert states == [NodeState.DRAINING] * 3
-    one.open(entry(1, "u1"), 2.3)
-    farewell = [control for control, _ in published(one.leave(2.31))]
+    for now, state in ((2.0, NodeState.DRAINING), (2.3, NodeState.UP), (2.6, NodeState.DRAINING)):
+        frames = published([*one.change_state(state, now), *run(one, now + 0.3)])
+        assert [frame.state for frame, _ in frames if isinstance(frame, Heartbeat)] == [state] * 3
+    one.open(entry(1, "u1"), 2.9)
+    farewell = [control for control, _ in published(one.leave(2.91))]
     assert isinstance(farewell[0], Delta)
     assert [control.state for control in farewell[1:] if isinstance(control, Heartbeat)] == [
         NodeState.LEAVING
@@ -308,6 +326,14 @@ def test_departed_users_go_offline_soon_after_a_long_outage() -> None:
     effects = run(one, 41.5 + POST_OUTAGE_LINGER_S + NOTIFY_AFTER_S + 0.3)
     assert one.online.users == {"stays": ONLINE}
     assert [user for change in changes(effects) for user in change.closed] == ["goes"]
+
+
+def test_users_linger_normally_again_after_a_long_outage() -> None:
+    one = after_outage(40.0)
+    run(one, 50.0, peer_beats=True)
+    one.on_frame(PEER, Delta(1, 2, [], [2], 0), 50.0)
+    run(one, 52.0)
+    assert one.online.users == {"stays": ONLINE, "goes": ONLINE}
 
 
 def test_users_linger_normally_after_a_short_outage() -> None:

@@ -58,6 +58,30 @@ def test_at_most_eight_requests_are_in_flight() -> None:
     assert 9 in ask(one, 1.1)
 
 
+def test_each_slot_is_passed_on_twice_and_only_by_its_holder() -> None:
+    one, nodes = requester(), range(3 * MAX_IN_FLIGHT)
+    for node in (*nodes, 99):
+        one.open(node, TARGET, 0.0)
+    asked = ask(one, 0.1)
+    one.close(99, 0.1)  # it was still waiting
+    assert ask(one, 0.1) == []
+    for node in nodes[:-MAX_IN_FLIGHT]:
+        one.close(node, 0.2)
+        asked += ask(one, 0.2)
+        assert asked == list(nodes[: node + MAX_IN_FLIGHT + 1])
+
+
+def test_answers_of_one_node_do_not_move_the_retry_for_another() -> None:
+    one = requester()
+    for node in (7, 8):
+        one.open(node, TARGET, 0.0)
+    assert ask(one, 0.1) == [7, 8]
+    one.on_progress(7, 0.2)
+    assert ask(one, 0.3) == [7]
+    one.extend_timeout(7, 1.0)
+    assert ask(one, 1.1) == [8]
+
+
 def test_each_chunk_extends_the_timeout() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
@@ -81,7 +105,7 @@ def test_closed_gap_is_not_requested() -> None:
     one = requester()
     one.open(7, TARGET, 0.0)
     one.close(7, 0.01)
-    assert len(one) == 0
+    assert one.target(7) is None
     assert ask(one, 60.0) == []
 
 
@@ -101,17 +125,27 @@ def test_small_answer_is_sent_at_once() -> None:
     assert answers.due(99.0) == []
 
 
-def test_large_answer_is_rate_limited() -> None:
+def test_each_large_answer_is_rate_limited() -> None:
     answers = SyncResponder(lambda _request: [LARGE] * CHUNKS)
-    answers.on_request(7, QUESTION, 0.0)
-    sent, now = 0, 0.0
-    while (next_at := answers.next_due) < 60.0:
-        now = next_at
-        sent += len(answers.due(now))
-    assert sent == CHUNKS
     size = CHUNKS * 1024 * 64
     expected = (size - BURST_BYTES) / RATE_BYTES_S
-    assert 0.8 * expected < now < 1.2 * expected
+    for start in (0.0, 60.0):
+        answers.on_request(7, QUESTION, start)
+        sent, now = 0, start
+        while (next_at := answers.next_due) < start + 60.0:
+            now = next_at
+            sent += len(answers.due(now))
+        assert sent == CHUNKS
+        assert 0.8 * expected < now - start < 1.2 * expected
+
+
+def test_request_during_the_answer_to_another_node_is_served_next() -> None:
+    answers = SyncResponder(lambda _request: [LARGE] * CHUNKS)
+    answers.on_request(7, QUESTION, 0.0)
+    sent = answers.due(0.0)
+    answers.on_request(8, QUESTION, 0.0)
+    sent += [one for step in range(1, 40) for one in answers.due(step / 10)]
+    assert [node for node, _ in sent] == [7] * CHUNKS + [8] * CHUNKS
 
 
 def test_repeated_request_is_answered_once() -> None:

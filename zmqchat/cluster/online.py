@@ -57,7 +57,6 @@ class OnlineUsers:
         self._counts: dict[str, list[int]] = {}  # user -> session counts, indexed by `Certainty`
         self._linger_deadlines: dict[str, float] = {}  # user -> end of the grace period
         self._deadlines: Deadlines[str] = Deadlines()
-        self._held: dict[str, None] = {}  # users whose grace period ended during a hold
         self._previous: dict[str, OnlineStatus] = {}  # old statuses, until `take_change`
 
     @property
@@ -107,7 +106,6 @@ class OnlineUsers:
 
     def _set_present(self, user: str, status: OnlineStatus) -> None:
         self._linger_deadlines.pop(user, None)
-        self._held.pop(user, None)
         self._set(user, status)
 
     def _set(self, user: str, status: OnlineStatus) -> None:
@@ -128,7 +126,6 @@ class OnlineUsers:
                 if deadline < math.inf:
                     self._deadlines.add(user, deadline)
             elif hold:
-                self._held[user] = None
                 self._set(user, OnlineStatus.UNKNOWN)
             else:
                 del self._linger_deadlines[user]
@@ -136,7 +133,6 @@ class OnlineUsers:
 
     def end_hold(self, now: float, linger_s: float = LINGER_S) -> None:
         """End the hold and restart all grace periods."""
-        self._held.clear()
         for user, deadline in self._linger_deadlines.items():
             self._linger_deadlines[user] = max(deadline, now + linger_s)
             self._deadlines.add(user, self._linger_deadlines[user])

@@ -61,9 +61,6 @@ class SyncRequester:
         """When to call `due`."""
         return self._deadlines.next_due
 
-    def __len__(self) -> int:
-        return len(self._gaps)
-
     def target(self, node: int) -> tuple[int, int] | None:
         """The owner's newest version and hash, or None if the local copy is complete."""
         gap = self._gaps.get(node)

@@ -53,9 +53,6 @@ class ReorderBuffers(Generic[T]):
     def __contains__(self, conversation: str) -> bool:
         return conversation in self._buffers
 
-    def __len__(self) -> int:
-        return len(self._buffers)
-
     def has_started(self, conversation: str) -> bool:
         return self.next_seq(conversation) > 0
 
