@@ -113,7 +113,7 @@ def test_many_strangers_cause_one_read_per_second_and_bounded_memory():
         admission.on_dropped(Header(9, step, 0), None, 1 + step / 1000) for step in range(4500)
     ]
     assert reactions.count(Reaction.READ_TABLE) == 5
-    assert len(admission._origins) == MAX_ORIGINS
+    assert [step for _, step in admission._origins] == list(range(4500))[-MAX_ORIGINS:]
 
 
 def test_peers_that_start_together_do_not_wait_for_each_others_read():
@@ -121,3 +121,20 @@ def test_peers_that_start_together_do_not_wait_for_each_others_read():
     assert admission.on_dropped(Header(2, 600, 0), BEAT, 1.0) == Reaction.READ_TABLE
     read(admission, at=1.0, peer=600)
     assert admission.on_dropped(Header(3, 601, 0), BEAT, 1.1) == Reaction.READ_TABLE
+
+
+def test_a_stranger_that_returns_is_reported_again():
+    admission, stranger = start(), Header(9, 7, 0)
+    for start_s in (0, 100):
+        admission.on_dropped(stranger, BEAT, start_s)
+        read(admission, at=start_s)
+        reactions = hear(admission, stranger, start_s + REPORT_AFTER_S, start_s)
+        assert [one for one in reactions if Reaction.WARN in one] == reactions[-1:]
+
+
+def test_a_stranger_stays_one_when_a_third_node_is_accepted():
+    admission = start()
+    hear(admission, PEER, REPORT_AFTER_S)
+    read(admission, at=REPORT_AFTER_S, third=601)
+    assert admission.accepted == {3: 601}
+    assert admission.list_strangers(REPORT_AFTER_S) == [Stranger(2, 100, is_registered=True)]

@@ -110,8 +110,9 @@ def test_acks_with_another_probe_number_are_ignored() -> None:
     assert one.missing() == [7]
 
 
-def test_restarted_node_must_answer_again() -> None:
-    one = joining(7)
+def test_only_a_restarted_node_must_answer_again() -> None:
+    one = joining(7, 8)
+    receive(one, 8, *ALL, incarnation=1)
     receive(one, 7, *ALL, incarnation=1)
     receive(one, 7, BEAT, incarnation=2)
     assert one.missing() == [7]

@@ -119,17 +119,20 @@ def test_a_user_of_a_dead_node_stays_unknown_for_the_linger() -> None:
 
 
 def test_no_user_goes_offline_while_lingers_are_held() -> None:
-    """Such users are unknown, and their lingers restart on release."""
+    """Such users are unknown, and their lingers restart on each release."""
     online = OnlineUsers()
-    connect(online, "u1")
+    connect(online, "u1", "reloads", "stays")
     online.take_change()
-    disconnect(online, "u1")
+    disconnect(online, "u1", "reloads")
+    connect(online, "reloads")
     online.expire(LINGER_S, hold=True)
     assert online.take_change() == OnlineChange([], [], ["u1"], 2, list_changed=False)
-    online.end_hold(30.0)
-    online.expire(30.0 + LINGER_S - 0.1, hold=False)
-    assert online.take_change() is None
-    online.expire(30.0 + LINGER_S, hold=False)
+    for released_at in (30.0, 60.0):
+        online.expire(released_at, hold=True)
+        online.end_hold(released_at)
+        online.expire(released_at + LINGER_S - 0.1, hold=False)
+        assert online.take_change() is None
+    online.expire(60.0 + LINGER_S, hold=False)
     assert online.take_change() == OnlineChange([], ["u1"], [], 3, list_changed=True)
 
 

@@ -59,10 +59,11 @@ class Registry:
         assert isinstance(self.bus, FollowingBus)
         return self.bus.names
 
-    def hear(self, state: NodeState, number: int) -> None:
-        """Receive a beat of n2."""
+    def hear(self, state: NodeState, number: int, node: NodeRecord | None = None) -> None:
+        """Receive a beat, by default of n2."""
+        node = node or self.other
         beat = Heartbeat(500, number, 0, 0, state, 0)
-        self.members.on_heartbeat(self.other.number, self.other.incarnation, beat, self.now)
+        self.members.on_heartbeat(node.number, node.incarnation, beat, self.now)
 
     async def http_of(self, number: int) -> str:
         """A node's HTTP address in the table."""
@@ -232,3 +233,47 @@ async def test_unheard_peer_counts_until_it_is_heard_or_unregistered(tmp_path):
         assert reported_at == [0, FORGET_AFTER_S]
         one.hear(NodeState.UP, 1)
         assert not one.peers.has_unheard
+
+
+async def test_only_configured_and_active_nodes_are_trusted(tmp_path):
+    """The configured node n2 is never heard. Two unlisted nodes come and go."""
+    async with open_registry(tmp_path) as one:
+        third = await one.store.register("n3", http="h:3", url="http://h:3", mesh="")
+        fourth = await one.store.register("n4", http="h:4", url="http://h:4", mesh="")
+        await one.peers.refresh()
+        configured = [one.own.url, one.other.url]
+        assert one.peers.all_urls() == configured
+        for node, state, unlisted in (
+            (third, NodeState.UP, [third.url]),
+            (fourth, NodeState.UP, [third.url, fourth.url]),
+            (third, NodeState.LEAVING, [fourth.url]),
+            (fourth, NodeState.LEAVING, []),
+        ):
+            one.hear(state, 1, node)
+            assert sorted(one.peers.all_urls()) == configured + unlisted
+
+
+async def test_crashed_node_is_unregistered_each_time_and_a_third_node_never(tmp_path):
+    async with open_registry(tmp_path) as one:
+        one.hear(NodeState.UP, 1)
+        for _ in range(2):
+            crashed = await one.store.register("n3", http="h:3", url="http://h:3", mesh="")
+            for elapsed_s, http in ((0, "h:3"), (FORGET_AFTER_S - 1, "h:3"), (1, "")):
+                one.now += elapsed_s
+                await one.peers.refresh()
+                assert await one.http_of(crashed.number) == http
+            await one.peers.refresh()
+            assert one.followed == {"n2"}
+            assert one.peers.live_records() == [one.own, one.other]
+
+
+async def test_lost_link_is_no_verdict_on_a_third_node(tmp_path):
+    async with open_registry(tmp_path) as one:
+        third = await one.store.register("n3", http="h:3", url="http://h:3", mesh="")
+        await one.peers.refresh()
+        for node in (one.other, third):
+            one.hear(NodeState.UP, 1, node)
+        one.members.on_link(third.number, one.now, up=False)
+        assert one.peers.has_just_lost("n3", third.incarnation)
+        assert not one.peers.has_just_lost("n2", third.incarnation)
+        assert one.peers.live_urls() == [one.own.url, one.other.url]

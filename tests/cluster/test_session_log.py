@@ -130,6 +130,32 @@ def test_gap_larger_than_the_ring_gets_a_snapshot() -> None:
     assert users(peer) == ["comes", "stays"]
 
 
+def test_ring_serves_exactly_its_changes_after_each_turn(monkeypatch) -> None:
+    size = 4
+    monkeypatch.setattr("zmqchat.cluster.session_log.MAX_RECENT_CHANGES", size)
+    origin, requests = SessionLog(), []
+    for number in range(3 * size + 1):
+        requests.append(SyncRequest(100, origin.version, origin.hash))
+        origin.open(entry(number, f"u{number}"))
+        origin.take_deltas()
+        for version, asked in enumerate(requests):
+            (answer,) = origin.build_response(asked)
+            if origin.version - version > size:
+                assert isinstance(answer, Snapshot)
+                assert len(answer.sessions) == origin.version
+            else:
+                assert isinstance(answer, Delta)
+                assert [one.session for one in answer.opened] == [*range(version, number + 1)]
+
+
+def test_second_snapshot_takes_no_chunk_of_an_incomplete_first_one() -> None:
+    peer = PeerLogs()
+    apply(peer, Snapshot(5, 0, 2, [entry(1, "old")]))
+    assert apply(peer, Snapshot(6, 1, 2, [entry(3, "u3")])) == NO_CHANGES
+    apply(peer, Snapshot(6, 0, 2, [entry(2, "u2")]))
+    assert users(peer) == ["u2", "u3"]
+
+
 def test_hash_mismatch_is_repaired_by_a_snapshot() -> None:
     origin, peer = SessionLog(), PeerLogs()
     origin.open(entry(1, "u1"))

@@ -5,8 +5,10 @@ from __future__ import annotations
 import itertools
 
 import pytest
+import zmq
 
 from tests.mesh.buses import ANY_PORT, CLUSTER, Node, chat, running_forwarder
+from tests.mesh.strangers import raw_socket
 from tests.support.client import until
 from zmqchat.mesh.keys import MAX_FAILURES, NO_KEYS, Keys, ServerKeys
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
@@ -26,6 +28,19 @@ def test_other_key_is_tried_after_two_consecutive_failures() -> None:
     assert not server_keys.record_failure("a")
     assert not server_keys.record_failure("b")
     assert server_keys.record_failure("a")
+
+
+def test_one_link_rotates_through_the_keys_twice_while_another_keeps_its_key() -> None:
+    server_keys = ServerKeys(Keys([OLD, NEW]))
+    with raw_socket(zmq.SUB) as socket:
+        for _ in range(MAX_FAILURES):
+            server_keys.record_failure("b")
+        for index in (1, 0, 1, 0):
+            for _ in range(MAX_FAILURES):
+                server_keys.record_failure("a")
+            server_keys.forget("c")
+            server_keys.prepare(socket, "a")
+            assert server_keys._expected == {"a": index, "b": 1}  # pyzmq cannot read the option
 
 
 @pytest.mark.parametrize("keys", [NO_KEYS, Keys([OLD])])

@@ -129,3 +129,12 @@ async def test_name_is_forgotten_with_its_last_endpoint():
         assert host.timer.cancelled()
         names._on_result("f1", host, [B], "")  # a lookup that ends late
         assert (names._hosts, len(names.changes)) == ({}, 1)
+
+
+async def test_name_keeps_its_address_when_another_one_moves_and_is_forgotten():
+    async with resolver() as names:
+        other, names.answer = "tcp://f2:7001", [B]
+        await until("its address", lambda: names.resolved(other) is not None, str)
+        assert names.resolved(other) == f"tcp://{B}:7001"
+        names.forget(other)
+        assert names.resolved(XSUB) == f"tcp://{A}:7001"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import time
 
 import pytest
@@ -50,6 +51,23 @@ async def test_all_topics_are_resubscribed_after_a_peer_restart() -> None:
         assert b.bus.counts.broken_links == 0
         a.bus.close()
         mesh.close()
+
+
+@pytest.mark.parametrize("kind", [direct, lambda: forwarded(1)], ids=["direct", "forwarder"])
+async def test_each_lost_link_is_reported_for_its_own_node_only(kind: Kind) -> None:
+    def lost() -> set[int]:
+        return {node for node, up, _ in watcher.sink.links if not up}
+
+    with kind() as mesh, contextlib.closing(mesh):
+        watcher, second, third, unfollowed = await _connected_nodes(mesh, 1, 2, 3, 4)
+        await until("three links", lambda: len(watcher.sink.links) >= 3, lost)
+        watcher.bus.set_peers([second.peer, third.peer])
+        second.bus.close()
+        await until("the first loss", lambda: 2 in lost(), lost)
+        assert lost() == {2}
+        third.bus.close()
+        await until("the second loss", lambda: 3 in lost(), lost)
+        assert unfollowed.number not in lost()
 
 
 async def test_deferred_frame_leaves_with_the_next_frame_or_after_its_delay() -> None:

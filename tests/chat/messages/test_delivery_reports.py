@@ -1,5 +1,7 @@
 """A channel's result reaches the agents of both nodes without a poll."""
 
+import time
+
 import msgspec
 
 from tests.chat.two_nodes import MANY, two_nodes
@@ -36,6 +38,22 @@ async def test_each_state_is_reported_once_and_only_to_agents(tmp_path):
                 reports = await desk.wait_for(Key.DELIVERY, seq - 1)
                 assert [report["seq"] for report in reports] == list(range(2, seq + 1))
         assert customer.of(Key.DELIVERY) == legacy.of(Key.DELIVERY) == []
+
+
+async def test_report_does_not_hide_an_equal_one_of_another_conversation(tmp_path, monkeypatch):
+    async with two_nodes(tmp_path, WITH_MAIL) as (here, _, _):
+        desk, names = await here.enter(DESK), ["u1", "u2"]
+        for name in names:
+            await here.say(await here.enter(name), "Refund?")
+            await here.scheduled.send(Send("Approved.", DESK, name), AGENT)
+        now_ns = time.time_ns()
+        monkeypatch.setattr(time, "time_ns", lambda: now_ns)
+        for name in names:
+            results = [DeliveryResult(2, DeliveryState.SENT)]
+            await here.store.write(delivery_states.record, name, EMAIL_CHANNEL, results)
+            for _ in range(3):
+                await here.delivery_reporter.recheck.run_once()
+        assert [report["conversation"] for report in desk.of(Key.DELIVERY)] == names
 
 
 async def test_changed_cases_are_published_without_waking_the_poll(tmp_path):

@@ -38,6 +38,21 @@ async def test_edit_reaches_its_conversation_once(tmp_path, is_frame_lost):
         assert received(stranger) == received(legacy) == []
 
 
+async def test_repeated_edits_of_many_messages_arrive_once_each(tmp_path, monkeypatch):
+    monkeypatch.setattr("zmqchat.chat.messages.edits.MESSAGES_PER_READ", 2)
+    async with two_nodes(tmp_path) as (here, there, _):
+        author, desk = await here.enter("u1"), await there.enter(DESK)
+        for _ in range(5):
+            await here.say(author, "typo")
+        expected = []
+        for turn, seqs in enumerate(([1, 2, 3, 4, 5], [1], [1, 5])):
+            for seq in seqs:
+                expected.append(f"fix {turn} of {seq}")
+                await here.edits.change(identity_of("u1"), "u1", seq, expected[-1])
+            await there.edits.recheck.run_once()
+            assert sorted(edit["msg"] for edit in desk.of(Key.EDIT)) == expected
+
+
 async def test_resume_replays_edits(tmp_path, monkeypatch):
     async with two_nodes(tmp_path) as (here, there, _):
 

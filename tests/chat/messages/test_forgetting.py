@@ -167,6 +167,21 @@ async def test_feed_stays_during_the_look_back_and_with_its_customer(tmp_path, a
         assert sorted(there.feeds.conversations()) == ["connected", "recent"]
 
 
+async def test_sweep_reaches_every_batch(tmp_path, advance, monkeypatch):
+    monkeypatch.setattr("zmqchat.chat.messages.recovery.BATCH_ROWS", 2)
+    async with two_nodes(tmp_path) as (here, there, _):
+        await there.enter(DESK)
+        names = [f"u{number}" for number in range(5)]
+        for name in names:
+            await write(here, name, "one")
+        advance(11)
+        await recheck(there)
+        assert there.feeds.conversations() == []
+        assert sorted(there.feeds.forgotten_names) == names
+        there.feeds.forget("u0")
+        assert sorted(there.feeds.forgotten_names) == names[1:]
+
+
 async def test_messages_lost_during_an_outage_outlast_a_sweep(tmp_path, advance):
     """One feed has a gap and one has not started, when a newer conversation is forgotten."""
     async with two_nodes(tmp_path) as (here, there, network):
@@ -196,3 +211,13 @@ async def test_messages_arrive_after_the_clock_was_set_back(tmp_path, advance):
             await recheck(there)
         await write(here, "u1", "two")
         await desk.shows(["one", "two"])
+
+
+async def test_late_frames_of_two_erased_users_are_ignored_but_not_those_of_a_third(tmp_path):
+    async with two_nodes(tmp_path) as (here, there, _):
+        desk = await there.enter(DESK)
+        for name in ("u1", "u2"):
+            there.feeds.erase({there.store.name_hash(name)})
+        for name in ("u1", "u2", "u3"):
+            await write(here, name, name)
+        await desk.shows(["u3"])

@@ -15,6 +15,13 @@ def test_oldest_names_are_evicted_whole(monkeypatch):
     assert list(pack("Anna", "Zoë", "Loÿs")) == ["Zoë", "Loÿs"]
 
 
+def test_memory_keeps_the_newest_names_through_several_turns(monkeypatch):
+    monkeypatch.setattr(forgotten_names, "MAX_BYTES", 10)
+    names = [f"u{number}" for number in range(10)]
+    for count in range(len(names) + 1):
+        assert list(pack(*names[:count])) == names[:count][-3:]
+
+
 def test_discard_removes_every_copy_of_exactly_that_name():
     names = pack("ann", "ann", "anna", "joann", "ann")
     names.discard("ann")

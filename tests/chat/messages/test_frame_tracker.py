@@ -66,6 +66,18 @@ def test_each_gap_gets_a_full_window() -> None:
     assert tracker.check_for_missed(1.5 * WINDOW_S)
 
 
+def test_gap_keeps_its_window_whatever_happens_to_other_nodes() -> None:
+    tracker = tracker_after()
+    tracker.on_heartbeat(2, 7, 0, now=-10.0)
+    assert tracker.check_for_missed(0.0)
+    tracker.on_frame(2, 7, 2, now=0.0)
+    tracker.on_frame(1, 7, 2, now=WINDOW_S / 2)
+    assert tracker.check_for_missed(LATER)
+    tracker.forget(2)
+    assert tracker.next_due == pytest.approx(1.5 * WINDOW_S)
+    assert tracker.check_for_missed(2 * WINDOW_S)
+
+
 def test_new_node_or_incarnation_triggers_a_recheck() -> None:
     """It may have published before. An older incarnation triggers none."""
     tracker = tracker_after(1)

@@ -135,6 +135,8 @@ async def test_recheck_repeats_soon_after_finding_a_message(tmp_path: Path) -> N
         await desk.shows(["one"])
         await here.say(customer, "two")
         await desk.shows(["one", "two"])
+        await here.say(customer, "three")
+        await desk.shows(["one", "two", "three"])
 
 
 @pytest.mark.usefixtures("no_periodic_recheck")
@@ -219,16 +221,20 @@ async def test_recheck_pages_through_changes(
 async def test_followed_conversation_is_rechecked_whatever_its_timestamp(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """This finds commits that took longer than the look-back period."""
-    keep_running("check for missed messages")
-    monkeypatch.setattr(zmqchat.chat.messages.recovery, "CONVERSATIONS_PER_RECHECK", 1)
-    async with rechecking_nodes(tmp_path) as (here, there, network):
-        phone = await here.enter("u3")
-        sessions = [await there.enter(user) for user in ("u1", "u2", "u3", "u4")]
+    """Each rotation finds the commits that took longer than the look-back period."""
+    monkeypatch.setattr(zmqchat.chat.messages.recovery, "CONVERSATIONS_PER_RECHECK", 2)
+    async with two_nodes(tmp_path) as (here, there, network):
+        phones = [await here.enter(user) for user in ("u1", "u3")]
+        first_one, silent, last_one = [await there.enter(user) for user in ("u1", "u2", "u3")]
         network.cut(1, 2)
-        await here.say(phone, "late")
-        run_sql(tmp_path, "UPDATE conversation SET updated_at = 5")
-        await sessions[2].shows(["late"])
+        for texts in (["one"], ["one", "two"], ["one", "two", "three"]):
+            for phone in phones:
+                await here.say(phone, texts[-1])
+            run_sql(tmp_path, "UPDATE conversation SET updated_at = 5")
+            for laptop in (first_one, last_one):
+                await there.recovery.recheck.run_once()
+                await laptop.shows(texts)
+        assert silent.texts() == []
 
 
 @pytest.mark.usefixtures("no_periodic_recheck")

@@ -54,6 +54,20 @@ def test_gap_is_reported_once_after_the_window_and_filled() -> None:
     assert list(buffers.fill(gap, found, 1.0)) == ["m1", "m2", "m3", "m4"]
 
 
+def test_gap_stays_due_whatever_happens_to_other_conversations() -> None:
+    buffers = started()
+    buffers.offer("c", 2, "m2", 5.0)
+    for name in ("filled", "overtaken", "forgotten"):
+        buffers.start(name, 0, 0.0)
+        buffers.offer(name, 2, "b", 0.0)
+    assert list(buffers.offer("overtaken", 1, "a", 0.0)) == ["a", "b"]
+    buffers.forget("forgotten")
+    (gap,) = buffers.gaps(1.0)
+    assert list(buffers.fill(gap, [(1, "a")], 1.0)) == ["a", "b"]
+    assert buffers.gaps(6.0) == [Gap("c", 1, 1)]
+    assert list(buffers.offer("c", 1, "m1", 6.0)) == ["m1", "m2"]
+
+
 def test_seq_missing_from_the_store_is_skipped() -> None:
     buffers = started()
     buffers.offer("c", 4, "m4", 0.0)

@@ -65,6 +65,17 @@ async def test_answer_that_cannot_be_sent_becomes_a_note(tmp_path, change):
         assert desk.texts() == ["Refund?"]
 
 
+async def test_block_does_not_stop_the_answer_to_another_customer(tmp_path):
+    async with two_nodes(tmp_path) as (here, _, _):
+        await schedule_answer(here, 1)
+        other = await here.enter("u2")
+        await here.say(other, "Price?")
+        await here.scheduled.send(Send("Ten euros.", DESK, "u2", "c2"), ANNA, 1)
+        await block(here)
+        await here.scheduled.recheck.run_once()
+        await other.shows(["Price?", "Ten euros."])
+
+
 async def test_refused_release_leaves_the_answer_scheduled(tmp_path):
     async with two_nodes(tmp_path) as (here, _, _):
         await schedule_answer(here, 2**42)

@@ -243,6 +243,20 @@ async def test_a_replay_has_nothing_of_another_team(tmp_path):
         assert {one["key"] for one in desk.events if ben in str(one)} == {Key.HIDDEN}
 
 
+async def test_desks_that_resume_together_get_only_their_own_answers(tmp_path):
+    async with open_desk(tmp_path) as (here, anna), contextlib.AsyncExitStack() as stack:
+        ann, ben = await write_to(here, "ann", "sales"), await write_to(here, "ben", "support")
+        address = await address_for(here.url, here["root"]) + "&batch=1"
+        root = await connected_at(address, here["root"])
+        stack.push_async_callback(root.close)
+        for holds, root_rows in (({"expired": [1, 1, 1]}, set()), ({}, {ann, ben})):
+            ours, theirs = await asyncio.gather(resume(anna), resume(root, holds=holds))
+            assert (ours["complete"], theirs["complete"]) == (True, not holds)
+            assert (list_rows(anna), list_rows(root)) == ({ann}, root_rows)
+            assert ben not in str(anna.events)
+            assert anna.of(Key.HIDDEN) == []
+
+
 async def test_live_rows_have_nothing_of_another_team(tmp_path):
     async with open_desk(tmp_path) as (here, desk):
         await exchange(desk, Key.LISTS, rows=True)
