@@ -106,6 +106,28 @@ async def test_each_gap_is_filled_without_delaying_other_conversations(cluster, 
     assert [request.fields["after"] for request in cluster.requests("resume")] == [1, 4]
 
 
+async def test_a_gap_right_after_skipped_history_is_filled(cluster, node):
+    cluster.write("ann", "history")
+    await sleep(1)
+    async with cluster.connect() as ann:
+        await reconnect(node)
+        cluster.write_unseen("ann", "lost")
+        cluster.write("ann", "early")
+        await sleep(1)
+    assert ann.texts == ["lost", "early"]
+
+
+async def test_a_gap_of_deleted_messages_is_skipped(cluster, node):
+    nothing_left = {"conversation": "ann", "upTo": 2, "complete": True}
+    node.script("resume", lambda socket: socket.push(Key.RESUME, nothing_left))
+    async with cluster.connect() as ann:
+        cluster.write("ann", "first")
+        cluster.write_unseen("ann", "deleted")
+        cluster.write("ann", "third")
+        await sleep(1)
+    assert ann.texts == ["first", "third"]
+
+
 async def test_an_agent_resumes_only_conversations_in_which_it_is_behind(cluster, node):
     async with cluster.connect(DESK) as desk:
         cluster.write("ann", "a1")
