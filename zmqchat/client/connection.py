@@ -77,15 +77,9 @@ class Connection:
             raise
         return cls(session, websocket)
 
-    async def send(self, text: str | bytes) -> None:
-        """Send a string as a text frame, or bytes as a binary frame (for tests).
-
-        Raises `OSError` if the connection is closed.
-        """
-        if isinstance(text, bytes):
-            await self._socket.send_bytes(text)
-        else:
-            await self._socket.send_str(text)
+    async def send(self, text: str) -> None:
+        """Send a text frame. Raises `OSError` if the connection is closed."""
+        await self._socket.send_str(text)
 
     async def receive(self) -> str | None:
         """Return the next text frame, or None if the connection is closed."""

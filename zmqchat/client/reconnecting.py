@@ -172,7 +172,5 @@ class Reconnector:
     def _on_stopped(self, connection_task: asyncio.Task[None]) -> None:
         """Fail all calls that are waiting for a connection."""
         error = None if connection_task.cancelled() else connection_task.exception()
-        if self._session.done():
-            self._session = asyncio.get_running_loop().create_future()
         self._session.set_exception(error or Closed(CloseCode.NORMAL, "closed by the program"))
         self._session.exception()  # mark it as retrieved: it may never be awaited
