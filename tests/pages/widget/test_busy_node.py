@@ -29,8 +29,8 @@ NO_TIMEOUT = """{
 }"""
 
 
-def identify():
-    return f'zmqchat("identify", {who("7", "Zoe")})'
+def identify(user="7"):
+    return f'zmqchat("identify", {who(user, "Zoe")})'
 
 
 def defer(page):
@@ -58,7 +58,7 @@ def test_a_closed_widget_asks_again_until_it_is_admitted(windows, shop):
     defer(page)
     page.reload()
     expect_deferred(widget)
-    page.evaluate(identify())  # another person
+    page.evaluate(identify("8"))  # another person
     expect(widget.status).to_have_text("Connected")
 
 
