@@ -18,8 +18,11 @@ def test_oldest_names_are_evicted_whole(monkeypatch):
 def test_memory_keeps_the_newest_names_through_several_turns(monkeypatch):
     monkeypatch.setattr(forgotten_names, "MAX_BYTES", 10)
     names = [f"u{number}" for number in range(10)]
-    for count in range(len(names) + 1):
-        assert list(pack(*names[:count])) == names[:count][-3:]
+    for count in range(1, len(names) + 1):
+        packed, newest = pack(*names[:count]), names[:count][-3:]
+        assert list(packed) == newest
+        packed.discard(newest[0])
+        assert list(packed) == newest[1:]
 
 
 def test_discard_removes_every_copy_of_exactly_that_name():
