@@ -43,18 +43,20 @@ def test_a_visitor_chats_by_a_released_widget(
 ) -> None:
     """Messages go both ways, the page gets events, and known users are not asked for a name."""
     shop, nodes = running[0], running[1].urls
-    script = widget_of(release, nodes, tmp_path)
+    folder = tmp_path / "released"  # apart from the running cluster
+    folder.mkdir()
+    script = widget_of(release, nodes, folder)
 
     def prepare(page: Page) -> None:
         page.route("**/widget.js", lambda route: route.fulfill(body=script))
 
-    known = f'zmqchat("identify", {who(f"of-{release}", "Zita")})'
+    known = f'zmqchat("identify", {who("7", "Zita")})'
     desk = Staff(running[1]).desk(windows, AGENT, node=1)
     for name, calls in (("Ann", ""), ("Zita", known)):
         widget = Widget(windows.page(shop.origin + shop.page(calls), prepare=prepare))
         widget.launcher.click()
         expect(widget.box).to_be_focused()
-        greeting = f"hello from {name} at {release}"
+        greeting = f"hello from {name}"
         widget.say(greeting)
         if calls:
             expect(widget.frame.locator("#who")).to_have_text(name)
