@@ -105,7 +105,7 @@ class Connection:
         self._socket = await WebSocket.open(address, *subprotocols, within_s=within_s)
         self._reader = asyncio.get_running_loop().create_task(self._read(self._socket))
 
-    async def send_raw(self, text: str | bytes) -> None:
+    async def send_raw(self, text: str) -> None:
         assert self._socket is not None
         await self._socket.send(text)
 
