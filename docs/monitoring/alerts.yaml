@@ -23,6 +23,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} accepts no clients: its check {{ $labels.check }} fails"
           description: "/readyz on the node shows the cause. If it is the database, run zmqchat db status and check its server; new messages wait in the nodes."
+      # The node has already waited for 20 s.
+      - alert: ZmqchatDatabaseProblem
+        expr: zmqchat_database_problem == 1
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Database {{ $labels.cause }} of {{ $labels.instance }} keep failing"
+          description: "zmqchat status shows the error. Look for a full, read-only server, or a changed password. Open chats may still work, until the server restarts."
       - alert: ZmqchatForwarderLost
         expr: zmqchat_forwarder_up == 0
         for: 1m

@@ -18,6 +18,7 @@ from tests.tools.faults.links import Network, RequestFault, Way
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.store.db import epochs, key_values
 from zmqchat.store.db.dialects import dialect_from_url
+from zmqchat.store.db.dialects.mysql_connections import ServerDatabase
 from zmqchat.store.db.migrate import migrate
 from zmqchat.store.outbound.event_queue import claim_all_answers
 
@@ -216,6 +217,32 @@ async def test_replica_that_is_catching_up_is_neither_read_nor_a_loss(db):
         assert (await store_draft(store, draft("ann", "again"))).message.seq == 2
 
 
+async def test_stale_read_through_a_splitting_proxy_is_no_loss(db, monkeypatch):
+    execute_sql = ServerDatabase.execute_sql
+    stale_reads = []
+
+    def split(database, sql, params=None):
+        if sql.startswith("SELECT") and "FROM setting" in sql and not database.in_transaction():
+            stale_reads.append(sql)
+            sql = sql.replace("FROM setting", "FROM lagging")
+        return execute_sql(database, sql, params)
+
+    monkeypatch.setattr(RARE_PROBES, 0)
+    async with following(db) as store:
+        epoch = read_epoch(db)
+        db.run("CREATE TABLE lagging LIKE setting")
+        try:
+            db.run("INSERT INTO lagging SELECT * FROM setting")
+            await store.write(put_value)
+            monkeypatch.setattr(ServerDatabase, "execute_sql", split)
+            await store.check_server()
+        finally:
+            db.run("DROP TABLE lagging")
+        assert stale_reads
+        assert not store.outdated.is_set()
+    assert read_epoch(db) == epoch
+
+
 @contextlib.asynccontextmanager
 async def before_move(tmp_path, server_type):
     """Yield a store, a function that moves its address to a copy, and that copy."""
@@ -297,6 +324,7 @@ async def test_checks_and_transactions_open_no_connection(db, monkeypatch):
 async def test_open_connections_do_all_work_while_new_ones_are_refused(db, monkeypatch, name):
     monkeypatch.setattr(RARE_PROBES, 0)
     monkeypatch.setattr("zmqchat.store.db.connection_pool.WAIT_AFTER_REFUSAL_S", PATIENCE_S)
+    monkeypatch.setattr("zmqchat.store.db.probe_findings.REPEAT_AFTER_S", 0)
     limit = f"ALTER USER '{USER}'@'127.0.0.1' WITH {name}"
     db.run(f"{limit} 100")  # the server counts only connections that began under a limit
     try:
@@ -312,6 +340,7 @@ async def test_open_connections_do_all_work_while_new_ones_are_refused(db, monke
                 *(read(read_port) for read in [store.read, store.searches.read] * 10),
                 *(store.write(put_value) for _ in range(10)),
             )
+            assert name.lower() in store.findings.note
             assert not store.link.error
             assert not store.counts.retries
     finally:

@@ -1,5 +1,6 @@
 """When a node counts as cut off from the database, and what it logs."""
 
+import contextlib
 import logging
 import random
 from types import SimpleNamespace
@@ -8,6 +9,7 @@ import pytest
 
 from zmqchat.errors import StoreUnavailable
 from zmqchat.store.db.link import DatabaseLink
+from zmqchat.store.db.probe_findings import Failure, ProbeFindings
 from zmqchat.web.monitoring import database_watch
 from zmqchat.web.monitoring.database_watch import CutOffRule, DatabaseWatch
 from zmqchat.web.server.open_sockets import OpenSockets
@@ -43,7 +45,6 @@ def node(monkeypatch):
     cluster = SimpleNamespace(peers=SimpleNamespace(list_with_database=lambda: ["n2"]))
     cluster.report_database = vars(cluster).update
     node.is_server, node.cluster = True, cluster
-    node.check_server = None
     node.watch = DatabaseWatch(node, cluster, OpenSockets(), random.Random())
     node.check = node.watch.tasks[1].run_once
     return node
@@ -62,6 +63,28 @@ async def test_busy_database_moves_nobody(node, failed_at, commits, is_cut_off):
         node.counts.batches += commits
         await node.check()
     assert node.cluster.is_cut_off is is_cut_off
+
+
+async def test_each_cause_of_a_lasting_problem_is_logged_once(node, caplog):
+    async def check_server():
+        node.findings.record_write(node.now, cause and Failure(cause))
+        if cause:
+            raise StoreUnavailable(cause)
+
+    caplog.set_level(logging.INFO, database_watch.log.name)
+    node.check_server = check_server
+    node.findings = ProbeFindings()
+    node.location = "db"
+    with caplog.filtering(node.watch.should_log):
+        for cause in ["lost", "refused", "denied", "refused", "denied", None, None]:  # noqa: B007
+            node.now += 20
+            with contextlib.suppress(StoreUnavailable):
+                await node.watch.tasks[2].run_once()
+    assert caplog.messages == [
+        "database db: writes fail: refused",
+        "database db: writes fail: denied",
+        "database db: the problem has ended",
+    ]
 
 
 async def test_each_outage_is_one_warning(node, caplog):

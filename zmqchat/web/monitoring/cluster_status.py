@@ -174,7 +174,12 @@ async def collect_status(
     order = list(ProblemKind)
     problems.sort(key=lambda problem: (order.index(problem.kind), problem.subject))
     notes = {one.name: f"{one.name}: {one.describe()}" for one in services if one.is_note}
-    return ClusterStatus(config.cluster, config.database, problems, reports, list(notes.values()))
+    node_notes = [
+        f"{name}: {one.database_note}" for name, one in statuses.items() if one.database_note
+    ]
+    return ClusterStatus(
+        config.cluster, config.database, problems, reports, [*node_notes, *notes.values()]
+    )
 
 
 def _machine_problem(name: str) -> ClusterProblem:

@@ -7,6 +7,7 @@ replaced.
 
 from __future__ import annotations
 
+import collections
 import logging
 import math
 import random
@@ -32,6 +33,7 @@ LOST_AFTER_S = 5.0  # provided that a connection has failed meanwhile
 MOVE_AFTER_S = 3.0  # outlasts a report from before the outage
 MOVE_AFTER_SHARED_OUTAGE_S = 10.0  # outlasts our pending connection attempts
 QUIET_S = 10.0  # failures that are closer together belong to one outage
+REMEMBERED_CAUSES = 8  # so that alternating causes are logged once each
 
 
 class CutOffRule:
@@ -64,6 +66,7 @@ class DatabaseWatch:
         self._rule = CutOffRule()
         self._batches = 0
         self._warned_at = math.inf  # about the current outage
+        self._logged_problems: collections.deque[str] = collections.deque(maxlen=REMEMBERED_CAUSES)
         # Separate tasks, since a probe hangs while packets are dropped.
         self.tasks = [
             PeriodicTask(name, work, lambda: CHECK_S, is_needed=lambda: store.is_server)
@@ -75,7 +78,7 @@ class DatabaseWatch:
         self.tasks.append(
             PeriodicTask(
                 "follow the database",
-                store.check_server,
+                self._follow,
                 lambda: FOLLOW_S,
                 is_needed=lambda: store.is_server,
             )
@@ -99,6 +102,21 @@ class DatabaseWatch:
 
     async def _check_files(self) -> None:
         self._sockets.report_storage(is_available=not self._store.check_files())
+
+    async def _follow(self) -> None:
+        try:
+            await self._store.check_server()
+        finally:
+            self._log_problem(self._store.findings.problem)
+
+    def _log_problem(self, problem: str) -> None:
+        """Log each cause of a lasting problem, since an outage's first warning names only one."""
+        if problem and problem not in self._logged_problems:
+            self._logged_problems.append(problem)
+            log.warning("database %s: %s", self._store.location, problem)
+        elif not problem and self._logged_problems:
+            self._logged_problems.clear()
+            log.info("database %s: the problem has ended", self._store.location)
 
     async def _probe(self) -> None:
         if self._silent_s > PROBE_AFTER_S or self._link.failed_at > self._link.responded_at:
@@ -130,6 +148,8 @@ class DatabaseWatch:
         is_caused = isinstance(sys.exception(), StoreUnavailable) or record.name == writer.log.name
         is_audit_entry = hasattr(record, "audit_action")  # this line is its only trace
         if record.levelno != logging.WARNING or not is_caused or is_audit_entry:
+            return True
+        if record.name == log.name:  # see `_log_problem`
             return True
         is_repeat = self._is_outage and self._warned_at < math.inf
         self._warned_at = time.monotonic()

@@ -64,6 +64,12 @@ class NodeCollector(Collector):
         monitor = self._monitor
         checks = {name: int(problem is None) for name, problem in monitor.last_checks.items()}
         yield _gauge("zmqchat_ready", "1 if the /readyz check passes", checks, "check")
+        causes = {
+            "writes": int(monitor.findings.has_write_problem),
+            "connections": int(monitor.findings.has_connection_problem),
+        }
+        help_text = "1 while writes to the database server, or only new connections, keep failing"
+        yield _gauge("zmqchat_database_problem", help_text, causes, "cause")
         help_text = "Seconds by which the system clock is behind the database clock"
         yield _gauge("zmqchat_clock_behind_seconds", help_text, monitor.clock_behind_s)
         name = "zmqchat_certificate_expiry_timestamp_seconds"

@@ -95,6 +95,7 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     changed_sections: list[str] = []  # of its nodes.yaml, since it started
     is_file_invalid: bool = False  # it could not start with that file now
     times_ahead: int = 0  # how far message times stay ahead of the clock until it is restarted
+    database_note: str = ""  # a finding about the database that needs no action
 
 
 class _Sample(NamedTuple):
@@ -122,6 +123,7 @@ class NodeMonitor:
     ) -> None:
         config, own = settings.file_config, chat.cluster.peers.own
         self.last_checks: dict[str, str | None] = {}  # the last result of `run_checks`
+        self.findings = store.findings
         self.health = HealthMonitor(settings, store, clock.now_ms, own.session_name(0))
         self.health.add_conditions(RedundancyWatch(config, store, own.name).find_problems)
         if certificate is not None and not config.acme.enabled:  # renewals have their own record
@@ -209,6 +211,7 @@ class NodeMonitor:
         failing = [one for one in report.health if one.is_problem and one.failing_seconds]
         agents = len(chat.hub.agents)
         counts = self._store.counts
+        findings = self.findings
         return NodeStatus(
             version=__version__,
             compiled=is_compiled(),
@@ -225,8 +228,9 @@ class NodeMonitor:
             writes_waiting=counts.queue_length,
             peer_health=cluster.peers.health_by_name(),
             forwarders=self.forwarders,
-            # If the database disk is full, the node can still read, so it remains ready.
-            database=database_error or self._store.full_disk_warning() or None,
+            # A full disk and the probe's findings leave the node ready, since it can still read.
+            database=database_error or self._store.full_disk_warning() or findings.problem or None,
+            database_note=findings.note,
             clock_behind=self.clock_behind_s,
             open_files=await asyncio.to_thread(count_open_files),
             file_limit=file_limit(),

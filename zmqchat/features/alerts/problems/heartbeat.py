@@ -45,7 +45,8 @@ class MonitorHeartbeat:
         kinds = {one.health.kind for one in report.serious_problems} - {ServiceKind.HEARTBEAT}
         has_lost_node = "down" in self._services.cluster.peers.health_by_name().values()
         has_lost_node |= any(one.kind == ServiceKind.MACHINE for one in report.health)
-        return not (kinds or report.restore_hold or has_lost_node or any(checks.values()))
+        has_own_problem = any(checks.values()) or monitor.findings.problem
+        return not (kinds or report.restore_hold or has_lost_node or has_own_problem)
 
     async def _request(self) -> SendResult:
         if not LINK_URL.is_valid(self._url):
