@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import signal
+import socket
 import sys
 import threading
 from collections.abc import Iterator
@@ -30,7 +31,7 @@ from tests.store.stores import (
 )
 from tests.support.certificates import make_certificates
 from tests.support.client import until
-from tests.support.databases import USER, Server
+from tests.support.databases import MISSING, USER, MariaServer, Server, is_installed
 from tests.support.processes import PATIENCE_S, ROOT, wait_until
 from zmqchat.config.environment import DB_PASSWORD_VARIABLE
 from zmqchat.errors import ErrorCode, QueryTimeout, Refused, StartError, StoreUnavailable
@@ -80,6 +81,17 @@ def test_session_settings_override_server_defaults(db: TempMysql) -> None:
             "SHOW VARIABLES WHERE variable_name IN ('tx_isolation', 'transaction_isolation')"
         )
         assert {value for _, value in database.execute_sql(isolation)} == {"READ-COMMITTED"}
+
+
+@pytest.mark.parametrize("for_writing", [False, True])
+def test_idle_connection_is_probed_before_a_network_forgets_it(
+    db: TempMysql, for_writing: bool
+) -> None:
+    database = dialect_from_url(db.url).database(for_writing=for_writing)
+    with database.connection_context():
+        link = database.connection()._sock
+        assert link.getsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE)
+        assert link.getsockopt(socket.IPPROTO_TCP, socket.TCP_KEEPIDLE) < 240
 
 
 def test_connects_through_unix_socket(server: Server) -> None:
@@ -302,6 +314,58 @@ def test_failover_errors_are_transient(code: int, lost: bool) -> None:
     dialect = mysql.MysqlDialect("mysql://zmqchat@127.0.0.1/zmqchat", "")
     error = pymysql.OperationalError(code, "as the server says it")
     assert (dialect.error_kind(error), dialect.is_disconnect(error)) == (ErrorKind.TRANSIENT, lost)
+
+
+async def test_message_waits_while_the_account_is_locked(
+    db: TempMysql, caplog: pytest.LogCaptureFixture
+) -> None:
+    change = f"ALTER USER '{USER}'@'127.0.0.1' ACCOUNT"
+    async with opened(db) as store:
+        db.run(f"{change} LOCK")
+        try:
+            db.cut_off()
+            storing = asyncio.ensure_future(store_draft(store, draft("u1", "hi")))
+            await until(
+                "a refused login",
+                lambda: storing.done() or "locked" in (store.counts.write_error or ""),
+                lambda: caplog.text,
+            )
+        finally:
+            db.run(f"{change} UNLOCK")
+        await storing
+    assert db.run("SELECT msg FROM message") == [("hi",)]
+
+
+@pytest.mark.parametrize("greeting", [b"\xff\x29\x23#HY000no backend", b"\x0a"])
+def test_any_failed_login_is_transient(greeting: bytes) -> None:
+    """A proxy sends its own code, 9001, or a malformed greeting."""
+    with socket.create_server(("127.0.0.1", 0)) as proxy, ThreadPoolExecutor(1) as pool:
+        proxy.settimeout(PATIENCE_S)
+        dialect = dialect_from_url(f"mysql://me@127.0.0.1:{proxy.getsockname()[1]}/chat")
+        connecting = pool.submit(dialect.database(for_writing=True).connect)
+        with proxy.accept()[0] as client:
+            client.sendall(len(greeting).to_bytes(4, "little") + greeting)
+            error = connecting.exception()
+    assert isinstance(error, peewee.OperationalError)
+    assert dialect.error_kind(error) is ErrorKind.TRANSIENT
+    assert dialect.error_kind(pymysql.OperationalError(9001, "a statement")) is ErrorKind.PERMANENT
+
+
+@pytest.mark.long
+@pytest.mark.skipif(not is_installed(), reason=MISSING)
+def test_other_connections_are_found_where_names_are_lowered(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """This uses MariaDB, since MySQL takes the option only when its data folder is created."""
+    monkeypatch.setattr(mysql, "DISCONNECT_TIMEOUT_S", 0)
+    with MariaServer(tmp_path / "server", "--lower-case-table-names=1") as server:
+        dialect = dialect_from_url(server.fresh().replace("chat_", "Chat_"))
+        with (
+            dialect.database(for_writing=True).connection_context(),
+            pytest.raises(StartError, match="is in use by"),
+            dialect.exclusive(),
+        ):
+            pass
 
 
 async def test_reconnects_after_server_closes_connections(db: TempMysql) -> None:
