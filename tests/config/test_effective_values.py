@@ -62,7 +62,7 @@ def test_environment_overrides_database(tmp_path: Path) -> None:
     config = load_text(tmp_path, text, ZMQCHAT_DATABASE="sqlite:///other.db")
     assert config.database == f"sqlite:///{tmp_path}/other.db"
     assert load_errors(tmp_path, text, ZMQCHAT_DATABASE="oracle:x") == [
-        f"ZMQCHAT_DATABASE: {DATABASE}, got oracle:x"
+        f"ZMQCHAT_DATABASE: {DATABASE}, got 8 characters"
     ]
     for url in ("mysql://me@db:3307/chat?ssl_ca=/etc/ca.pem", "mariadb://me@db/chat"):
         assert load_text(tmp_path, text, ZMQCHAT_DATABASE=url).database == url

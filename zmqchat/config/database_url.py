@@ -5,12 +5,14 @@ These URLs never contain the password, so they are safe to log.
 
 from __future__ import annotations
 
+import re
 from typing import NamedTuple
 from urllib.parse import SplitResult, parse_qsl, unquote, urlsplit
 
 SCHEMES = ("mysql", "mariadb")  # both use the MySQL protocol
 FORMAT = "mysql://user@host[:port]/name[?option=value]"
 DEFAULT_PORT = 3306
+PASSWORD_OPTION = re.compile(r"(?i:pass(?:word\d?|wd)?|pwd)\s*=")  # in other connection strings
 
 _SWITCHES = ("ssl_verify_identity", "multi_statements")  # other options take an absolute file path
 OPTIONS = ("socket", "ssl_ca", "ssl_cert", "ssl_key", *_SWITCHES)
@@ -53,7 +55,7 @@ def parse(text: str) -> ServerUrl:
         port = parts.port or DEFAULT_PORT
     except ValueError:
         raise ValueError(f"expected {FORMAT}; invalid host or port") from None
-    if parts.password is not None:
+    if parts.password is not None or PASSWORD_OPTION.search(unquote(text)):
         raise ValueError("the URL must not contain the password; set ZMQCHAT_DB_PASSWORD instead")
     name = unquote(parts.path.removeprefix("/"))
     if not (parts.username and parts.hostname and name) or "/" in name or parts.fragment:
@@ -77,7 +79,8 @@ def _parse_options(parts: SplitResult) -> dict[str, str | bool]:
                 " the certificate of the server's CA"
             )
         if option not in OPTIONS:
-            raise ValueError(f"unknown option {option}; expected one of {', '.join(OPTIONS)}")
+            shown = "***" if "@" in parts.query else option  # the rest of a password with a ?
+            raise ValueError(f"unknown option {shown}; expected one of {', '.join(OPTIONS)}")
         if option in _SWITCHES:
             if value not in ("true", "false"):
                 raise ValueError(f"{option}: expected true or false, got {value}")

@@ -337,4 +337,5 @@ MESH_KEY = ValueFormat(
 DATABASE = ValueFormat(
     f"sqlite:///path or {database_url.FORMAT}",
     lambda text: sqlite_path(text) is not None or database_url.is_server_url(text),
+    secret=True,  # a connection string in another form may have a password anywhere
 )

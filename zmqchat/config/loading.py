@@ -200,7 +200,7 @@ def _resolve_database(url: str, file: Path) -> str:
             raise ConfigError(f"database: {error}") from None
         return url
     if (database := sqlite_path(url)) is None:
-        raise ConfigError(f"database: expected {DATABASE.expected}, got {format_value(url)}")
+        raise ConfigError(f"database: expected {DATABASE.expected}")
     # The path begins after the third slash, so an absolute path results in four slashes.
     absolute = f"sqlite:///{file.resolve().parent / database}"
     if sqlite_path(absolute) is None:

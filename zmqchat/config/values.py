@@ -10,12 +10,18 @@ from typing import Any, Literal, get_args, get_origin
 
 import msgspec
 
+from zmqchat.config.database_url import PASSWORD_OPTION
 from zmqchat.config.key_specs import KeySpec, section_keys
 
 _MAX_SHOWN_CHARS = 80
 _MAX_SUGGESTIONS = 3
-# Matches URL credentials and mesh keys.
-_SECRET = re.compile(r"(?<=://)[^/]*(?=@)|[0-9A-Fa-f]{64}")
+_SECRET = re.compile(
+    r"(?<=://)(?:[^/]*:.*|[^/]*)(?=@)"  # a URL's credentials; a password may contain any sign
+    r"|(?<=:).*(?=@(?:tcp|unix)\()"  # the password in a connection string for Go
+    rf"|{PASSWORD_OPTION.pattern}.*"
+    r"|[0-9A-Fa-f]{64}",  # a mesh key
+    re.DOTALL,
+)
 
 
 def normalize(value: Any, key: KeySpec) -> Any:
