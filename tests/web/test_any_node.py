@@ -6,6 +6,7 @@ import itertools
 import threading
 
 import pytest
+from msgspec.structs import force_setattr, replace
 from tornado.httpclient import AsyncHTTPClient
 
 from tests.features.importing.runs.inputs import write_tutorial
@@ -93,7 +94,11 @@ async def test_a_wrong_address_drains_no_other_node(tmp_path):
         health = first.services.cluster.peers.health_by_name
         await until("n3 is known", lambda: "n3" in health(), health)
         response = await cluster.request("/api/cluster/drain", {"node": "n3"})
-        assert b"the address of node n3 leads to n2" in response.body
+        assert b"the address of node n3 leads to n2; set its internal_url" in response.body
+        config = second.services.config
+        force_setattr(config, "join", replace(config.join, enabled=True))  # n3 has then joined
+        response = await cluster.request("/api/cluster/drain", {"node": "n3"})
+        assert b"leads to n2; set join.network" in response.body
         assert not second.services.stopping.is_set()
 
 

@@ -88,6 +88,23 @@ ADD_OFFSITE_TARGET = Advice(
 READ_OFFSITE_TARGET = Advice("run zmqchat doctor as root", "run it in the backup container")
 
 
+# By a part of the error's text; the first match applies.
+_BY_DATABASE_ERROR: dict[str, str | Advice] = {
+    "Unknown database": NAME_DATABASE,
+    "(1045)": CORRECT_DATABASE_LOGIN,  # access denied
+    "ccount is locked": "unlock the account on the server: ALTER USER ... ACCOUNT UNLOCK",
+    "ssl_verify_identity": "in the database's address, use a host that the certificate names; if"
+    " it names none, keep ssl_ca and add ssl_verify_identity=false",
+    "certificate verify failed": "set ssl_ca to the current certificate of the server's CA, and"
+    " check that the server's own has not expired",
+}
+
+
+def for_database_server(error: str) -> str:
+    matches = (advice for part, advice in _BY_DATABASE_ERROR.items() if part in error)
+    return next(matches, REACH_DATABASE).format()
+
+
 def for_silent_node(config: Config, name: str, remedy: Advice) -> str:
     """A container that joined by itself may have a successor, and then never returns."""
     is_replaceable = config.join.enabled and all(node.name != name for node in config.nodes)

@@ -31,9 +31,10 @@ class TargetedHandler(ApiHandler):
         await super().prepare()
         if (target := self.request.headers.get(TARGET_HEADER, self.own_name)) != self.own_name:
             text = f"the address of node {target[:64]} leads to {self.own_name}"
-            raise NotApplicable(
-                RequestFailure.WRONG_NODE, f"{text}; set its internal_url in nodes.yaml"
-            )
+            config = self.services.config
+            has_joined = config.join.enabled and all(node.name != target for node in config.nodes)
+            setting = "join.network" if has_joined else "its internal_url in nodes.yaml"
+            raise NotApplicable(RequestFailure.WRONG_NODE, f"{text}; set {setting}")
 
 
 class RelayHandler(TargetedHandler):

@@ -46,6 +46,18 @@ def unverified_context() -> ssl.SSLContext:
     return context
 
 
+def describe_protection(connection: Any) -> str:
+    """Say whether an open connection is encrypted, and how far its server is verified."""
+    link = connection._sock  # noqa: SLF001 - the server knows only its link to a proxy
+    if not isinstance(link, ssl.SSLSocket):
+        return "not encrypted, and the server is not verified; between machines, set ssl_ca"
+    if link.context.verify_mode is ssl.CERT_NONE:
+        return "encrypted, but the server is not verified without ssl_ca"
+    if not link.context.check_hostname:
+        return "encrypted, and the server's certificate is verified, but not its name"
+    return "encrypted, and the server is verified"
+
+
 def _read_version(file: str) -> tuple[int, ...]:
     status = Path(file).stat()
     return status.st_ino, status.st_size, status.st_ctime_ns
