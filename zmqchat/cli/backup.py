@@ -21,6 +21,7 @@ from zmqchat.cli.common import (
     load_config,
     migrate_database,
     open_database,
+    warn,
     with_config,
 )
 from zmqchat.cli.counts import format_count
@@ -98,8 +99,19 @@ def _save(config: Config, base: BinaryIO | None, file: Path, *, is_complete: boo
         if is_complete:
             fetch_contents(config, copy, progress)
 
+    warnings: list[str] = []  # shown after the progress line
     with Progress() as progress:
-        return save(config.database, file, progress, write_base=write_base, complete=complete)
+        manifest = save(
+            config.database,
+            file,
+            progress,
+            write_base=write_base,
+            complete=complete,
+            warn=warnings.append,
+        )
+    for warning in warnings:
+        warn(warning)
+    return manifest
 
 
 @click.command()
@@ -116,7 +128,7 @@ def verify(path: Path) -> int:
     click.echo(f"{path}: {_describe_backup(manifest)}")
     _warn_without_wal(path, manifest)
     for warning in warnings:
-        _warn(warning.text)
+        warn(warning.text)
     for problem in problems:
         click.echo(f"error: {problem.text}")
     for line in _advise(problems):
@@ -144,9 +156,7 @@ def _warn_without_wal(path: Path, manifest: Manifest) -> None:
     from zmqchat.store.db.dialects.sqlite_rescue import is_rescue_copy
 
     if manifest.is_plain and not is_rescue_copy(path) and find_journal(path) is None:
-        _warn(
-            f"{path}-wal is missing or empty; if the original had one, it has the newest messages"
-        )
+        warn(f"{path}-wal is missing or empty; if the original had one, it has the newest messages")
 
 
 def _advise(problems: list[BackupProblem]) -> list[str]:
@@ -158,10 +168,6 @@ def _advise(problems: list[BackupProblem]) -> list[str]:
         for kind, effect in EFFECTS.items()
         if kind in kinds and None not in kinds
     ]
-
-
-def _warn(text: str) -> None:
-    click.echo(f"warning: {text}", err=True)
 
 
 @click.command()
@@ -205,13 +211,13 @@ def restore_file(
         if warnings and warnings[0].kind in accept:
             problems += warnings
         elif warnings:
-            _warn(
+            warn(
                 f"content is missing in {format_count(len(warnings), 'file')}; zmqchat verify lists"
                 f" them, and --accept {warnings[0].kind} deletes them"
             )
         _require_accepted(path, problems, accept)
         if warning := describe_wrong_secret(copy):
-            _warn(warning)
+            warn(warning)
         warn_of_missing_objects(config, copy, will_fill_bucket=will_fill_bucket)
         location = _confirm_replacement(config, manifest, yes=yes)
         summary = f"{location}: restored the backup {_describe_backup(manifest)}"
@@ -242,12 +248,12 @@ def restore_file(
 
 def _report_gaps(location: str, gaps: list[CarryOverGap]) -> None:
     if gaps:
-        _warn(
+        warn(
             f"the replaced database {location} was damaged;"
             " its erasures and sign-outs were readable, and remain in effect"
         )
     for gap in gaps:
-        _warn(f"could not read all of {gap.value}")
+        warn(f"could not read all of {gap.value}")
 
 
 def _report_access(access: CarriedAccess) -> None:
@@ -256,12 +262,12 @@ def _report_access(access: CarriedAccess) -> None:
     for description in access.revoked:
         click.echo(f"kept revoked: {description}")
     for name in access.spared_admins:
-        _warn(
+        warn(
             f"{name!r} was disabled after the backup, but stays enabled as its last admin;"
             " add another admin, then run zmqchat user disable"
         )
     if access.doubt:
-        _warn(
+        warn(
             "could not know which tokens were revoked or accounts disabled after the backup:"
             f" {access.doubt}; check zmqchat token list --all and zmqchat user list"
         )
@@ -275,9 +281,9 @@ def _require_accepted(path: Path, problems: list[BackupProblem], accept: Collect
         first = f"{path}: {refused[0].text}; zmqchat verify lists all problems"
         raise StartError("\n".join([" ".join(first.splitlines()), *_advise(refused)]))
     for problem in problems[:MAX_LISTED_PROBLEMS]:
-        _warn(f"accepting: {problem.text}")
+        warn(f"accepting: {problem.text}")
     if len(problems) > MAX_LISTED_PROBLEMS:
-        _warn(f"accepting {len(problems) - MAX_LISTED_PROBLEMS:,} more; zmqchat verify lists them")
+        warn(f"accepting {len(problems) - MAX_LISTED_PROBLEMS:,} more; zmqchat verify lists them")
 
 
 def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> str:

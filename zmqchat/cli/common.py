@@ -124,6 +124,10 @@ def open_database(
         yield opened
 
 
+def warn(text: str) -> None:
+    click.echo(f"warning: {text}", err=True)
+
+
 def parse_account_name(_: click.Context, param: click.Parameter, name: str) -> str:
     normalized = normalize_name(name)
     if (problem := name_problem(normalized)) is not None:

@@ -20,6 +20,7 @@ from zmqchat.cli.common import (
     confirm_action,
     open_database,
     parse_account_name,
+    warn,
     with_config,
 )
 from zmqchat.cli.counts import format_count, format_counts
@@ -139,7 +140,7 @@ def _export_all(config: Config, output: Path | None) -> None:
 
     with open_database(config) as transactions, _open_output(output) as target:
         merged = read_settings(transactions, config)
-        audit_log.record(transactions, AuditEntry(AUDIT_ACTION, OPERATOR))
+        audit_log.record_or_warn(config.database, AuditEntry(AUDIT_ACTION, OPERATOR), warn)
         files = FileReader.blocking(transactions.database, make_command_fetch(config))
         counts = asyncio.run(ArchiveWriter(files, send, transactions.now_ms()).write(DATA, merged))
     if output is not None:

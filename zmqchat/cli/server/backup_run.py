@@ -13,7 +13,7 @@ import click
 import msgspec
 import peewee
 
-from zmqchat.cli.common import open_database
+from zmqchat.cli.common import open_database, warn
 from zmqchat.cli.server import backups, refill_lock
 from zmqchat.cli.server.bucket_check import check_bucket
 from zmqchat.cli.server.restic import contents
@@ -135,7 +135,7 @@ class BackupRun:
         staging.mkdir(mode=0o700)
         file = staging / contents.BACKUP_FILE
         self._before_copy()
-        save(self._config.database, file, write_base=write_base)
+        save(self._config.database, file, write_base=write_base, warn=warn)
         database_id = self._check_identity()  # again: it may have been down, and come back empty
         with self._step(self._place):
             self._remember(database_id)

@@ -13,6 +13,7 @@ and nothing is purged, until an admin confirms the restore; see `restore_hold`.
 from __future__ import annotations
 
 import contextlib
+import logging
 import secrets
 import sqlite3
 from collections.abc import Callable, Collection, Iterator
@@ -62,6 +63,8 @@ from zmqchat.store.models import (
 )
 from zmqchat.store.objects import refill_state
 
+log = logging.getLogger(__name__)
+
 # -- back up ------------------------------------------------------------------------------------
 
 
@@ -72,6 +75,7 @@ def save(
     *,
     write_base: Callable[[Path], object] | None = None,
     complete: Callable[[Path], object] | None = None,
+    warn: Callable[[str], object] = log.warning,
 ) -> Manifest:
     """Write a backup to a temporary file, then rename it to ``file``. Blocking.
 
@@ -106,8 +110,7 @@ def save(
             raise StartError(f"cannot write {file}: {cause}") from error
         finally:
             _delete_database(temp_file)
-        entry = AuditEntry("backup", OPERATOR, detail=manifest.description)
-        audit_log.record(transactions, entry)
+    audit_log.record_or_warn(url, AuditEntry("backup", OPERATOR, detail=manifest.description), warn)
     return manifest
 
 

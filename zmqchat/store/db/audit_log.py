@@ -4,16 +4,18 @@ from __future__ import annotations
 
 import functools
 import re
+from collections.abc import Callable
 from contextvars import ContextVar
 from typing import Any
 
 import msgspec
 
+from zmqchat.errors import StartError
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.records import AuditEntry
-from zmqchat.store.db.transactions import Transactions
+from zmqchat.store.db.transactions import Transactions, open_database
 from zmqchat.store.models import AuditTable, fetch_rows
 
 MAX_CHECKED_CHARS = 255 + 64  # a name that begins in the stored part of a detail ends within these
@@ -30,6 +32,15 @@ def record(transactions: Transactions, entry: AuditEntry) -> None:
     """Write an entry in a separate transaction."""
     with transactions.write() as now_ms:
         add(transactions, now_ms, entry)
+
+
+def record_or_warn(url: str, entry: AuditEntry, warn: Callable[[str], object]) -> None:
+    """Record a command that only reads, and so must also work on a full or read-only database."""
+    try:
+        with open_database(url) as transactions:
+            record(transactions, entry)
+    except StartError as error:
+        warn(f"not recorded in the audit log: {error}")
 
 
 def add(transactions: Transactions, now_ms: int, *entries: AuditEntry) -> None:

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 import click
 from msgspec.structs import replace
 
-from zmqchat.cli.common import load_config, open_database
+from zmqchat.cli.common import load_config, open_database, warn
 from zmqchat.cli.server import backups
 from zmqchat.cli.server.backup_unit import allow_folder
 from zmqchat.cli.server.layout import BackupLayout, ServerLayout, read_file
@@ -122,6 +122,11 @@ def use_target(layout: ServerLayout, target: BackupTarget | None) -> None:
     if target != current.offsite:
         (layout.backups / backups.OFFSITE_STAMP).unlink(missing_ok=True)
     replace(current, offsite=target).write(layout)
-    with open_database(load_config(layout.config)) as transactions:
-        update = backup_health.expect if target else backup_health.forget
-        update(transactions, backup_health.OFFSITE)
+    try:
+        with open_database(load_config(layout.config)) as transactions:
+            update = backup_health.expect if target else backup_health.forget
+            update(transactions, backup_health.OFFSITE)
+    except StartError as error:
+        if target is None:  # its record would become overdue
+            raise
+        warn(f"cannot record the target for the alerts: {error}")
