@@ -131,6 +131,36 @@ async def test_too_large_a_gap_requires_a_reload(tmp_path: Path) -> None:
         await client.close()
 
 
+async def test_the_newest_message_is_compared_with_the_history(tmp_path: Path) -> None:
+    """Only another id or a lower head contradicts it, and then no message is sent."""
+    async with one_node(tmp_path) as node:
+        await store(node, 3)
+        desk = await V1Client(DESK).start(node.record.url)
+        await desk.resume("u1", 0)
+        await desk.wait_for(9)
+        ids = [event["data"]["id"] for event in desk.of(3)][-3:]
+        for conversation, newest, is_contradicted in (
+            ("u1", {"seq": 2, "id": ids[1]}, False),
+            ("u1", {"seq": 2}, False),
+            ("u1", {"seq": 0, "id": ids[1]}, False),
+            ("u1", {"seq": 2, "id": ids[0]}, True),
+            ("u1", {"seq": 4}, True),
+            ("u2", {"seq": 2}, True),
+        ):
+            desk.events.clear()
+            data = {"conversation": conversation, "after": 2, "newest": newest}
+            await desk.send({"key": 9, "data": data})
+            (answer,) = await desk.wait_for(9)
+            assert answer["data"].get("contradicted", False) == is_contradicted, data
+            assert answer["data"]["complete"] != is_contradicted
+            assert seqs(desk) == ([] if is_contradicted else [3])
+        desk.events.clear()
+        await desk.send({"key": 9, "data": {"since": node.services.clock.now_ms()}})
+        (answer,) = await desk.wait_for(9)
+        assert [head["id"] for head in answer["data"]["heads"]] == ids[2:]
+        await desk.close()
+
+
 async def _resume_with_live_messages(folder: Path, monkeypatch: pytest.MonkeyPatch) -> list[int]:
     """Resume 30 messages while a new one is delivered before and after each read of the store."""
     async with one_node(folder) as node:
@@ -421,6 +451,7 @@ async def test_agent_receives_the_changed_conversations(
         assert head.pop("updatedAt").endswith("Z")
         case = head.pop("case")
         assert (case["status"], case["assignee"]) == ("open", None)
+        assert len(head.pop("id")) == 16
         assert head == {"conversation": "new", "seq": 2, "customerRead": 2, "deskRead": 1}
         assert answer["data"]["time"] >= since
         assert answer["data"]["complete"]

@@ -23,7 +23,7 @@ class Ack(msgspec.Struct, rename="camel", gc=False):
     interim: bool | msgspec.UnsetType = msgspec.UNSET  # omitted unless true
 
 
-class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
+class Head(msgspec.Struct, frozen=True, rename="camel", gc=False, omit_defaults=True):
     """A conversation's state, sent to an agent's client when it resumes."""
 
     conversation: str
@@ -32,6 +32,7 @@ class Head(msgspec.Struct, frozen=True, rename="camel", gc=False):
     desk_read: int  # seq up to which the agents have read
     updated_at: str  # when the conversation last changed, ISO 8601
     case: Case
+    id: str = ""  # of the message at ``seq``; omitted if it is unknown
 
 
 class Checkpoint(msgspec.Struct, frozen=True, rename="camel"):

@@ -45,6 +45,12 @@ async def test_polls_carry_answers_withdrawals_and_read_marks(tmp_path):
 
         restored = await poll(second, databaseEpoch="another", readSeq=2)
         assert not restored["changes"]["complete"]
+        one, two = (message["id"] for message in second["changes"]["messages"])
+        assert second["changes"]["upToId"] == two
+        assert (await poll(second, after=1, afterId=one))["changes"]["complete"]
+        for position in ({"afterId": one}, {"after": 1, "afterId": two}, {"after": 3}):
+            lost = (await poll(second, readSeq=2, **position))["changes"]
+            assert (lost["contradicted"], lost["complete"]) == (True, False)
         withdrawn = await call(here, "anna", f"{path}/messages/2", {"act": "withdraw"})
         changes = (await poll(second, readSeq=1))["changes"]
         assert (changes["messages"], changes["edits"]) == ([], [withdrawn])

@@ -86,6 +86,7 @@
  * @property {string} conversation
  * @property {number} upTo the seq up to which all messages have been sent
  * @property {boolean} complete false if the conversation must be reloaded
+ * @property {boolean} [contradicted] true if the database has lost the request's `newest` message
  * @property {number} [customerRead] if the request asked for the read marks
  * @property {number} [deskRead]
  *
@@ -307,6 +308,7 @@
  * @property {number} deskRead
  * @property {string} updatedAt
  * @property {Case} case
+ * @property {string} [id] of the message at `seq`
  *
  * @typedef {object} Replayed `data` of RESUME for a desk, after the events that it missed.
  * @property {boolean} complete
@@ -401,7 +403,7 @@
  * @typedef {EventOf<"MESSAGE", OutgoingMessage>
  *   | EventOf<"TYPING", {typing: boolean, viewing?: boolean, conversation?: string}>
  *   | EventOf<"READ", {conversation: string, seq: number}>
- *   | EventOf<"RESUME", {conversation: string, after: number, marks?: boolean}
+ *   | EventOf<"RESUME", {conversation: string, after: number, marks?: boolean, newest?: {seq: number, id?: string}}
  *       | {since: number, settings?: string, hintTime?: number, holds?: Record<string, [number, number, number]>}>
  *   | {key: typeof KEY.PING, data?: Record<string, never>}
  *   | EventOf<"RATE", {rating: "good" | "bad", msg?: string}>

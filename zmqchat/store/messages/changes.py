@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import msgspec
 
-from zmqchat.protocol.client_events import Message
+from zmqchat.protocol.client_events import Message, Position
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.records import EDIT_LOOK_BACK_MS
 from zmqchat.store.db.visibility import UNRESTRICTED
-from zmqchat.store.messages import conversations, earlier_texts
+from zmqchat.store.messages import conversations, earlier_texts, positions
 
 MAX_CHANGES = 50  # of each kind; a client that has missed more loads the history instead
 
@@ -23,16 +23,26 @@ class ConversationChanges(msgspec.Struct, rename="camel"):
     messages: list[Message] = msgspec.field(default_factory=list)
     edits: list[Message] = msgspec.field(default_factory=list)
     complete: bool = False
+    up_to_id: str = ""
+    contradicted: bool = False
 
 
 def read(
-    database: Database, conversation: str, after: int | None, since_ms: int
+    database: Database, conversation: str, position: Position | None, since_ms: int
 ) -> ConversationChanges:
-    """Without ``after``, return only the position to start from."""
+    """Without ``position``, return only the one to start from."""
     changes = ConversationChanges()
     for state in conversations.get_states(database, [conversation]):
         changes = ConversationChanges(state.last_seq, state.customer_read_seq, state.desk_read_seq)
-    if after is None or not 0 <= changes.up_to - after <= MAX_CHANGES:
+        changes.up_to_id = positions.find_id(database, conversation, state.last_seq)
+    if position is None:
+        return changes
+    if position != Position(changes.up_to, changes.up_to_id):
+        changes.contradicted = positions.is_contradicted(
+            database, conversation, changes.up_to, position
+        )
+    after = position.seq
+    if changes.contradicted or changes.up_to - after > MAX_CHANGES:
         return changes
     messages: list[Message] = []
     if count := changes.up_to - after:

@@ -10,7 +10,7 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity
 from zmqchat.cluster.online import OnlineStatus
 from zmqchat.errors import ErrorCode, InvalidField, Refused
-from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number
+from zmqchat.protocol.client_events import MAX_NUMBER, MarkRead, Number, Position
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.names import MAX_NAME_CHARS
 from zmqchat.protocol.scopes import Scope
@@ -357,6 +357,7 @@ class PollRequest(msgspec.Struct, rename="camel"):
 
     database_epoch: str = ""
     after: Number = 0
+    after_id: str = ""
     since: Number = 0
     read_seq: Number = 0
 
@@ -391,10 +392,12 @@ class PollHandler(ApiHandler):
         """For customers whose WebSockets are blocked. It responds at once.
 
         Start with `{}`. Then send the last response's `databaseEpoch`, its `changes.upTo` as
-        `after`, and its `time` as `since`. Repeat `readSeq` until `customerReadSeq` confirms it.
+        `after`, `changes.upToId` as `afterId`, and its `time` as `since`. Repeat `readSeq` until
+        `customerReadSeq` confirms it.
 
         Load the history whenever `changes.complete` is false: at the start, after a restore, and
-        after more than 50 messages or edits, or 256 KiB of either.
+        after more than 50 messages or edits, or 256 KiB of either. If `changes.contradicted` is
+        true, the database has lost messages: first discard yours, and your `readSeq`.
         """
         services = self.services
         customer = self._identify_customer(check_user_name(user))
@@ -402,12 +405,13 @@ class PollHandler(ApiHandler):
         body = self.parse_body(PollRequest)
         is_same_database = body.database_epoch == services.database_epoch
         now_ms = services.clock.now_ms()  # before reading, so that the next poll misses no edit
-        after = body.after if is_same_database and not is_lost(body.since, now_ms) else None
-        found = await services.store.read(changes.read, name, after, body.since)
+        has_position = is_same_database and not is_lost(body.since, now_ms)
+        position = Position(body.after, body.after_id) if has_position else None
+        found = await services.store.read(changes.read, name, position, body.since)
         if not found.up_to and await services.store.is_erased(name):
             raise Refused(ErrorCode.ERASED)
         read_seq = min(body.read_seq, found.up_to)
-        if is_same_database and read_seq > found.customer_read_seq:
+        if is_same_database and not found.contradicted and read_seq > found.customer_read_seq:
             services.chat.delivery.mark_read_as(customer, MarkRead(name, read_seq))
         result = PollResult(
             changes=found,
