@@ -276,6 +276,42 @@ test("after a restore, reused numbers show their new messages", async () => {
   assert.equal(tab.state.unreadCount, 1);
 });
 
+for (const [count, comparesPositions] of [
+  [0, true],
+  [2, true],
+  [3, true],
+  [0, false],
+  [1, false],
+]) {
+  const node = comparesPositions ? "a node" : "an older node";
+  test(`two lost messages make way for ${count} new ones on ${node} with the same epoch`, async () => {
+    const { world, tab, cluster, user } = await chatting();
+    cluster.comparesPositions = comparesPositions;
+    for (const text of ["lost", "lost too"]) cluster.answer(user, text);
+    await world.run(1000);
+    await tab.act((client) => client.markRead());
+    await world.run(1000);
+    world.network.sockets.clear();
+    cluster.lose(user, 1);
+    const answers = ["a", "b", "c"].slice(0, count);
+    for (const text of answers) cluster.answer(user, text);
+    await world.run(2 * MINUTE);
+    assert.deepEqual([tab.texts, tab.state.unreadCount], [["first", ...answers], count]);
+  });
+}
+
+test("a live message with a known seq replaces the lost ones, and unsent ones stay", async () => {
+  const { world, tab, cluster, user } = await chatting();
+  cluster.refusedTexts.add("unsent");
+  await tab.send("unsent");
+  for (const text of ["lost", "lost too"]) cluster.answer(user, text);
+  await world.run(1000);
+  cluster.lose(user, 1);
+  cluster.answer(user, "new");
+  await world.run(1000);
+  assert.deepEqual([tab.texts, tab.state.unsent.length], [["first", "new"], 1]);
+});
+
 test("full storage does not stop the chat", async () => {
   const world = new World();
   world.storage.isFull = true;

@@ -14,6 +14,7 @@ const success = (data, more) => ({ code: 1, data, ...more });
 
 export class Cluster {
   epoch = 1;
+  comparesPositions = true; // false for an older release
   limitedUntil = 0;
   deskHere = true;
   rejectsSockets = false; // as when stopping, overloaded or at a connection limit
@@ -28,6 +29,7 @@ export class Cluster {
   details = [];
   detailsResponse = null; // sent instead of storing them
   #tokenCount = 0;
+  #messageCount = 0;
   #conversations = new Map();
   #world;
 
@@ -56,9 +58,14 @@ export class Cluster {
   /** Go back to a backup that has a conversation's first messages. */
   restore(user, messageCount) {
     this.epoch += 1;
+    this.lose(user, messageCount);
+    this.closeSockets(1012);
+  }
+
+  /** Like `restore`, but no node notices. */
+  lose(user, messageCount) {
     this.conversation(user).messages.length = messageCount;
     this.conversation(user).readSeq = 0;
-    this.closeSockets(1012);
   }
 
   closeSockets(code) {
@@ -132,12 +139,16 @@ export class Cluster {
     return success({ message: this.#storeOnce(user, data) });
   }
 
-  #poll(node, user, { databaseEpoch, after, since, readSeq }) {
+  #poll(node, user, { databaseEpoch, after, afterId, since, readSeq }) {
     const { messages, readSeq: customerReadSeq } = this.conversation(user);
     const isSameDatabase = databaseEpoch === String(this.epoch);
-    if (isSameDatabase) this.#markRead(user, Math.min(readSeq, messages.length));
-    const complete = isSameDatabase && messages.length - after <= PAGE_SIZE;
+    const contradicted = isSameDatabase && this.#contradicts(user, { seq: after, id: afterId });
+    const isValid = isSameDatabase && !contradicted;
+    if (isValid) this.#markRead(user, Math.min(readSeq, messages.length));
+    const complete = isValid && messages.length - after <= PAGE_SIZE;
     const changes = {
+      contradicted,
+      upToId: messages.at(-1)?.id,
       upTo: messages.length,
       messages: complete ? messages.slice(after) : [],
       edits: complete ? messages.filter(({ editedAt }) => editedAt >= since) : [],
@@ -154,15 +165,15 @@ export class Cluster {
     const refuse = (code, retryable) => socket.push(KEY.ERROR, { code, clientId, retryable });
     if (this.#isLimited) return refuse("rate_limited", true);
     if (key === KEY.PING) socket.push(KEY.PING, {});
-    if (key === KEY.RESUME) this.#resume(socket, data.after);
+    if (key === KEY.RESUME) this.#resume(socket, data);
     if (key === KEY.RATE) socket.push(KEY.RATE, { mayRate: true, ...data });
     if (key === KEY.READ) this.#markRead(user, data.seq);
     if (key !== KEY.MESSAGE) return;
     if (data.sender !== user || data.receiver !== DESK) throw new Error(`${user} sent ${data.msg}`);
     if (this.refusedTexts.has(data.msg)) return refuse("not_stored", false);
     if (this.#world.network.hasFault()) return refuse("busy", true);
-    const { seq, createTime } = this.#storeOnce(user, data);
-    socket.push(KEY.ACK, { clientId, seq, createTime });
+    const { id, seq, createTime } = this.#storeOnce(user, data);
+    socket.push(KEY.ACK, { id, clientId, seq, createTime });
   }
 
   get #isLimited() {
@@ -188,7 +199,8 @@ export class Cluster {
   #store(user, fields) {
     const { messages } = this.conversation(user);
     const createTime = new Date(this.#world.now).toISOString();
-    const message = { ...fields, conversation: user, seq: messages.length + 1, createTime };
+    const id = String(++this.#messageCount);
+    const message = { ...fields, id, conversation: user, seq: messages.length + 1, createTime };
     messages.push(message);
     this.broadcast(user, KEY.MESSAGE, message);
     return message;
@@ -201,15 +213,23 @@ export class Cluster {
     this.broadcast(user, KEY.READ, { conversation: user, seq, reader: user });
   }
 
-  #resume(socket, after) {
+  #contradicts(user, { seq, id } = {}) {
+    const { messages } = this.conversation(user);
+    const hasOtherId = Boolean(id) && messages[seq - 1]?.id !== id;
+    return this.comparesPositions && (messages.length < seq || hasOtherId);
+  }
+
+  #resume(socket, { after, newest }) {
     const { messages } = this.conversation(socket.user);
-    const complete = after <= messages.length && messages.length - after <= PAGE_SIZE;
+    const contradicted = this.#contradicts(socket.user, newest);
+    const missed = messages.length - after;
+    const complete = !contradicted && missed >= 0 && missed <= PAGE_SIZE;
     for (const message of complete ? messages : []) {
       if (message.seq > after) socket.push(KEY.MESSAGE, message, { isReplay: true });
       else if (message.version) socket.push(KEY.EDIT, message, { isReplay: true });
     }
     const upTo = complete ? messages.length : after;
-    socket.push(KEY.RESUME, { conversation: socket.user, upTo, complete });
+    socket.push(KEY.RESUME, { conversation: socket.user, upTo, complete, contradicted });
   }
 }
 

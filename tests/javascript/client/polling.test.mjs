@@ -140,6 +140,19 @@ test("a read mark from before a restore marks no new answer", async () => {
   assert.deepEqual([tab.texts, cluster.conversation(user).readSeq], [["after the restore"], 0]);
 });
 
+for (const answers of [[], ["a"], ["a", "b"]]) {
+  test(`a poll finds ${answers.length} messages in place of a lost one`, async () => {
+    const { world, tab, cluster, user } = await polling();
+    cluster.answer(user, "lost");
+    await world.run(MINUTE);
+    await tab.act((client) => client.markRead());
+    cluster.lose(user, 1);
+    for (const text of answers) cluster.answer(user, text);
+    await world.run(MINUTE);
+    assert.deepEqual([tab.texts, cluster.conversation(user).readSeq], [["first", ...answers], 0]);
+  });
+}
+
 test("the chat stays online through a rate limit, an expiry and a refusal", async () => {
   const { world, tab, cluster } = await polling({ getToken: () => "ada" });
   tab.afterEachStep = ({ status }) => assert.equal(status, "online");

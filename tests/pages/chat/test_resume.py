@@ -52,6 +52,7 @@ def test_a_customer_resumes_or_else_reloads(windows: Windows, urls: list[str]) -
     traffic.wires[0].close()
     customer.sees("missed")
     asked = [event["data"] for event in traffic.wires[1].sent if event["key"] == Key.RESUME]
+    assert asked[0].pop("newest")["seq"] == 1
     assert asked == [{"conversation": "Almut", "after": 1, "marks": True}]
     desk.say("live again", to="Almut")
     customer.sees("live again")

@@ -40,4 +40,28 @@ def test_pages_show_messages_that_reuse_lost_numbers(windows, server, tmp_path):
                 window.sees("answer")
                 texts = window.page.locator(".message > .text")
                 expect(texts).to_have_text(["saved", "question", "answer"])
+
+            def restore_unnoticed(snapshot, newest_texts):
+                """With all nodes stopped, the epoch stays. No page reloads or loses its draft."""
+                for window in (customer, desk):
+                    window.box.fill("draft")
+                    window.page.evaluate("window.isSamePage = true")
+                cluster.stop(*cluster.nodes)
+                load_snapshot(db, snapshot)
+                cluster.start(*cluster.nodes)
+                for window in (customer, desk):
+                    texts = window.page.locator(".message > .text")
+                    expect(texts).to_have_text(["saved", "question", "answer", *newest_texts])
+                    expect(window.box).to_have_value("draft")
+                    assert window.page.evaluate("window.isSamePage")
+
+            shorter = take_snapshot(db)
+            customer.say("first version")
+            desk.sees("first version")
+            equally_long = take_snapshot(db)
+            restore_unnoticed(shorter, [])
+            customer.say("second version")
+            for window in (customer, desk):
+                window.sees("second version")
+            restore_unnoticed(equally_long, ["first version"])
             windows.close()

@@ -163,7 +163,7 @@ def test_replayed_edits_are_not_unread(windows: Windows, nodes: list[str]):
 
 
 def test_a_message_is_live_whatever_its_date(windows: Windows, nodes: list[str]):
-    """The database's clock was set back."""
+    """The database's clock was set back. Then it loses a message, and reuses its seq."""
     page = windows.page(f"{nodes[0]}/chat?site=shop")
     seqs = page.evaluate(
         """async () => {
@@ -177,7 +177,11 @@ def test_a_message_is_live_whatever_its_date(windows: Windows, nodes: list[str])
             for (const [seq, createTime] of [[1, "2031"], [2, "2029"]]) {
                 events.onEvent({ key: KEY.MESSAGE, data: { sender: "zoe", seq, createTime } });
             }
+            events.onEvent({ key: KEY.WELCOME, data });
+            for (const id of ["new", "new"]) {
+                events.onEvent({ key: KEY.MESSAGE, data: { id, sender: "zoe", seq: 2 } });
+            }
             return seqs;
         }"""
     )
-    assert seqs == [2]
+    assert seqs == [2, 2]

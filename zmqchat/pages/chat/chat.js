@@ -86,6 +86,8 @@ export class Chat {
    * @param {(error: Refused, conversation: string) => void} options.onRefused called if a node
    *   rejects a history request
    * @param {(text: string) => void} options.onError
+   * @param {() => void} [options.onContradicted] called when the open conversation is read again,
+   *   because the database has lost some of its messages
    * @param {(conversation: string, seq: number) => void} [options.onRead] called after a read mark
    *   is sent
    * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] rows that are not
@@ -114,6 +116,10 @@ export class Chat {
       onUnreachable: () => {
         this.#cancelPendingScroll();
         onError(t("chat.older_failed"));
+      },
+      onContradicted: () => {
+        this.reopen();
+        options.onContradicted?.();
       },
     };
     this.#onError = onError;

@@ -12,6 +12,7 @@ export class Conversation {
   contiguousSeq = 0;
   isLoaded = false; // whether the first page of history has been merged
   hasOlder = false;
+  isContradicted = false; // by another id under a known seq, or by a lower head
   /** @type {Map<number, Message>} */
   #bySeq = new Map();
   /** @type {Map<number, Message>} edited and quoted messages, even outside the loaded range */
@@ -40,7 +41,7 @@ export class Conversation {
    * @param {Message} message
    */
   update(message) {
-    this.#updates.set(message.seq, latestVersion(this.get(message.seq), message));
+    this.#updates.set(message.seq, this.#chooseVersion(message));
     if (this.#bySeq.has(message.seq)) this.#insert([message]);
   }
 
@@ -128,9 +129,16 @@ export class Conversation {
   /** @param {Message[]} messages */
   #insert(messages) {
     for (const message of messages) {
-      this.#bySeq.set(message.seq, latestVersion(this.get(message.seq), message));
+      this.#bySeq.set(message.seq, this.#chooseVersion(message));
     }
     this.#sorted = null;
+  }
+
+  /** @param {Message} incoming return it, or a later version that is already known */
+  #chooseVersion(incoming) {
+    const known = this.get(incoming.seq) ?? incoming;
+    if (known.id !== incoming.id) this.isContradicted = true;
+    return (known.version ?? 0) > (incoming.version ?? 0) ? known : incoming;
   }
 
   /**
@@ -146,12 +154,4 @@ export class Conversation {
     if (!this.isLoaded) return; // the starting point is unknown until a page is loaded
     while (this.#bySeq.has(this.contiguousSeq + 1)) this.contiguousSeq += 1;
   }
-}
-
-/**
- * @param {Message | undefined} known
- * @param {Message} incoming another copy of the same message
- */
-function latestVersion(known, incoming) {
-  return known && (known.version ?? 0) > (incoming.version ?? 0) ? known : incoming;
 }

@@ -122,10 +122,17 @@ export class History {
     const conversation = this.#conversation;
     const { isLoaded, newestSeq } = conversation;
     const page = await this.#api.history(conversation.name, isLoaded ? { after: afterSeq } : {});
+    const endSeq = page.messages[page.messages.length - 1]?.seq ?? (isLoaded ? afterSeq : 0);
+    const hasNewer = isLoaded && page.hasMore;
+    if (!hasNewer && endSeq < newestSeq && !this.#isClosed) {
+      // A missing message may have been purged. Only the head shows that it was lost.
+      const { lastSeq } = await this.#api.getReadState(conversation.name);
+      if (lastSeq < newestSeq) conversation.isContradicted = true;
+    }
     if (this.#isClosed) return null;
     if (isLoaded) conversation.addMissed(page.messages, page.hasMore, newestSeq);
     else conversation.addNewest(page.messages, page.hasMore, newestSeq);
     this.#onPage(page.messages);
-    return isLoaded && page.hasMore ? page.messages[page.messages.length - 1].seq : null;
+    return hasNewer ? endSeq : null;
   }
 }

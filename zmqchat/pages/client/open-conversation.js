@@ -23,6 +23,9 @@ export class OpenConversation {
   #onChanged;
   #onRefused;
   #onUnreachable;
+  #onContradicted;
+  /** @type {Message | undefined} the newest one before a disconnect, until a node has compared it */
+  #unconfirmed;
   /** @type {Set<number>} */
   #requestedQuotes = new Set();
 
@@ -36,17 +39,24 @@ export class OpenConversation {
    * @param {(refused: Refused, conversation: string) => void} options.onRefused called if a node
    *   rejects a history request
    * @param {() => void} options.onUnreachable called if a load fails because no node responds
+   * @param {() => void} options.onContradicted called if the database has lost loaded messages;
+   *   must close this conversation and open it again
    * @param {import("./read-marks.js").ReadMarks} [options.readMarks] to update after a reconnect
    * @param {number} [startSeq] seq of the message to start at instead of the newest
    */
-  constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable, readMarks }, startSeq = 0) {
+  constructor(name, { api, send, onPage, onChanged, onRefused, onUnreachable, onContradicted, readMarks }, startSeq = 0) {
     this.#readMarks = readMarks;
     this.#conversation = new Conversation(name);
-    this.#history = new History(api, this.#conversation, onPage, startSeq, onChanged);
+    const onMerged = (/** @type {Message[]} */ messages) => {
+      if (this.#conversation.isContradicted) onContradicted();
+      else onPage(messages);
+    };
+    this.#history = new History(api, this.#conversation, onMerged, startSeq, onChanged);
     this.#pendingResume = new PendingResume(send, () => this.#reload());
     this.#onChanged = onChanged;
     this.#onRefused = onRefused;
     this.#onUnreachable = onUnreachable;
+    this.#onContradicted = onContradicted;
     this.#loadNewer();
   }
 
@@ -72,12 +82,21 @@ export class OpenConversation {
   connected() {
     const { name, isLoaded, contiguousSeq } = this.#conversation;
     const marks = this.#readMarks && { marks: true };
-    const resume = { key: KEY.RESUME, data: { conversation: name, after: contiguousSeq, ...marks } };
+    const message = this.#noteUnconfirmed();
+    const newest = message && { seq: message.seq, id: message.id };
+    const resume = { key: KEY.RESUME, data: { conversation: name, after: contiguousSeq, newest, ...marks } };
     if (!isLoaded || !this.#pendingResume.send(resume)) this.#reload();
   }
 
   disconnected() {
     this.#pendingResume.stop();
+    this.#noteUnconfirmed();
+  }
+
+  /** A later message may come from a restored database, and would hide what that has lost. */
+  #noteUnconfirmed() {
+    this.#unconfirmed ??= this.#conversation.get(this.#conversation.newestSeq);
+    return this.#unconfirmed;
   }
 
   /** Extend the RESUME timeout, because a message has arrived that may be part of the replay. */
@@ -90,6 +109,8 @@ export class OpenConversation {
     const { conversation, upTo, complete } = result;
     if (!this.#pendingResume.isPending || conversation !== this.name) return;
     this.#pendingResume.stop();
+    if (result.contradicted) return this.#onContradicted();
+    this.#unconfirmed = undefined;
     this.#readMarks?.onResumed(result);
     this.#requestedQuotes.clear(); // retry quotes that failed to load while offline
     if (complete) this.#conversation.markResumed(upTo);
@@ -102,7 +123,8 @@ export class OpenConversation {
   merge(message) {
     if (message.conversation !== this.name) return;
     this.#conversation.add(message);
-    const { isLoaded, hasGap } = this.#conversation;
+    const { isLoaded, hasGap, isContradicted } = this.#conversation;
+    if (isContradicted) return this.#onContradicted();
     if (isLoaded && hasGap && !this.#pendingResume.isPending) this.#loadNewer();
     this.#onChanged();
   }
@@ -111,6 +133,7 @@ export class OpenConversation {
   onEdit(message) {
     if (message.conversation !== this.name) return;
     this.#conversation.update(message);
+    if (this.#conversation.isContradicted) return this.#onContradicted();
     this.#onChanged();
   }
 
@@ -138,6 +161,7 @@ export class OpenConversation {
 
   /** Fetch old and new messages. Without RESUME, this is the only way to get missed edits. */
   #reload() {
+    this.#unconfirmed = undefined; // the history is compared instead
     this.#readMarks?.refresh();
     this.#reportErrors(this.#history.reload());
   }

@@ -7,6 +7,8 @@
  *
  * @typedef {object} Changes
  * @property {number} upTo
+ * @property {string} [upToId]
+ * @property {boolean} [contradicted] true if the database has lost messages
  * @property {Message[]} messages
  * @property {Message[]} edits
  * @property {boolean} complete false if the history must be loaded
@@ -94,7 +96,8 @@ export class Polling {
   #request() {
     const { user, api } = this.#options;
     const { databaseEpoch, time, changes } = this.#last ?? {};
-    const body = { databaseEpoch, since: time, after: changes?.upTo, readSeq: this.#readSeq };
+    const position = { since: time, after: changes?.upTo, afterId: changes?.upToId };
+    const body = { databaseEpoch, ...position, readSeq: this.#readSeq };
     const path = `${conversationPath(user)}/poll`;
     return api.withCredentials(async (node, auth) => {
       try {
@@ -112,7 +115,7 @@ export class Polling {
     const last = this.#last;
     const { user, desk, deskHere, changes } = poll;
     this.#last = poll;
-    if (poll.databaseEpoch !== last?.databaseEpoch) this.#readSeq = 0;
+    if (poll.databaseEpoch !== last?.databaseEpoch || changes.contradicted) this.#readSeq = 0;
     if (changes.upTo !== last?.changes.upTo) this.#activeAt = Date.now();
     if (!last || !changes.complete) return this.#emit(KEY.WELCOME, poll);
     if (deskHere !== last.deskHere) this.#emit(KEY.DESK, { here: deskHere });

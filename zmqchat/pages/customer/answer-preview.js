@@ -50,14 +50,20 @@ export class AnswerPreview {
     this.#message = null;
     this.#show(null);
   }
+
+  /** Forget all seqs, because the database has lost messages. */
+  reset() {
+    this.markRead(Infinity);
+    this.#readSeq = 0;
+  }
 }
 
 /**
  * @param {Message} message
  * @param {Message | null} other
  */
-function isNewer({ seq, version = 0 }, other) {
-  return other === null || (seq === other.seq ? version > (other.version ?? 0) : seq > other.seq);
+function isNewer({ id, seq, version = 0 }, other) {
+  return other === null || (id === other.id ? version > (other.version ?? 0) : seq >= other.seq);
 }
 
 /**

@@ -35,15 +35,20 @@ export class HostEvents {
   #unread;
   #preview = new AnswerPreview((answer) => this.#host.post("answer", { answer }));
   #user = "";
-  #newestSeq = 0; // seq of the newest message that was handled, or is not live
+  #openingSeq = 0; // later messages are live
+  #newestSeq = 0;
+  /** @type {Set<string>} */
+  #reportedIds = new Set();
   #reportedCount = 0;
   #unreadLoaded = Promise.resolve();
   /** @type {Record<number, (data: any) => void>} */
   #handlers = {
     [KEY.WELCOME]: (welcome) => {
       this.#user = welcome.user;
-      const lastSeq = welcome.lastSeq ?? welcome.changes?.upTo ?? 0; // the latter while polling
-      this.#newestSeq = Math.max(this.#newestSeq, lastSeq);
+      const lastSeq = welcome.lastSeq ?? welcome.changes?.upTo ?? this.#newestSeq; // `upTo` while polling
+      if (lastSeq < this.#newestSeq) this.#forgetSeqs();
+      this.#openingSeq = lastSeq;
+      this.#newestSeq = lastSeq;
       this.#unreadLoaded = this.#loadUnread(welcome);
     },
     [KEY.ACK]: (ack) => storeLastMessageTime([ack]), // the page may be left before the echo
@@ -91,6 +96,17 @@ export class HostEvents {
     this.#host.post("answer", { answer: null });
   }
 
+  onContradicted() {
+    this.#forgetSeqs();
+    this.#newestSeq = this.#openingSeq;
+    this.#unreadLoaded = this.#loadUnread({ user: this.#user });
+  }
+
+  #forgetSeqs() {
+    this.#unread.reset();
+    this.#preview.reset();
+  }
+
   reportUnread() {
     const count = isPageVisible() ? 0 : this.#unread.count;
     if (count === this.#reportedCount) return;
@@ -116,16 +132,17 @@ export class HostEvents {
   }
 
   /** @param {Message} message */
-  #reportMessage({ seq, sender, agent, msg, createTime }) {
-    if (seq <= this.#newestSeq) return;
-    this.#newestSeq = seq;
+  #reportMessage({ id, seq, sender, agent, msg, createTime }) {
+    if (seq <= this.#openingSeq || this.#reportedIds.has(id)) return;
+    this.#reportedIds.add(id);
+    this.#newestSeq = Math.max(this.#newestSeq, seq);
     const from = sender === this.#desk ? "desk" : "customer";
     this.#host.post("message", { message: { seq, from, agent, text: msg, time: createTime } });
   }
 
   /**
    * Load the customer's read mark and unread messages.
-   * @param {import("../client/protocol.js").Welcome} welcome
+   * @param {Parameters<typeof getOpeningSeqs>[1]} welcome
    */
   async #loadUnread(welcome) {
     try {

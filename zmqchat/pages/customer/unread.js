@@ -9,7 +9,7 @@
  * Return the newest seq and the read mark at the start of a connection. They need a request only
  * while polling, and with a node before 0.7.
  * @param {import("../net/api.js").Api} api
- * @param {import("../client/protocol.js").Welcome} welcome
+ * @param {{user: string, lastSeq?: number | null, customerReadSeq?: number | null}} welcome
  */
 export async function getOpeningSeqs(api, { user, lastSeq, customerReadSeq }) {
   const isIncluded = typeof lastSeq === "number" && typeof customerReadSeq === "number";
@@ -42,6 +42,13 @@ export class UnreadCounter {
     if (withdrawn) this.#withdrawnSeqs.add(seq);
     if (this.#withdrawnSeqs.has(seq)) this.#unreadSeqs.delete(seq);
     else if (sender === this.#desk && seq > this.#readSeq) this.#unreadSeqs.add(seq);
+  }
+
+  /** Forget all seqs, because the database has lost messages. */
+  reset() {
+    this.#readSeq = 0;
+    this.#unreadSeqs.clear();
+    this.#withdrawnSeqs.clear();
   }
 
   /** @param {number} seq the customer's read mark, from any tab */

@@ -215,12 +215,12 @@ export class CustomerChat {
     );
   }
 
-  /** @param {import("../protocol.js").Welcome} welcome */
+  /** @param {import("../protocol.js").Welcome & Partial<import("../polling.js").Poll>} welcome */
   #onWelcome(welcome) {
     const isSameDatabase = welcome.databaseEpoch === this.#welcome?.databaseEpoch;
     this.#welcome = welcome;
     this.#rejectionCount = 0;
-    if (isSameDatabase) {
+    if (isSameDatabase && !welcome.changes?.contradicted) {
       this.#conversation?.connected();
       this.#readMarks?.refresh();
     } else {
@@ -248,6 +248,7 @@ export class CustomerChat {
       onPage: (messages) => this.#onHistoryPage(messages),
       onRefused: ({ code, message }) => this.#connection.stop(code, message),
       onUnreachable: () => this.#update({ error: unreachable() }),
+      onContradicted: () => this.#openConversation(),
     });
     const desk = this.#welcome?.desk ?? "";
     this.#readMarks = new ReadMarks({ api, desk, isDeskSide: false, onChanged });

@@ -1,5 +1,6 @@
 /** The e-mail threads of the open conversation: which one the draft answers, and which still wait. */
 
+import { observers } from "../../chat/session.js";
 import { formatList, isolate, t } from "../../ui/i18n.js";
 import { chat, currentSubject, delivery, isReadOnly, renderWithThread } from "../components.js";
 import { getCustomerChannel, joinParts, usesMessenger } from "../conversation/channels.js";
@@ -9,6 +10,14 @@ import { hasMailbox } from "./mail-menu.js";
 
 /** @type {{name: string | null, envelopes: Envelopes} | undefined} */
 let loaded;
+
+observers.push({
+  onEvent: () => {},
+  onContradicted: () => {
+    loaded?.envelopes.close();
+    loaded = undefined;
+  },
+});
 
 export function getEnvelopes() {
   if (loaded?.name !== chat.name) {

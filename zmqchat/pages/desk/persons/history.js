@@ -32,16 +32,34 @@ export class LinkedHistory {
    */
   constructor(name, onChanged) {
     this.#envelopes = new Envelopes(name, onChanged);
-    this.#conversation = new OpenConversation(name, {
+    this.#conversation = this.#open(name, onChanged);
+    this.#delivery = new Resource(() => loadOverview(api, name), onChanged);
+    this.#delivery.open(name);
+  }
+
+  /**
+   * @param {string} name
+   * @param {() => void} onChanged
+   * @returns {OpenConversation}
+   */
+  #open(name, onChanged) {
+    return new OpenConversation(name, {
       api,
       send: () => false, // RESUME is for the open conversation; this one reloads its history
       onPage: onChanged,
       onChanged,
       onRefused: () => (this.#isRefused = true),
       onUnreachable: () => {}, // the button for older messages stays
+      onContradicted: () => {
+        this.#conversation.close();
+        this.#envelopes.close();
+        this.#envelopes = new Envelopes(name, onChanged);
+        this.#conversation = this.#open(name, onChanged);
+        this.#filledFromSeq = 0;
+        this.#delivery.refresh();
+        onChanged();
+      },
     });
-    this.#delivery = new Resource(() => loadOverview(api, name), onChanged);
-    this.#delivery.open(name);
   }
 
   get hasOlder() {
