@@ -19,6 +19,8 @@ EVENTS = [  # each with the number of its answers
     (Key.MESSAGE, SEND | {"clientId": "a"}, 1),
     (Key.RESUME, {"conversation": "ann", "after": 1}, 3),
     (Key.RESUME, {"conversation": "ann", "after": 9}, 1),
+    (Key.RESUME, {"conversation": "ann", "after": 9, "newest": {"seq": 9}}, 1),
+    (Key.RESUME, {"conversation": "ann", "after": 1, "newest": {"seq": 1, "id": "other"}}, 1),
     (Key.RESUME, {"since": 1}, 1),
     (Key.RESUME, {"since": 2 * clock.START_MS}, 1),
     (Key.PING, {}, 1),

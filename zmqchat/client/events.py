@@ -206,6 +206,7 @@ class Resumed(msgspec.Struct, frozen=True, rename="camel"):
     up_to: int = 0
     heads: list[Head] = []
     time: int = 0
+    contradicted: bool = False  # the database has lost the request's ``newest`` message
 
 
 class Drain(msgspec.Struct, frozen=True, rename="camel"):

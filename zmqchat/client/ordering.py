@@ -101,6 +101,11 @@ class MessageOrder:
         self._last_seqs[conversation] = max(seq, last)
         return ready
 
+    def restart(self, conversation: str) -> None:
+        """Begin a conversation again; its live messages wait for the history."""
+        self._last_seqs[conversation] = 0
+        self._held.pop(conversation, None)
+
     def forget(self, conversation: str | None = None) -> None:
         """Forget one conversation, or all conversations if ``conversation`` is None."""
         if conversation is None:

@@ -105,6 +105,7 @@ class ScriptedNode:
         self.recommended = self  # the node in its WebSocket addresses, unless they are pinned
         self.max_missed = MAX_MISSED
         self.max_heads = MAX_HEADS
+        self.compares_positions = True  # False for an older release
         self.sockets: list[Socket] = []
         self._cluster = cluster
         self._scripts = collections.defaultdict(collections.deque)
@@ -231,6 +232,7 @@ class ScriptedNode:
                 "lastSeq": last.seq,
                 "updatedAt": last.create_time,
                 "cursor": cursor_of(last),
+                "lastMessage": last,
             }
             for last in self.database.newest_messages()
             if not before or cursor_of(last) < before
@@ -331,6 +333,13 @@ class ScriptedNode:
     def _answer_resume(self, socket, data):
         conversation, after = data["conversation"], data["after"]
         messages = self.database.conversations.get(conversation, [])
+        newest = (self.compares_positions and data.get("newest")) or {"seq": 0}
+        if len(messages) < newest["seq"] or (
+            "id" in newest and messages[newest["seq"] - 1].id != newest["id"]
+        ):
+            response = {"conversation": conversation, "upTo": after, "complete": False}
+            socket.push(Key.RESUME, response | {"contradicted": True})
+            return
         is_complete = 0 <= len(messages) - after <= self.max_missed
         for message in messages[after:] if is_complete else []:
             socket.push(Key.MESSAGE, message)
@@ -342,7 +351,15 @@ class ScriptedNode:
     def _answer_heads(self, socket, data):
         time_ms = self.database.time_ms
         heads = [
-            Head(last.conversation, last.seq, 0, 0, last.create_time, CASE)
+            Head(
+                last.conversation,
+                last.seq,
+                0,
+                0,
+                last.create_time,
+                CASE,
+                last.id if self.compares_positions else "",
+            )
             for last in self.database.newest_messages()
             if last.create_time >= iso_time(max(0, data["since"] - LOOK_BACK_MS))
         ]

@@ -136,7 +136,8 @@ async def test_an_agent_resumes_only_conversations_in_which_it_is_behind(cluster
         await reconnect(node)
     assert desk.texts == ["a1", "b1", "b2"]
     (request,) = cluster.requests("resume", "history", "list")
-    assert request.fields == {"conversation": "bob", "after": 1}
+    newest = {"seq": 1, "id": cluster.database.conversations["bob"][0].id}
+    assert request.fields == {"conversation": "bob", "after": 1, "newest": newest}
 
 
 async def test_too_many_changes_are_listed_back_to_the_last_connection(cluster, node):
@@ -276,6 +277,101 @@ async def test_a_full_memory_shortens_the_rereading(cluster, node, user, monkeyp
             await reconnect(node)
             expected += [*numbered(turn, 7), "new"]
             assert program.texts == expected
+
+
+# A database that loses messages and keeps its epoch.
+
+
+async def lose_two(cluster):
+    cluster.write("bob", "other")
+    cluster.write("ann", "kept", "lost", "lost too")
+    await sleep(1)
+    cluster.database.lose("ann", after=1, is_noticed=False)
+
+
+def texts_of_ann(program):
+    return [text for text in program.texts if text != "other"]
+
+
+@pytest.mark.parametrize(("user", "max_heads"), [("ann", 9), (DESK, 9), (DESK, 0)])
+@pytest.mark.parametrize("count", [0, 1, 2, 3])
+async def test_a_reconnect_finds_reused_seqs(cluster, node, user, max_heads, count):
+    node.max_heads = max_heads
+    async with cluster.connect(user) as program:
+        await lose_two(cluster)
+        cluster.write_unseen("ann", *numbered("new", count))
+        await reconnect(node)
+        assert {request.fields["name"] for request in cluster.requests("history")} == {"ann"}
+        cluster.write("ann", "live")
+        await reconnect(node)
+    assert texts_of_ann(program) == ["kept", "lost", "lost too", *numbered("new", count), "live"]
+
+
+@both_roles
+async def test_a_live_message_shows_the_loss_even_on_an_older_node(cluster, node, user):
+    node.compares_positions = False
+    async with cluster.connect(user) as program:
+        await lose_two(cluster)
+        node.script("history", SILENCE)  # the next connection must finish the rereading
+        cluster.write("ann", *numbered("new", 3))
+        await reconnect(node)
+    assert texts_of_ann(program) == ["kept", "lost", "lost too", *numbered("new", 3)]
+
+
+async def test_a_live_message_under_a_skipped_seq_is_checked(cluster, node):
+    cluster.write("ann", *numbered("old", 3))
+    await sleep(HOUR_S)
+    async with cluster.connect() as ann:
+        await reconnect(node)
+        cluster.database.lose("ann", after=1, is_noticed=False)
+        cluster.write("ann", "new")
+        await sleep(1)
+    assert ann.texts == ["new"]
+
+
+async def test_a_live_message_that_overtakes_the_backfill_hides_no_loss(cluster, node):
+    async with cluster.connect(DESK) as desk:
+        await lose_two(cluster)
+        cluster.write_unseen("ann", "a", "b")
+
+        def answer_after_a_message(socket):
+            cluster.write("ann", "c")
+            node._answer_heads(socket, {"since": 0})
+
+        node.script("heads", answer_after_a_message)
+        await reconnect(node)
+    assert sorted(texts_of_ann(desk)[3:]) == ["a", "b", "c"]
+
+
+async def test_heads_that_a_live_message_overtakes_cost_no_request(cluster, node):
+    async with cluster.connect(DESK) as desk:
+        cluster.write("ann", "first")
+
+        def answer_late(socket):
+            node._answer_heads(socket, {"since": 0})
+            response = socket.outbox.get_nowait()
+            cluster.write("ann", "second")
+            socket.outbox.put_nowait(response)
+
+        node.script("heads", answer_late)
+        await reconnect(node)
+        await reconnect(node)
+    assert desk.texts == ["first", "second"]
+    assert cluster.requests("resume", "history") == []
+
+
+@pytest.mark.usefixtures("node")
+async def test_a_contradiction_rereads_ten_minutes(cluster):
+    async with cluster.connect(DESK) as desk:
+        cluster.write("ann", *numbered("old", 10))
+        await sleep(HOUR_S)
+        cluster.write("ann", "lost")
+        await sleep(1)
+        cluster.database.lose("ann", after=10, is_noticed=False)
+        cluster.write("ann", "new")
+        await sleep(1)
+    assert desk.texts[10:] == ["lost", "new"]
+    assert len(cluster.requests("history")) == 1
 
 
 # A database whose clock is set back.
