@@ -8,7 +8,7 @@ import { t } from "../../ui/i18n.js";
 import { makeMenuItem, Menu } from "../../ui/menu.js";
 import { showError } from "../../ui/toasts.js";
 import { describeActionError } from "../actions/action-result.js";
-import { describeDrafts } from "../actions/draft-warning.js";
+import { draftWarning } from "../actions/case-actions.js";
 import { account, caseRequests, currentCase, details, isReadOnly, person } from "../components.js";
 import { downloadData, eraseData, loadErasureSize } from "../persons/person-data.js";
 import { findAndLink } from "../persons/person-panel.js";
@@ -89,6 +89,6 @@ async function toggleBlock(customer, isBlocked) {
   const scope = effects.map((text) => t(text, { address: details.current?.contact ?? "" })).join(" ");
   const question = t("details.block_question", { name: names.get(customer), scope });
   const answers = { yes: t("details.block_yes"), no: t("details.block_no") };
-  if (!isBlocked && !(await confirmDialog(`${question} ${describeDrafts([customer])}`.trim(), answers))) return;
+  if (!isBlocked && !(await confirmDialog(`${question} ${draftWarning.describe([customer])}`.trim(), answers))) return;
   await caseRequests.send(target, { act: isBlocked ? "unblock" : "block" });
 }
