@@ -88,8 +88,8 @@ ORDERS = {
         "chat",
     ),
     "web": (
-        *("limits", "server", "certificates", "uploads", "auth", "monitoring", "rest", "api"),
-        *("assets", "chat_socket", "routes", "openapi", "request_metrics", "app"),
+        *("authorization", "limits", "server", "certificates", "uploads", "auth", "monitoring"),
+        *("rest", "api", "assets", "chat_socket", "routes", "openapi", "request_metrics", "app"),
     ),
     "features": ("record", *installed.NAMES, "installed"),
 }

@@ -29,7 +29,9 @@ serve it too, so you can [generate a client](../developers/rest-api.md#generate-
 
 **Authentication.** Send `Authorization: Bearer` with an identity, a renewal token or an
 [API token](../developers/tokens.md). The desk's own pages use a cookie; every POST then needs
-the header `X-XSRF-Token` with the `xsrf` from `/api/me`. With `auth: {mode: open}` there is no
+the header `X-XSRF-Token` with the `xsrf` from `/api/me`. A token takes precedence over the cookie,
+even if it is invalid. A proxy's credentials (Basic, Digest, Negotiate or NTLM) are ignored; only
+[raw mail](../developers/raw-mail.md) reads a Basic password. With `auth: {mode: open}` there is no
 identity, sign-in or sign-out, and every caller has the rights of an agent.
 
 **Responses** are `{"code": 1, "msg": "ok", "data": …}`, some with more fields next to `data`. A
@@ -44,6 +46,9 @@ The error `bad_argument` can also have `field`, the name of an argument with an 
 `reason`, a stable code such as `invalid_email`, `own_address`, `weak_password`, or `case_done` for
 snoozing a conversation that is done. Expect new reasons. Do not branch on `msg`.
 A missing or wrong `X-XSRF-Token` gives `forbidden` with the `reason` `invalid_xsrf`.
+Status 401 comes with `tokenEnd`: the last four characters of the Bearer token that reached the
+node, or `""` if none did. If they are not your token's, a proxy has removed or replaced the header,
+so keep the token. Nodes up to 0.11 omit the field.
 Some refusals have details in `data`, such as the current case or a setting's `problems`; see the
 schema `Refusal`.
 

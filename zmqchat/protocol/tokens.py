@@ -216,14 +216,6 @@ class Tokens:
         token = UserToken("operator", "", "", now_s, now_s + COMMAND_LIFETIME_S)
         return f"{COMMAND_SCHEME} {self.make(Purpose.COMMAND, token)}"
 
-    def check_command(self, header: str, now_ms: int) -> bool:
-        """Whether a header carries a command token; raise `BadToken` if it is invalid."""
-        scheme, _, text = header.partition(" ")
-        if scheme != COMMAND_SCHEME:
-            return False
-        self.read(Purpose.COMMAND, UserToken, text, now_ms)
-        return True
-
     def xsrf(self, jti: str) -> str:
         """Create a cookie's XSRF token. Pages send this token with requests that change data."""
         return hmac.new(self._keys[Purpose.COOKIE], f"xsrf {jti}".encode(), "sha256").hexdigest()

@@ -139,6 +139,7 @@ def _refusal(schemas: Mapping[Any, Any]) -> dict[str, Any]:
     data = {"anyOf": [schemas[kind] for kind in _REFUSAL_DATA]}
     refusal = _envelope(0, data, {"error": schemas[ErrorCode]})
     refusal["properties"] |= {name: {"type": ["string", "null"]} for name in ("field", "reason")}
+    refusal["properties"]["tokenEnd"] = {"type": "string"}
     return refusal
 
 

@@ -20,6 +20,7 @@ from zmqchat.protocol.api_channel import (
     BridgeReceipt,
 )
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.authorization import read_authorization
 from zmqchat.web.rest.handler import Body
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, StreamedHandler
@@ -60,8 +61,8 @@ class BridgeHandler(StreamedHandler):
 
     def _find_by_token(self) -> ApiMessenger | None:
         found = self.services.component(Messengers).configured.get(self.path_args[0])
-        scheme, _, token = self.request.headers.get("Authorization", "").partition(" ")
-        if isinstance(found, ApiMessenger) and scheme.lower() == "bearer" and found.accepts(token):
+        token = read_authorization(self.request).bearer
+        if isinstance(found, ApiMessenger) and token and found.accepts(token):
             return found
         return None
 

@@ -56,6 +56,7 @@ from zmqchat.web.auth.authentication import (
     CustomerPolicy,
 )
 from zmqchat.web.auth.nonces import Nonces, SharedNonces
+from zmqchat.web.authorization import read_authorization
 
 NONCE_BYTES = 12
 COOKIE_NAMES = {
@@ -67,7 +68,6 @@ COOKIE_NAMES = {
 SECURE_PREFIX = "__Host-"  # other hosts in the domain cannot set cookies with this prefix
 XSRF_HEADER = "X-XSRF-Token"
 _SAFE_METHODS = frozenset({"GET", "HEAD", "OPTIONS"})
-_BEARER = "bearer "
 
 
 class TokenAuthenticator:
@@ -101,10 +101,10 @@ class TokenAuthenticator:
     async def identify(
         self, request: HTTPServerRequest, *, trust_customers: bool = False
     ) -> Identity | None:
-        authorization = request.headers.get("Authorization", "")
+        authorization = read_authorization(request)
         try:
-            if authorization:
-                token = self._read_bearer_token(authorization)
+            if authorization.is_for_node:
+                token = self._read_bearer_token(authorization.bearer)
             elif (cookie := self._read_cookie_with_xsrf(request)) is not None:
                 token = cookie
             else:
@@ -114,16 +114,15 @@ class TokenAuthenticator:
         if trust_customers and _is_passwordless_customer(token):
             return self._customer_identity(token)
         identity = await self.verify_account(token)
-        if authorization and identity.role in (Role.AGENT, Role.ADMIN):
+        if authorization.is_for_node and identity.role in (Role.AGENT, Role.ADMIN):
             await self._check_sign_in_rules(token)
         return identity
 
     def find_bearer_token(self, purpose: Purpose, request: HTTPServerRequest) -> UserToken | None:
         """Return the request's bearer token, if it is a valid one for this purpose."""
-        authorization = request.headers.get("Authorization", "")
-        if authorization.lower().startswith(_BEARER):
+        if text := read_authorization(request).bearer:
             with contextlib.suppress(BadToken):
-                return self.read_token(purpose, authorization[len(_BEARER) :].strip())
+                return self.read_token(purpose, text)
         return None
 
     async def _check_sign_in_rules(self, token: UserToken) -> None:
@@ -139,7 +138,7 @@ class TokenAuthenticator:
 
     def read_sign_in_cookie(self, request: HTTPServerRequest) -> UserToken | None:
         """Return the cookie of an authenticated request, or None if it used a bearer token."""
-        if request.headers.get("Authorization"):
+        if read_authorization(request).is_for_node:
             return None
         with contextlib.suppress(BadToken):  # it may have just expired
             return self._read_cookie(Purpose.COOKIE, request)
@@ -167,10 +166,9 @@ class TokenAuthenticator:
         is_valid = (device.sub, device.pv) == (account.name, account.password_version)
         return device.jti if is_valid else None
 
-    def _read_bearer_token(self, authorization: str) -> UserToken:
-        if not authorization.lower().startswith(_BEARER):
+    def _read_bearer_token(self, text: str | None) -> UserToken:
+        if text is None:
             raise BadToken("expected a Bearer token in the Authorization header")
-        text = authorization[len(_BEARER) :].strip()
         try:
             return self.read_token(Purpose.IDENTITY, text)
         except BadToken as identity_error:

@@ -12,6 +12,7 @@ from zmqchat.log import RateLimitedLog
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.jobs import pinned_work
 from zmqchat.timeouts import scaled
+from zmqchat.web.authorization import read_authorization
 from zmqchat.web.monitoring.node_client import TARGET_HEADER, RequestFailure, send_to_all
 from zmqchat.web.rest.handler import ApiHandler
 
@@ -66,7 +67,7 @@ class RelayHandler(TargetedHandler):
 
     def _make_authorization(self) -> str:
         if self.caller.scopes is not None:  # a renewal token has no scopes
-            return self.request.headers["Authorization"]
+            return f"Bearer {read_authorization(self.request).bearer}"
         return f"Bearer {self.services.access.authenticator.renewal_token(self.caller)}"
 
     async def _relay_to(self, holder: NodeRecord | None, body: bytes) -> str:

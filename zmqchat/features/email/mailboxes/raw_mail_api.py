@@ -21,6 +21,7 @@ from zmqchat.store.db.health_causes import (
 )
 from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.authorization import read_authorization
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.streamed import BodyLimit, HeldBytes, StreamedHandler
 from zmqchat.web.server.http import STREAMED
@@ -51,7 +52,8 @@ class RawMailHandler(StreamedHandler):
 
     async def _check_token(self, mailbox_id: str) -> None:
         services = self.services
-        token = tokens.from_header(self.request.headers.get("Authorization", ""))
+        authorization = read_authorization(self.request)
+        token = authorization.bearer or authorization.basic_password
         exists = services.component(MailAccounts).find(mailbox_id) is not None
         if not (token and exists and await services.store.read(tokens.is_valid, mailbox_id, token)):
             refused = Refused(ErrorCode.UNAUTHENTICATED, "requires the mailbox's token")

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import hashlib
 import hmac
 import secrets
@@ -39,17 +38,6 @@ def read_hashes(database: Database) -> dict[str, str]:
 
 def is_valid(database: Database, mailbox_id: str, token: str) -> bool:
     return hmac.compare_digest(key_values.get(database, _PREFIX + mailbox_id) or "", _hash(token))
-
-
-def from_header(authorization: str) -> str:
-    """Return the bearer token or the Basic password, or "" if there is none."""
-    scheme, _, value = authorization.partition(" ")
-    if scheme.lower() != "basic":
-        return value.strip() if scheme.lower() == "bearer" else ""
-    try:
-        return base64.b64decode(value).decode().partition(":")[2]
-    except ValueError:
-        return ""
 
 
 def _hash(token: str) -> str:
