@@ -27,7 +27,7 @@ async def test_repeats_are_merged_and_old_entries_expire(db):
         newer, _ = await logged(store)
         job = read_log_expiry_job(store, lambda: 1, now_ms)
         now[0] += DAY_MS
-        await store.write(believe, now[0] - 3 * DAY_MS)
+        await store.write(believe, now[0] - 6 * DAY_MS)
         await job.step()
         assert len(await logged(store)) == 2
         await confirm_date(store)
