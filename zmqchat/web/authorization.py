@@ -10,6 +10,8 @@ from tornado.httputil import HTTPServerRequest
 from zmqchat.protocol.tokens import COMMAND_SCHEME
 
 TOKEN_END_CHARS = 4
+# An invalid token, whose refusal shows `zmqchat doctor` whether the header arrives.
+PROBE_TOKEN = "zmqchat-doctor"  # nosec B105 # noqa: S105
 # Once a proxy has asked for one of these, a browser adds it to requests by itself.
 _BROWSER_SCHEMES = ("basic", "digest", "negotiate", "ntlm")
 

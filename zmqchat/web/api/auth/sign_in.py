@@ -28,6 +28,7 @@ from zmqchat.web.auth.device_label import device_label
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.auth.sign_in import SignIns
 from zmqchat.web.auth.token_authentication import cookie_name
+from zmqchat.web.authorization import PROBE_TOKEN, read_authorization
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import Only, operation
 
@@ -206,7 +207,12 @@ class MeHandler(AuthHandler):
     """The caller's own account."""
 
     def excuse_refusal(self, refused: Refused, /) -> bool:
-        """A blocked customer's page repeats this request until the block ends."""
+        """A blocked customer's page repeats this request until the block ends.
+
+        `zmqchat doctor` sends it with a token that is meant to be refused.
+        """
+        if read_authorization(self.request).bearer == PROBE_TOKEN:
+            return True
         if refused.code is not ErrorCode.DISABLED:
             return False
         token = self.sign_ins.authenticator.find_bearer_token(Purpose.IDENTITY, self.request)
