@@ -13,6 +13,7 @@ from typing import NamedTuple
 from zmqchat.config import Config
 from zmqchat.config.environment import OFFSITE_VARIABLE
 from zmqchat.config.image import is_in_image
+from zmqchat.store.db.probe_findings import CONNECTIONS_FAIL
 
 
 class Advice(NamedTuple):
@@ -98,6 +99,16 @@ _BY_DATABASE_ERROR: dict[str, str | Advice] = {
     "certificate verify failed": "set ssl_ca to the current certificate of the server's CA, and"
     " check that the server's own has not expired",
 }
+# Likewise for the database problem that a running node reports. {} is the node's name.
+_BY_NODE_DATABASE_ERROR = {
+    "read-only": "the server is read-only: free up its disk, or give {} the primary's address",
+    "(1045)": "if the password has changed, restart {} with the new one now",
+    CONNECTIONS_FAIL: "before the open connections end, run zmqchat db status on the machine of {}",
+}
+
+
+def for_node_database(error: str) -> str:
+    return next((advice for part, advice in _BY_NODE_DATABASE_ERROR.items() if part in error), "")
 
 
 def for_database_server(error: str) -> str:
