@@ -43,7 +43,7 @@ TESTS = modules("tests")
 TIMING = {"backoff", "jobs", "tasks", "timeouts"}
 LAYERS = (
     ("", "errors"),  # "" is zmqchat/__init__.py
-    ("folder_snapshot", "service_account"),
+    ("folder_snapshot", "outgoing_tls", "service_account"),
     ("file_access", "i18n", "log", "process", *TIMING),
     ("children", "protocol"),
     ("client",),

@@ -20,7 +20,7 @@ from tests.support.certificates import make_authority
 from tests.support.client import eventually, until
 from tests.web.world import world
 from zmqchat.config.cards import CardId
-from zmqchat.outbound import addresses, event_sender, http
+from zmqchat.outbound import addresses, event_sender
 from zmqchat.outbound.event_sender import EventSender
 from zmqchat.settings import editing
 from zmqchat.store.jobs import leases, restore_hold
@@ -45,8 +45,7 @@ async def test_webhook_is_added_changed_paused_and_deleted(
     make_authority(tmp_path, "crm", "DNS:crm.shop.example")
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     tls.load_cert_chain(tmp_path / "crm.pem", tmp_path / "crm.key")
-    trusting = ssl.create_default_context(cafile=str(tmp_path / "crm.pem"))
-    monkeypatch.setattr(http, "_tls_context", functools.cache(lambda: trusting))
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "crm.pem"))
     monkeypatch.setattr(event_queue, "backoff_ms", lambda _: 600_000)
     hook, card = Hook(tmp_path), "settings/webhook/crm"
     hook.response_body = b"thanks"

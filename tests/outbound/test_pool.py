@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import functools
 import select
 import socket
 import ssl
@@ -79,8 +78,7 @@ def tls(request, tmp_path, monkeypatch):
     if request.param == "http":
         return None
     make_authority(tmp_path, "hook", "IP:127.0.0.1")
-    trusting = ssl.create_default_context(cafile=tmp_path / "hook.pem")
-    monkeypatch.setattr(http, "_tls_context", functools.cache(lambda: trusting))
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "hook.pem"))
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     context.load_cert_chain(tmp_path / "hook.pem", tmp_path / "hook.key")
     return context

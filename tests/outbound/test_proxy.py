@@ -2,7 +2,6 @@
 
 import base64
 import contextlib
-import functools
 import socket
 import ssl
 from types import SimpleNamespace
@@ -48,8 +47,7 @@ async def proxied(folder, monkeypatch):
     make_authority(folder, "crm", "DNS:crm.example,DNS:intranet.example,DNS:unresolved.example")
     tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
     tls.load_cert_chain(folder / "crm.pem", folder / "crm.key")
-    trusting = ssl.create_default_context(cafile=str(folder / "crm.pem"))
-    monkeypatch.setattr(http, "_tls_context", functools.cache(lambda: trusting))
+    monkeypatch.setenv("SSL_CERT_FILE", str(folder / "crm.pem"))
     hook = Hook(folder)
     async with Proxy(urlsplit(hook.url).port).serving() as proxy, hook.serving(tls):
 

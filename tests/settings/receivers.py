@@ -1,7 +1,6 @@
 """A local webhook receiver and mail server that nodes treat as public hosts."""
 
 import contextlib
-import functools
 import socket
 import ssl
 from typing import NamedTuple
@@ -11,7 +10,7 @@ from tests.outbound.smtp_server import PASSWORD, USER, SmtpServer
 from tests.store.stores import draft, store_draft
 from tests.support.client import until
 from tests.support.jobs import SENDERS, keep_running
-from zmqchat.outbound import addresses, http
+from zmqchat.outbound import addresses
 from zmqchat.store.messages import customer_profile
 
 HOST = "smtp.shop.example"  # in the certificate of `SmtpServer`
@@ -53,7 +52,6 @@ async def receivers(folder, monkeypatch):
     with SmtpServer(folder) as smtp:
         trusted = str(smtp.certificate)
         monkeypatch.setenv("SSL_CERT_FILE", trusted)
-        monkeypatch.setattr(http, "_tls_context", functools.cache(ssl.create_default_context))
         tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
         tls.load_cert_chain(trusted, smtp.certificate.with_suffix(".key"))
         hook = Hook(folder)

@@ -10,7 +10,6 @@ have been idle for long enough to time out.
 from __future__ import annotations
 
 import asyncio
-import functools
 import os
 import ssl
 from collections.abc import Awaitable, Callable, Mapping
@@ -27,6 +26,7 @@ from zmqchat.outbound.http_request import Payload, encode_request
 from zmqchat.outbound.http_response import HttpResponse
 from zmqchat.outbound.pool import MAX_IDLE_S, ConnectionPool
 from zmqchat.outbound.results import NotSent, ObsoleteError, SendResult
+from zmqchat.outgoing_tls import get_tls_context
 from zmqchat.store.outbound.deliveries import MAX_RESPONSE_CHARS, is_accepted
 from zmqchat.timeouts import scaled
 
@@ -169,7 +169,7 @@ class CheckedHttpClient:
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise OSError("the URL must start with http:// or https://, and a host")
-        tls = await _get_tls_context() if parts.scheme == "https" else None
+        tls = await get_tls_context() if parts.scheme == "https" else None
         target = Address(parts.hostname, parts.port or (80 if tls is None else 443))
         try:
             async with asyncio.timeout(CONNECT_TIMEOUT_S):
@@ -202,14 +202,3 @@ class CheckedHttpClient:
         for resolver in self._resolvers.values():
             resolver.close()
         self._resolvers.clear()
-
-
-@functools.cache
-def _tls_context() -> ssl.SSLContext:
-    return ssl.create_default_context()
-
-
-async def _get_tls_context() -> ssl.SSLContext:
-    """Return the shared context. Its creation reads all trusted certificates."""
-    is_loaded = _tls_context.cache_info().currsize
-    return _tls_context() if is_loaded else await asyncio.to_thread(_tls_context)

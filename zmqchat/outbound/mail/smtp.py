@@ -18,6 +18,7 @@ from zmqchat.outbound.mail.graph import GraphSender
 from zmqchat.outbound.mail.oauth import AccessTokens
 from zmqchat.outbound.mail.submission import Step, Submission
 from zmqchat.outbound.results import NotSent, SendResult
+from zmqchat.outgoing_tls import get_tls_context
 from zmqchat.protocol.customer_profile import ascii_domain, clean_email, smtp_address
 from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import MAIL, MergedSettings
@@ -162,6 +163,7 @@ class MailServer(NamedTuple):
         address = parse_address(settings.server or "")
         if address is None:
             raise OSError("no mail server is set")
+        tls = await get_tls_context()
         connection = await connect_socket(*address, internal=self.internal)
         client = aiosmtplib.SMTP(
             sock=connection,
@@ -169,6 +171,7 @@ class MailServer(NamedTuple):
             local_hostname=ehlo_name(settings),
             use_tls=settings.security == "tls",
             start_tls=False,  # see `_start_tls`
+            tls_context=tls,
             timeout=REPLY_TIMEOUT_S,
         )
         try:

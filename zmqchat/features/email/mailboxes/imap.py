@@ -8,7 +8,6 @@ import imaplib
 import io
 import re
 import socket
-import ssl
 import time
 import zlib
 from collections.abc import Iterator, Sequence
@@ -24,6 +23,7 @@ from zmqchat.features.email.reading import limits
 from zmqchat.features.email.reading.headers import read_date_ms, read_ids, read_sender_check
 from zmqchat.features.email.reading.mail import SenderCheck
 from zmqchat.features.email.reading.mime import read_head
+from zmqchat.outgoing_tls import load_tls_context
 from zmqchat.protocol import team_mail
 
 SILENCE_TIMEOUT_S = 60.0
@@ -116,13 +116,13 @@ class ImapSession:
         # IMAPClient sends the end of a line separately.
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if security == "tls":
-            connection = ssl.create_default_context().wrap_socket(connection, server_hostname=host)
+            connection = load_tls_context().wrap_socket(connection, server_hostname=host)
             self._cleanup.enter_context(connection)
         self._wire = _Wire(connection, host)
         self._cleanup.callback(self._wire.shutdown)
         self._client = _WireClient(self._wire)
         if security == "starttls":
-            self._client.starttls(ssl.create_default_context())
+            self._client.starttls(load_tls_context())
 
     def sign_in(self, credentials: MailboxCredentials) -> None:
         user, secret, client = credentials.user, credentials.secret, self._client

@@ -9,11 +9,12 @@ from http.client import HTTPException
 from pathlib import Path
 from typing import BinaryIO
 from urllib.error import HTTPError
-from urllib.request import OpenerDirector, ProxyHandler, Request, build_opener
+from urllib.request import HTTPSHandler, OpenerDirector, ProxyHandler, Request, build_opener
 
 from zmqchat import __version__
 from zmqchat.config.proxy import with_password
 from zmqchat.features.suggestions.model.files import ModelError, PublishedFile
+from zmqchat.outgoing_tls import load_tls_context
 
 ATTEMPTS = 5
 DEFAULT_TIMEOUT_S = 60  # without receiving anything
@@ -63,6 +64,6 @@ def _timeout_s() -> int:
 
 
 def _make_opener(proxy: str | None) -> OpenerDirector:
-    if not proxy:
-        return build_opener()  # uses HTTPS_PROXY
-    return build_opener(ProxyHandler(dict.fromkeys(("http", "https"), with_password(proxy))))
+    proxies = dict.fromkeys(("http", "https"), with_password(proxy)) if proxy else None
+    https = HTTPSHandler(context=load_tls_context())
+    return build_opener(https, ProxyHandler(proxies))  # None selects HTTPS_PROXY
