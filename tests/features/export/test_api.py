@@ -28,7 +28,9 @@ async def test_transcript_has_internal_data_only_on_request(tmp_path):
         for extension in ("txt", "html", "json"):
             for internal in (False, True):
                 query = f"format={extension}&internal={json.dumps(internal)}"
-                body = (await request(here, "audrey", f"{base}/transcript?{query}")).body
+                response = await request(here, "audrey", f"{base}/transcript?{query}")
+                assert response.headers["Cache-Control"] == "no-store, no-transform"
+                body = response.body
                 assert b"good day" in body
                 assert b"order.txt" in body
                 assert (b"hello" in body, b"a regular" in body) == (internal, internal)

@@ -97,6 +97,7 @@ async def test_every_request_reads_a_moved_file(tmp_path, db, garage):
         got = {name: await shop.ask(path) for name, path in shop.paths.items()}
         assert {one.code for one in got.values()} == {200}
         assert got["file"].body == PDF
+        assert "no-transform" in got["html"].headers["Cache-Control"]
         assert got["original"].body == shop.original
         assert base64.b64encode(PDF) in got["transcript"].body
         assert join_parts(got["person"].body) == PDF

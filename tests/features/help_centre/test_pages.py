@@ -31,6 +31,8 @@ class Reader:
     async def page(self, path, status=200, **headers):
         response = await ask(self.url + path, Accept="text/html", **headers)
         assert response.code == status, path
+        if response.headers["Content-Type"].startswith("text/html"):
+            assert "no-transform" in response.headers["Cache-Control"]  # or a CDN hides addresses
         return response.headers["Location"] if status == 302 else response.body.decode()
 
     async def slugs(self, query):

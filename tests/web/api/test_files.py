@@ -90,7 +90,7 @@ async def test_a_picture_goes_from_customer_to_desk(tmp_path: Path) -> None:
         )
         assert got.headers["X-Content-Type-Options"] == "nosniff"
         assert "sandbox" in got.headers["Content-Security-Policy"]
-        assert got.headers["Cache-Control"] == "private, no-cache"
+        assert got.headers["Cache-Control"] == "private, no-cache, no-transform"
         again = await fetch(address, **{"If-None-Match": got.headers["ETag"]})
         assert (again.code, again.body) == (304, b"")
         await customer.close()

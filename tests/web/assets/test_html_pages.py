@@ -40,6 +40,13 @@ async def test_files_are_cached_until_the_version_changes(tmp_path: Path) -> Non
         assert (await fetch(f"{url}/pages/v{12 * '0'}/lazy-desk.js")).code == 404
 
 
+async def test_proxies_must_not_rewrite_pages(tmp_path: Path) -> None:
+    async with one_node(tmp_path) as node:
+        for path in ("/", "/desk", "/chat?site=unknown"):
+            page = await fetch(node.record.url + path)
+            assert page.headers["Cache-Control"] == "no-transform"
+
+
 async def test_nodes_that_change_version_do_not_forward_in_a_loop(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -103,7 +103,7 @@ class _HelpHandler(ApiHandler):
             self.set_header("Content-Encoding", "gzip")
         self.services.limiter.requests.charge_response(self.request, len(body))
         self.set_header("Content-Type", f"{content_type}; charset=utf-8")
-        self.set_header("Cache-Control", "no-cache")
+        self.set_header("Cache-Control", "no-cache, no-transform")
         self.finish(body)
 
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:

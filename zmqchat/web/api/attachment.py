@@ -21,6 +21,7 @@ class AttachmentHandler(ApiHandler):
         self.set_header("Content-Type", media_type)
         self.set_header("Content-Disposition", f'attachment; filename="{name}"')
         self.set_header("Content-Security-Policy", DOWNLOAD_CSP)
+        self.set_header("Cache-Control", "no-store, no-transform")
 
     async def send(self, data: bytes) -> None:
         """Write a chunk and wait until it is sent.

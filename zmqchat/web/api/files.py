@@ -318,7 +318,7 @@ class FileDownloadHandler(ApiHandler):
             f" filename*=UTF-8''{quote(file.name, safe='')}",
         )
         self.set_header("Content-Security-Policy", DOWNLOAD_CSP)
-        self.set_header("Cache-Control", "private, no-cache")
+        self.set_header("Cache-Control", "private, no-cache, no-transform")
         # A playback link ignores cookies, so a site's own page may show it in a media element.
         if self._token and self.services.access.sign_ins is not None:
             self.set_header("Cross-Origin-Resource-Policy", "cross-origin")

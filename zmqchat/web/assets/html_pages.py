@@ -47,6 +47,8 @@ class PageHandler(LimitedHandler):
 
     def set_default_headers(self) -> None:
         set_security_headers(self)
+        # A CDN may otherwise rewrite the page, and add a script that the CSP blocks.
+        self.set_header("Cache-Control", "no-transform")
 
     async def get(self) -> None:
         if self._is_embeddable:
@@ -106,6 +108,7 @@ async def respond_not_found(handler: ApiHandler) -> None:
     await handler.services.limiter.requests.check_page(request)
     handler.set_status(404)
     handler.set_header("Content-Type", "text/html; charset=utf-8")
+    handler.set_header("Cache-Control", "no-store, no-transform")
     await render_page(handler, "not-found", frame_ancestors=["'none'"])
 
 

@@ -130,6 +130,7 @@ class MailDocumentHandler(StoredMailHandler):
         document = await self._make_document(mail) if is_readable else b""
         self.set_header("Content-Type", "text/html; charset=utf-8")
         self.set_header("Content-Security-Policy", DOCUMENT_CSP)
+        self.set_header("Cache-Control", "no-store, no-transform")
         self.set_header("X-DNS-Prefetch-Control", "off")
         with self.streaming():
             for start in range(0, len(document), CHUNK_BYTES):
