@@ -1,8 +1,9 @@
-"""Pages behind nginx while it answers like an ingress that has no ready node."""
+"""Pages behind nginx, which caches too much, and answers like an ingress without a ready node."""
 
 from __future__ import annotations
 
 import getpass
+import re
 
 import pytest
 from playwright.sync_api import expect
@@ -21,10 +22,18 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 MINUTE_MS = 60_000
 RELOAD_MS = 10_000  # of a frame without texts
 # Files in the folder choose the response. The text of the 404 is Traefik's.
-SITE = """server {{
+SITE = """proxy_cache_path {folder}/cache keys_zone=scripts:1m;
+server {{
     listen {host}:{port};
     if (-f {folder}/404) {{ return 404 "404 page not found"; }}
     if (-f {folder}/503) {{ return 503; }}
+    location = /widget-look.js {{
+        proxy_pass http://{host}:{node_port};
+        proxy_set_header Host $http_host;
+        proxy_cache scripts;
+        proxy_cache_valid 200 30m;
+        proxy_ignore_headers Cache-Control;  # as "Cache Assets" of Nginx Proxy Manager does
+    }}
     location ~ /([^/]*)$ {{
         if (-f {folder}/503-$1) {{ return 503; }}
         proxy_pass http://{host}:{node_port};
@@ -75,12 +84,16 @@ def skip_to_next_frame(widget):
 def test_pages_return_and_send_what_was_typed(behind_nginx, windows, tmp_path):
     shop, staff = behind_nginx
     windows.expect_outage()
+    page = windows.page(shop.origin + shop.page(), prepare=lambda page: page.clock.install())
+    widget = Widget(page)
+    assert widget.wait_for("availability")[0]["available"] is False
     desk = staff.desk(windows, staff.hire("Anna"), prepare=lambda page: page.clock.install())
     customer = windows.named_customer(shop.chat, "Kim", "before")
     desk.select("Kim")
-    page = windows.page(shop.origin + shop.page(), prepare=lambda page: page.clock.install())
-    widget = Widget(page)
-    widget.wait_for("availability")
+    direct = f"{staff.cluster.urls[0]}/widget-look.js?site=shop"
+    wait_for(page, 1, lambda: re.findall("available=true", page.request.get(direct).text()))
+    page.reload()
+    assert widget.wait_for("availability")[0]["available"] is True
 
     (tmp_path / "404").touch()
     staff.cluster.kill("n1")
