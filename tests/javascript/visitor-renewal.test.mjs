@@ -43,7 +43,7 @@ function openPage({ mock }, respond) {
     mock.timers.tick(days * DAY);
     await drainPromises();
   };
-  return { signIn, wait, requests: api.renewIdentity.mock };
+  return { api, signIn, wait, requests: api.renewIdentity.mock };
 }
 
 test("an open page renews its visitor when due, also after an outage", async (context) => {
@@ -69,12 +69,28 @@ test("a refused renewal is not repeated", async (context) => {
   assert.equal(requests.callCount(), 1);
 });
 
-test("a renewal that a block refused is repeated", async (context) => {
-  const { wait, requests } = openPage(context, async () => makeIdentity("new"));
-  requests.mockImplementationOnce(() => Promise.reject(new Refused("blocked", "disabled")));
-  await wait(31);
-  await wait(1);
-  assert.equal(loadIdentity().token, "new");
+const makeStranger = () => ({ ...makeIdentity("other"), user: "v-2" });
+
+for (const [cause, respond] of [
+  ["a block", () => Promise.reject(new Refused("blocked", "disabled"))],
+  ["a removed token", () => Promise.reject(new Refused("got neither", "bad_argument"))],
+  ["another user's identity", async () => makeStranger()],
+]) {
+  test(`after ${cause}, a renewal stores nothing and is repeated`, async (context) => {
+    const { wait, requests } = openPage(context, async () => makeIdentity("new"));
+    requests.mockImplementationOnce(respond);
+    await wait(31);
+    assert.equal(loadIdentity().token, "old");
+    await wait(1);
+    assert.equal(loadIdentity().token, "new");
+  });
+}
+
+test("a rename that returns another user stores nothing", async (context) => {
+  const { api, signIn } = openPage(context, assert.fail);
+  api.changes = { send: async () => ({ data: makeStranger() }) };
+  await assert.rejects(signIn.rename("Bea"), { code: "proxy_refused" });
+  assert.deepEqual([loadIdentity().token, signIn.current.token], ["old", "old"]);
 });
 
 test("a late renewal does not bring a forgotten visitor back", async (context) => {

@@ -16,6 +16,7 @@
  * @typedef {{onProgress: (fraction: number) => void, signal: AbortSignal}} UploadOptions
  */
 
+import { accessProxy } from "./access-proxy.js";
 import { toWellFormed } from "./protocol.js";
 import { Unreachable, checkResponse, readJson, sendOnce } from "./rest.js";
 
@@ -74,7 +75,7 @@ export function postFile(url, auth, payload, { onProgress, signal }) {
     });
     request.addEventListener("load", () => {
       try {
-        resolve(checkResponse(node, request.status, request.response, parseHeaders(request)).data);
+        resolve(checkResponse(node, request.status, request.response, parseHeaders(request), auth).data);
       } catch (error) {
         reject(error);
       }
@@ -98,14 +99,14 @@ export function postFile(url, auth, payload, { onProgress, signal }) {
  */
 export async function download(node, auth, path) {
   const url = new URL(path, node);
-  const { credentials, headers } = auth;
+  const redirect = accessProxy.redirectMode(node, auth);
   const controller = new AbortController();
   const timeout = startTimer(HEADERS_TIMEOUT_MS, () => controller.abort());
   try {
-    const response = await fetch(url, { credentials, headers, signal: controller.signal });
+    const response = await fetch(url, { ...auth, redirect, signal: controller.signal });
     timeout.reset(BODY_TIMEOUT_MS);
     if (response.ok) return await response.blob();
-    return checkResponse(node, response.status, await readJson(response), response.headers).data;
+    return checkResponse(node, response.status, await readJson(response), response.headers, auth).data;
   } catch (error) {
     if (error instanceof TypeError || error instanceof DOMException) {
       throw new Unreachable(`${node}: ${error}`);

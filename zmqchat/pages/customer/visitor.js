@@ -15,7 +15,7 @@
  */
 
 import { storeAddressProof } from "../net/address-proof.js";
-import { Refused, rethrowUnexpected, Unreachable } from "../client/rest.js";
+import { PROXY_REFUSED, Refused, rethrowUnexpected, Unreachable } from "../client/rest.js";
 import { metaContent } from "../ui/dom.js";
 import { browserStorage, hasTabIdentity, IDENTITY_KEY, personalStorage, tabStorage } from "../ui/browser/storage.js";
 
@@ -23,6 +23,8 @@ const SIGNED_OUT_KEY = "zmqchat-identity-dropped"; // if set, the cookie is not 
 const FRAMED_PATH = "/chat"; // the server validates the `site` parameter only on this page
 const RENEW_AFTER_MS = 30 * 24 * 3600 * 1000;
 const RENEWAL_CHECK_MS = 3600 * 1000;
+// A block can end. A renewal has no arguments, so `bad_argument` means that its token got lost.
+const PASSING_REFUSALS = ["disabled", "bad_argument"];
 
 export class VisitorSignIn {
   #api;
@@ -78,10 +80,10 @@ export class VisitorSignIn {
     if (old === null || Date.now() < old.renewAt) return;
     try {
       const renewed = await this.#api.renewIdentity();
-      if (this.#identity === old) this.#storeWithCookie(renewed);
+      if (this.#identity === old && renewed.user === old.user) this.#storeWithCookie(renewed);
     } catch (error) {
-      const isBlocked = error instanceof Refused && error.code === "disabled";
-      if (!(error instanceof Unreachable || isBlocked)) throw error; // else retry at the next check
+      const isPassing = error instanceof Refused && PASSING_REFUSALS.includes(error.code);
+      if (!(error instanceof Unreachable || isPassing)) throw error; // else retry at the next check
     }
   }
 
@@ -118,6 +120,8 @@ export class VisitorSignIn {
    */
   async rename(displayName) {
     const { data } = await this.#api.changes.send("/api/identity", { body: { displayName }, repeat: "safe" });
+    // Without the token, the same request creates a visitor.
+    if (data.user !== this.#identity?.user) throw new Refused("another user was renamed", PROXY_REFUSED);
     return this.#storeWithCookie(data);
   }
 

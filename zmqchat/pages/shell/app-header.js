@@ -8,6 +8,7 @@ import { staffName } from "./staff-name.js";
 import { watchSignOut } from "./agent.js";
 import { watchBlockedSound } from "./blocked-sound.js";
 import { Standby } from "./standby.js";
+import { accessProxy } from "../client/access-proxy.js";
 import { hasLeadAccess } from "../net/account.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
 import { byId } from "../ui/dom.js";
@@ -30,11 +31,18 @@ export function activateAppHeader(account, session) {
   }
   if (!account?.auditor) watchBlockedSound();
   if (account === null) return;
+  watchAccessProxy();
   showForRole(account);
   showAccount(account);
   placeStatus();
   phone.addEventListener("change", placeStatus);
   watchSignOut(account, (session ?? new Standby(account)).connection, session);
+}
+
+/** Offer a reload, which leads to the proxy's sign-in, while an access proxy turns requests away. */
+function watchAccessProxy() {
+  accessProxy.onSession = (hasEnded) => byId("proxy-session", HTMLElement).toggleAttribute("hidden", !hasEnded);
+  byId("proxy-reload", HTMLElement).addEventListener("click", () => location.reload());
 }
 
 /** On phones the status is a dot on the agent's picture, and its button is in the menu. */

@@ -164,11 +164,12 @@ export class Identities {
    * Extend a guest's identity in the background. The old token stays valid meanwhile.
    * @param {Guest} guest
    */
-  async #renewIfDue({ token, renewAt }) {
+  async #renewIfDue({ user, token, renewAt }) {
     if (Date.now() < renewAt) return;
     this.#api.credentials.setBearerToken(token);
     try {
       const identity = await this.#api.renewIdentity();
+      if (identity.user !== user) return; // a proxy has replaced the token
       if (this.#storage.loadGuest()?.token === token) this.#saveGuest(identity);
     } catch (error) {
       rethrowUnexpected(error); // the next check tries again
