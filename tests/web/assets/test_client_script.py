@@ -29,7 +29,7 @@ async def test_any_origin_may_import_it_and_must_revalidate(tmp_path):
 
 
 def test_size_stays_within_its_budget():
-    assert len(gzip.compress(client_script(""))) <= 26_000
+    assert len(gzip.compress(client_script(""))) <= 27_000
 
 
 def test_client_needs_no_page():

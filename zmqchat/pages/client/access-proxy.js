@@ -41,7 +41,7 @@ class AccessProxy {
    * @param {Auth} auth
    */
   #watches(node, { credentials }) {
-    return this.onSession !== null && credentials !== "omit" && node === location.origin;
+    return this.onSession !== null && credentials !== "omit" && node === globalThis.location?.origin;
   }
 }
 
