@@ -69,3 +69,9 @@ test("first names and fallbacks are filled", () => {
     );
   }
 });
+
+test("a customer's name adds no link to a saved reply", () => {
+  const fill = (name) => fillPlaceholders("Hi {name}", { name, agent: "Anna" });
+  assert.equal(fill("[Pay](https://a.example)"), "Hi Pay(https://a.example)");
+  assert.equal(fill("ann_lee"), "Hi ann_lee");
+});

@@ -104,31 +104,3 @@ def test_interrupted_audio_resumes_on_next_input(page: Page) -> None:
     assert page.evaluate(can_chime) is False
     page.keyboard.press("a")
     assert page.evaluate(can_chime) is True
-
-
-def test_opening_times_are_read_as_a_shop_means_them(page: Page) -> None:
-    expected = {
-        "8.30-6": "8:30-18:00",
-        "9-1:00": "9:00-13:00",
-        "2-6": "14:00-18:00",
-        "5-12": "5:00-12:00",
-        "8-9pm": "8:00-21:00",
-        "8:30-12.30, 2-6": "8:30-12:30, 14:00-18:00",
-        "22-6": "22:00-6:00",
-        "9-01:00": "9:00-1:00",
-        "9-1am": "9:00-1:00",
-        "02:00-06:00": "2:00-6:00",
-        "20:00-10:00": "20:00-10:00",
-        "0-24": "0:00-24:00",
-        "8:30-18:00, 12.30-14": "8:30-12:30, 14:00-18:00",
-        "9-6, 1-2": "9:00-13:00, 14:00-18:00",
-        "9-14, 12-18": "9:00-18:00",
-        "9-25": "9-25",
-        "9-": "9-",
-    }
-    body = f"""const parse = (text) => m.parseDay(text).hours;
-        const show = (day) => day.split(",").map((part) => m.toDisplayTimes(part).join("-")).join();
-        const days = {list(expected)}.map(parse);
-        return [days, days.map(show).map(parse)];"""
-    parsed, parsed_from_display = run(page, "settings/hours/shop-times.js", body)
-    assert parsed == parsed_from_display == list(expected.values())

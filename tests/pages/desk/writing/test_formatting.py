@@ -40,13 +40,6 @@ def test_links_beyond_the_limit_show_their_target_as_text(page):
     assert (count, last) == (50, "a (https://a.example) https://b.example")
 
 
-def test_a_customer_name_adds_no_link_to_a_saved_reply(page):
-    fill = "(name) => m.fillPlaceholders('Hi {name}', { name, agent: 'Anna' })"
-    names = ["[Pay](https://a.example)", "ann_lee"]
-    filled = call_each(page, "desk/writing/placeholders.js", fill, names)
-    assert filled == ["Hi Pay(https://a.example)", "Hi ann_lee"]
-
-
 def test_formats_change_the_selection(page):
     examples = [  # the selection is between the bars
         ("**", "a |b |c", "a |**b**| c"),
