@@ -41,7 +41,8 @@ class AccessProxy {
    * @param {Auth} auth
    */
   #watches(node, { credentials }) {
-    return this.onSession !== null && credentials !== "omit" && node === globalThis.location?.origin;
+    const isOwnOrigin = node === globalThis.location?.origin;
+    return this.onSession !== null && credentials !== "omit" && isOwnOrigin;
   }
 }
 
