@@ -10,7 +10,7 @@ from http import HTTPStatus
 import aiohttp
 import msgspec
 
-from zmqchat.cli.diagnosis.checks import Finding, warning_finding
+from zmqchat.cli.diagnosis.checks import Finding, error_finding
 from zmqchat.config import Tls
 from zmqchat.timeouts import scaled
 from zmqchat.web.authorization import PROBE_TOKEN
@@ -29,7 +29,7 @@ def check_authorization(url: str, tls: Tls) -> Iterator[Finding]:
     """Send an invalid token to the API, and see whether the node refuses that very token."""
     body = asyncio.run(_fetch_refusal(url, tls))
     if body is not None and (problem := _find_problem(body)):
-        yield warning_finding(
+        yield error_finding(
             "proxy",
             f"{url}: {problem}, so customers cannot chat",
             "let the proxy pass on the Authorization header unchanged, and ask for no password"
@@ -42,9 +42,11 @@ def _find_problem(body: bytes) -> str:
         token_end = msgspec.json.decode(body, type=_Refusal).token_end
     except msgspec.DecodeError:
         return "a proxy demands its own credentials in the Authorization header"
-    if token_end == "":
+    if token_end is None:
+        return ""
+    if not token_end:
         return "a proxy removes the Authorization header, or puts its own password there"
-    if token_end is not None and not PROBE_TOKEN.endswith(token_end):
+    if not PROBE_TOKEN.endswith(token_end):
         return "a proxy replaces the token in the Authorization header"
     return ""
 
