@@ -57,6 +57,15 @@ def test_shortcuts_move_through_the_list_and_the_queue(desk: DeskPage) -> None:
         desk.page.keyboard.press("Alt+u")
         expect(desk.selected).to_have_text(name)
 
+    # At 200 %, the window is as narrow as a phone, but the agent still has a keyboard.
+    desk.page.set_viewport_size({"width": 640, "height": 450})
+    for key in ("Alt+k", "Alt+u"):
+        before = desk.selected.inner_text()
+        desk.page.keyboard.press(key)
+        expect(desk.selected).not_to_have_text(before)
+        expect(desk.box).to_be_focused()
+        desk.page.locator("#back").focus()
+
 
 def test_shortcuts_leave_characters_alone(desk: DeskPage) -> None:
     """AltGr types characters, and so does Option on a Mac."""

@@ -47,8 +47,11 @@ def test_card_follows_edits_and_survives_a_reload(windows, shop, agent):
     widget.is_labelled("Open chat")
 
     agent.say("it has arrived", to=widget.user)
+    page.set_viewport_size(PHONE)  # a zoomed window, where the card does not expire
+    page.add_init_script(f"({CAPTURE_TIMER})({PHONE_TIMEOUT_MS})")
     page.reload()
     expect(card).to_contain_text("it has arrived")
+    assert not page.evaluate("'fireTimer' in window")
     card.get_by_role("button", name="Dismiss message").press("Enter")
     expect(card).to_be_hidden()
     expect(widget.launcher).to_be_focused()

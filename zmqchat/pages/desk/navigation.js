@@ -7,12 +7,11 @@
 
 import { byId } from "../ui/dom.js";
 import { watchNotificationClicks } from "../ui/browser/service-worker.js";
+import { hasTouchKeyboard } from "../ui/enter-key.js";
 import { showToast } from "../ui/toasts.js";
 import { t } from "../ui/i18n.js";
 import { conversationFromPath } from "../shell/address.js";
 import { parseFragment, toFragment } from "./state/query.js";
-
-const desktop = matchMedia("(pointer: fine) and (min-width: 641px)"); // as in desk-responsive.css
 
 export class Navigation {
   #components;
@@ -194,6 +193,6 @@ export class Navigation {
 
 /** Focus the composer, unless an on-screen keyboard would cover the conversation. */
 export function focusComposer() {
-  if (!desktop.matches) return;
+  if (hasTouchKeyboard()) return;
   for (const id of ["text", "note-text"]) byId(id, HTMLElement).focus(); // only one is visible
 }

@@ -128,9 +128,10 @@ export class Panes {
     this.saveConversation(linked);
   }
 
-  /** Show the selected conversation. */
+  /** Show the selected conversation. An agent who is typing in it keeps the focus. */
   showChat() {
-    this.#switchTo("chat", this.#buttons.back);
+    if (byId("chat", HTMLElement).contains(document.activeElement)) this.#show("chat");
+    else this.#switchTo("chat", this.#buttons.back);
   }
 
   showLists() {

@@ -40,11 +40,14 @@ function setSizeClasses(width, height) {
   const { classList } = document.documentElement;
   const fontSize = Number.parseFloat(getComputedStyle(document.documentElement).fontSize);
   const [widthEm, heightEm] = [width / fontSize, height / fontSize];
-  const [isNarrow, isShort, isVeryShort] = [widthEm < 22, heightEm < 30, heightEm < 12];
+  const isNarrow = widthEm < 22;
+  const isShort = heightEm < 30;
+  const isLow = heightEm < 20;
   classList.toggle("narrow", isNarrow);
   classList.toggle("cramped", isNarrow || isShort);
   classList.toggle("small", isNarrow || isShort || (hasTouchKeyboard() && heightEm < 42));
-  classList.toggle("lowest", isVeryShort);
-  // The "stacked" class puts the message field on a separate row.
-  classList.toggle("stacked", widthEm < 16 || (isNarrow && !isVeryShort));
+  classList.toggle("low", isLow);
+  classList.toggle("lowest", heightEm < 12);
+  // The "stacked" class puts the message field on a separate row, unless the messages need that row.
+  classList.toggle("stacked", widthEm < 16 || (isNarrow && !isLow));
 }
