@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.pages.settings.forms import box, click, enter, field, is_saved, open_as, stored
-from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.accessibility import is_accessible, is_visible_in_high_contrast
 from tests.support.browser.phones import PHONE
 from tests.support.browser.push import use_push_service
 from tests.support.push_service import PushService
@@ -72,6 +72,7 @@ def test_admin_edits_the_steps_and_turns_on_a_device(windows, shop):
         expect(unreachable).to_be_hidden()
         assert fetch(page, "/api/setup")["steps"]["enabledAlerts"]
         is_accessible(page)
+        is_visible_in_high_contrast(page)
         subscriber.answer = lambda: 403
         profile_link.click()
         click(page, "Send a test")

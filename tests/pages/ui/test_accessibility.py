@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import FilePayload, expect
 
-from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.accessibility import is_accessible, is_visible_in_high_contrast
 from tests.support.browser.pages import ADDRESSES, Windows
 from tests.support.browser.phones import PHONE
 from tests.support.browser.search import SearchBox
@@ -68,6 +68,7 @@ def test_the_desk_is_accessible(windows: Windows, staff: Staff, tab: str) -> Non
     desk.sees("an answer")
     desk.open_tab(tab)
     is_accessible(desk.page)
+    is_visible_in_high_contrast(desk.page)
     search = SearchBox(desk.page)
     search.list_all("from")
     expect(search.rows.locator("mark").first).to_be_visible()

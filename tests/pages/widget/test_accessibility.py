@@ -9,6 +9,7 @@ from tests.support.browser.accessibility import (
     COLOR_RULES,
     TARGET_PX,
     finish_animations,
+    is_visible_in_high_contrast,
     passes_axe,
 )
 from tests.support.browser.pages import PHONE_WIDTH_PX, Windows
@@ -18,6 +19,9 @@ from tests.support.browser.sites import DENY_FRAMES, Website, Widget, open_page
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 SET_DARK = "(root, isDark) => root.toggleAttribute('dark', isDark)"
+HAS_THREE_LINES = """(width) => innerWidth === width
+    && document.querySelector(".log-frame").clientHeight
+    >= 3 * parseFloat(getComputedStyle(document.querySelector(".message .text")).lineHeight)"""
 # No test can press Android's Back. It requests the newest close watcher of the focused frame.
 RECORD_WATCHER = """window.CloseWatcher = class extends CloseWatcher {
     constructor() { super(); window.watcher = this; }
@@ -65,8 +69,8 @@ def test_focus_moves_into_the_chat_and_back(windows: Windows, shop: Website) -> 
     expect(page.locator("#own")).to_be_focused()  # the focus is not stolen
 
 
-def test_chat_fills_a_phone_screen(windows: Windows, shop: Website) -> None:
-    """It leaves room for the keyboard."""
+def test_chat_fits_a_phone_and_a_zoomed_window(windows: Windows, shop: Website, agent) -> None:
+    """It leaves room for the keyboard, and for three lines of messages above the rating."""
     widget = open_page(windows, shop.origin + shop.page())
     page = widget.page
     page.set_viewport_size({"width": PHONE_WIDTH_PX, "height": 844})
@@ -86,6 +90,17 @@ def test_chat_fills_a_phone_screen(windows: Windows, shop: Website) -> None:
         expect(widget.box).to_be_in_viewport()
         expect(widget.frame.get_by_role("button", name="Close chat")).to_be_in_viewport()
     expect(widget.launcher).to_be_hidden()
+
+    widget.say("hello")
+    agent.say("goodbye", to=widget.user)
+    agent.mark_done(widget.user, "goodbye")
+    widget.frame.locator("#rating-good").click()
+    expect(widget.frame.locator("#rating-line")).to_be_visible()
+    frame = widget.iframe.element_handle().content_frame()
+    for width, height in ((320, 256), (683, 328)):  # 400 %, and 200 % on a small laptop
+        page.set_viewport_size({"width": width, "height": height})
+        frame.wait_for_function(HAS_THREE_LINES, arg=min(width, 400))
+        expect(widget.box).to_be_in_viewport(ratio=1)
 
 
 @pytest.mark.parametrize("kind", ZOOMS)
@@ -139,3 +154,4 @@ def test_widget_is_accessible(windows: Windows, shop: Website) -> None:
         targets = frame.locator("button:visible, input:visible, textarea:visible").all()
         boxes = [target.bounding_box() for target in targets]
         assert all(box and min(box["width"], box["height"]) >= TARGET_PX for box in boxes)
+    is_visible_in_high_contrast(page, frame)
