@@ -46,14 +46,28 @@ for (const [title, one, state, expected] of [
   ["one in sight during a pause", need("pressing"), { ...WORKING, isPaused: true }, "never"],
 ]) {
   test(`${title} alerts ${expected}`, async (t) => {
-    const { addTab, heard } = open(t);
+    const { addTab, heard, browser } = open(t);
     const { show } = addTab(state);
     show({ ann: one });
     show({ ann: one });
     assert.deepEqual(await heard(), expected === "at once" ? ["ann"] : []);
     assert.deepEqual(await heard(NO_INPUT_MS), expected === "late" ? ["ann"] : []);
+    const isNews = one.kind !== "waiting" || one.time >= START;
+    assert.deepEqual(browser.spoken, isNews && !state.isPaused ? ["ann"] : []);
   });
 }
+
+test("a new chat is said once, and each further message again", async (t) => {
+  const { addTab, heard, browser } = open(t);
+  const { show } = addTab(WORKING);
+  show({ ann: need("waiting") });
+  show({ ann: need("pressing") });
+  await heard();
+  assert.deepEqual(browser.spoken, ["ann"]);
+  show({ ann: need("pressing", 2) });
+  await heard();
+  assert.deepEqual(browser.spoken, ["ann", "ann"]);
+});
 
 test("each further message alerts, but not the answer that precedes its case", async (t) => {
   const { addTab, heard } = open(t);

@@ -3,9 +3,11 @@
 /** The locks that a browser's tabs share, and the alerts that they have given. */
 export class Browser {
   alerts = [];
+  spoken = [];
   #claimEnds = new Map();
 
   outputs = {
+    say: ({ conversation }) => this.spoken.push(conversation),
     claim: async (id, holdMs) => this.#claim(id, holdMs),
     alert: async (occasion) =>
       this.#claim(occasion.id, occasion.holdMs) && this.alerts.push(occasion) > 0,

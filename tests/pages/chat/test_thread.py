@@ -80,6 +80,7 @@ def test_days_use_the_viewers_time_zone(
     customer.sees("m3")
     assert rows(customer) == days
     expect(customer.bubble("m2").locator("time")).to_have_attribute("datetime", times[1])
+    customer.bubble("m2").hover()
     expect(customer.bubble("m2")).to_have_attribute("title", re.compile("March 1, 2025"))
 
 

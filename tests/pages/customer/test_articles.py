@@ -63,7 +63,7 @@ def test_an_offered_article_solves_the_question(windows, shop, website):
     expect(frame.get_by_role("heading", name="How it works")).to_be_visible()
     press(frame, "Yes")
     expect(frame.locator("#offer")).to_contain_text("Write again")
-    expect(frame.locator("#log")).to_be_focused()
+    expect(frame.locator(".messages > li").last).to_be_focused()
     press(frame, TITLE)
     expect(frame.get_by_role("heading", name="How it works")).to_be_visible()
     expect(frame.locator("#help-verdict")).to_be_hidden()

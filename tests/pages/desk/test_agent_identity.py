@@ -11,6 +11,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.support.browser.pages import DeskPage, Prepare, Windows
+from tests.support.browser.speech import hears
 from tests.support.browser.staff import Staff, click_sign_out, fill_in
 from tests.support.browser.timers import watch_toasts
 from tests.support.browser.traffic import RequestLog, Traffic, all_except, wait_for
@@ -134,7 +135,7 @@ def test_done_is_refused_if_a_message_has_not_arrived_yet(
     tim.say("and the pegs?")
     done = desk.page.get_by_role("button", name="Done", exact=True)
     desk.close_unanswered()
-    expect(desk.page.locator("#failure")).to_contain_text("The customer has written again.")
+    hears(desk.page, "The customer has written again.")
     expect(done).to_be_visible()
 
 

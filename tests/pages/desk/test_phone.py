@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import LARGE_TEXT, PHONE, PHONE_WITH_KEYBOARD, SMALL_PHONE, fits
 from tests.support.browser.scrolling import scroll
+from tests.support.browser.speech import hears
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -60,7 +61,7 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     ).to_be_visible()
     panel.get_by_label("Add a note").fill("knows tents")
     panel.get_by_role("option", name="Greta").click()
-    expect(page.locator("#case-result")).to_have_text("Assigned Thea to Greta")
+    hears(page, "Assigned Thea to Greta", exact=True)
 
 
 def test_phone_shows_one_pane_at_a_time(staff, windows):

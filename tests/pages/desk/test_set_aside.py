@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE
+from tests.support.browser.speech import hears
 from tests.support.processes import wait_until
 from zmqchat.features.email.intake.set_aside import PAGE_MAILS
 
@@ -103,7 +104,7 @@ def test_mail_is_counted_found_read_and_let_in(windows, staff, shop, send_news):
     expect(page.locator("#log")).to_contain_text("A pole broke.")
     desk.wait_for_actions()
     page.keyboard.press("Alt+Q")
-    expect(page.locator("#case-result")).to_have_text("Spam: Ann")
+    hears(page, "Spam: Ann", exact=True)
     shop.put(shop.compose(shop.address, "Hello?", from_="Ann <ann@home.example>"))
 
     def count_all():

@@ -19,7 +19,7 @@ CORE_ROUTES = Routes([])
 RECORD_ERRORS = """
 window.errorsShown = [];
 new MutationObserver(() => {
-    for (const { textContent } of document.querySelectorAll("#problem, #failure")) {
+    for (const { textContent } of document.querySelectorAll("#problem, .toast[data-kind=bad]")) {
         if (textContent) errorsShown.push(textContent);
     }
 }).observe(document, { childList: true, subtree: true });

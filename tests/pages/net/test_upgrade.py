@@ -104,7 +104,7 @@ def test_pages_get_their_files_from_and_chat_through_the_other_version(
     desk.say("hi")
     customer.sees("hi")
     expect(desk.page.locator("#problem")).to_be_empty()
-    expect(desk.page.locator("#failure")).to_be_empty()
+    expect(desk.page.locator(".toast[data-kind=bad]")).to_have_count(0)
     assert others == []
 
 

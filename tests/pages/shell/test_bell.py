@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser.speech import hears
 from zmqchat.protocol.client_events import MarkRead
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -21,10 +22,10 @@ def test_assignment_and_mention_are_marked_until_opened(windows, staff):
     for customer in (mia, max_):  # so that no row is bold for being unread
         bodo.send(MarkRead(customer.user, 1))
     bodo.request(f"/api/conversations/{mia.user}/case", {"act": "give", "to": account})
-    expect(page.locator("#bell-news")).to_have_text("Bodo assigned Mia Peak to you")
+    hears(page, "Bodo assigned Mia Peak to you", exact=True)
     bodo.say("I will ask a colleague", to=max_.user)
     bodo.request(f"/api/conversations/{max_.user}/entries", {"msg": "@gudrun, any idea?"})
-    expect(page.locator("#bell-news")).to_contain_text("Bodo mentioned you")
+    hears(page, "Bodo mentioned you")
     expect(bell).to_have_accessible_name("For me: 1 new")  # the assignment has its row
 
     page.reload()
@@ -107,5 +108,5 @@ def test_panel_and_suggestions_work_by_keyboard(windows, staff):
     page.keyboard.type("i\n")
     expect(desk.note).to_have_value("@Xerxes or @Quirin ")
     page.keyboard.press("Enter")
-    expect(page.locator("#note-hint")).to_contain_text("No colleague is called @Xerxes.")
+    hears(page, "No colleague is called @Xerxes.")
     assert [one["text"] for one in quirin.request("/api/notifications")] == ["@Xerxes or @Quirin"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, Route, expect
 
+from tests.support.browser.speech import hears
 from tests.support.browser.traffic import disable_timeouts
 from tests.support.processes import wait_until
 from zmqchat.protocol.client_events import Role
@@ -99,7 +100,7 @@ def test_a_panel_is_locked_while_it_is_sent(windows, staff):
     note.press("x")
     expect(note).to_have_value("Call back")
     held.release()
-    expect(desk.page.locator("#case-result")).to_contain_text("Ada")
+    hears(desk.page, "Ada")
 
 
 @pytest.mark.long

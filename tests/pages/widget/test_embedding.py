@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -11,15 +12,11 @@ from tests.support.browser.contexts import DENY
 from tests.support.browser.pages import CustomerPage, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.sites import Website, open_page, signed_in_desk
+from tests.support.browser.speech import hears, spoken
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 EXAMPLE = Path(__file__).parents[3] / "docs/example-host.html"
-RECORD_LIVE_MESSAGES = """window.announced = [];
-    new MutationObserver((changes) => announced.push(...changes
-        .flatMap(({ addedNodes }) => [...addedNodes])
-        .filter((node) => node.matches?.("[role=log]:not([aria-live=off]) .message"))
-    )).observe(document, { childList: true, subtree: true });"""
 
 
 def test_a_visitor_chats_on_a_site(
@@ -36,18 +33,18 @@ def test_a_visitor_chats_on_a_site(
     widget.sees("it is")
     widget.box.fill("and in re")
     widget.page.wait_for_function("() => JSON.stringify(localStorage).includes('and in re')")
-    widget.page.add_init_script(RECORD_LIVE_MESSAGES)
     widget.page.reload()
     widget.sees("is this in stock?")
-    log = widget.frame.get_by_role("log")
-    expect(log).not_to_have_attribute("aria-live", "off")
+    widget.wait_for_history()
     agent.say("in green", to=widget.user)
     widget.sees("in green")
-    assert log.evaluate("announced.length") == 1  # the history is not read out
     expect(widget.box).to_have_value("and in re")
     handle = widget.iframe.element_handle()
     frame = handle.content_frame() if handle else None
     assert frame is not None
+    hears(frame, "in green")
+    answers = [text for text in spoken(frame) if re.search("stock|it is|in green", text)]
+    assert answers == ["Support: in green."]  # the history is not read out
     assert frame.evaluate("window.touched ?? 0") == 0  # it never accessed storage
     assert frame.url.startswith(f"{nodes[0]}/chat?site=shop&")
     assert all(key.startswith(f"zmqchat:{nodes[0]}/") for key in widget.kept())

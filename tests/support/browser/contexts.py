@@ -11,6 +11,8 @@ from urllib.parse import urlsplit
 
 from playwright.sync_api import Browser, BrowserContext, Frame, Page
 
+from tests.support.browser.speech import RECORD_SPEECH
+
 MAX_USES = 20  # a renderer's memory grows with each page
 NODE_HOST = "127.0.0.1"
 SHOP_HOST = "localhost"  # a different site, with its own renderer
@@ -38,7 +40,7 @@ DENY = """for (const name of ["localStorage", "sessionStorage"]) {
 
 def new_context(browser: Browser, **options: Any) -> BrowserContext:
     context = browser.new_context(**options)
-    context.add_init_script(f"{SILENT_AUDIO};\n{STEADY_CARET}")
+    context.add_init_script(f"{SILENT_AUDIO};\n{STEADY_CARET};\n{RECORD_SPEECH}")
     return context
 
 

@@ -28,6 +28,7 @@ from tests.support.browser.contexts import (
     new_context,
 )
 from tests.support.browser.peers import Peers
+from tests.support.browser.speech import hears
 from tests.support.processes import PATIENCE_S
 
 Prepare = Callable[[Page], None]
@@ -262,9 +263,13 @@ class DeskPage(ChatPage):
         self.act("Assign to…")
         self.page.get_by_role("dialog").get_by_role("option", name=name).click()
 
+    def hears_result(self, name: str) -> None:
+        """Wait until Done, Snooze or Assign is confirmed for a customer."""
+        hears(self.page, re.compile(rf"^(Done|Snoozed|Assigned)\b.*{name}"))
+
     def return_to(self, name: str) -> None:
         """Open a customer again after Done, Snooze or Assign, which move on to the next one."""
-        expect(self.page.locator("#case-result")).to_contain_text(name)
+        self.hears_result(name)
         self.open_tab("All")
         self.select(name)
 

@@ -75,6 +75,7 @@ RETIRED_KEYS = frozenset(
         "labels.current",
         "labels.filter",
         "mailbox.old_nodes",
+        "message.keys",
         "messenger.old_nodes",
         "metric.conversations_per_day",
         "metric.happy_per_day",

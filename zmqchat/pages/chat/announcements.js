@@ -1,5 +1,6 @@
 /** Shows announcements at the top of the page until the user closes them. */
 
+import { announce } from "../ui/announcer.js";
 import { byId, make } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 
@@ -17,4 +18,5 @@ export function showAnnouncement({ id, msg }) {
   const notice = make("div", "announcement", make("p", "", make("bdi", "", msg)), close);
   close.addEventListener("click", () => notice.remove());
   byId("announcements", HTMLElement).append(notice);
+  announce(msg);
 }

@@ -61,6 +61,7 @@ import {
   unsentAttachment,
   updateAttachment,
 } from "./attachment.js";
+import { readTimeLast } from "./row-focus.js";
 import { isMostlyRightToLeft, orderNumbers } from "../ui/direction.js";
 import { make, setText } from "../ui/dom.js";
 import { makeAvatar, updateAvatar } from "../ui/avatar.js";
@@ -191,11 +192,14 @@ export function addReceipts(entries) {
 
 /** @param {Entry} entry */
 export function makeBubble(entry) {
-  const byline = make("p", "by", make("bdi", "author"), make("time"));
+  const time = make("time");
+  const byline = make("p", "by", make("bdi", "author"), time);
   const footer = make("p", "foot", make("span", "note"));
   const attachment = entry.attachment ? [makeAttachment(entry.attachment)] : [];
   const labels = entry.buttons ? [makeButtonLabels(entry.buttons)] : [];
-  return make("li", "message", makeAvatar(), byline, ...attachment, ...makeText(entry), ...labels, footer);
+  const bubble = make("li", "message", makeAvatar(), byline, ...attachment, ...makeText(entry), ...labels, footer);
+  readTimeLast(bubble, time);
+  return bubble;
 }
 
 /** @param {string[]} labels */
@@ -239,7 +243,6 @@ export function makeMoreButton(paragraph, makeRest) {
   moreButton.addEventListener("click", () => {
     const rest = makeRest();
     rest.tabIndex = -1;
-    rest.ariaLive = "off"; // screen readers already announce it on focus
     paragraph.append(rest);
     rest.focus({ preventScroll: true });
     moreButton.remove();
@@ -290,10 +293,7 @@ export function updateBubble(bubble, entry, isGrouped) {
   const { account, author: displayName, picture } = entry;
   const person = entry.isFromDesk && !picture ? null : { account, displayName, picture };
   updateAvatar(findChild(bubble, ".avatar"), person);
-  const author = findChild(bubble, ".author");
-  setText(author, entry.author);
-  // The tooltip shows the account name, except on a customer's own messages.
-  if (entry.isFromDesk || !entry.isOwn) author.title = entry.account;
+  setText(findChild(bubble, ".author"), entry.author);
   if (entry.state === "stored") showTime(bubble, entry.date);
   const moreButton = /** @type {HTMLElement | null} */ (bubble.querySelector("[data-action=more]"));
   if (moreButton) setText(moreButton, t("message.more"));
@@ -409,7 +409,9 @@ function showTime(bubble, date) {
   const time = /** @type {HTMLTimeElement} */ (findChild(bubble, "time"));
   time.dateTime = date.toISOString();
   setText(time, formatTime(date));
-  bubble.title = formatDateTime(date);
+  // Screen readers would say a lasting tooltip with every message.
+  bubble.onpointerenter = () => (bubble.title = formatDateTime(date));
+  bubble.onpointerleave = () => bubble.removeAttribute("title");
 }
 
 const formatTime = dateFormatter({ timeStyle: "short" });

@@ -28,15 +28,18 @@
 import { addReceipts, storedEntry, unsentEntry } from "./bubble.js";
 import { Composer } from "../compose/composer.js";
 import { watchMidnight } from "./days.js";
+import { isFrameShown } from "../ui/browser/visibility.js";
 import { byId, coalesce } from "../ui/dom.js";
 import { describeErrorCode } from "../net/failures.js";
 import { LOADED, showLoadState } from "../net/load-state.js";
+import { News } from "./news.js";
 import { OpenConversation } from "../client/open-conversation.js";
 import { toStoredMessage } from "../client/outbox.js";
 import { Outgoing } from "../compose/outgoing.js";
 import { scrollToRow, scrollToUnread } from "./positioning.js";
 import { ReadReporter } from "./read-reporter.js";
 import { ReplyBar } from "./reply-bar.js";
+import { announceRow } from "./spoken-rows.js";
 import { Thread } from "./thread.js";
 import { interleave, buildRows, isBeforeLoaded } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
@@ -49,7 +52,7 @@ import { hasFormatting } from "./formatting/parse.js";
 export class Chat {
   /** @type {ChatHooks | undefined} */
   hooks;
-  /** @type {import("./quote.js").QuoteView} */
+  /** @type {import("./spoken-rows.js").View} */
   view;
   /** @type {ReplyBar} */
   replyBar = new ReplyBar(this);
@@ -69,6 +72,8 @@ export class Chat {
   composer;
   /** @type {OpenConversation | null} */
   #current = null;
+  /** @type {News | null} once the open conversation has loaded */
+  #news = null;
   #hasReplied = false; // whether the user has written since opening the conversation
   #targetRowKey = ""; // key of the extra row to scroll to once it is loaded
   #scheduleRender = coalesce(() => this.#renderNow());
@@ -265,6 +270,7 @@ export class Chat {
   #closeThread() {
     this.#current?.close();
     this.#current = null;
+    this.#news = null;
     this.#readReporter.reset();
     this.#hasReplied = false;
     this.#targetRowKey = "";
@@ -486,6 +492,19 @@ export class Chat {
     const paging = { isLoaded, hasOlder: hasOlder || Boolean(this.hooks?.hasOlder()) };
     this.#thread.show(rows, paging, unread?.afterSeq ?? Infinity);
     this.#readReporter.report();
+    if (isLoaded) this.#announceNews(name, extraRows);
+  }
+
+  /**
+   * @param {string} name
+   * @param {import("./timeline.js").ExtraRow[]} extraRows
+   */
+  #announceNews(name, extraRows) {
+    this.#news ??= new News(this.messages, extraRows);
+    const news = this.#news.take(this.messages, extraRows);
+    // For a hidden thread, the desk's alert rule speaks, or the page around the closed widget.
+    if (news.length === 0 || !isFrameShown() || byId("log", HTMLElement).clientHeight === 0) return;
+    for (const item of news) announceRow(item, name, this.view);
   }
 
   /** Return the newest message that can be marked as read, or null while loading. */

@@ -12,17 +12,16 @@
 import { makeBubble, updateBubble } from "./bubble.js";
 import { toDateKey, formatDay } from "./days.js";
 import { locateFirstLines } from "./first-lines.js";
+import { focusNewestRow, moveTabStop, readTimeLast, stepThroughRows } from "./row-focus.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 
-const LIVE_DELAY_MS = 400;
 const EDGE_PX = 100; // within this distance, the thread counts as scrolled to its start or end
 const formatTime = dateFormatter({ timeStyle: "short" });
 
 export class Thread {
   #log;
-  #liveTimer = 0;
   #loadOlderButton = Object.assign(make("button", "older"), { type: "button", hidden: true });
   #list = make("ol", "messages");
   #emptyNotice = make("p", "empty");
@@ -67,9 +66,10 @@ export class Thread {
       update: updateRow,
     });
     log.append(this.#loadOlderButton, this.#list, this.#emptyNotice);
+    log.addEventListener("keydown", (event) => stepThroughRows(log, event));
     log.addEventListener("scroll", () => this.#onScroll());
     this.#loadOlderButton.addEventListener("click", () => this.#requestOlder());
-    newest.addEventListener("click", () => this.#onNewestClick());
+    newest.addEventListener("click", ({ detail }) => this.#onNewestClick(detail === 0));
     new ResizeObserver(() => this.#onResize()).observe(log);
     addEventListener("input", () => (this.#startKey = ""));
     this.#listenForActions(actions);
@@ -100,6 +100,7 @@ export class Thread {
     this.#toggleOlderButton(hasOlder);
     this.#emptyNotice.hidden = !isLoaded || rows.length > 0;
     this.#rows.show(rows);
+    moveTabStop(this.#list);
     this.#entries = rows.flatMap((row) => (row.kind === "message" ? [row.entry] : []));
     if (this.#startKey && this.#entries.some(({ seq }) => seq > this.#newestSeq)) this.#startKey = "";
     if (anchor === null) this.#followEnd();
@@ -116,18 +117,9 @@ export class Thread {
     this.setBusy(!isLoaded);
   }
 
-  /**
-   * Screen readers announce what a live region got while it was busy, so it is off until they have
-   * seen the loaded messages.
-   * @param {boolean} isBusy whether messages are loading
-   */
+  /** @param {boolean} isBusy whether messages are loading */
   setBusy(isBusy) {
-    const log = this.#log;
-    if (log.getAttribute("aria-busy") === String(isBusy)) return;
-    log.setAttribute("aria-busy", String(isBusy));
-    clearTimeout(this.#liveTimer);
-    if (isBusy) log.setAttribute("aria-live", "off");
-    else this.#liveTimer = setTimeout(() => log.removeAttribute("aria-live"), LIVE_DELAY_MS);
+    if (this.#log.getAttribute("aria-busy") !== String(isBusy)) this.#log.setAttribute("aria-busy", String(isBusy));
   }
 
   /**
@@ -262,9 +254,11 @@ export class Thread {
     return Boolean(row && draw && locateFirstLines(row, this.#log).includes("below"));
   }
 
-  #onNewestClick() {
+  /** @param {boolean} isByKey after a tap, a focused row would show its toolbar */
+  #onNewestClick(isByKey) {
     this.scrollToEnd();
-    this.#log.focus({ preventScroll: true });
+    if (isByKey) focusNewestRow(this.#log);
+    else this.#log.focus({ preventScroll: true });
     this.#onReachedEnd();
   }
 
@@ -296,7 +290,6 @@ export class Thread {
   }
 
   #requestOlder() {
-    // Keep screen readers from announcing the old messages.
     this.setBusy(true);
     this.#isPinnedToEnd = false;
     this.#onLoadOlder();
@@ -361,9 +354,13 @@ function showExtraRow(item, { key, kind, author, title, text, date, decorate }) 
   const [heading, body] = /** @type {HTMLElement[]} */ ([...item.children]);
   item.dataset.key = key;
   item.dataset.kind = kind;
-  const line = title === "" ? "" : `${title} · ${formatTime(date)}`;
-  if (!author) setText(heading, line);
-  else if (heading.textContent !== `${author} ${line}`) heading.replaceChildren(make("bdi", "", author), ` ${line}`);
+  const time = title === "" ? "" : ` · ${formatTime(date)}`;
+  const name = author ? `${author} ` : "";
+  if (heading.textContent !== name + title + time) {
+    const timeLabel = make("span", "", time);
+    heading.replaceChildren(...(author ? [make("bdi", "", author), " "] : []), ...(title ? [title, timeLabel] : []));
+    if (title) readTimeLast(item, timeLabel);
+  }
   setText(body, text);
   decorate?.(item);
 }

@@ -15,6 +15,7 @@ import { Resource } from "../net/resource.js";
 import { AddressForm, isOnlyAddress } from "./address-form.js";
 import { serverNow } from "../client/clock.js";
 import { sendsMail } from "./contact-form.js";
+import { NEWEST_ROW_SELECTOR } from "../chat/row-focus.js";
 import { byId, setText } from "../ui/dom.js";
 import { lastAddress } from "../ui/email-address.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
@@ -319,7 +320,7 @@ export class FollowUp {
     setTimeout(() => {
       const { composer } = this.#options.chat;
       const focused = document.activeElement;
-      const isIdle = focused === this.#log || byId("composer", HTMLElement).contains(focused);
+      const isIdle = focused?.matches(`#log, ${NEWEST_ROW_SELECTOR}`) || byId("composer", HTMLElement).contains(focused);
       const isWriting = composer.text !== "" || composer.hasFiles || this.#form.hasInput;
       if (isIdle && !isWriting && isPageVisible() && document.hasFocus()) this.#form.focus();
     }, FOCUS_DELAY_MS);

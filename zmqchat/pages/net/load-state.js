@@ -6,6 +6,7 @@
 
 import { describeError } from "./failures.js";
 import { Refused } from "../client/rest.js";
+import { announce, announceChanges } from "../ui/announcer.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
 
@@ -13,10 +14,7 @@ import { t } from "../ui/i18n.js";
 export const LOADED = { state: "loaded" };
 
 const SLOW_CHANGE_MS = 2000;
-const ANNOUNCEMENT_MS = 5000;
 
-/** @type {HTMLElement | undefined} */
-let failureRegion;
 /** @type {Set<import("./changes.js").Changes>} */
 const watchedChanges = new Set();
 /** @type {(() => void) | undefined} */
@@ -30,7 +28,6 @@ let updatePendingLine;
  * @param {string} whatIsMissing a translated heading
  */
 export function showLoadState(element, { state, error }, whatIsMissing) {
-  failureRegion ??= addLiveRegion("unseen", "load-failures");
   const hadFailed = element.dataset.loadState === "failed";
   element.dataset.loadState = state;
   if (state === "loaded") {
@@ -41,8 +38,7 @@ export function showLoadState(element, { state, error }, whatIsMissing) {
   element.dataset.loadText = text;
   if (state !== "failed" || hadFailed || element.getClientRects().length === 0) return;
   // Screen readers can read generated content, but do not announce it.
-  const announcement = failureRegion.appendChild(make("div", "", text));
-  setTimeout(() => announcement.remove(), ANNOUNCEMENT_MS);
+  announce(text);
 }
 
 /**
@@ -56,7 +52,8 @@ export function showPendingChanges(changes) {
 }
 
 function addPendingLine() {
-  const line = addLiveRegion("pending-changes");
+  const line = document.body.appendChild(make("div", "pending-changes"));
+  announceChanges(line);
   const dialogObserver = new MutationObserver(() => moveToFront(line));
   /** @type {number | undefined} */
   let timer;
@@ -81,7 +78,7 @@ function addPendingLine() {
 }
 
 /**
- * A modal dialog covers everything outside it, and hides it from screen readers.
+ * A modal dialog covers everything outside it.
  * @param {HTMLElement} line
  */
 function moveToFront(line) {
@@ -98,11 +95,4 @@ export function describeMissing(whatIsMissing, error) {
   const outlook = error instanceof Refused ? describeError(error) : t("status.still_trying");
   const missing = t("files.load_failed", { reason: whatIsMissing });
   return `${missing} · ${outlook}`;
-}
-
-/** @param {string[]} classNames */
-function addLiveRegion(...classNames) {
-  const region = make("div", classNames.join(" "));
-  region.setAttribute("aria-live", "polite");
-  return document.body.appendChild(region);
 }

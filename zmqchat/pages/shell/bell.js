@@ -10,6 +10,9 @@
 import { staffName } from "./staff-name.js";
 import { deskPath } from "./address.js";
 import { rethrowUnexpected, Refused } from "../client/rest.js";
+import { pause } from "./pause.js";
+import { countAbove } from "../ui/speech.js";
+import { announce, forgetSpeech } from "../ui/announcer.js";
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { showTime } from "./relative-time.js";
@@ -19,6 +22,9 @@ import { Resource } from "../net/resource.js";
 import { showLoadState } from "../net/load-state.js";
 
 const MAX_UNREAD = 100; // as in store/notifications/bell.py
+const MAX_SPOKEN = 3;
+
+const summarize = countAbove(MAX_SPOKEN, (count) => t("bell.count", { count }));
 
 export class Bell {
   /** @type {BellItem[]} newest first */
@@ -35,9 +41,6 @@ export class Bell {
   /** @type {Set<number>} ids of notifications marked as read here, but not yet on the server */
   #pendingReadIds = new Set();
   #view;
-  #news = make("p", "unseen"); // announces new notifications to screen readers
-  /** @type {BellItem[]} */
-  #announced = [];
 
   /**
    * @param {Api} api
@@ -52,9 +55,6 @@ export class Bell {
     this.#api = api;
     this.#callbacks = callbacks;
     this.#view = new BellView(this, callbacks.onOpen);
-    this.#news.id = "bell-news";
-    this.#news.setAttribute("aria-live", "polite");
-    document.body.append(this.#news); // not in the header, which phones hide
     this.#button.hidden = false;
     this.#button.addEventListener("click", () => {
       this.reload();
@@ -101,6 +101,7 @@ export class Bell {
 
   /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
+    forgetSpeech(conversation);
     const others = this.items.filter((item) => item.conversation !== conversation);
     if (this.stored.data) this.stored.set("", others);
   }
@@ -114,18 +115,14 @@ export class Bell {
     this.#setItems(items);
     const news = added.filter(({ time, handoverOf }) => Date.parse(time) >= this.since && !handovers.has(handoverOf));
     for (const item of news) this.#callbacks.onNew?.(item);
-    if (news.length === 0) return;
-    this.#announced = news;
-    this.#news.replaceChildren(...news.map((item) => make("span", "", `${describeBellItem(item)} `)));
+    if (pause.isActive) return;
+    for (const item of news) announce(describeBellItem(item), { conversation: item.conversation, summarize });
   }
 
   /** @param {BellItem[]} items */
   #setItems(items) {
     for (const item of items) item.read ||= this.#pendingReadIds.has(item.entry);
     this.items = items;
-    // The name of an erased customer must not stay in the page.
-    const isListed = (/** @type {BellItem} */ { entry }) => items.some((item) => item.entry === entry);
-    if (!this.#announced.every(isListed)) this.#news.replaceChildren();
     this.#render();
     this.#callbacks.onChanged?.();
   }

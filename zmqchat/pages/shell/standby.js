@@ -8,6 +8,7 @@
  * @typedef {import("../client/protocol.js").Account} Account
  */
 
+import { announce } from "../ui/announcer.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
 import { addressPath } from "../client/chat-api.js";
@@ -43,7 +44,9 @@ export class Standby {
   #isShownLost = false;
   #needsSignIn = false;
   #showState = hideShortGaps(({ name }) => {
-    this.#isShownLost = name !== "online";
+    const isLost = name !== "online";
+    if (isLost !== this.#isShownLost) announce(t(isLost ? "header.disconnected" : "status.online"));
+    this.#isShownLost = isLost;
     this.#render();
   });
 

@@ -14,6 +14,7 @@ from tests.support.browser.attachments import PICTURE
 from tests.support.browser.pages import DeskPage, Windows
 from tests.support.browser.peers import Peer
 from tests.support.browser.phones import SMALL_PHONE
+from tests.support.browser.speech import hears
 from tests.support.browser.staff import Staff
 from tests.support.browser.timers import hold_timers
 from tests.support.browser.traffic import (
@@ -186,7 +187,7 @@ def test_new_messages_and_drafts_hold_back_an_action_once(windows, staff, queue)
     colleague.say("I will pass you on", to=cem.user)
     handover = {"act": "give", "to": me, "seen": colleague.user}
     colleague.request(f"/api/conversations/{cem.user}/case", handover)
-    expect(desk.page.locator("#bell-news")).to_contain_text("assigned Cem to you")
+    hears(desk.page, "assigned Cem to you")
     desk.say("not held back")
     cem.sees("not held back")
 
@@ -220,7 +221,7 @@ def test_typing_during_a_slow_done_stays_in_the_conversation(windows, staff):
         wait_for(desk, 1, held)
         page.keyboard.press(key)
         held.pop().continue_()
-        expect(page.locator("#case-result")).to_contain_text(name)
+        desk.hears_result(name)
         expect(desk.selected).to_have_text(name)
         expect(page.locator(field)).to_be_focused()
         page.keyboard.press("Escape")
@@ -230,7 +231,7 @@ def test_typing_during_a_slow_done_stays_in_the_conversation(windows, staff):
     wait_for(desk, 1, held)
     page.keyboard.press("Control+k")
     held.pop().continue_()
-    expect(page.locator("#case-result")).to_contain_text("Cem")
+    desk.hears_result("Cem")
     expect(page.locator("#search-text")).to_be_focused()
 
 
@@ -282,7 +283,7 @@ def test_done_and_snooze_can_be_undone_and_respect_unseen_messages(windows, staf
         const undo = () => {
             const button = document.querySelector("#case-undo");
             if (button.hidden) return;
-            undone.push(document.querySelector("#case-result").textContent);
+            undone.push(document.querySelector(".action-result").firstChild.data);
             button.click();
         };
         new MutationObserver(undo).observe(document.querySelector("#toasts"), { childList: true });
@@ -309,7 +310,7 @@ def test_done_and_snooze_can_be_undone_and_respect_unseen_messages(windows, staf
     traffic.lets_out = let_customer_write_first
     desk.box.fill("goodbye")
     desk.box.press("Alt+Enter")
-    expect(page.locator("#failure")).to_contain_text("not marked as done")
+    hears(page, "not marked as done")
     is_ready(desk, "Ada")
     expect(page.locator("#case-done")).to_have_text("Done")
     expect(desk.log).to_contain_text("marked this as unanswered")

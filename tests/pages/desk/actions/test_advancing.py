@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser.speech import hears
 from tests.support.browser.timers import hold_timers, release_timers
 
 PAUSE_MS = 1000  # as in desk/actions/action-pause.js
@@ -35,6 +36,7 @@ def test_a_postscript_does_not_reach_the_next_chat(desk, queue):
     desk.sees("hi")
     answer_and_close(desk)
     expect(desk.selected).to_have_text("Bea")
+    hears(page, "Message to Bea")
     page.keyboard.type("PS 1/2 off?\n")
     expect(desk.log).to_be_focused()
     expect(desk.box).to_be_empty()

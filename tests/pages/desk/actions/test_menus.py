@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.speech import hears
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -73,7 +74,7 @@ def test_done_case_cannot_be_snoozed_and_stays_done_after_an_undone_handover(sta
         expect(page.locator(button)).to_have_attribute("disabled", "")
 
     desk.assign("Otto")
-    expect(page.locator("#case-result")).to_have_text("Assigned Nora to Otto")
+    hears(page, "Assigned Nora to Otto", exact=True)
     page.keyboard.press("Alt+r")
     expect(desk.log.get_by_text("marked this as done")).to_have_count(2)
     expect(page.locator("#case-done")).to_have_text("Reopen")

@@ -4,6 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.speech import hears, spoken
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -51,8 +52,8 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     keys.press("Tab")
     keys.insert_text("needs a refund")
     keys.press("Enter")
-    expect(page.locator("#case-result")).to_contain_text("Odile to Quinn")
     desk.return_to("Odile")
+    assert "Assigned Odile to Quinn." in spoken(page)
     expect(desk.log).to_contain_text("needs a refund")
     keys.press("Alt+r")
     expect(desk.log).to_contain_text("Pavel gave this conversation back")
@@ -65,16 +66,15 @@ def test_actions_say_what_they_changed_and_what_a_colleague_did(staff, windows):
     vera, will = (staff.desk(windows, staff.hire(name)) for name in ("Vera", "Will"))
     for desk in (vera, will):
         desk.select("Ulla")
-    result = vera.page.locator("#case-result")
     vera.say("It is.")
     will.sees("It is.")
 
     vera.act("Mark as urgent")
-    expect(result).to_have_text("Urgent, and back in Waiting: Ulla")
+    hears(vera.page, "Urgent, and back in Waiting: Ulla", exact=True)
     expect(will.page.locator("#answered-earlier")).to_contain_text("Vera has already answered")
 
     vera.act("Unassign")
-    expect(result).to_have_text("Unassigned: Ulla")
+    hears(vera.page, "Unassigned: Ulla", exact=True)
     vera.page.keyboard.press("Alt+r")
     expect(vera.page.locator("#case-assign-text")).to_have_text("You")
 

@@ -3,6 +3,7 @@
 import pytest
 from playwright.sync_api import expect
 
+from tests.support.browser.speech import hears, spoken
 from tests.support.browser.traffic import Traffic, all_except, disable_timeouts, wait_for
 from zmqchat.protocol.client_events import Key
 
@@ -53,7 +54,7 @@ def test_keys_during_a_slow_done_reopen_nothing(desk):
     desk.wait_for_actions()
     page.keyboard.press("Alt+c")
     held[0].fulfill(response=response)
-    expect(page.locator("#case-result")).to_have_text("Done: Bea")
+    hears(page, "Done: Bea", exact=True)
     page.evaluate("fetch('/api/me').then(() => {})")  # a queued action would be sent before this
     assert len(held) == 1
 
@@ -67,7 +68,7 @@ def test_an_own_message_from_another_tab_does_not_prevent_done(desk, traffic):
     other.locator("#text").press("Enter")
     wait_for(desk, 1, lambda: traffic.received(Key.MESSAGE))
     answer_and_close(desk)
-    expect(desk.page.locator("#case-result")).to_have_text("Done: Ada")
+    hears(desk.page, "Done: Ada", exact=True)
 
 
 def test_a_reload_reports_a_lost_action_and_drops_a_delivered_note(desk, traffic):
@@ -76,7 +77,7 @@ def test_a_reload_reports_a_lost_action_and_drops_a_delivered_note(desk, traffic
     answer_and_close(desk)
     wait_for(page, 1, held)
     page.reload()
-    expect(page.locator("#failure")).to_contain_text("for Ada has not taken effect")
+    hears(page, "for Ada has not taken effect")
 
     traffic.lets_in = all_except(Key.CASE)
     note = page.locator("#assign-panel textarea")
@@ -90,5 +91,5 @@ def test_a_reload_reports_a_lost_action_and_drops_a_delivered_note(desk, traffic
     expect(desk.log).to_contain_text("wants a refund")
     page.locator("#case-assign").click()
     expect(note).to_have_value("")
-    expect(page.locator("#failure")).to_be_empty()
+    assert "has not taken effect" not in " ".join(spoken(page))
     assert [route.request.post_data_json["act"] for route in held] == ["done", "give"]

@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.pages.desk.lists.backlog import first_row, row
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.speech import hears
 from tests.support.browser.traffic import disable_timeouts, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -17,7 +18,7 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
     colleague = staff.peer(windows, staff.hire("Tom"))
     ada = windows.peers.customer(staff.urls[0], "Ada", "hi")
     desk = staff.desk(windows, staff.hire("Anna"))
-    page, result = desk.page, desk.page.locator("#case-result")
+    page = desk.page
     waiting = page.locator("#waiting-panel .name")
     everybody = ["Ada", "Ann", "Links", "Pills"]
     desk.open_tab("Waiting")
@@ -45,19 +46,19 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
     expect(still_trying).to_be_hidden()
     while held:
         held.pop().continue_()
-    expect(result).to_have_text("Marked as spam: 3. 1 live chat was left out.")
+    hears(page, "Marked as spam: 3. 1 live chat was left out.", exact=True)
     page.unroute("**/case")
     expect(desk.box).to_be_focused()
     expect(page.locator("#bulk-bar")).to_be_hidden()
     desk.box.fill("")
     page.keyboard.press("Alt+r")
-    expect(result).to_have_text("Undone for 3 conversations.")
+    hears(page, "Undone for 3 conversations.", exact=True)
     expect(waiting).to_have_text(everybody)
     expect(page.locator("#waiting-panel .tag:visible")).to_have_count(0)
 
     windows.expect_outage()  # the node may be the first to know of the message
     mark_all_as_spam("one more thing")
-    expect(result).to_have_text("Marked as spam: 3. 1 was skipped because it has changed: Ada.")
+    hears(page, "Marked as spam: 3. 1 was skipped because it has changed: Ada.", exact=True)
     expect(waiting).to_have_text(["Ada"])
     first_row(page).click()
     desk.sees("one more thing")
@@ -68,7 +69,7 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
         expect(page.locator("#answered-first")).to_contain_text(f"draft. Choose {action} again")
     desk.wait_for_actions()
     page.keyboard.press("Alt+q")
-    expect(result).to_have_text("Spam: Ada")
+    hears(page, "Spam: Ada", exact=True)
 
     page.reload()  # which ends "Undo"
     desk.wait_for_lists()
@@ -109,12 +110,12 @@ def test_junk_is_blocked_together_and_a_mistake_loses_nothing(windows, start_clu
     page.locator("#bulk-bar").get_by_role("button", name="Spam").click()
     expect(page.get_by_role("dialog")).to_contain_text("unsent draft for Ann.")
     page.get_by_role("button", name="Close anyway").click()
-    expect(result).to_have_text("Marked as spam: 3.")
+    hears(page, "Marked as spam: 3.", exact=True)
     colleague.request(f"/api/conversations/{cem.user}/case", {"act": "block"})
     colleague.say("We will send a new one", to=bea.user)
     desk.filter_by("Status", "Blocked")
     expect(page.locator("#all-panel")).to_contain_text("We will send a new one")
     page.keyboard.press("Alt+r")
-    expect(result).to_have_text(
-        "Undone for 2 conversations. 1 was skipped because it has changed: Cem."
+    hears(
+        page, "Undone for 2 conversations. 1 was skipped because it has changed: Cem.", exact=True
     )

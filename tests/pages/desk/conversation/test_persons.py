@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.speech import hears, still_spoken
 from tests.support.browser.timers import TOAST_MS, hold_timers
 from tests.support.processes import wait_until
 from zmqchat.features.persons import profiles
@@ -92,5 +93,7 @@ def test_offer_link_unlink_download_and_erase(windows, staff):
     hold_timers(page, TOAST_MS)
     press(dialog, "Erase for good")
     expect(page.get_by_text("The customer was erased.")).to_be_visible()
+    hears(page, "The customer was erased.")
+    assert "Sample" not in still_spoken(page)
     with staff.transactions() as transactions:
         assert len(profiles.find_by_address(transactions.database, [ADDRESS], set())) == 1

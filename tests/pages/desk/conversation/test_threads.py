@@ -8,6 +8,7 @@ from playwright.sync_api import expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.letters import mailbox_keys
 from tests.support.browser.phones import SMALL_PHONE, fits
+from tests.support.browser.speech import hears
 from zmqchat.protocol.client_events import Role
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
@@ -106,7 +107,7 @@ def test_a_second_mail_is_closed_as_a_duplicate(desk, receive):
     page.locator("#case-done-more").click()
     is_accessible(page)
     page.get_by_role("menuitem", name="Close as duplicate of “My voucher”").click()
-    expect(page.locator("#case-result")).to_have_text("Duplicate: Joe Bloggs")
+    hears(page, "Duplicate: Joe Bloggs", exact=True)
     desk.select("My voucher")
     expect(desk.bubble("Still nothing")).to_contain_text("from the duplicate")
     expect(desk.log.get_by_role("button", name="Any news?")).to_be_visible()
@@ -157,7 +158,7 @@ def test_the_panel_and_its_dialogs_cover_the_contact(windows, desk, receive):
 
 
 def test_spam_is_one_key_with_one_undo(windows, staff, desk, receive):
-    page, result = desk.page, desk.page.locator("#case-result")
+    page = desk.page
     admin = staff.peer(windows, staff.hire("Ben", role=Role.ADMIN))
 
     def list_senders():
@@ -169,7 +170,7 @@ def test_spam_is_one_key_with_one_undo(windows, staff, desk, receive):
     desk.select("Page one")
     desk.sees("Hello")
     page.keyboard.press("Alt+q")
-    expect(result).to_have_text("Spam: Rank")
+    hears(page, "Spam: Rank", exact=True)
     expect(desk.selected).not_to_have_text("Page one")
     assert list_senders() == {"rank@seo.example"}
     desk.select("Page one")
@@ -182,11 +183,11 @@ def test_spam_is_one_key_with_one_undo(windows, staff, desk, receive):
     expect(page.locator("#bulk-count")).to_have_text("2 selected")
     is_accessible(page)
     page.keyboard.press("Alt+q")
-    expect(result).to_have_text("Marked as spam: 2.")
+    hears(page, "Marked as spam: 2.", exact=True)
     expect(desk.selected).not_to_have_text("Best price")
     assert list_senders() == {"rank@seo.example", "lina@led.example"}
     page.keyboard.press("Alt+r")
-    expect(result).to_have_text("Undone for 2 conversations.")
+    hears(page, "Undone for 2 conversations.", exact=True)
     assert list_senders() == set()
 
 

@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 from tests.pages.desk.lists.backlog import first_row, row, store_mails
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.modules import run
+from tests.support.browser.speech import hears
 from tests.support.browser.traffic import Traffic
 from tests.support.messengers.api import MockBridge
 
@@ -157,8 +158,7 @@ def test_a_window_closing_out_of_sight_signals_and_is_not_snoozed(windows, start
         first_row(page).click()
         page.get_by_role("button", name="Snooze").click()
         page.get_by_role("option", name="2 hours").click()
-        result = page.locator("#case-result")
-        expect(result).to_contain_text("1 conversation snoozed. 1 was skipped because the time")
+        hears(page, "1 conversation snoozed. 1 was skipped because the time")
 
 
 def test_a_link_filters_waiting_by_channel_and_assignee(windows, staff):

@@ -96,7 +96,7 @@ def test_done_stays_in_the_list_and_stops_at_its_end(windows, staff, kind):
     for name in names:
         expect(desk.selected).to_have_text(name)
         desk.close_unanswered()
-        expect(desk.page.locator("#case-result")).to_contain_text(name)
+        desk.hears_result(name)
     desk.page.keyboard.press("Alt+u")
     expect(desk.page.locator("#toasts")).to_contain_text("no next conversation")
     expect(desk.selected).to_have_text(names[-1])

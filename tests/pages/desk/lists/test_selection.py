@@ -5,6 +5,7 @@ from playwright.sync_api import expect
 
 from tests.pages.desk.lists.backlog import first_row, row, store_mails
 from tests.support.browser.accessibility import is_accessible
+from tests.support.browser.speech import hears
 from tests.support.messengers.service import Fault
 from tests.support.messengers.telegram import MockTelegram
 
@@ -19,7 +20,7 @@ def press(page, name):
 
 def undo(page, count):
     page.locator(".action-result button").click()
-    expect(page.locator("#case-result")).to_have_text(f"Undone for {count} conversations.")
+    hears(page, f"Undone for {count} conversations.", exact=True)
 
 
 def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, staff):
@@ -40,12 +41,12 @@ def test_done_asks_once_skips_a_changed_row_and_is_undone(windows, staff):
     press(page, "Done")
     expect(page.get_by_role("dialog")).to_contain_text("121 of these")
     page.get_by_role("button", name="Close anyway").click()
-    expect(page.locator("#case-result")).to_contain_text("120 conversations closed. 1 was skipped")
+    hears(page, "120 conversations closed. 1 was skipped")
     expect(page.locator("#waiting-panel .name")).to_have_text(["Ada"])
     windows.expect_outage()
     page.route("**/case", lambda route: route.fulfill(status=403, json=REFUSAL))
     page.locator(".action-result button").click()
-    expect(page.locator("#case-result")).not_to_contain_text("120")
+    expect(page.locator(".action-result", has_text="120")).to_have_count(0)
     page.unroute("**/case")
     undo(page, 120)
     expect(page.locator("#waiting-count")).to_have_text("121")
@@ -70,7 +71,7 @@ def test_select_all_loads_the_rest_and_an_interruption_is_reported(windows, staf
     page.on("dialog", lambda dialog: dialog.accept())
     with page.expect_event("dialog"):
         page.reload()
-    expect(page.locator("#failure")).to_contain_text("interrupted after 1 of 170")
+    hears(page, "interrupted after 1 of 170")
 
 
 def test_assign_reports_an_ended_snooze_which_undo_restores(windows, staff):
@@ -86,7 +87,7 @@ def test_assign_reports_an_ended_snooze_which_undo_restores(windows, staff):
     press(page, "Select all 2")
     page.keyboard.press("Alt+y")
     result = "2 conversations assigned. 1 is no longer snoozed."
-    expect(page.locator("#case-result")).to_have_text(result)
+    hears(page, result, exact=True)
     undo(page, 2)
     expect(page.locator("#waiting-count")).to_have_text("1")
 
@@ -148,9 +149,9 @@ def test_assign_snooze_and_label_by_keyboard(windows, staff):
         page.keyboard.press("Alt+y")
     row(page, mails[1]).press("Space")
     press(page, "Done")
-    expect(page.locator("#failure")).to_contain_text("The previous action is still running.")
+    hears(page, "The previous action is still running.")
     held.pop().continue_()
-    expect(page.locator("#case-result")).to_have_text("1 conversation assigned.")
+    hears(page, "1 conversation assigned.", exact=True)
     expect(row(page, mails[1])).to_have_attribute("aria-pressed", "true")
     expect(page.locator("#bulk-count")).to_have_text("1 selected")
 

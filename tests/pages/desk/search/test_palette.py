@@ -8,6 +8,7 @@ from playwright.sync_api import Route, expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import Windows
 from tests.support.browser.search import SearchBox
+from tests.support.browser.speech import hears
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import disable_timeouts, wait_for
 from zmqchat.protocol.client_events import Role
@@ -106,7 +107,7 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     expect(search.field).to_be_hidden()
     search.wait_for_hit("label ret", "Remove label: Returns")
     search.run_command("assign gre")
-    expect(page.locator("#case-result")).to_have_text("Assigned Dora to Greta")
+    hears(page, "Assigned Dora to Greta", exact=True)
 
     desk.select("Cem")
     desk.wait_for_actions()
@@ -120,7 +121,7 @@ def test_commands_act_on_the_open_conversation(windows: Windows, staff: Staff) -
     search.field.press("ArrowDown")
     expect(search.selected).to_contain_text("No longer urgent")
     search.run_command("snooze tomorrow")
-    expect(page.locator("#case-result")).to_have_text("Snoozed: Cem")
+    hears(page, "Snoozed: Cem", exact=True)
 
 
 def test_commands_depend_on_the_role_and_the_state(windows: Windows, staff: Staff) -> None:

@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import Route, expect
 
 from tests.support.browser.pages import Windows
+from tests.support.browser.speech import hears
 from tests.support.browser.staff import Staff
 from tests.support.browser.timers import TOAST_MS, hold_timers
 from tests.support.browser.traffic import wait_for
@@ -174,7 +175,7 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     desk.select("Ida")
     desk.draft_note("of Ida")
     asked.pop().fulfill(json={"code": 0, "msg": "still no"})
-    expect(desk.page.locator("#failure")).to_have_text("still no")
+    hears(desk.page, "still no", exact=True)
     expect(note).to_have_value("of Ida")
     desk.select("Ivo")
     expect(note).to_have_value("three")

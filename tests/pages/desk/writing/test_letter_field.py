@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 from tests.support.browser import letters
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE, fits
+from tests.support.browser.speech import hears
 from tests.support.browser.traffic import disable_timeouts
 from tests.support.processes import wait_until
 from tests.support.scoped_tokens import make_token
@@ -124,7 +125,7 @@ def test_an_answer_survives_a_reload_and_undo(desk, mailbox, mail_servers):
     desk.log.get_by_role("button", name="Undo").click()
     is_restored()
     desk.hold_letter("Alt+Enter")
-    expect(page.locator("#case-result")).to_contain_text("Done")
+    hears(page, "Done")
     page.keyboard.press("Alt+r")
     is_restored()
 
@@ -191,7 +192,7 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
     attach(page, "invoice.txt")
     is_accessible(page)
     desk.hold_letter()
-    expect(page.locator("#case-result")).to_contain_text(f"Sending to {ann.address}")
+    hears(page, f"Sending to {ann.address}")
     page.keyboard.press("Alt+r")
     expect(desk.box).to_have_value("It has shipped.")
 
@@ -575,7 +576,7 @@ def test_undo_acts_at_once_and_its_response_moves_nothing(desk, mailbox, mail_se
     page.keyboard.type(" not")
     expect(desk.box).to_have_value("It is not")
     expect(desk.log.locator(".held .may-leave")).to_contain_text("may still leave")
-    expect(page.locator("#case-result")).to_be_empty()
+    expect(page.locator(".action-result")).to_have_count(0)
     page.keyboard.press("Alt+n")
     page.keyboard.type("fra")
     release()
@@ -626,7 +627,7 @@ def test_undoing_spam_takes_the_letter_back_too(desk, mailbox, mail_servers):
     desk.box.fill("It is.")
     desk.hold_letter()
     page.keyboard.press("Alt+q")
-    expect(page.locator("#case-result")).to_contain_text("Spam")
+    hears(page, "Spam")
     with page.expect_response("**/not-spam*") as reversal:
         page.keyboard.press("Alt+r")
     assert reversal.value.ok

@@ -23,7 +23,6 @@ export class MessageToolbar {
   constructor(log, getActions) {
     this.#log = log;
     this.#getActions = getActions;
-    this.#element.setAttribute("aria-live", "off"); // the message list is a live region
     log.addEventListener("pointermove", ({ pointerType, buttons, target }) => {
       if (pointerType !== "touch" && buttons === 0 && !this.#hasFocus) this.#show(target);
     });
@@ -34,7 +33,6 @@ export class MessageToolbar {
     for (const type of ["click", "contextmenu", "focusin"]) {
       log.addEventListener(type, ({ target }) => this.#show(target));
     }
-    log.addEventListener("keydown", (event) => this.#onKey(event));
     document.addEventListener("focusin", ({ target }) => {
       if (target !== log) this.#hideIfOutside(target);
     });
@@ -100,31 +98,6 @@ export class MessageToolbar {
     style.left = `${left - origin.left}px`;
     style.top = `${top - origin.top}px`;
   }
-
-  /**
-   * Move the focus between messages with the arrow keys, starting at the last one in view.
-   * @param {KeyboardEvent} event
-   */
-  #onKey(event) {
-    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-    if (!step || event.shiftKey || event.altKey || event.ctrlKey || event.metaKey) return;
-    const bubbles = /** @type {HTMLElement[]} */ ([...this.#log.querySelectorAll(BUBBLE_SELECTOR)]);
-    const current = closestBubble(event.target);
-    const bottom = this.#log.scrollTop + this.#log.clientHeight;
-    const next = current
-      ? bubbles[bubbles.indexOf(current) + step]
-      : bubbles.filter(({ offsetTop }) => offsetTop < bottom).pop();
-    if (next === undefined) return;
-    event.preventDefault();
-    next.scrollIntoView({ block: "nearest" });
-    focusBubble(next);
-  }
-}
-
-/** @param {HTMLElement} bubble */
-export function focusBubble(bubble) {
-  bubble.tabIndex = -1;
-  bubble.focus({ preventScroll: true });
 }
 
 /**

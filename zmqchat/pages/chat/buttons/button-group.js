@@ -8,6 +8,7 @@
  * @property {boolean} [isQuiet] for a choice that declines the others
  */
 
+import { focusNewestRow } from "../row-focus.js";
 import { icon, make } from "../../ui/dom.js";
 
 export class ButtonGroup {
@@ -24,7 +25,7 @@ export class ButtonGroup {
   }
 
   /**
-   * Unchanged buttons keep the focus; otherwise it moves to the conversation.
+   * Unchanged buttons keep the focus; otherwise it moves to the conversation's newest row.
    * @param {Choice[]} choices none to hide the group
    * @param {string} name the group's name for screen readers
    */
@@ -34,9 +35,9 @@ export class ButtonGroup {
     const key = JSON.stringify([name, choices]);
     if (key === this.#renderKey) return;
     this.#renderKey = key;
-    if (element.contains(document.activeElement)) {
-      /** @type {HTMLElement | null} */ (element.closest(".log"))?.focus({ preventScroll: true });
-    }
+    const log = /** @type {HTMLElement | null} */ (element.closest(".log"));
+    // The rows are rendered after the buttons.
+    if (log && element.contains(document.activeElement)) queueMicrotask(() => focusNewestRow(log));
     element.hidden = choices.length === 0;
     element.setAttribute("aria-label", name);
     element.replaceChildren(...choices.map((choice, index) => this.#makeButton(choice, index)));

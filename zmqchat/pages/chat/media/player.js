@@ -55,7 +55,6 @@ export class Player {
     this.#media = isVideo ? make("video") : make("audio");
     const parts = isVideo ? [] : [this.#position, this.#time, this.#speed];
     this.#controls = make("div", "controls", this.#media, this.#toggle, ...parts);
-    this.#controls.ariaLive = "off"; // the conversation is a live region
     this.element = make("div", "player", this.#controls, card, this.#problem);
     this.element.setAttribute("role", "group");
     this.element.ariaLabel = this.element.title = file.name;

@@ -5,6 +5,7 @@
 
 import { ButtonGroup } from "../../chat/buttons/button-group.js";
 import { rethrowUnexpected } from "../../client/rest.js";
+import { announceChanges } from "../../ui/announcer.js";
 import { tabStorage } from "../../ui/browser/storage.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -44,6 +45,7 @@ export class ArticleOffer {
   constructor(options) {
     this.#options = options;
     this.#root.append(this.#buttons.element);
+    announceChanges(this.#buttons.element);
     byId("log", HTMLElement).append(this.#root);
     options.dialog.element.addEventListener("close", () => {
       if (this.isHolding) this.#hold(this.#offer ? READING_HOLD_MS : LOADING_HOLD_MS);

@@ -9,7 +9,7 @@
  * @property {(isShown: boolean) => void} onChoose
  */
 
-import { focusBubble } from "../../chat/actions/message-toolbar.js";
+import { focusRow } from "../../chat/row-focus.js";
 import { make } from "../../ui/dom.js";
 import { currentLanguage, formatList, isolate, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
@@ -28,7 +28,7 @@ export function drawTranslation(item, view) {
   if (wanted) item.insertBefore(wanted, next);
   if (!hadFocus) return;
   if (wanted) wanted.querySelector("button")?.focus({ preventScroll: true });
-  else focusBubble(item);
+  else focusRow(item);
 }
 
 /** @param {TranslationView} view */
@@ -36,7 +36,7 @@ function makeTranslation({ parts, isOffered, onChoose }) {
   if (parts.length === 0 && !isOffered) return null;
   const button = make("button", "quiet", t(isOffered ? "translation.show" : "translation.hide"));
   button.onclick = () => onChoose(isOffered);
-  if (isOffered) return Object.assign(make("div", "translation", button), { ariaLive: "off" });
+  if (isOffered) return make("div", "translation", button);
   const [{ language }] = parts;
   const title = language
     ? t("translation.from", { language: languageName(language) })

@@ -236,6 +236,7 @@ export class CaseEntries {
     const rows = this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (isNote(entry) ? "note" : "act"),
+      agent: entry.reason === "undelivered" ? "" : entry.agent,
       author: entry.kind === "note" && !REASON_LABELS[entry.reason ?? ""] ? staffName(entry.agent) : "",
       title: entryText(entry, this.#getName),
       text: entry.msg,

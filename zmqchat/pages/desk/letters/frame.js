@@ -1,10 +1,11 @@
 /** The frame around the open letter: its layout, its field's name, "Discard", and "Back" on a phone. */
 
-import { names } from "../../chat/session.js";
+import { names, usesAccounts } from "../../chat/session.js";
 import { describeError } from "../../net/failures.js";
 import { fromHtml } from "../../shell/replies/pasted-text.js";
 import { toMessage } from "../../shell/replies/reply-text.js";
 import { putBlock } from "../../shell/writing/field-edits.js";
+import { announce } from "../../ui/announcer.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -12,7 +13,7 @@ import { chat, lists, noteForm, renderers } from "../components.js";
 import { joinParts } from "../conversation/channels.js";
 import { describeRecipients } from "../mail/headers.js";
 import { getKeycaps } from "../shortcuts.js";
-import { conversationClosed, conversationOpened } from "../state/signals.js";
+import { conversationClosed, conversationOpened, noteChanged } from "../state/signals.js";
 import {
   describeProgram,
   expand,
@@ -41,6 +42,8 @@ let wasFolded = false; // before the last single click
 /** @type {MouseEvent | null} the last click, if it was on "Undo" */
 let undoClick = null;
 
+let announcedRecipient = "";
+
 export function activateFrame() {
   renderers.unshift(updateEditor);
   renderers.push(nameField, showLiveChats);
@@ -48,6 +51,8 @@ export function activateFrame() {
   conversationOpened.subscribe(() => updateEditor()); // at once, or Enter would still send
   conversationClosed.subscribe(() => updateEditor());
   conversationOpened.subscribe(nameField);
+  noteChanged.subscribe(nameField);
+  field.addEventListener("focus", nameField);
   form.addEventListener("click", ignoreSecondClick, { capture: true });
   addEventListener("mousedown", ignoreSecondUndo, true);
   addEventListener("click", ignoreSecondUndo, true);
@@ -95,6 +100,20 @@ function nameField() {
   const hint = content ? describeField(content) : t("composer.hint");
   if (field.getAttribute("aria-label") !== label) field.setAttribute("aria-label", label);
   if (field.placeholder !== hint) field.placeholder = hint;
+  const isNamed = content
+    ? Boolean(name)
+    : chat.name !== null && (!usesAccounts || names.has(chat.name));
+  if (!isNamed || form.hidden) announcedRecipient = "";
+  else announceRecipient(noteForm.mode.isOn ? t("note.label") : label);
+}
+
+/** @param {string} text names who gets the agent's next words */
+function announceRecipient(text) {
+  const conversation = chat.name ?? "";
+  const recipient = `${conversation} ${text}`; // two customers may have the same name
+  if (recipient === announcedRecipient || part("head").contains(document.activeElement)) return;
+  announcedRecipient = recipient;
+  announce(text, { key: "recipient", conversation });
 }
 
 /** @param {import("./state/content.js").LetterContent} content */

@@ -128,7 +128,7 @@ export function makeHeldRow(message) {
  */
 function addCard(item, message) {
   const { clientId, msg: text, formatted = false, letter } = message;
-  const countdown = Object.assign(make("span", "countdown"), { ariaLive: "off" });
+  const countdown = make("span", "countdown");
   const isForward = letter?.kind === "forward";
   const people = [
     make("bdi", "author", t(isForward ? "letter.kind_forward" : "message.you")),

@@ -5,7 +5,7 @@ import { describeError } from "../../net/failures.js";
 import { button } from "../../shell/forms/parts.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { announceError, showToast } from "../../ui/toasts.js";
+import { showToast } from "../../ui/toasts.js";
 import { chat, renderers } from "../components.js";
 import { describeUnsent } from "../seen/seen.js";
 import { conversationErased } from "../state/signals.js";
@@ -15,7 +15,7 @@ import { showProblem } from "./parts.js";
 import { letterStore } from "./state/desk-store.js";
 import { isDraft } from "./state/store.js";
 
-/** @type {Map<string, {toast: HTMLElement, line: string, conversation?: string | null}>} by letter */
+/** @type {Map<string, {toast: HTMLElement, conversation?: string | null}>} by letter */
 const toasts = new Map();
 /** @type {Map<string, string>} the line that each unsent letter gets when it is opened */
 const problems = new Map();
@@ -111,11 +111,10 @@ function showLasting(id, text, content = letterStore.get(id)?.content) {
   const buttons = [button(t("files.close"), () => dismiss(id), "quiet")];
   if (problems.has(id)) buttons.unshift(button(t("others.open"), () => openLetter(id), "quiet"));
   for (const one of buttons) one.tabIndex = -1; // toasts are hidden from screen readers
-  const toast = showToast(line, "bad", Infinity);
+  const toast = showToast(line, "bad", Infinity, content?.conversation ?? "");
   toast.classList.add("letter-failure");
   toast.append(make("span", "", ...buttons));
-  toasts.set(id, { toast, line, conversation: content?.conversation });
-  announceError(line);
+  toasts.set(id, { toast, conversation: content?.conversation });
 }
 
 function followUnsent() {
@@ -130,8 +129,6 @@ function followUnsent() {
 
 /** @param {string} id */
 function dismiss(id) {
-  const announced = byId("failure", HTMLElement);
-  if (announced.textContent === toasts.get(id)?.line) announced.textContent = "";
   toasts.get(id)?.toast.remove();
   toasts.delete(id);
 }

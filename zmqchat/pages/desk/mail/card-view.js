@@ -6,7 +6,7 @@
  */
 
 import { listMessageActions } from "../../chat/actions/message-actions.js";
-import { focusBubble } from "../../chat/actions/message-toolbar.js";
+import { focusRow, readTimeLast } from "../../chat/row-focus.js";
 import { makeText, showStatus } from "../../chat/bubble.js";
 import { toDateKey } from "../../chat/days.js";
 import { plainText } from "../../chat/formatting/parse.js";
@@ -73,7 +73,7 @@ class CardView {
     this.#summary.onclick = () => {
       this.#isOpened = true;
       item.classList.remove("folded");
-      focusBubble(item);
+      focusRow(item);
       onResized(item);
     };
     menuCount += 1;
@@ -84,7 +84,6 @@ class CardView {
 
   #createMenu() {
     const list = this.#item.appendChild(make("div"));
-    list.ariaLive = "off"; // the thread is a live region
     return new Menu(this.#menuButton, list, () => list.replaceChildren(...this.#makeMenuItems()));
   }
 
@@ -122,7 +121,9 @@ class CardView {
     const headKey = [bodyKey, entry.author, addresses, isFolded, toDateKey(serverDate())].join();
     if (headKey !== this.#headKey) {
       const line = make("span", "addresses", addresses, " ", makeDoubt(entry, card));
-      this.#people.replaceChildren(make("bdi", "author", entry.author), line, makeTime(entry.date));
+      const time = makeTime(entry.date);
+      this.#people.replaceChildren(make("bdi", "author", entry.author), line, time);
+      if (!isFolded) readTimeLast(this.#item, time);
       this.#summary.replaceChildren(...(isFolded ? makeSummary(entry, card) : []));
       this.#menuButton.setAttribute("aria-label", t("email.actions"));
     }

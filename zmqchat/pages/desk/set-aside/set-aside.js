@@ -164,7 +164,6 @@ export class SetAside {
     const text = t("set_aside.missed", { count: response.data.missed });
     document.querySelector(".missed-mail")?.remove();
     showToast(text, "good", MISSED_TOAST_MS).classList.add("missed-mail");
-    byId("case-result", HTMLElement).append(` ${text}`); // for screen readers
   }
 
   #searchAgain() {

@@ -7,6 +7,7 @@
 import { observers } from "../../chat/session.js";
 import { KEY } from "../../client/protocol.js";
 import { LOADED, showLoadState } from "../../net/load-state.js";
+import { announceChanges } from "../../ui/announcer.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { chat, delivery, renderers, reportErrors } from "../components.js";
@@ -27,7 +28,7 @@ export class ColleagueScheduleList {
 
   constructor() {
     this.#element.id = "colleagues-scheduled";
-    this.#element.setAttribute("aria-live", "polite");
+    announceChanges(this.#element);
     byId("scheduled", HTMLElement).before(this.#loadState, this.#element);
     renderers.push(() => this.#render());
     observers.push({

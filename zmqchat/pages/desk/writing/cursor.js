@@ -5,7 +5,7 @@
 
 import { byId } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { announceError, showToast } from "../../ui/toasts.js";
+import { showToast } from "../../ui/toasts.js";
 import { makeKeycaps } from "../shortcuts.js";
 
 const log = byId("log", HTMLElement);
@@ -52,5 +52,4 @@ function ignoreIfStray(event) {
   const shortcut = makeKeycaps("Alt+W").map(({ textContent }) => textContent);
   const text = t("letter.stray_typing", { keys: shortcut.join("+") || "Tab" });
   hint = showToast(text, "bad", Infinity);
-  announceError(text);
 }

@@ -6,6 +6,7 @@
  */
 
 import { newClientId } from "../../client/client-id.js";
+import { announceChanges } from "../../ui/announcer.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
 import { KeyedList } from "../../ui/keyed-list.js";
@@ -18,7 +19,7 @@ const QUICK_MS = 300; // a request that ends sooner shows no row
 export function activatePendingList() {
   const list = make("ul", "scheduled");
   list.id = "pending-texts";
-  list.setAttribute("aria-live", "polite");
+  announceChanges(list);
   byId("scheduled", HTMLElement).after(list);
   const rows = new KeyedList(list, {
     getKey: (text) => `${text.message.clientId} ${text.kind} ${text.isReturned}`,

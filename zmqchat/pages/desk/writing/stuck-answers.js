@@ -15,7 +15,7 @@
 import { button } from "../../shell/forms/parts.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
-import { announceError, showToast } from "../../ui/toasts.js";
+import { showToast } from "../../ui/toasts.js";
 import { conversationErased, conversationUnlisted } from "../state/signals.js";
 import { isReplaced } from "./replaced.js";
 
@@ -74,11 +74,10 @@ function report(conversation, { names, navigation }) {
     button(t("files.close"), () => dismiss(conversation), "quiet"),
   ];
   for (const one of buttons) one.tabIndex = -1; // toasts are hidden from screen readers
-  const toast = showToast(line, "bad", Infinity);
+  const toast = showToast(line, "bad", Infinity, conversation);
   toast.classList.add("letter-failure");
   toast.append(make("span", "", ...buttons));
   toasts.set(conversation, toast);
-  announceError(line);
 }
 
 /** @param {string} conversation */

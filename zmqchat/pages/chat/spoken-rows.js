@@ -1,0 +1,68 @@
+/**
+ * Announces what others add to the open conversation: who, then what.
+ *
+ * @typedef {import("./quote.js").QuoteView & {agent: string | null}} View
+ */
+
+import { withoutButtonLabels } from "../client/buttons.js";
+import { announce } from "../ui/announcer.js";
+import { truncate } from "../ui/dom.js";
+import { t } from "../ui/i18n.js";
+import { countAbove } from "../ui/speech.js";
+import { getCaption } from "./attachment.js";
+import { authorName, displayText, isAuthor } from "./quote.js";
+
+const MAX_ROWS = 5;
+const MAX_CHARS = 1000; // the rest of a long e-mail is for reading back
+
+const summarize = countAbove(MAX_ROWS, (count) => t("chat.newer", { count }), MAX_ROWS);
+
+/**
+ * @param {import("../client/protocol.js").Message | import("./timeline.js").ExtraRow} item
+ * @param {string} conversation
+ * @param {View} view
+ */
+export function announceRow(item, conversation, view) {
+  // The desk learns only later that an e-mail or another tab's answer is its own.
+  if (view.agent !== null && item.agent === view.agent) return;
+  if ("seq" in item) {
+    if (!isAuthor(item, view))
+      announce(describeMessage(item, view), { key: item.seq, conversation, summarize });
+  } else if (item.kind !== "topic") {
+    const heading = [item.author, item.title].filter(Boolean).join(", ");
+    announce([heading, shorten(item.text)].filter(Boolean).join(": "), {
+      key: item.key,
+      conversation,
+      summarize,
+    });
+  }
+}
+
+/**
+ * @param {import("../client/protocol.js").Message} message
+ * @param {View} view
+ */
+function describeMessage(message, view) {
+  const { file, buttons, version, withdrawn } = message;
+  const author = authorName(message, view);
+  const text = shorten(
+    displayText({ ...message, msg: buttons ? withoutButtonLabels(message) : getCaption(message) }),
+  );
+  if (withdrawn) return `${author}: ${text}`;
+  const person = t("buttons.person");
+  const offersPerson = view.agent === null && !message.interim; // see bot-buttons.js
+  const choices = new Set(buttons && offersPerson ? [...buttons, person] : buttons);
+  const parts = [
+    text,
+    file && `${t("files.one")}: ${file.name}`,
+    buttons && `${t("buttons.label")}: ${[...choices].join(", ")}`,
+    version && t("message.edited"),
+  ];
+  return `${author}: ${parts.filter(Boolean).join(" – ")}`;
+}
+
+/** @param {string} text */
+function shorten(text) {
+  const start = truncate(text, MAX_CHARS);
+  return start === text ? text : `${start}…`;
+}

@@ -1,0 +1,91 @@
+/** The document's one live region for screen readers. speech.js has the rules. */
+
+import { make } from "./dom.js";
+import { Speech } from "./speech.js";
+
+/** @type {{host: HTMLElement, region: HTMLElement, observer: MutationObserver} | undefined} */
+let parts;
+/** @type {Map<HTMLElement, (string | null)[]>} the texts that each watched element had last */
+const watched = new Map();
+
+const speech = new Speech((text) => {
+  const line = start().region.appendChild(make("p", "", text));
+  return () => line.remove();
+});
+
+/**
+ * @param {string} text
+ * @param {import("./speech.js").SpeechOptions} [options]
+ */
+export function announce(text, options) {
+  start();
+  followDialogs();
+  speech.say(text, options);
+}
+
+/** @param {string} conversation an erased one, whose words and names must leave the page */
+export function forgetSpeech(conversation) {
+  speech.forget(conversation);
+}
+
+/**
+ * Say an element's text whenever it appears or changes; of a list, only the new items.
+ * @param {HTMLElement} element
+ */
+export function announceChanges(element) {
+  watched.set(element, []);
+  start().observer.observe(element, { subtree: true, childList: true, characterData: true });
+}
+
+/** Start the announcer, and watch the elements that the page's HTML marks with `data-announce`. */
+export function activateAnnouncer() {
+  start();
+  for (const element of document.querySelectorAll("[data-announce]")) {
+    if (element instanceof HTMLElement && !watched.has(element)) announceChanges(element);
+  }
+}
+
+function start() {
+  if (parts) return parts;
+  const host = make("div", "unseen announcer");
+  const region = make("div");
+  region.setAttribute("aria-live", "polite");
+  // The region repeats visible texts. Closed, it adds nothing to the text of the dialog around it.
+  host.attachShadow({ mode: "closed" }).append(region);
+  document.body.append(host);
+  const observer = new MutationObserver(() => {
+    followDialogs();
+    for (const element of watched.keys()) sayChanges(element);
+  });
+  observer.observe(document.body, { subtree: true, attributeFilter: ["open", "hidden"] });
+  parts = { host, region, observer };
+  return parts;
+}
+
+/** A modal dialog hides everything outside it from screen readers, so the region moves into it. */
+function followDialogs() {
+  const { host } = start();
+  const dialogs = [...document.querySelectorAll("dialog[open]")];
+  const parent = document.activeElement?.closest("dialog[open]") ?? dialogs.at(-1) ?? document.body;
+  if (host.parentNode === parent) return;
+  speech.restart();
+  parent.append(host);
+}
+
+/** @param {HTMLElement} element */
+function sayChanges(element) {
+  const known = watched.get(element) ?? [];
+  const all = /** @type {HTMLElement[]} */ (
+    element.localName === "ul" ? [...element.children] : [element]
+  );
+  const items = all.filter((item) => item.textContent && !item.closest("[hidden]"));
+  watched.set(
+    element,
+    items.map((item) => item.textContent),
+  );
+  for (const item of items) {
+    if (known.includes(item.textContent) || item.getClientRects().length === 0) continue;
+    // biome-ignore lint/performance/useDomNodeTextContent: it separates buttons, and omits hidden parts
+    speech.say(item.innerText, { key: item });
+  }
+}
