@@ -83,6 +83,13 @@ missing_for_large_tests() {
     has iptables || echo iptables
     has containerd || echo containerd
     has /usr/lib/cni/bridge || echo containernetworking-plugins
+    has orca || echo orca
+    has /usr/libexec/at-spi-bus-launcher || echo at-spi2-core
+    has pgrep || echo procps # Orca looks for other copies of itself
+    has dbus-daemon || echo dbus-daemon
+    has openbox || echo openbox
+    has xdotool || echo xdotool
+    has chromium || echo chromium # Orca needs a browser with windows
 }
 
 # unpack PROGRAM [PACKAGE]: unpack a Debian package, since installing it would start a server.
