@@ -9,6 +9,7 @@ from playwright.sync_api import expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.pages import ADDRESSES
 from tests.support.browser.phones import SMALL_PHONE, fits
+from tests.support.browser.speech import hears
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -24,9 +25,13 @@ def test_an_agent_replies_edits_and_schedules(staff, windows):
     question, answer = (page.locator(f".message[data-seq='{seq}']") for seq in (1, 2))
     desk.select("Odile")
     desk.sees("Order 17")
-    expect(page.locator("#log[aria-description]")).to_be_visible()
+    desk.box.press("Shift+Tab")
+    expect(question).to_be_focused()  # reading back starts at the newest row
+    keys.press("ArrowUp")
+    expect(page.locator(".day")).to_be_focused()
 
     change(customer, customer.user, 1, act="edit", msg="Order 71")
+    hears(page, "Odile: Order 71")
     desk.sees("Order 71")
     expect(desk.person("Odile")).to_contain_text("Order 71")
     question.get_by_role("button", name="Edited").click()
@@ -152,7 +157,6 @@ def test_a_quote_of_an_unloaded_message_catches_up_after_a_reconnect(staff, wind
     desk.select("Rosa")
     expect(quote).to_contain_text("Size M")
     expect(desk.bubble("Size M")).to_have_count(0)
-    expect(page.locator("#log[aria-description]")).to_be_visible()
 
     expect(desk.status).to_have_attribute("data-state", "online")
     page.route(ADDRESSES, lambda route: route.abort())
