@@ -29,7 +29,7 @@ NOTIFICATIONS = """
 """
 EVERYTHING = """() => JSON.stringify([
     document.documentElement.outerHTML,
-    speech.root.textContent,
+    speech.root?.textContent,
     [...document.querySelectorAll("input, textarea")].map(({ value }) => value),
     { ...localStorage },
     { ...sessionStorage },

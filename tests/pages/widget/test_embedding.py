@@ -35,7 +35,7 @@ def test_a_visitor_chats_on_a_site(
     widget.page.wait_for_function("() => JSON.stringify(localStorage).includes('and in re')")
     widget.page.reload()
     widget.sees("is this in stock?")
-    widget.wait_for_history()
+    expect(widget.frame.get_by_role("log")).to_have_attribute("aria-busy", "false")
     agent.say("in green", to=widget.user)
     widget.sees("in green")
     expect(widget.box).to_have_value("and in re")
