@@ -44,7 +44,7 @@ def test_a_visitor_chats_on_a_site(
     assert frame is not None
     hears(frame, "in green")
     answers = [text for text in spoken(frame) if re.search("stock|it is|in green", text)]
-    assert answers == ["Support: in green."]  # the history is not read out
+    assert answers == ["Anna: in green."]  # the history is not read out
     assert frame.evaluate("window.touched ?? 0") == 0  # it never accessed storage
     assert frame.url.startswith(f"{nodes[0]}/chat?site=shop&")
     assert all(key.startswith(f"zmqchat:{nodes[0]}/") for key in widget.kept())
