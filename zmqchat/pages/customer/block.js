@@ -4,6 +4,9 @@
  * The next page knows of the block before any node responds, so it offers no new identity meanwhile.
  */
 
+import { api, usesAccounts } from "../chat/session.js";
+import { CLOSE_KINDS } from "../client/protocol.js";
+import { Refused } from "../client/rest.js";
 import { checkOnWake } from "../client/wake.js";
 import { BLOCKED_PREFIX } from "../compose/clear-local-data.js";
 import { personalStorage } from "../ui/browser/storage.js";
@@ -40,4 +43,56 @@ export function makeBlockChecks(check) {
   checkOnWake(checks);
   for (const type of ["focus", "pointerdown"]) addEventListener(type, () => checks.checkNow());
   return checks;
+}
+
+/** Pauses a running chat while its customer is blocked, and resumes it when the block ends. */
+export class BlockWatcher {
+  #user;
+  #chat;
+  #connection;
+  #checks = makeBlockChecks(() => this.#check());
+
+  /**
+   * @param {string} user
+   * @param {import("../chat/chat.js").Chat} chat
+   * @param {import("../client/connection.js").Connection} connection
+   */
+  constructor(user, chat, connection) {
+    this.#user = user;
+    this.#chat = chat;
+    this.#connection = connection;
+    chat.composer.hooks.maySend = () => !isBlockShown();
+  }
+
+  begin() {
+    rememberBlock(this.#user, true);
+    showBlock(true);
+    this.#checks.start();
+  }
+
+  end() {
+    this.stopChecks();
+    rememberBlock(this.#user, false);
+    showBlock(false);
+    const { outbox } = this.#chat;
+    for (const { clientId, refusal } of outbox.messagesIn(this.#user)) {
+      if (refusal === "disabled") outbox.retry(clientId); // an upload that the block ended
+    }
+  }
+
+  stopChecks() {
+    this.#checks.stop();
+  }
+
+  /** Connect again if the block has ended. In open mode, only connecting can find that out. */
+  async #check() {
+    try {
+      if (usesAccounts) await api.checkAccount();
+    } catch (error) {
+      if (!(error instanceof Refused && CLOSE_KINDS[error.code] === "unknown")) throw error;
+      return this.#connection.stop(error.code, error.message); // erased or expired
+    }
+    this.stopChecks();
+    this.#connection.start();
+  }
 }
