@@ -25,7 +25,7 @@ from zmqchat.store.accounts.sign_in_rules import RULES_RECHECK_S
 from zmqchat.store.database import Store
 from zmqchat.store.db.records import NodeRecord
 from zmqchat.store.declarations import FeatureData
-from zmqchat.store.jobs import positions
+from zmqchat.store.jobs import stored_times
 from zmqchat.store.jobs.date_keeper import DateKeeper
 from zmqchat.store.jobs.maintenance import id_task, maintenance_tasks
 from zmqchat.store.jobs.timed_worker import TimedJob, TimedWorker
@@ -46,7 +46,7 @@ from zmqchat.web.server.tls import Certificate
 
 BALANCER_NOTICE_S = 3.0  # time for a load balancer to detect that this node is stopping
 RESERVED_FILES = 256  # file descriptors reserved for the database, the mesh and the log
-POSITIONS = (clock_correction.EVENTS, *positions.CORE, *DATA.positions)
+STORED_TIMES = (clock_correction.EVENTS, *stored_times.CORE, *DATA.stored_times)
 
 
 def _add_features(services: Services) -> list[TimedJob]:
@@ -144,7 +144,7 @@ class RunningNode:
     async def start(self, listeners: list[socket.socket]) -> None:
         """Connect to the peers and start serving read-only requests."""
         services = self.services
-        repair = positions.PositionRepair(services.store, POSITIONS)
+        repair = stored_times.StoredTimeRepair(services.store, STORED_TIMES)
         await repair.start()
         services.chat.hints.on_loss()  # of all before this start
         for feature in FEATURES:

@@ -66,7 +66,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db import threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.visibility import UNRESTRICTED
-from zmqchat.store.jobs import positions
+from zmqchat.store.jobs import stored_times
 from zmqchat.store.messages import (
     conversation_lists,
     conversations,
@@ -452,8 +452,8 @@ class Driver:
 
     def correct_clock(self) -> None:
         self.fast_ms = 0
-        for position in positions.CORE:
-            self._write(positions.pull_back, position)
+        for declared in stored_times.CORE:
+            self._write(stored_times.repair, declared)
 
     def run_job(self, name: str) -> bool:
         """Run a job until it has no more work; return whether it had any."""

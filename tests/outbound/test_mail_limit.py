@@ -19,7 +19,7 @@ from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.cases import case_entries
 from zmqchat.store.db import key_values
 from zmqchat.store.db.events import Receiver
-from zmqchat.store.jobs import positions
+from zmqchat.store.jobs import stored_times
 from zmqchat.store.messages import customer_profile, delivery_states, mail_limit
 
 STRANGER = "stranger@home.example"
@@ -189,4 +189,4 @@ async def test_a_count_from_the_future_is_pulled_back(db):
     async with opened(db) as store:
         await admit(store, 1)
         await store.write(shift, 365 * DAY_MS)
-        assert sum([await store.write(positions.pull_back, one) for one in positions.CORE]) == 1
+        assert sum([await store.write(stored_times.repair, one) for one in stored_times.CORE]) == 1

@@ -104,44 +104,44 @@ def same_names(*columns: str) -> dict[str, ColumnSpec]:
     return {column: column for column in columns}
 
 
-class ColumnPosition(NamedTuple):
-    """A column whose times must not stay in the future; see `zmqchat.store.jobs.positions`.
+class TimeColumn(NamedTuple):
+    """A column whose times must not stay in the future; see `zmqchat.store.jobs.stored_times`.
 
-    A time that leads the clock by more than ``lead_ms`` becomes the present plus that lead.
-    Unless the table is small, the column or ``where`` must have an index.
+    ``lead_ms`` is how far a time may normally lie in the future. The repair sets a later time to
+    the present plus ``lead_ms``. In a large table, the column or ``where`` must have an index.
     """
 
     column: Any
     lead_ms: int = 0
     where: Any = True
-    keeps_lead: bool = True  # if not, such a time becomes the present
-    along: Sequence[Any] = ()  # further columns of the row, which move with it if they are ahead
-    recent_by: Any = None  # an indexed time, by which only the rows of the last day are read
-    needs_trust: bool = False  # see `LinkedPositions`
+    keeps_lead: bool = True  # if False, the repair sets the time to the present
+    along: Sequence[Any] = ()  # other columns of the row, which are repaired at the same time
+    recent_by: Any = None  # an indexed time column, which limits the repair to the last day's rows
+    needs_trust: bool = False  # see `LinkedTimes`
 
 
-class KeyPosition(NamedTuple):
-    """Like `ColumnPosition`, for a value in `key_values`, or for all whose keys start alike."""
+class TimeKey(NamedTuple):
+    """Like `TimeColumn`, for a value in `key_values`, or for all values with a key prefix."""
 
     key: str
     lead_ms: int = 0
     is_prefix: bool = False
     pattern: str = r"(\d+)"  # its groups are the times in a value
-    to_ms: Callable[[int], int] = int  # if they have another unit; this requires ``restart``
-    restart: str | None = None  # replaces the whole value, if the present would skip work
-    voids: str | None = None  # the key of a result that depends on it, and is deleted
+    to_ms: Callable[[int], int] = int  # converts times in another unit; this requires ``restart``
+    restart: str | None = None  # the new value, for a job that would skip work if set to now
+    voids: str | None = None  # the key of a dependent result, which the repair deletes
 
 
-class LinkedPositions(NamedTuple):
-    """Times that must move together with other data, and so need a function of their own."""
+class LinkedTimes(NamedTuple):
+    """Times that need their own repair function, because other data must change with them."""
 
     name: str
-    # Returns the number of changes, and is called again if that fills a batch of `bulk`.
-    pull_back: Callable[[Transactions], int]
-    needs_trust: bool = False  # a repair by a clock that is wrongly behind would do lasting harm
+    # Returns the number of changes. The job calls it again if that is `bulk.BATCH_ROWS` or more.
+    repair: Callable[[Transactions], int]
+    needs_trust: bool = False  # the repair cannot be undone, so it waits until the clock is trusted
 
 
-Position = ColumnPosition | KeyPosition | LinkedPositions
+StoredTime = TimeColumn | TimeKey | LinkedTimes
 
 
 class FeatureData(NamedTuple):
@@ -152,7 +152,7 @@ class FeatureData(NamedTuple):
     datasets: Sequence[Dataset | ComputedDataset] = ()
     # Pairs of a column and the key that it refers to. An erasure reports rows whose key is missing.
     references: Sequence[tuple[Any, Any]] = ()
-    positions: Sequence[Position] = ()  # pulled back after the clock was set back
+    stored_times: Sequence[StoredTime] = ()  # repaired after the clock was set back
 
     @classmethod
     def join(cls, features: Sequence[FeatureData]) -> FeatureData:

@@ -12,7 +12,7 @@ from zmqchat.features.search import indexer, word_index, word_repair
 from zmqchat.features.search.data import DATA
 from zmqchat.store.db import key_values
 from zmqchat.store.db.clock import wall_ms
-from zmqchat.store.jobs import positions
+from zmqchat.store.jobs import stored_times
 
 YEAR_MS = 365 * 86_400_000
 
@@ -44,8 +44,8 @@ async def catch_up(store):
 
 
 async def repair(store):
-    for position in DATA.positions:
-        await store.write(positions.pull_back, position)
+    for declared in DATA.stored_times:
+        await store.write(stored_times.repair, declared)
 
 
 async def add(store, *names):

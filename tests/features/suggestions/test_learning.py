@@ -126,7 +126,7 @@ async def test_learning_yields_to_messages(tmp_path, with_model, monkeypatch):
     monkeypatch.setattr(Learner, "step", AsyncMock())  # only this test takes steps
     monkeypatch.setattr(learner, "time", Mock(monotonic=itertools.count(step=0.5).__next__))
     monkeypatch.setattr(learner, "BATCH_EXAMPLES", 0)  # every batch is full
-    monkeypatch.setattr(learner, "present_id", lambda _: 2**62)  # no message is from the future
+    monkeypatch.setattr(learner, "first_future_id", lambda _: 2**62)  # no message is that late
     async with open_shop(tmp_path, suggestions=with_model) as shop:
         own = shop.component(Learner)
         before_ms = own._services.clock.now_ms() - 1

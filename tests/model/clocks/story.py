@@ -34,7 +34,7 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.clock import TOLERANCE_MS
 from zmqchat.store.db.ids import time_of_id
-from zmqchat.store.jobs.positions import TRUST_AFTER_S
+from zmqchat.store.jobs.stored_times import TRUST_AFTER_S
 from zmqchat.web.server import open_sockets
 
 HOUR_S, DAY_S = 3600, 86_400

@@ -9,7 +9,7 @@ from tests.store.stores import draft, opened, store_draft
 from zmqchat.outbound.event_sender import EventSender, Outcome
 from zmqchat.outbound.results import Verdict
 from zmqchat.outbound.sender import SenderContext
-from zmqchat.store.jobs import leases, positions
+from zmqchat.store.jobs import leases, stored_times
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.outbound.clock_correction import EVENTS
 from zmqchat.store.outbound.event_queue import Deferral, DeliveryFailure
@@ -33,12 +33,12 @@ async def test_a_webhook_gets_earlier_and_later_events_with_their_ids(db):
         await store_draft(store, draft("u1", "before"))
         (queued,) = await waiting(store, ALL.name)
         now[0] -= JUMP_MS
-        await store.write(positions.pull_back, EVENTS)
+        await store.write(stored_times.repair, EVENTS)
         await sender.poll()
         await sender.flush()
         assert sent == queued
         await store_draft(store, draft("u1", "after"))
-        await store.write(positions.pull_back, EVENTS)
+        await store.write(stored_times.repair, EVENTS)
         await sender.poll()
         await sender.flush()
         await sender.stop()
@@ -52,7 +52,7 @@ async def test_an_answer_keeps_the_length_of_its_delay(db):
         await store_draft(store, draft("u1", "hi", agent="anna"))
         now[0] -= JUMP_MS
         for _ in range(2):
-            await store.write(positions.pull_back, EVENTS)
+            await store.write(stored_times.repair, EVENTS)
         assert not await waiting(store, ANSWERS.name, now[0] + ANSWERS.delay_ms - 1)
         ((event,),) = await waiting(store, ANSWERS.name, now[0] + ANSWERS.delay_ms)
         assert event.at_ms == now[0]
@@ -69,10 +69,10 @@ async def test_only_delays_that_the_sender_chose_are_ended(db, name, freed):
         failed, deferred = due
         results = [DeliveryFailure(failed, due[failed][0].row, 99)], [Deferral(deferred, 1800_000)]
         await store.write(event_queue.record_results, name, [], *results)
-        await store.write(positions.pull_back, EVENTS)
+        await store.write(stored_times.repair, EVENTS)
         assert not await waiting(store, name, now[0])
         now[0] -= JUMP_MS
-        await store.write(positions.pull_back, EVENTS)
+        await store.write(stored_times.repair, EVENTS)
         assert len(await waiting(store, name, now[0])) == freed
 
 

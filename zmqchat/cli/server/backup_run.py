@@ -88,7 +88,7 @@ class BackupRun:
     def _read_dates(self) -> backups.ExpiryDates:
         with open_database(self._config) as transactions:
             clock_ms = transactions.now_ms()
-            believed_ms = believed_date.limit_ms(transactions.database, clock_ms)
+            believed_ms = believed_date.expiry_time_ms(transactions.database, clock_ms)
             if doubt := believed_date.describe_doubt(transactions.database, clock_ms):
                 click.echo(f"note: {doubt}", err=True)
         clocks_s = (time.time(), clock_ms / 1000)

@@ -1,4 +1,4 @@
-"""When the record of past alerts expires, and which of its times are positions."""
+"""When the record of past alerts expires, and which of its times must not lie in the future."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 from peewee import fn
 
 from zmqchat.features.alerts.problems import queries
-from zmqchat.store.declarations import ColumnPosition, FeatureData, KeyPosition, PurgeRule
+from zmqchat.store.declarations import FeatureData, PurgeRule, TimeColumn, TimeKey
 from zmqchat.store.models import AlertStepTable, AlertThrottleTable, ConversationTable
 
 
@@ -24,10 +24,10 @@ DATA = FeatureData(
     purge_rules=[
         PurgeRule("alert steps", AlertStepTable, _is_old_alert_step, after="notifications")
     ],
-    positions=[
-        KeyPosition("alerts_decided_at"),
-        ColumnPosition(AlertStepTable.at),
-        ColumnPosition(AlertThrottleTable.at),
-        queries.POSITION,
+    stored_times=[
+        TimeKey("alerts_decided_at"),
+        TimeColumn(AlertStepTable.at),
+        TimeColumn(AlertThrottleTable.at),
+        queries.STORED_TIME,
     ],
 )

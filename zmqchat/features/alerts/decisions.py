@@ -137,7 +137,7 @@ def _set_last_alert(
 
 
 def _delete_expired(database: Database, now_ms: int) -> None:
-    cutoff_ms = believed_date.limit_ms(database, now_ms) - MAX_AGE_MS
+    cutoff_ms = believed_date.expiry_time_ms(database, now_ms) - MAX_AGE_MS
     for table in (AlertStepTable, NotificationTable):
         expired = table.select(table.id).where(table.at < cutoff_ms)
         if rows := [row for (row,) in fetch_rows(database, expired.limit(MAX_PARAMETERS))]:

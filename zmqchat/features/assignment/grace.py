@@ -21,7 +21,7 @@ from zmqchat.store.db.clock import Pause
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.declarations import KeyPosition
+from zmqchat.store.declarations import TimeKey
 from zmqchat.store.models import SettingTable
 from zmqchat.tasks import PeriodicTask
 
@@ -32,7 +32,7 @@ FORGET_AFTER_MS = 3_600_000
 CHECK_INTERVAL_S = 2.0
 MIN_INTERVAL_S = 0.25  # desks that connect together share a write
 _PREFIX = "keeps_chats "
-POSITION = KeyPosition(_PREFIX, OUTAGE_GRACE_MS, is_prefix=True)
+STORED_TIME = TimeKey(_PREFIX, OUTAGE_GRACE_MS, is_prefix=True)
 
 
 class GraceRecorder:

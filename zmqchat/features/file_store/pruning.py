@@ -39,7 +39,8 @@ def make_plan(transactions: Transactions, bucket: Bucket, days: int) -> PrunePla
     _refuse_doubtful_database(transactions, bucket.address)
     _refuse_shared_bucket(transactions, bucket)
     pointers.mark_unused(transactions)
-    limit_ms = max(pointers.CLAIMED, believed_date.now_ms(transactions) - days * DAY_MS)
+    expiry_ms = believed_date.read_expiry_time_ms(transactions)
+    limit_ms = max(pointers.CLAIMED, expiry_ms - days * DAY_MS)
     is_old = _is_unused_since(limit_ms)
     with database.connection_context():
         newest_ms = table.select(fn.MAX(table.unused_since)).where(is_old).scalar(database)
@@ -86,7 +87,7 @@ def _refuse_doubtful_database(transactions: Transactions, address: str) -> None:
 
 def _refuse_shared_bucket(transactions: Transactions, bucket: Bucket) -> None:
     """A cloned database looks like the live one, but lacks the objects that were moved since."""
-    since_ms = believed_date.now_ms(transactions) - SHARED_DAYS * DAY_MS
+    since_ms = believed_date.read_expiry_time_ms(transactions) - SHARED_DAYS * DAY_MS
     for name, _ in bucket.list_objects(since_ms):
         record = FileObjectTable.select().where(FileObjectTable.name == name)
         if not record.exists(transactions.reader):  # a mover stores it before the object

@@ -40,7 +40,7 @@ def _select_one_expired(cutoff_ms: int) -> Any:
 
 
 def _cutoff_ms(database: Database, now_ms: int, days: int) -> int:
-    return believed_date.limit_ms(database, now_ms) - days * DAY_MS
+    return believed_date.expiry_time_ms(database, now_ms) - days * DAY_MS
 
 
 def _is_expiry_due(database: Database, now_ms: int, days: int) -> bool:

@@ -8,7 +8,7 @@ from zmqchat.features.search.notes import extract_words
 from zmqchat.store.db import key_values
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.declarations import FeatureData, KeyPosition, PersonalData
+from zmqchat.store.declarations import FeatureData, PersonalData, TimeKey
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
@@ -37,7 +37,7 @@ def _mention_words(database: Database, person: Person) -> Iterator[RowChange]:
             yield RowChange(words, is_outdated, is_counted=False)
 
 
-_WORD_POSITIONS = (
+_WORD_INDEX_KEYS = (
     key_values.USER_WORDS_SINCE,
     key_values.DETAILS_WORDS_SINCE,
     key_values.NOTE_WORDS_SINCE,
@@ -47,9 +47,9 @@ _WORD_POSITIONS = (
 
 DATA = FeatureData(
     # The present alone would claim that all earlier rows are indexed.
-    positions=[
-        KeyPosition(key_values.SEARCH_SINCE, restart="0"),
-        *(KeyPosition(key, voids=key_values.WORDS_CHECKED) for key in _WORD_POSITIONS),
+    stored_times=[
+        TimeKey(key_values.SEARCH_SINCE, restart="0"),
+        *(TimeKey(key, voids=key_values.WORDS_CHECKED) for key in _WORD_INDEX_KEYS),
     ],
     personal_data=[
         PersonalData("note word", export=lambda *_: (), rows=_mention_words, after="case entry")

@@ -45,7 +45,7 @@ from zmqchat.features.search.word_repair import WordRepair
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.protocol.ngrams import tokenize
 from zmqchat.store.db import key_values
-from zmqchat.store.db.clock import StoreClock, limit_ms, present_id
+from zmqchat.store.db.clock import StoreClock, first_future_id, latest_plausible_ms
 from zmqchat.store.db.dialects.base import Database, SearchStatements, expand_rows
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
@@ -146,7 +146,7 @@ class Indexer:
 
     def _read_newest_id(self) -> int:
         """Return the highest message id that is not from the future."""
-        stop = present_id(self._clock.now_ms())
+        stop = first_future_id(self._clock.now_ms())
         return next((one for (one,) in _select_newest_id(self._transactions.reader, stop)), 0)
 
     def _read_newest_change_ms(self) -> int:
@@ -158,7 +158,7 @@ class Indexer:
             return False
         known_ms = self._stored_until_ms
         stored_ms = self._stored_until_ms = indexed_until(self._transactions.reader)
-        if not known_ms < stored_ms <= limit_ms(self._clock.now_ms()):
+        if not known_ms < stored_ms <= latest_plausible_ms(self._clock.now_ms()):
             return False
         self._indexed_until_ms = max(self._indexed_until_ms, stored_ms)
         self._id_cursor = max(self._id_cursor, min(lowest_id(stored_ms), self._newest_id - 1))

@@ -20,7 +20,7 @@ from zmqchat.features.search.index_writer import IndexWriter
 from zmqchat.features.search.word_index import WordIndexer
 from zmqchat.protocol.client_events import MAX_NUMBER
 from zmqchat.store.db import key_values
-from zmqchat.store.db.clock import limit_ms
+from zmqchat.store.db.clock import latest_plausible_ms
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -73,7 +73,7 @@ class _FutureRows:
         self._changed: list[range] = []  # ids, in ascending order
 
     def step(self, reader: Database, now_ms: int, highest_ms: int) -> bool:
-        self._is_needed |= highest_ms > limit_ms(now_ms)
+        self._is_needed |= highest_ms > latest_plausible_ms(now_ms)
         is_due = self._is_needed and time.monotonic() - self._compared_at >= CHECKSUM_INTERVAL_S
         if is_due and not self._changed:
             checksums = set(self._select(reader, now_ms))

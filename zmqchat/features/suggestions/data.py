@@ -14,9 +14,9 @@ from zmqchat.store.declarations import (
     ColumnSpec,
     Dataset,
     FeatureData,
-    KeyPosition,
     PersonalData,
     Record,
+    TimeKey,
     same_names,
 )
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows
@@ -54,12 +54,12 @@ _FIELDS: dict[str, ColumnSpec] = {
 }
 
 # The learner's pass, and the last message id that it has read.
-POSITION = KeyPosition(
+POSITION = TimeKey(
     "examples_position", -LOOK_BACK_MS, pattern=r" (\d+)$", to_ms=time_of_id, restart=""
 )
 
 DATA = FeatureData(
-    positions=[POSITION],
+    stored_times=[POSITION],
     personal_data=[PersonalData("reply example", _export, rows=_erase)],
     datasets=[Dataset("reply-examples", ReplyExampleTable, _FIELDS)],
     references=[(ReplyExampleTable.message, MessageTable.id)],

@@ -26,7 +26,7 @@ from zmqchat.features.suggestions.reply_text import MAX_COMPARED_CHARS, ReplyMat
 from zmqchat.features.suggestions.suggester import Suggester
 from zmqchat.store.cases import imported
 from zmqchat.store.db import key_values
-from zmqchat.store.db.clock import present_id
+from zmqchat.store.db.clock import first_future_id
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import lowest_id
 from zmqchat.store.db.prepared import PreparedQuery
@@ -87,7 +87,7 @@ class Learner:
             return
         if await self._has_stored_more(BUSY_MESSAGES_PER_S, 1000):
             return
-        settled_id, until_id = lowest_id(now_ms - LOOK_BACK_MS), present_id(now_ms)
+        settled_id, until_id = lowest_id(now_ms - LOOK_BACK_MS), first_future_id(now_ms)
         with contextlib.suppress(ModelUnavailable):
             after_id = self._newest_id if settled_id < self._newest_id <= until_id else settled_id
             self._newest_id = await self._learn(after_id, until_id)
@@ -172,7 +172,7 @@ def _select_messages(after_id: int, until_id: int) -> Any:
 
 
 def _nth_newest_id(database: Database, offset: int, now_ms: int) -> int:
-    rows = _select_nth_newest(database, offset, present_id(now_ms))
+    rows = _select_nth_newest(database, offset, first_future_id(now_ms))
     return next((message_id for (message_id,) in rows), 0)
 
 

@@ -81,7 +81,7 @@ def revoke(database: Database, now_ms: int, sign_in: str, *, until_ms: int = 0) 
     table = SignOutTable
     table.insert(sign_in=sign_in, at=now_ms).on_conflict_ignore().execute(database)
     table.update(at=until_ms).where(table.sign_in == sign_in, table.at < until_ms).execute(database)
-    cutoff_ms = believed_date.limit_ms(database, now_ms) - SIGN_OUT_RETENTION_MS
+    cutoff_ms = believed_date.expiry_time_ms(database, now_ms) - SIGN_OUT_RETENTION_MS
     table.delete().where(table.at < cutoff_ms).execute(database)
 
 

@@ -27,7 +27,7 @@ def consume(
             del unused[key]
         if rows := [(key, expiries_ms[unused[key]]) for key in keys if key in unused]:
             if purge:
-                believed_ms = believed_date.limit_ms(database, now_ms)
+                believed_ms = believed_date.expiry_time_ms(database, now_ms)
                 table.delete().where(table.expires_at < believed_ms).execute(database)
             table.insert_many(rows, [table.key, table.expires_at]).execute(database)
     return set(unused.values())

@@ -88,7 +88,7 @@ def delete_unused(transactions: Transactions, logos: Iterable[str | None] = ()) 
     """
     database, urls = transactions.database, " ".join(filter(None, logos))
     in_profile = (UserTable.name == PictureTable.uploader) & (UserTable.picture == PictureTable.key)
-    is_old = PictureTable.created_at < believed_date.now_ms(transactions) - GRACE_MS
+    is_old = PictureTable.created_at < believed_date.read_expiry_time_ms(transactions) - GRACE_MS
     query = PictureTable.select(PictureTable.key).left_outer_join(UserTable, on=in_profile)
     query = query.where(UserTable.id.is_null(), is_old)
     unused = [key for (key,) in fetch_rows(transactions.reader, query) if key not in urls]

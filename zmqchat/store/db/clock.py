@@ -1,4 +1,4 @@
-"""The database's clock as a node knows it, and the one place that notices when it is set back."""
+"""A node's estimate of the database's clock. Only this module detects that it was set back."""
 
 from __future__ import annotations
 
@@ -16,28 +16,31 @@ from zmqchat.store.db.records import LOOK_BACK_MS
 
 log = logging.getLogger(__name__)
 
-TOLERANCE_MS = 2000  # a time that falls by no more than this was not set back
+TOLERANCE_MS = 2000  # the clock counts as set back only if it falls by more than this
 MAX_CLOCK_SKEW_MS = 1000  # a clock difference above this is reported
 MAX_UNDERESTIMATE_MS = 250  # limits how far a slow query can lower the estimate
 
 
 def wall_ms() -> int:
-    """Return this machine's time, for what an outside party checks against its own clock."""
+    """Return this machine's time, for timestamps that another system compares with its clock."""
     return time.time_ns() // 1_000_000
 
 
-def limit_ms(now_ms: int, lead_ms: int = 0) -> int:
-    """Return the latest right time of what may lead the clock by ``lead_ms``."""
+def latest_plausible_ms(now_ms: int, lead_ms: int = 0) -> int:
+    """Return the latest time that is not evidence of a wrong clock.
+
+    ``lead_ms`` is how far the time may normally lie in the future, such as a retry's longest delay.
+    """
     return now_ms + lead_ms + TOLERANCE_MS
 
 
-def present_id(now_ms: int) -> int:
-    """Return the message id from which all are from the future."""
-    return lowest_id(limit_ms(now_ms))
+def first_future_id(now_ms: int) -> int:
+    """Return the lowest message id whose timestamp is later than `latest_plausible_ms`."""
+    return lowest_id(latest_plausible_ms(now_ms))
 
 
-def is_lost(since_ms: int, now_ms: int) -> bool:
-    """Whether a client's position is in the future, so its missed changes cannot be listed."""
+def is_cursor_in_future(since_ms: int, now_ms: int) -> bool:
+    """Whether a client's cursor is ahead of the clock, so a node cannot list what it missed."""
     return since_ms > now_ms + LOOK_BACK_MS
 
 
@@ -56,11 +59,11 @@ def describe_skew(behind_ms: int) -> str:
 
 
 class StoreClock:
-    """Tells the database's time without a query. Any thread may use it.
+    """Estimates the database's time without a query. Any thread may use it.
 
-    It learns from every statement that reads that time; see `watch`. Between two readings it counts
-    with the monotonic clock, so that a step of this machine's clock does no harm. With SQLite there
-    is nothing to estimate: ``local`` returns the time, and each `now_ms` is a reading.
+    Every statement that reads the database's time updates the estimate; see `watch`. Between two
+    readings, the estimate advances with the monotonic clock, so a step of this machine's clock does
+    not affect it. SQLite needs no estimate: each call of `now_ms` reads the time from ``local``.
     """
 
     def __init__(
@@ -70,7 +73,7 @@ class StoreClock:
         monotonic_ms: Callable[[], int] = _monotonic_ms,
     ) -> None:
         self.highest_ms = 0  # the highest reading of this run
-        self.set_back_to_ms = 0  # the reading that showed the last set-back
+        self.set_back_to_ms = 0  # the first reading after the clock was last set back
         self._loop = loop
         self._local = local
         self._monotonic_ms = monotonic_ms
@@ -92,7 +95,7 @@ class StoreClock:
         return 0 if self._local else self.now_ms() - wall_ms()
 
     def on_set_back(self, callback: Callable[[], object]) -> None:
-        """Have ``callback`` called in the event loop after each set-back."""
+        """Call ``callback`` in the event loop whenever the database's clock is set back."""
         self._callbacks.append(callback)
 
     def watch(self, clock: Clock) -> Clock:
@@ -132,7 +135,7 @@ class StoreClock:
 
 
 class Pause:
-    """A time in which something is not done again. A set-back ends it, and so cannot prolong it.
+    """A period in which a job does not repeat an action. It ends if the clock is set back.
 
     >>> pause = Pause()
     >>> pause.start(50_000, 1000)

@@ -20,7 +20,11 @@ DOUBT_STORE_INTERVAL_MS = 30_000  # a restart loses the running time that was no
 
 
 class DateKeeper:
-    """Adds only the time for which it has seen the same stored value, so that time counts once."""
+    """The job that advances the stored believed date.
+
+    Every node runs it. A node adds only the time since it first read the current value, so two
+    nodes never count the same period.
+    """
 
     def __init__(self, store: Store, monotonic: Callable[[], float] = time.monotonic) -> None:
         self.task = PeriodicTask("store the believed date", self.update, lambda: CHECK_INTERVAL_S)
@@ -49,7 +53,7 @@ class DateKeeper:
 
 
 def _is_worth_storing(last: BelievedDate, current: BelievedDate, running_ms: int) -> bool:
-    """Nodes that stored every small change would keep restarting each other's count."""
+    """Skip small changes, since each write makes the other nodes restart their count."""
     if len(current.jumps) != len(last.jumps):
         return True
     if current.jumps and running_ms >= DOUBT_STORE_INTERVAL_MS:

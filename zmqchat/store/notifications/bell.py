@@ -220,7 +220,7 @@ def mark_read(transactions: Transactions, agent: str, entries: Collection[int]) 
     with transactions.write() as now_ms:
         unread = (table.agent == agent) & _IS_UNREAD
         _set_read(database, now_ms, unread & table.about.in_(list(entries)))
-        cutoff_ms = believed_date.limit_ms(database, now_ms) - MAX_AGE_MS
+        cutoff_ms = believed_date.expiry_time_ms(database, now_ms) - MAX_AGE_MS
         _delete(database, (table.agent == agent) & (table.read_at < cutoff_ms))
 
 

@@ -363,7 +363,7 @@ def list_stranded(
     They are grouped by customer, and by the reason for `give_up`.
     """
     table, stranded = EventTable, dict[tuple[str, FailureReason | None], list[int]]()
-    is_expired = table.at < believed_date.limit_ms(database, now_ms) - MAX_AGE_MS
+    is_expired = table.at < believed_date.expiry_time_ms(database, now_ms) - MAX_AGE_MS
     is_foreign = table.receiver.not_in(list(channels)) & (table.at < now_ms - NEW_CHANNEL_MS)
     query = _select_queued(ConversationTable.customer, table.id, table.receiver).where(
         DeliveryStateTable.state == str(DeliveryState.QUEUED), is_expired | is_foreign

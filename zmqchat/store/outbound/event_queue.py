@@ -285,7 +285,7 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
 
     ``display_name`` is the name of the receiver in that entry.
     """
-    cutoff_ms = believed_date.now_ms(transactions) - MAX_AGE_MS
+    cutoff_ms = believed_date.read_expiry_time_ms(transactions) - MAX_AGE_MS
     if int(key_values.get(transactions.reader, _PAUSE_PREFIX + receiver) or cutoff_ms) > cutoff_ms:
         return 0
     # Every event gets at least one attempt, unless it is older than twice `MAX_AGE_MS`.

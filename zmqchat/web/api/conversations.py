@@ -17,7 +17,7 @@ from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.topics import has_label
 from zmqchat.store.channels import contacts
-from zmqchat.store.db.clock import is_lost
+from zmqchat.store.db.clock import is_cursor_in_future
 from zmqchat.store.db.paging import first_page
 from zmqchat.store.db.read_order import Urgency
 from zmqchat.store.db.records import ConversationHead
@@ -405,7 +405,7 @@ class PollHandler(ApiHandler):
         body = self.parse_body(PollRequest)
         is_same_database = body.database_epoch == services.database_epoch
         now_ms = services.clock.now_ms()  # before reading, so that the next poll misses no edit
-        has_position = is_same_database and not is_lost(body.since, now_ms)
+        has_position = is_same_database and not is_cursor_in_future(body.since, now_ms)
         position = Position(body.after, body.after_id) if has_position else None
         found = await services.store.read(changes.read, name, position, body.since)
         if not found.up_to and await services.store.is_erased(name):

@@ -26,9 +26,9 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.database import Store
 from zmqchat.store.db import nodes
-from zmqchat.store.db.clock import StoreClock, limit_ms
+from zmqchat.store.db.clock import StoreClock, latest_plausible_ms
 from zmqchat.store.db.health import ServiceId, ServiceKind
-from zmqchat.store.jobs import positions
+from zmqchat.store.jobs import stored_times
 from zmqchat.tasks import align_to_grid
 from zmqchat.timeouts import scaled
 from zmqchat.web.monitoring.health_monitor import HealthMonitor
@@ -280,11 +280,11 @@ class NodeMonitor:
         stored_ms = 0
         with contextlib.suppress(TimeoutError, StoreUnavailable):  # see `NodeStatus.database`
             async with asyncio.timeout(DATABASE_TIMEOUT_S):
-                stored_ms = await self._store.read(positions.read_newest_change)
+                stored_ms = await self._store.read(stored_times.read_newest_change)
         stamp_ms, now_ms = self._store.stamp_ms, self._clock.now_ms()
-        if stored_ms > limit_ms(now_ms, positions.CHANGE_TIMES.lead_ms):
+        if stored_ms > latest_plausible_ms(now_ms, stored_times.CHANGE_TIMES.lead_ms):
             return max(stored_ms, stamp_ms) - now_ms
-        return stamp_ms - now_ms if stamp_ms > limit_ms(now_ms) else 0
+        return stamp_ms - now_ms if stamp_ms > latest_plausible_ms(now_ms) else 0
 
     def _take_sample(self) -> _Sample:
         counts = self._store.counts

@@ -8,12 +8,12 @@ from zmqchat.features.alerts.problems.rules import Incident, Incidents
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.declarations import KeyPosition
+from zmqchat.store.declarations import TimeKey
 
 MAX_NAME_CHARS = 200
 _PREFIX = "incident:"
 # A value is a recipient's time, or starts with a flag and two times.
-POSITION = KeyPosition(_PREFIX, is_prefix=True, pattern=r"(\d+)(?: (\d+) (\d+))?")
+STORED_TIME = TimeKey(_PREFIX, is_prefix=True, pattern=r"(\d+)(?: (\d+) (\d+))?")
 
 
 def make_key(kind: str, item: str) -> str:

@@ -19,12 +19,12 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.ids import format_id
 from zmqchat.store.db.paging import batched
 from zmqchat.store.declarations import (
-    ColumnPosition,
     Dataset,
     FeatureData,
     PersonalData,
     PurgeRule,
     Record,
+    TimeColumn,
     same_names,
 )
 from zmqchat.store.models import fetch_rows
@@ -127,7 +127,7 @@ DATA = FeatureData(
         ),
         PurgeRule("received e-mails", IncomingMailTable, lambda ms: IncomingMailTable.at < ms),
     ],
-    positions=[ColumnPosition(SetAsideMarkTable.seen_until)],  # or no mail would count as new
+    stored_times=[TimeColumn(SetAsideMarkTable.seen_until)],  # or no mail would count as new
     datasets=[
         Dataset(
             "received-mails",

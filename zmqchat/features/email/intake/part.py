@@ -18,7 +18,7 @@ EXPIRY_INTERVAL_S = 600.0
 def _tasks(services: Services) -> list[PeriodicTask]:
     async def delete_expired() -> None:
         store = services.store
-        now_ms = await store.read(believed_date.limit_ms, services.clock.now_ms())
+        now_ms = await store.read(believed_date.expiry_time_ms, services.clock.now_ms())
         while ids := await store.read(set_aside.find_expired, now_ms):
             await store.write(set_aside.delete_expired, ids, now_ms)
         await sent_copies.delete_expired(store, now_ms)

@@ -325,7 +325,7 @@ def _complete_row(
     }
     if not arrival.is_taken:
         values["key_hash"] = arrival.mail.identity
-    is_retained = table.expires_at > believed_date.limit_ms(database, now_ms)
+    is_retained = table.expires_at > believed_date.expiry_time_ms(database, now_ms)
     update = table.update(values | place).where(row.where, is_retained)
     if not update.execute(database):  # it has expired, or a colleague has taken it
         raise originals.deleted_error()

@@ -41,7 +41,8 @@ def expire(transactions: Transactions) -> None:
         return
     _end_lost_holds(transactions)
     table = LetterTable
-    now_ms, believed_ms = transactions.now_ms(), believed_date.now_ms(transactions)
+    now_ms = transactions.now_ms()
+    believed_ms = believed_date.read_expiry_time_ms(transactions)
     is_draft = (table.state == str(LetterState.DRAFT)) & ~is_scheduled()
     is_old = table.updated_at < believed_ms - DRAFT_DAYS * DAY_MS
     discarded = {"state": str(LetterState.DISCARDED), "updated_at": now_ms, **EMPTIED}

@@ -18,13 +18,13 @@ from zmqchat.store.db import audit_log
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.declarations import ColumnPosition
-from zmqchat.store.jobs import positions
+from zmqchat.store.declarations import TimeColumn
+from zmqchat.store.jobs import stored_times
 from zmqchat.store.models.imports import ImportRunTable
 
 RUN_LEASE_MS = 30_000
 MAX_ERROR_CHARS = 1500
-_LEASE = ColumnPosition(ImportRunTable.renewed_at)  # repaired here: a command needs no node
+_LEASE = TimeColumn(ImportRunTable.renewed_at)  # repaired here: a command needs no node
 
 
 class RunState(enum.StrEnum):
@@ -76,7 +76,7 @@ def read(database: Database, now_ms: int) -> ImportRun | None:
 
 def begin(transactions: Transactions, request: ImportRequest, actor: str) -> ImportRun:
     """Replace the previous run, or raise `Refused`."""
-    positions.pull_back(transactions, _LEASE)
+    stored_times.repair(transactions, _LEASE)
     database = transactions.database
     with transactions.serialized() as now_ms:
         _delete_ended(database, now_ms)
@@ -124,7 +124,7 @@ def abandon(transactions: Transactions, run: ImportRun) -> None:
 
 
 def request_stop(transactions: Transactions) -> ImportRun | None:
-    positions.pull_back(transactions, _LEASE)
+    stored_times.repair(transactions, _LEASE)
     database = transactions.database
     with transactions.serialized() as now_ms:
         if run := read(database, now_ms):

@@ -1,4 +1,4 @@
-"""Stored positions after the database's clock was set back."""
+"""Stored times after the database's clock was set back."""
 
 import asyncio
 import contextlib
@@ -13,20 +13,20 @@ from zmqchat.features.alerts import decisions
 from zmqchat.features.alerts.problems import queries, rules
 from zmqchat.features.email.intake import set_aside, set_aside_counter
 from zmqchat.features.privacy import case_data
-from zmqchat.running_node import POSITIONS
+from zmqchat.running_node import STORED_TIMES
 from zmqchat.store.cases import wait_marks
 from zmqchat.store.db import believed_date, key_values, nodes
 from zmqchat.store.db.clock import TOLERANCE_MS, StoreClock
-from zmqchat.store.declarations import ColumnPosition, KeyPosition
-from zmqchat.store.jobs import positions
-from zmqchat.store.jobs.positions import DAY_MS, PositionRepair
+from zmqchat.store.declarations import TimeColumn, TimeKey
+from zmqchat.store.jobs import stored_times
+from zmqchat.store.jobs.stored_times import DAY_MS, StoredTimeRepair
 from zmqchat.store.models import ConversationTable, MessageTable, fetch_rows, table_name, tables
 
 NOW_MS = 1_800_000_000_000
 HOUR_MS = 3_600_000
 case = ConversationTable
 
-# The times that no `ColumnPosition` of the list names.
+# The times that no `TimeColumn` of the list names.
 OTHER_TIMES = {
     "moved by a function, or only at a start": """
         conversation.waiting_since conversation.woken_at conversation.updated_at wait_mark.since
@@ -68,7 +68,7 @@ def test_every_time_column_is_classified():
         if isinstance(field, peewee.BigIntegerField)
         if field.name.rpartition("_")[2] in {"at", "since", "until", "time", "start"}
     }
-    columns = [one for one in POSITIONS if isinstance(one, ColumnPosition)]
+    columns = [one for one in STORED_TIMES if isinstance(one, TimeColumn)]
     declared = {name(column) for one in columns for column in (one.column, *one.along)}
     assert times - declared == set(" ".join(OTHER_TIMES.values()).split())
 
@@ -94,7 +94,7 @@ async def execute(store, work):
 
 
 async def test_waits_begin_now_in_their_order_and_desks_get_new_versions(db, monkeypatch):
-    monkeypatch.setattr(positions, "BATCH_ROWS", 2)
+    monkeypatch.setattr(stored_times, "BATCH_ROWS", 2)
     async with fast_store(db, -60_000) as (store, now):
         await store_draft(store, draft("early", "hi"))
         now[0] = NOW_MS + 8 * HOUR_MS
@@ -143,7 +143,7 @@ async def test_a_start_lowers_only_change_times_that_are_over_a_day_ahead(db, le
 
 async def test_a_running_node_repairs_after_a_set_back_until_the_clock_has_caught_up(db):
     async with fast_store(db, 2 * DAY_MS) as (store, now):
-        repair = PositionRepair(store, POSITIONS)
+        repair = StoredTimeRepair(store, STORED_TIMES)
         await store_draft(store, draft("zoe", "hi"))
         await repair.task.run_once()
         assert not repair.task.is_needed()
@@ -161,7 +161,7 @@ async def test_a_running_node_repairs_after_a_set_back_until_the_clock_has_caugh
 
 
 async def start(store):
-    repair = PositionRepair(store, POSITIONS)
+    repair = StoredTimeRepair(store, STORED_TIMES)
     await repair.start()
     await repair.task.run_once()
     return repair
@@ -198,12 +198,12 @@ async def test_waits_move_once_an_unconfirmed_clock_has_lasted(db, monkeypatch, 
         repair = await start(store)
         now[0] = NOW_MS
         await store.time_ms()
-        repair = PositionRepair(store, POSITIONS) if is_restart else repair
+        repair = StoredTimeRepair(store, STORED_TIMES) if is_restart else repair
         store.time.highest_ms = 0
         await repair.task.run_once()
         assert await read(store, case.waiting_since) == [(NOW_MS + HOUR_MS,)]
         assert repair.task.is_needed()
-        monkeypatch.setattr(positions, "TRUST_AFTER_S", 0)
+        monkeypatch.setattr(stored_times, "TRUST_AFTER_S", 0)
         await repair.task.run_once()
         assert (await read(store, case.waiting_since))[0][0] <= NOW_MS
 
@@ -228,7 +228,7 @@ async def test_mail_that_is_set_aside_after_a_correction_counts_as_new(db):
 async def test_a_date_before_the_release_moves_nothing(db):
     async with fast_store(db, 0) as (store, now):
         await store_draft(store, draft("zoe", "hi"))
-        now[0] = positions.EARLIEST_MS - 1
+        now[0] = stored_times.EARLIEST_MS - 1
         await repair_times(store)
         assert await read(store, case.waiting_since, case.updated_at) == [(NOW_MS, NOW_MS)]
 
@@ -238,8 +238,8 @@ async def test_a_start_repairs_keys_that_exceed_their_lead(db):
     stored = {"a": right_ms + 1, "ab": right_ms + 1, "p1": right_ms, "p2": right_ms + 1}
     async with fast_store(db, 0) as (store, _):
         await execute(store, lambda one: [key_values.put(one, k, str(stored[k])) for k in stored])
-        declared = [KeyPosition("a"), KeyPosition("p", 500, is_prefix=True)]
-        await PositionRepair(store, declared).start()
+        declared = [TimeKey("a"), TimeKey("p", 500, is_prefix=True)]
+        await StoredTimeRepair(store, declared).start()
         found = [int(await store.read(key_values.get, key)) for key in stored]
         assert found == [NOW_MS, right_ms + 1, right_ms, NOW_MS + 500]
 
