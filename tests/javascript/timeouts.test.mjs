@@ -8,6 +8,7 @@ import { NodeList } from "../../zmqchat/pages/client/nodes.js";
 import { NO_AUTH, Unreachable } from "../../zmqchat/pages/client/rest.js";
 
 const BALANCER = ["http://chat", "http://chat"];
+const TIMEOUT_MS = 4000;
 
 const hang = (signal) => new Promise((_, reject) => signal.addEventListener("abort", reject));
 const reset = () => Promise.reject(new TypeError("connection reset"));
@@ -30,15 +31,16 @@ async function listPauses(context, { urls = BALANCER, respond = hang, send = loa
   context.mock.method(globalThis, "fetch", async (_url, { signal }) => {
     if (failedAt !== undefined) pauses.push(now - failedAt);
     signal.throwIfAborted();
-    return respond(signal).finally(() => {
-      failedAt = now;
-    });
+    failedAt = respond === hang ? now + TIMEOUT_MS : now;
+    return respond(signal);
   });
   const nodes = new NodeList(urls);
   nodes.promote(urls);
   const failure = assert.rejects(send(new ChatApi(nodes, { authFor: () => NO_AUTH })), Unreachable);
   await drainPromises();
-  for (const timer of timers) {
+  while (timers.size > 0) {
+    const [timer] = [...timers].sort((one, other) => one.at - other.at);
+    timers.delete(timer);
     now = timer.at;
     timer.run();
     await drainPromises();

@@ -216,16 +216,17 @@ test("questions about a socket end with the doubt", async (context) => {
   assert.equal(calls.length, 2);
 });
 
-test("a caller's signal aborts its request", (context) => {
+test("a caller's signal aborts its request", async (context) => {
   stopClock(context);
   const calls = [];
   context.mock.method(globalThis, "fetch", pendingCalls(calls));
   const caller = new AbortController();
-  sendOnce("http://n1.test", { path: "/", signal: caller.signal }, { headers: {} });
+  const request = sendOnce("http://n1.test", { path: "/", signal: caller.signal }, { headers: {} });
   const { signal } = calls[0].args[1];
   assert.equal(signal.aborted, false);
   caller.abort();
   assert.equal(signal.aborted, true);
+  await assert.rejects(request, TimedOut);
 });
 
 /** Start an upload. Node.js has no XMLHttpRequest, so the test fires its events. */
