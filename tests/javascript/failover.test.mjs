@@ -1,6 +1,7 @@
 /** A real connection and its requests in simulated time, against two simulated nodes. */
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { setImmediate as drainPromises } from "node:timers/promises";
 
@@ -12,6 +13,8 @@ import { KEY } from "../../zmqchat/pages/client/protocol.js";
 import { World } from "./client/world.mjs";
 
 const SEEDS = Array.from({ length: 20 }, (_, index) => index + 1);
+const TABLE = JSON.parse(readFileSync(new URL("../client/failover_cases.json", import.meta.url)));
+const VERDICTS = { lost: true, "not lost": false, none: null };
 const otherThan = (node) => (node === "n1" ? "n2" : "n1");
 
 class Scene {
@@ -22,6 +25,13 @@ class Scene {
   roundTripMs = 20;
   pongMs = 0; // on top of that
   emptier = "n1";
+  moves = -1; // the first WELCOME is none
+  // The table of cases explains these.
+  answer = undefined;
+  answerMs = 0;
+  hangs = 0;
+  handshakeMs = 0;
+  welcomeMs = 0;
 
   /** Without `isShared`, each node has its own address. */
   constructor({ seed = 1, isWatched = () => true, ...options } = {}) {
@@ -32,9 +42,10 @@ class Scene {
     globalThis.fetch = (url, { signal }) => this.#fetch(url, signal);
     const open = (socket) => this.#open(socket);
     globalThis.WebSocket = class {
+      static CONNECTING = 0;
       static OPEN = 1;
       constructor(url) {
-        open(Object.assign(this, { url, readyState: 1, received: 0 }));
+        open(Object.assign(this, { url, readyState: 0, received: 0 }));
       }
       close() {
         this.readyState = 3;
@@ -43,7 +54,10 @@ class Scene {
     const nodes = new NodeList([`http://${this.#host("n1")}`]);
     this.api = new ChatApi(nodes, new Credentials(false));
     const onState = ({ node }) => Object.assign(this, { node, changedAt: this.world.now });
-    const page = { user: "ann", api: this.api, nodes, isWatched, onEvent() {}, onState };
+    const onEvent = ({ key }) => {
+      if (key === KEY.WELCOME) this.moves += 1;
+    };
+    const page = { user: "ann", api: this.api, nodes, isWatched, onEvent, onState };
     this.connection = new Connection(page);
     this.connection.start();
   }
@@ -84,20 +98,24 @@ class Scene {
 
   #fetch(url, signal) {
     const node = this.#route(url);
-    if (url.searchParams.has("session")) this.questions.push(signal);
+    const isQuestion = url.searchParams.has("session");
+    if (isQuestion) this.questions.push(signal);
     return new Promise((resolve, reject) => {
       signal.addEventListener("abort", reject);
       if (node === this.silent) return;
-      setTimeout(() => {
+      const respond = () => {
         const body = this.#respond(node, Object.fromEntries(url.searchParams));
-        const status = url.pathname.endsWith("check") && node === this.full ? 503 : 200;
-        resolve({ status, headers: new Map(), json: async () => body });
-      }, this.roundTripMs);
+        const isFull = url.pathname.endsWith("check") && node === this.full;
+        const usualStatus = isQuestion && this.answer === "limited" ? 429 : 200;
+        resolve({ status: isFull ? 503 : usualStatus, headers: new Map(), json: async () => body });
+      };
+      setTimeout(respond, this.roundTripMs + (isQuestion ? this.answerMs : 0));
     });
   }
 
   #respond(node, { via, session, sent }) {
-    if (this.isOld) return { code: 1, data: `ws://${this.#host(node)}/` };
+    if (this.answer)
+      return { code: 1, data: `ws://${this.#host(node)}/`, lost: VERDICTS[this.answer] };
     const socket = this.sockets[session];
     const isSuspected = this.world.now >= this.suspectedAt || null;
     const lost = socket?.node === node ? socket.received < sent : isSuspected;
@@ -121,8 +139,33 @@ class Scene {
     const session = this.sockets.push(Object.assign(socket, { node, send, push })) - 1;
     const nodes = [node, otherThan(node)].map((name) => `http://${this.#host(name)}`);
     if (node === this.full) setTimeout(() => socket.onclose({ code: 1006 }), this.roundTripMs);
-    else push(KEY.WELCOME, { node, nodes, session, continue: null, pingIntervalMs: 10_000 }, 0);
+    else if (this.hangs > 0) this.hangs -= 1;
+    else {
+      const open = () => isDead() || Object.assign(socket, { readyState: socket.readyState || 1 });
+      setTimeout(open, this.roundTripMs + this.handshakeMs);
+      const welcome = { node, nodes, session, continue: null, pingIntervalMs: 10_000 };
+      push(KEY.WELCOME, welcome, this.handshakeMs + this.welcomeMs);
+    }
   }
+}
+
+for (const [name, steps] of Object.entries(TABLE.cases)) {
+  test(name, async () => {
+    const scene = new Scene({ isShared: false, roundTripMs: 0 });
+    await drainPromises();
+    await scene.chat(1001);
+    for (const [
+      number,
+      { cut, runMs, questions, handshakes, moves, ...settings },
+    ] of steps.entries()) {
+      Object.assign(scene, settings);
+      if (cut) scene.sockets.at(-1).isCut = true;
+      await scene.world.run(runMs);
+      const found = [scene.questions.length, scene.sockets.length - 1, scene.moves];
+      const expected = [questions ?? found[0], handshakes ?? found[1], moves ?? found[2]];
+      assert.deepEqual(found, expected, `step ${number}: found ${found}, expected ${expected}`);
+    }
+  });
 }
 
 for (const isShared of [true, false]) {
@@ -171,21 +214,21 @@ test("without a verdict the timeout applies, and the retry finds a responding no
   }
 });
 
-test("behind a balancer that ignores via, a verdict is no slower than the timeout", async () => {
+test("behind a balancer that ignores via, a page does not wait until that has noticed", async () => {
   for (const seed of SEEDS) {
     const scene = await Scene.chatting({ seed });
-    const noticedAt = scene.world.now + 6000;
+    const noticedAt = scene.world.now + 12_000;
     let last = scene.node;
     scene.balance = () => {
       last = otherThan(scene.world.now < noticedAt ? last : scene.silent);
       return last;
     };
-    assert.ok((await scene.losePower()) < 8000, `seed ${seed}`);
+    assert.ok((await scene.losePower()) < 4600, `seed ${seed}`);
   }
 });
 
 test("an old node's answer is no verdict, and ends the questions", async () => {
-  const scene = await Scene.chatting({ isOld: true, isShared: false });
+  const scene = await Scene.chatting({ answer: "old", isShared: false });
   assert.ok((await scene.losePower()) > 5900);
   assert.equal(scene.questions.length, 1);
 });
@@ -216,6 +259,15 @@ test("with the mesh cut, only a late pong moves a page, once in 30 s", async () 
   scene.pongMs = 0;
   await scene.chat(25_000);
   assert.ok((await scene.losePower()) < 3000);
+});
+
+test("a lookup that first met a dead node does not lengthen the handshake's timeout", async () => {
+  const scene = await Scene.chatting();
+  const turns = ["n1", "n2", "n1"]; // two attempts of the lookup, and the handshake
+  Object.assign(scene, { silent: "n1", balance: () => turns.shift() ?? "n2" });
+  scene.sockets[0].onclose({ code: 1006 });
+  await scene.world.run(11_000);
+  assert.deepEqual([scene.node, scene.sockets.length], ["n2", 3]);
 });
 
 test("after a failover, requests follow the socket for a minute", async () => {

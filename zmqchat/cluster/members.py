@@ -25,7 +25,7 @@ DOWN_INTERVALS = 3.5
 SUSPECT_FRACTION = 0.6  # fraction of D without a heartbeat before a node is suspect
 FORGET_AFTER_S = 600.0
 # A client that still has a socket to a peer after this silence shows that only the mesh is cut.
-# A page follows one verdict in 30 s, so with less than that, none moves back and forth.
+# A client whose move did not help follows no verdict for 30 s, so none moves back and forth.
 JUST_LOST_S = 20.0
 PROBES = 3  # number of probes sent to a suspect
 PROBE_INTERVAL_S = 0.5

@@ -30,7 +30,7 @@ import {
 
 const HISTORY_PAGE_SIZE = 100;
 const CONTENT_TOO_LARGE = 413;
-const VERDICT_TIMEOUT_MS = 20_000; // its own, so that a hung question lengthens no other timeout
+const VERDICT_TIMEOUT_MS = 20_000; // a question lasts as long as its doubt
 
 export class ChatApi {
   wantsBatches = false; // whether a busy node may delay the events of conversations that are not open
@@ -51,10 +51,12 @@ export class ChatApi {
   /**
    * @param {string} user
    * @param {boolean} [isPinned] whether it must be the node that responds
+   * @param {() => void} [onAttempt] called as each attempt starts
    * @returns {Promise<string>} address of a WebSocket on a live node
    */
-  async getSocketAddress(user, isPinned = false) {
+  async getSocketAddress(user, isPinned = false, onAttempt = undefined) {
     const { data } = await this.withCredentials((node, auth) => {
+      onAttempt?.();
       const query = { via: isPinned ? randomVia() : undefined }; // a retry may reach another node
       return sendOnce(node, { path: addressPath(user), query }, auth);
     });

@@ -17,6 +17,7 @@ const ACTIVE_MS = 60_000; // a chat is active for this long after a message
 // A balancer needs up to 6 s to notice a frozen node, and would send an earlier reconnect there.
 const ACTIVE_TIMEOUT_MS = 6000;
 const LATE_MS = 1000; // or two round trips
+const HEALTHY_PONGS = 2; // prompt ones in a row
 
 export class Liveness {
   #options;
@@ -30,6 +31,7 @@ export class Liveness {
   /** @type {AbortController | undefined} set while "pinged" is doubted */
   #doubt;
   #roundTripMs = 0; // a recent peak, so that a node that is often slow is seldom doubted
+  #promptCount = 0; // pongs in a row
   #pingIntervalMs = 0;
   #timeoutMs = 0;
   #messageTime = -Infinity;
@@ -40,6 +42,7 @@ export class Liveness {
    * @param {() => void} options.ping
    * @param {(lateMs: number, signal: AbortSignal) => void} options.onDoubt the signal ends it
    * @param {() => void} options.onTimeout
+   * @param {() => void} options.onHealthy the last pongs were prompt
    */
   constructor(options) {
     this.#options = options;
@@ -53,6 +56,7 @@ export class Liveness {
     this.#pingIntervalMs = pingIntervalMs;
     this.#timeoutMs = timeoutMs;
     this.#roundTripMs = 0;
+    this.#promptCount = 0;
     this.#enter("alive");
   }
 
@@ -66,7 +70,10 @@ export class Liveness {
 
   onFrame() {
     if (this.#state !== "pinged") return;
-    this.#roundTripMs = Math.max(performance.now() - this.#since, this.#roundTripMs / 2);
+    const waitMs = performance.now() - this.#since;
+    this.#roundTripMs = Math.max(waitMs, this.#roundTripMs / 2);
+    this.#promptCount = waitMs < LATE_MS ? this.#promptCount + 1 : 0;
+    if (this.#promptCount >= HEALTHY_PONGS) this.#options.onHealthy();
     this.#enter("alive");
   }
 

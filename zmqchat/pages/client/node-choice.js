@@ -51,8 +51,13 @@ export class NodeChoice {
     this.#failedUpgradeCount = BLOCKED_AFTER - 1;
   }
 
-  lookUp() {
-    return this.#api.getSocketAddress(this.#user, this.#isPinned);
+  /** The round trip is that of the attempt that was answered: a dead node is no slow network. */
+  async lookUp() {
+    let startTime = performance.now();
+    const address = await this.#api.getSocketAddress(this.#user, this.#isPinned, () => {
+      startTime = performance.now();
+    });
+    return { address, roundTripMs: performance.now() - startTime };
   }
 
   /** @param {unknown} error */

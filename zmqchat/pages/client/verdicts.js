@@ -10,6 +10,9 @@
  *   no verdict, and an earlier one hangs   ask this node again: it is about to suspect the other
  *   no verdict, or no answer               ask elsewhere: only the socket's own node may know
  *
+ * The Python client has the same rules; tests/client/failover_cases.json is run against both.
+ *
+ * @typedef {{address: string, roundTripMs: number, repeats: number}} Move where a verdict leads
  * @typedef {import("./nodes.js").Route} Route
  * @typedef {import("./chat-api.js").Verdict} Verdict
  */
@@ -20,6 +23,7 @@ import { RateLimited, Refused, rethrowUnexpected } from "./rest.js";
 const PERIOD_MS = 30_000; // has at most one move, and at most this many questions:
 const MAX_QUESTIONS = 12;
 const PAUSE = 0.2; // between questions, as a share of the time after which a pong is late
+const HANDSHAKE_REPEATS = 8; // a balancer that ignores `via` may choose the silent node
 
 export class Verdicts {
   #nodes;
@@ -36,7 +40,7 @@ export class Verdicts {
    * @param {number} doubt.lateMs
    * @param {AbortSignal} doubt.signal ends the doubt
    * @param {(route: Route) => Promise<Verdict>} doubt.ask
-   * @param {(address: string, askTime: number) => void} doubt.onLost must end the doubt
+   * @param {(move: Move) => void} doubt.onLost must end the doubt
    */
   seek({ lateMs, signal, ask, onLost }) {
     if (performance.now() - this.#periodStart >= PERIOD_MS) this.#startPeriod(MAX_QUESTIONS);
@@ -60,7 +64,7 @@ export class Verdicts {
         if (signal.aborted) return;
         if (lost) {
           this.#startPeriod(0);
-          onLost(address, askTime);
+          onLost({ address, roundTripMs: performance.now() - askTime, repeats: HANDSHAKE_REPEATS });
         } else if (lost !== null) stopAsking();
         else witness = Math.min(...unanswered) < turn ? route : undefined;
       } catch (error) {
@@ -72,6 +76,11 @@ export class Verdicts {
     };
     signal.addEventListener("abort", stopAsking);
     askNext();
+  }
+
+  /** Call when the socket is healthy: the last move has helped, so the next doubt is a new fault. */
+  endPeriod() {
+    this.#periodStart = -Infinity;
   }
 
   /** @param {number} questions */

@@ -68,7 +68,7 @@ export class CustomerChat {
       user,
       nodes,
       api: {
-        getSocketAddress: (_, isPinned) => this.#getSocketAddress(isPinned),
+        getSocketAddress: (...lookup) => this.#getSocketAddress(...lookup),
         getVerdict: this.api.getVerdict.bind(this.api),
       },
       pollingApi: this.api,
@@ -177,9 +177,10 @@ export class CustomerChat {
     },
   };
 
-  async #getSocketAddress(isPinned = false) {
+  /** @param {Parameters<RenewingApi["getSocketAddress"]>} lookup */
+  async #getSocketAddress(...lookup) {
     try {
-      return await this.api.getSocketAddress(this.user, isPinned);
+      return await this.api.getSocketAddress(...lookup);
     } catch (error) {
       // The connection does not report why it waits. While it polls, a failed lookup is no error.
       if (this.#facts.status !== "online") this.#update({ error: toClientError(error) });
