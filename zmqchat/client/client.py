@@ -32,6 +32,9 @@ from zmqchat.errors import ErrorCode, Refused, Unreachable, ZmqchatError
 from zmqchat.protocol.cases import CaseAction, Entry
 from zmqchat.protocol.client_events import MarkRead, Message, Rate, Role, Send, Typing
 
+RETRIES = 2  # as in the producer of the tutorial system
+ATTEMPT_TIMEOUT_S = 2.0
+PATIENCE_S = 30.0  # by default, an unanswered message is retried this long, to outlast a failover
 FLUSH_TIMEOUT_S = 10.0  # timeout for pending messages when the client closes
 MAX_QUEUED_EVENTS = 1000  # maximum events queued while the program is not reading
 SCHEDULED_PATH = "/api/messages/scheduled"
@@ -96,6 +99,7 @@ class Client:
         retries: int,
         timeout_s: float,
         tls: SSLContext | None,
+        patience_s: float = 0.0,
     ) -> None:
         self._events: collections.deque[Event] = collections.deque()
         self._events_ready = asyncio.Event()
@@ -104,7 +108,7 @@ class Client:
         self._reconnector = Reconnector(nodes, login, since_ms, tls, self._on_event)
         self._reconnector.connection_task.add_done_callback(lambda _: self._events_ready.set())
         transmitter = Transmitter(self._reconnector, timeout_s)
-        self._send_queue = SendQueue(transmitter.attempt, retries, timeout_s)
+        self._send_queue = SendQueue(transmitter.attempt, retries, timeout_s, patience_s)
 
     @classmethod
     @contextlib.asynccontextmanager
@@ -114,15 +118,16 @@ class Client:
         login: Login,
         *,
         since: datetime.datetime | None = None,
-        retries: int = 2,
-        timeout: float = 2.0,  # noqa: ASYNC109 - a per-message timeout
+        retries: int | None = None,
+        timeout: float | None = None,  # noqa: ASYNC109 - a per-message timeout
         tls: SSLContext | None = None,
     ) -> AsyncIterator[Self]:
         """Stay connected while the block runs.
 
         ``nodes`` is one or more node URLs. If ``since`` is set, messages written since that time
-        are also delivered. Each send attempt times out after ``timeout`` seconds, and is retried up
-        to ``retries`` times.
+        are also delivered. A message that no node answers is retried for about 30 seconds. If you
+        pass ``timeout`` or ``retries``, each attempt times out after ``timeout`` seconds (2), and
+        is retried up to ``retries`` times (2).
 
         Raises `Unreachable` if no node responds, or `Refused` if the login is rejected.
         """
@@ -130,9 +135,10 @@ class Client:
             (nodes,) if isinstance(nodes, str) else nodes,
             login,
             since_ms=None if since is None else to_ms(since, "since"),
-            retries=retries,
-            timeout_s=timeout,
+            retries=RETRIES if retries is None else retries,
+            timeout_s=ATTEMPT_TIMEOUT_S if timeout is None else timeout,
             tls=tls,
+            patience_s=PATIENCE_S if retries is None and timeout is None else 0.0,
         )
         try:
             await client._reconnector.start()

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import collections
+import itertools
 from collections.abc import Awaitable, Callable
 from typing import NamedTuple
 from weakref import WeakValueDictionary
@@ -16,7 +17,7 @@ from weakref import WeakValueDictionary
 from zmqchat.client.connection import retry_delay_s
 from zmqchat.client.events import Receipt
 from zmqchat.client.scheduling import ScheduleFields
-from zmqchat.errors import ErrorCode, Refused, Unanswered, Unreachable
+from zmqchat.errors import Closed, ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 
 MAX_IN_FLIGHT = 16  # maximum unacknowledged messages; a customer may send 20 per second
@@ -39,14 +40,18 @@ class SendQueue:
     """Queues messages until they are sent and acknowledged.
 
     The ``attempt`` callback sends a message and returns its outcome. Each call times out after
-    ``timeout_s``, and is retried up to ``retries`` times. A message without a client id is sent
+    ``timeout_s``, and is retried up to ``retries`` times. If an attempt got no answer, the
+    retries also continue until ``patience_s`` have passed. A message without a client id is sent
     once: it gets no ACK, and its future is cancelled.
     """
 
-    def __init__(self, attempt: Attempt, retries: int, timeout_s: float) -> None:
+    def __init__(
+        self, attempt: Attempt, retries: int, timeout_s: float, patience_s: float = 0.0
+    ) -> None:
         self._attempt = attempt
         self._retries = retries
         self._timeout_s = timeout_s
+        self._patience_s = patience_s
         self._slots = asyncio.Semaphore(MAX_IN_FLIGHT)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         self._queues: dict[str, collections.deque[PendingMessage]] = {}
@@ -97,7 +102,12 @@ class SendQueue:
         failure: Exception = Unanswered(client_id or "")
         may_be_stored = False
         wait_s = 0.0
-        for attempt_number in range(1 + self._retries if client_id else 1):
+        now = asyncio.get_running_loop().time
+        deadline = now() + self._patience_s
+        for attempt_number in itertools.count():
+            is_extra = attempt_number > (self._retries if client_id else 0)
+            if is_extra and not (client_id and may_be_stored and now() + wait_s < deadline):
+                break
             await asyncio.sleep(wait_s)
             wait_s = 0.0
             try:
@@ -116,7 +126,8 @@ class SendQueue:
                 if error.code is ErrorCode.RATE_LIMITED:
                     wait_s += RATE_LIMIT_DELAY_S
             except Exception as error:  # noqa: BLE001 - passed to the caller
-                failure = error
+                if not (is_extra and isinstance(error, Closed)):  # else it stays unanswered
+                    failure = error
                 break
             else:
                 if outcome is None:

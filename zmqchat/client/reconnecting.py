@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
+import math
 from collections.abc import Callable, Iterable
 from ssl import SSLContext
 
@@ -13,6 +15,7 @@ from zmqchat.client.events import Erased, Event, Welcome
 from zmqchat.client.logins import Login
 from zmqchat.client.rest import Rest, node_url
 from zmqchat.client.session import NodeSession
+from zmqchat.client.verdicts import Move, Verdicts
 from zmqchat.errors import CloseCode, Closed, Limited, Unreachable, may_reconnect
 from zmqchat.protocol.client_events import PROOF_PREFIX, PROTOCOL_V1, Message
 
@@ -21,6 +24,8 @@ log = logging.getLogger(__name__)
 START_TIMEOUT_S = 15.0  # timeout for the first connection
 STABLE_AFTER_S = 5.0  # the retry delay is reset if a connection lasted this long
 MAX_TICKET_RETRIES = 2  # maximum consecutive retries after a rejected ticket
+HANDSHAKE_REPEATS = 8  # after a verdict: a balancer that ignores ``via`` may choose the silent node
+MIN_REPEAT_S = 1.0  # such a handshake is repeated after this, or after five round trips
 
 
 class Reconnector:
@@ -40,9 +45,11 @@ class Reconnector:
         self._tls = tls
         self._emit = emit
         self._backfill = Backfill(self.rest, self._deliver, since_ms)
+        self._verdicts = Verdicts(self.rest)
         self._login_proof: str | None = None  # sent on reconnect, to continue the same login
         self._last_error: Exception = Unreachable("no node is reachable")
         self._failures = 0  # consecutive failures
+        self._message_at = -math.inf  # a chat stays active from one session to the next
         self._ticket_retries = 0
         self._is_pinned = False  # whether the next address must be that of the responding node
         self._session: asyncio.Future[NodeSession] = loop.create_future()  # current session
@@ -68,7 +75,7 @@ class Reconnector:
         """
         session = await asyncio.shield(self._session)
         if session.is_closed:
-            await asyncio.sleep(0)  # let `_connect_once` replace the closed session
+            await asyncio.sleep(0)  # let `_run_session` replace the closed session
             return await self.session()
         return session
 
@@ -81,33 +88,54 @@ class Reconnector:
     # Connections.
 
     async def _stay_connected(self) -> None:
+        move: Move | None = None
         while True:
             try:
-                if not self.rest.user:
-                    await self.rest.log_in()
-                address = await self.rest.socket_address(is_pinned=self._is_pinned)
-                # Until a WELCOME, alternate: the less loaded node may be out of this client's
-                # reach, and the responding one may be full.
-                self._is_pinned = not self._is_pinned
+                address = await self._look_up() if move is None else move.address
                 try:
-                    await self._connect_once(address)
+                    move = await self._run_session(await self._open(address, move))
                 except Unreachable:
                     self.rest.nodes.mark_failed(node_url(address))
                     raise
+                if move is not None:
+                    log.info("a node says that the connection is lost, moving to that node")
+                    self.rest.nodes.mark_failed(node_url(address))
+                    self._failures = 0
+                    self._is_pinned = True
             except (Unreachable, Limited) as error:
                 log.info("not connected, will retry: %s", error)
+                move = None
                 self._last_error = error
                 await asyncio.sleep(max(error.retry_after_s, retry_delay_s(self._failures)))
                 self._failures += 1
 
-    async def _connect_once(self, address: str) -> None:
-        """Connect and run until disconnected; raise `Unreachable` if the connection drops."""
+    async def _look_up(self) -> str:
+        if not self.rest.user:
+            await self.rest.log_in()
+        address = await self.rest.socket_address(is_pinned=self._is_pinned)
+        # Until a WELCOME, alternate: the less loaded node may be out of this client's reach, and
+        # the responding one may be full.
+        self._is_pinned = not self._is_pinned
+        return address
+
+    async def _open(self, address: str, move: Move | None) -> Connection:
+        """Open a WebSocket. After a verdict, repeat a handshake that hangs."""
         proof = [] if self._login_proof is None else [PROOF_PREFIX + self._login_proof]
-        connection = await Connection.open(address, PROTOCOL_V1, *proof, tls=self._tls)
+        if move is not None:
+            for _ in range(HANDSHAKE_REPEATS):
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(max(MIN_REPEAT_S, 5 * move.round_trip_s)):
+                        return await Connection.open(address, PROTOCOL_V1, *proof, tls=self._tls)
+        return await Connection.open(address, PROTOCOL_V1, *proof, tls=self._tls)
+
+    async def _run_session(self, connection: Connection) -> Move | None:
+        """Run until a verdict or a DRAIN; raise `Unreachable` if the connection drops."""
         session = NodeSession(connection, lambda event: self._on_event(session, event))
+        session.message_at = self._message_at
         coroutines = (
             session.read(),
             session.keep_alive(),
+            self._verdicts.watch(session),
             session.close_on_drain(),
             self._backfill.run(session),
             self._backfill.check_periodically(session),
@@ -118,11 +146,17 @@ class Reconnector:
         finally:
             if self._session.done():
                 self._session = asyncio.get_running_loop().create_future()
+            self._message_at = session.message_at
             for task in tasks:
                 task.cancel()
             results = await asyncio.gather(*tasks, return_exceptions=True)
+            move = next((one for one in results if isinstance(one, Move)), None)
+            if move is not None:
+                await connection.drop()  # the closing handshake would time out
             await connection.close()
-        self._raise_close_reason(session, results)
+        if move is None or connection.close_code is not None:
+            self._raise_close_reason(session, results)
+        return move
 
     def _raise_close_reason(self, session: NodeSession, results: Iterable[object]) -> None:
         """Raise an error for a closed connection, unless the node has redirected the client."""

@@ -8,7 +8,7 @@ import secrets
 from collections.abc import Awaitable, Callable, Iterable
 from http import HTTPStatus
 from ssl import SSLContext
-from typing import Any, Generic, TypeVar
+from typing import Any, Generic, NamedTuple, TypeVar
 from urllib.parse import quote, urlencode
 
 import msgspec
@@ -38,6 +38,20 @@ class RestResponse(msgspec.Struct, Generic[T], frozen=True, rename="camel"):
     has_more: bool = False
 
 
+class Verdict(msgspec.Struct, frozen=True):
+    """Whether a connection is lost. None is no verdict, and an old node leaves it unset."""
+
+    data: str  # a WebSocket address that leads to the node that has answered
+    lost: bool | msgspec.UnsetType | None = msgspec.UNSET
+
+
+class Route(NamedTuple):
+    """The way to one node: the shipped balancers send equal values of ``via`` to the same one."""
+
+    url: str
+    via: int
+
+
 class _ErrorBody(msgspec.Struct):
     code: object = None  # 0 from a node
     msg: str = ""
@@ -49,7 +63,12 @@ class _ErrorBody(msgspec.Struct):
 _ADDRESS_DECODER = Decoder(RestResponse[str])
 _LOGIN_DECODER = Decoder(RestResponse[LoginResult])
 _MESSAGES_DECODER = Decoder(RestResponse[list[Message]])
+_VERDICT_DECODER = Decoder(Verdict)
 _decode_error = Decoder(_ErrorBody).decode
+
+
+def random_via() -> int:
+    return secrets.randbelow(10**9)
 
 
 def is_from_node(error_body: bytes) -> bool:
@@ -144,14 +163,22 @@ class Rest:
 
         A pinned address leads to the node that has responded.
         """
-        path = f"/chatMsg/getWebSocketAddress/{quote(self.user, safe='')}"
 
         def try_node(url: str) -> Awaitable[RestResponse[str]]:
-            # A balancer sends equal values to one node, so each attempt has its own.
-            query = f"?via={secrets.randbelow(10**9)}" if is_pinned else ""
-            return self._request_signed_in(url, path + query, _ADDRESS_DECODER, None)
+            query = f"?via={random_via()}" if is_pinned else ""  # a retry may reach another node
+            return self._request_signed_in(url, self._address_path + query, _ADDRESS_DECODER, None)
 
         return (await self._with_failover(try_node)).data
+
+    async def verdict(self, route: Route, session: str, sent: int) -> Verdict:
+        """Ask one node whether a session that has sent this many events is lost."""
+        query = urlencode({"via": route.via, "session": session, "sent": sent})
+        target = f"{self._address_path}?{query}"
+        return await self._request(route.url, target, _VERDICT_DECODER, None, self.token)
+
+    @property
+    def _address_path(self) -> str:
+        return f"/chatMsg/getWebSocketAddress/{quote(self.user, safe='')}"
 
     async def history(self, conversation: str, **bounds: int) -> RestResponse[list[Message]]:
         """Return the newest messages, or those before or after a seq, oldest first."""

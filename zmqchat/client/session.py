@@ -5,17 +5,19 @@ from __future__ import annotations
 import asyncio
 import collections
 import contextlib
+import math
 from collections.abc import Callable
 from typing import Any
 
 from zmqchat.client.connection import Connection, retry_delay_s
 from zmqchat.client.events import Drain, Event, Failure, Pong, Resumed, Welcome, decode, encode
 from zmqchat.errors import Refused, Unreachable
-from zmqchat.protocol.client_events import ClientEvent, Ping, Resume, ResumeHeads, Send
+from zmqchat.protocol.client_events import ClientEvent, Message, Ping, Resume, ResumeHeads, Send
 from zmqchat.protocol.server_events import Ack
 
 WELCOME_TIMEOUT_S = 5.0
 PING_TIMEOUT_S = 3.0
+ACTIVE_S = 60.0  # a chat is active for this long after a message
 CONNECTION_ENDED = "the connection has ended"
 
 
@@ -26,6 +28,8 @@ class NodeSession:
         self.connection = connection
         self.next_url: str | None = None  # the node to reconnect to, if DRAIN named one
         self.is_closed = False
+        self.sent_count = 0  # events
+        self.message_at = -math.inf  # when the client last sent or received a chat message
         self._emit = emit
         self._welcome: asyncio.Future[Welcome] = asyncio.get_running_loop().create_future()
         self._drain: asyncio.Future[Drain] = asyncio.get_running_loop().create_future()
@@ -35,6 +39,8 @@ class NodeSession:
         self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
+        self._ack_at = 0.0  # when an ACK last arrived
+        self._next_event: asyncio.Future[None] | None = None
         self._ping_times: collections.deque[float] = collections.deque()  # unanswered pings
         self.received_until_ms = 0  # all events up to this database time have arrived
 
@@ -42,6 +48,7 @@ class NodeSession:
         """Handle events until the connection ends."""
         try:
             while (text := await self.connection.receive()) is not None:
+                _resolve(self._next_event, None)
                 if (event := decode(text)) is not None:
                     self._on_event(event)
         finally:
@@ -59,7 +66,11 @@ class NodeSession:
             raise Unreachable("timeout: no WELCOME from the node") from None
 
     async def keep_alive(self) -> None:
-        """Send pings periodically; raise `Unreachable` if one goes unanswered."""
+        """Send a ping in each interval; raise `Unreachable` if one goes unanswered.
+
+        The more frequent pings of `verdicts` have no timeout, or each short stall would cost the
+        connection.
+        """
         interval_s = (await self.welcome()).ping_interval_ms / 1000
         while True:
             with contextlib.suppress(TimeoutError):
@@ -67,12 +78,34 @@ class NodeSession:
                     await self._ping_requested.wait()
             self._ping_requested.clear()
             sent_at = self._now()
-            self._ping_times.append(sent_at)
-            await self.send_event(Ping())
+            await self.ping()
             await asyncio.sleep(PING_TIMEOUT_S)
             if self.connection.received_at < sent_at:
                 await self.connection.drop()  # the closing handshake would time out too
                 raise Unreachable("timeout: the node does not answer pings")
+
+    async def ping(self) -> None:
+        self._ping_times.append(self._now())
+        await self.send_event(Ping())
+
+    async def wait_for_pause(self) -> None:
+        """Wait for half a ping interval, or for a tenth in an active chat.
+
+        Each ACK starts the pause again, so that pings leave a busy program its whole rate limit.
+        """
+        interval_s = self._welcome.result().ping_interval_ms / 1000
+        start = self._now()
+        while True:
+            is_active = self._now() - self.message_at < ACTIVE_S
+            end = max(start, self._ack_at) + interval_s / (10 if is_active else 2)
+            if end <= self._now():
+                return
+            await asyncio.sleep(min(end - self._now(), interval_s / 10))
+
+    def expect_event(self) -> asyncio.Future[None]:
+        """Return a future that the next event of any kind completes."""
+        self._next_event = asyncio.get_running_loop().create_future()
+        return self._next_event
 
     async def close_on_drain(self) -> None:
         """Close the connection after the node sends DRAIN."""
@@ -92,6 +125,9 @@ class NodeSession:
 
     async def send_event(self, event: ClientEvent) -> None:
         """Send an event; a closed connection is ignored here, and handled by `read`."""
+        self.sent_count += 1
+        if isinstance(event, Send):
+            self.message_at = self._now()
         with contextlib.suppress(OSError):
             await self.connection.send(encode(event))
 
@@ -127,7 +163,10 @@ class NodeSession:
         return asyncio.get_running_loop().create_future()
 
     def _on_event(self, event: Event) -> None:
+        if isinstance(event, Message):
+            self.message_at = self._now()
         if isinstance(event, Ack):
+            self._ack_at = self._now()
             _resolve(self._acks.get(event.client_id), event)
         elif isinstance(event, Resumed):
             if event.conversation == self._resume_conversation:  # ignore stale responses

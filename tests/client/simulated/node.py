@@ -1,8 +1,8 @@
 """A node that answers as a real one does, unless a test scripts something else.
 
-Each request has a *kind*. Over HTTP: ``login``, ``address``, ``socket`` (the handshake),
-``history``, ``list`` and ``case``. Over the WebSocket: ``welcome``, ``ping``, ``send``, ``resume``,
-``heads``, and ``other``.
+Each request has a *kind*. Over HTTP: ``login``, ``address``, ``verdict``, ``socket`` (the
+handshake), ``history``, ``list`` and ``case``. Over the WebSocket: ``welcome``, ``ping``, ``send``,
+``resume``, ``heads``, and ``other``.
 """
 
 from __future__ import annotations
@@ -106,6 +106,8 @@ class ScriptedNode:
         self.max_missed = MAX_MISSED
         self.max_heads = MAX_HEADS
         self.compares_positions = True  # False for an older release
+        self.verdict = {"lost": None}  # the fields of its answer to a question
+        self.usual: dict[str, object] = {}  # by kind, the answer if no script has one
         self.sockets: list[Socket] = []
         self._cluster = cluster
         self._scripts = collections.defaultdict(collections.deque)
@@ -164,7 +166,7 @@ class ScriptedNode:
 
     async def _next_answer(self, kind: str, fields: dict) -> object:
         self._cluster.log.append(Request(elapsed_s(), self.name, kind, fields))
-        answer = self._scripts[kind].popleft() if self._scripts[kind] else None
+        answer = self._scripts[kind].popleft() if self._scripts[kind] else self.usual.get(kind)
         if isinstance(answer, Late):
             await asyncio.sleep(answer.delay_s)
             answer = None
@@ -179,6 +181,7 @@ class ScriptedNode:
             for kind, pattern in ROUTES.items()
             if (found := re.fullmatch(pattern, request.path))
         )
+        kind = "verdict" if "session" in request.query else kind
         answer = await self._next_answer(kind, {**request.query, **request.headers, "name": name})
         if answer is DROP:
             request.transport.abort()
@@ -209,9 +212,12 @@ class ScriptedNode:
         user = body.get("token") or f"visitor{len(self._cluster.log)}"  # a site's token is its user
         return _succeed({"user": user, "token": self._cluster.issue_token(user)})
 
-    async def _serve_address(self, request, user):
+    async def _serve_address(self, request, user, **fields):
         node = self if "via" in request.query else self.recommended
-        return _succeed(f"ws://{node.name}.test/websocket/mq/chat/{user}?ticket=secret")
+        return _succeed(f"ws://{node.name}.test/websocket/mq/chat/{user}?ticket=secret", **fields)
+
+    async def _serve_verdict(self, request, user):
+        return await self._serve_address(request, user, **self.verdict)
 
     async def _serve_history(self, request, conversation):
         messages = self.database.conversations.get(conversation, [])

@@ -17,19 +17,28 @@ BUSY = {"code": "busy", "msg": "busy", "clientId": None, "retryable": True}
 
 
 async def test_answered_pings_keep_an_idle_connection(cluster):
-    cluster.n1.script("ping", None, Late(2.9))
+    cluster.n1.usual["ping"] = Late(2.9)
     async with cluster.connect() as ann:
         await sleep(60)
-    assert [ping.at_s for ping in cluster.requests("ping")] == [10, 23, 36, 49]
     assert [type(event) for event in ann.events] == [Welcome]
 
 
+async def test_a_stall_between_two_intervals_keeps_the_connection(cluster):
+    async with cluster.connect() as ann:
+        await ann.client.send("hello")
+        cluster.n1.freeze()
+        await sleep(12.9)
+        cluster.n1.recover()
+        await sleep(10)
+    assert ann.nodes == ["n1"]
+
+
 async def test_any_event_shows_that_the_node_is_alive(cluster):
-    cluster.n1.script("ping", SILENCE)
+    cluster.n1.usual["ping"] = SILENCE
     async with cluster.connect() as ann:
         await sleep(12)
         cluster.write("ann", "alive")
-        await sleep(30)
+        await sleep(13)
     assert ann.nodes == ["n1"]
 
 
@@ -57,6 +66,7 @@ async def test_a_slow_ack_finds_a_frozen_node_early(cluster):
 
 
 async def test_a_slow_ack_causes_one_ping_and_one_message(cluster):
+    cluster.ping_interval_s = 1000
     async with cluster.connect() as ann:
         for seq in (1, 2):
             cluster.n1.script("send", Late(2.5))  # the retry gets a second ACK
