@@ -28,6 +28,7 @@ from zmqchat.client import (
 
 ANSWERS = Path(__file__).with_name("answers.yaml")
 ESCALATION_TEXT = "I will call a colleague, who answers you here."
+RETRY_S = 5
 staff: set[str] = set()  # people who are at the desk, or have just left it
 
 
@@ -68,25 +69,34 @@ async def is_escalated(bot: Client, customer: str) -> bool:
     )
 
 
-async def serve(bot: Client, question: Message, buttons: Sequence[str] = ()) -> None:
+async def reply(bot: Client, question: Message, buttons: Sequence[str]) -> None:
     customer = question.conversation
-    try:
-        if await is_escalated(bot, customer):
-            return
-        conversation = [*await bot.history(customer, before=question.seq), question]
-        text = None if question.wants_person else await answer(conversation)
-        if await is_escalated(bot, customer):  # an agent took over meanwhile
-            return
-        await bot.send(
-            text or ESCALATION_TEXT,
-            to=customer,
-            buttons=buttons if text else (),
-            client_id=f"answer-{question.id}",  # a second copy of this bot adds no second answer
-        )
-        if text is None:
-            await bot.act(CaseAction.WAIT, on=customer)
-    except (Refused, Unanswered, Unreachable) as error:
-        print(f"cannot answer {customer}: {error}", file=sys.stderr)
+    if await is_escalated(bot, customer):
+        return
+    conversation = [*await bot.history(customer, before=question.seq), question]
+    text = None if question.wants_person else await answer(conversation)
+    if await is_escalated(bot, customer):  # an agent took over meanwhile
+        return
+    await bot.send(
+        text or ESCALATION_TEXT,
+        to=customer,
+        buttons=buttons if text else (),
+        client_id=f"answer-{question.id}",  # a retry, or a second copy of this bot, adds no answer
+    )
+    if text is None:
+        await bot.act(CaseAction.WAIT, on=customer)
+
+
+async def serve(bot: Client, question: Message, buttons: Sequence[str] = ()) -> None:
+    """Reply to a question, and try again for as long as no node responds."""
+    while True:
+        try:
+            return await reply(bot, question, buttons)
+        except (Refused, Unanswered, Unreachable) as error:
+            print(f"cannot answer {question.conversation}: {error}", file=sys.stderr)
+            if isinstance(error, Refused):
+                return None
+        await asyncio.sleep(RETRY_S)
 
 
 async def main(node: str, token: str, buttons: Sequence[str] = ()) -> None:

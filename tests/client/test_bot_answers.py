@@ -8,7 +8,7 @@ import pytest
 from tests.support.processes import ROOT
 from tests.support.shop import Shop
 from tests.web.world import world
-from zmqchat.client import Client, Token
+from zmqchat.client import Client, Token, Unanswered
 
 ANSWERS = """\
 Person, human:
@@ -59,4 +59,24 @@ async def test_a_question_gets_one_answer(bot, tmp_path):
             async with Client.connect(here.url, token) as client:
                 question, *_ = await client.history("carl")
                 await bot.serve(client, question)
+        assert len(await shop.history("carl")) == 2
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("is_stored", [False, True])
+async def test_an_answer_is_sent_again_after_an_outage(bot, tmp_path, monkeypatch, is_stored):
+    async def fail_once(text, **options):
+        del client.send
+        if is_stored:
+            await client.send(text, **options)
+        raise Unanswered(options["client_id"])
+
+    monkeypatch.setattr(bot, "RETRY_S", 0)
+    async with world(tmp_path, {}) as here:
+        shop = Shop(here.node, here["root"], here.everybody)
+        await shop.call("/api/messages", {"msg": "When are you open?"}, "carl")
+        token = Token(here["faq"].headers["Authorization"].removeprefix("Bearer "))
+        async with Client.connect(here.url, token) as client:
+            client.send = fail_once
+            await bot.serve(client, *await client.history("carl"))
         assert len(await shop.history("carl")) == 2

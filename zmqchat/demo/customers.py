@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from zmqchat.client import Client, MarkRead, Message, SiteUser, Typing
+from zmqchat.client import Client, MarkRead, Message, SiteUser, Typing, Unanswered
 from zmqchat.demo.shop.content import claims_of
 
 TYPING_S = 1.5
@@ -64,12 +64,24 @@ async def play(
     claims = claims_of(script.name) | {"name": f"{script.name} (scripted)"}
     first, *replies = (line.format(shop=shop) for line in (*script.lines, LAST_LINE))
     await asyncio.sleep(script.delay_s)
-    async with Client.connect([chat], SiteUser(lambda: site_token(claims)), retries=10) as client:
-        await client.send(first)
+    async with Client.connect([chat], SiteUser(lambda: site_token(claims))) as client:
+        await _send(client, first)
         has_written.set()
         async for event in client:
             if replies and isinstance(event, Message) and event.sender != client.welcome.user:
                 await client.tell(MarkRead(event.conversation, event.seq))
                 await client.tell(Typing(typing=True))
                 await asyncio.sleep(TYPING_S)
-                await client.send(replies.pop(0))
+                await _send(client, replies.pop(0))
+
+
+async def _send(client: Client, text: str) -> None:
+    """Send a line until a node answers; both may be stopped for a while."""
+    client_id = None
+    while True:
+        try:
+            await client.send(text, client_id=client_id)
+        except Unanswered as error:
+            client_id = error.client_id
+        else:
+            return

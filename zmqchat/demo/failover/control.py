@@ -19,7 +19,6 @@ from zmqchat.errors import ZmqchatError
 
 CUSTOMER = "Alex Morgan"  # the user of the page's chat
 _QUESTION = "Hello! Is the Ridge 2 tent in stock?"
-_RETRIES = 20
 _RECONNECT_TIMEOUT_S = 30  # a closed tab never reconnects
 _POLL_S = 0.05
 
@@ -103,7 +102,7 @@ class Failover:
 
     async def start_conversation(self) -> None:
         """Create the conversation that the page opens."""
-        async with Client.connect([self._chat], self._customer, retries=_RETRIES) as customer:
+        async with Client.connect([self._chat], self._customer) as customer:
             await customer.send(_QUESTION)
 
     @property
@@ -172,14 +171,12 @@ class Failover:
             self.idle.set()
 
     async def _measure(self, node: Node, outage: Outage) -> None:
-        # A script that only listens would not notice a frozen node before its next ping.
-        receiving = self._other(node) if outage.fault == "frozen" else node
         async with contextlib.AsyncExitStack() as stack:
             clients = []
             try:
-                for login, preferred in ((self._customer, node), (self._agent, receiving)):
-                    with self.relay.preferring(preferred):
-                        connection = Client.connect([self._chat], login, retries=_RETRIES)
+                for login in (self._customer, self._agent):
+                    with self.relay.preferring(node):
+                        connection = Client.connect([self._chat], login)
                         clients.append(await stack.enter_async_context(connection))
             except ZmqchatError as error:  # a blocked customer or a changed password, for example
                 outage.problem = f"No test messages were sent: {error}"

@@ -6,7 +6,6 @@ const INVITATION =
   "Write in the chat below, answer at the desk, and press a button. Kill ends the node's " +
   "process without warning. Freeze makes it silent, like a machine that loses power. " +
   "A script sends test messages through it.";
-const FREEZE_NOTE = "Scripts wait for a timeout, as does a screen hit twice in 30 s.";
 // The two buttons of a node in each state. The pressed one stays, and so keeps the focus.
 const BUTTONS = {
   running: ["Kill", "Freeze"],
@@ -119,15 +118,14 @@ function describeHeadline({ outage, nodes, busy }) {
   return `${fault === "frozen" ? "Freezing" : "Killing"} ${node} …`;
 }
 
-function describeMessages({ fault, problem, messages, survivor }, nodes) {
+function describeMessages({ problem, messages, survivor }, nodes) {
   if (problem) return problem;
   if (!messages) return "Sending test messages, and counting those that arrive …";
   const { sent, arrived, duplicates, in_order: inOrder } = messages;
   if (arrived === sent && !duplicates && inOrder) {
     const isBack = nodes.every(({ state }) => state === "running");
     const next = isBack ? `Now try ${survivor}.` : "Keep writing: no reload is needed.";
-    const note = fault === "frozen" ? FREEZE_NOTE : "";
-    return `None was lost, duplicated or reordered. ${next} ${note}`;
+    return `None was lost, duplicated or reordered. ${next}`;
   }
   const order = inOrder ? "correct" : "wrong";
   return `Missing: ${sent - arrived}. Duplicated: ${duplicates}. Order: ${order}.`;
