@@ -139,7 +139,9 @@ def test_a_distant_database_delays_an_answer_by_several_round_trips(tmp_path):
 
 @pytest.mark.large
 @pytest.mark.parametrize(
-    "storms", [("kill", "restart", "reload"), ("fallback", "freeze"), ("surge",)], ids="-".join
+    "storms",
+    [("kill", "restart", "reload"), ("fallback", "freeze", "pauses"), ("surge",)],
+    ids="-".join,
 )
 def test_storms_heal_and_print_their_tables(storms, tmp_path):
     require_program("caddy")

@@ -29,6 +29,7 @@ from tests.tools.performance.tables import FAILOVERS, PLAN
 from tests.tools.restarts import scenario
 
 RUNS = 3
+SPEED_RUNS = 5  # the builds differ by little more than the noise
 CONVERSATIONS = 200_000
 SETTINGS = Settings(seconds=3)
 
@@ -59,7 +60,7 @@ def _compile_once(folder: Path) -> Build:
 
 def speed(folders: Folders) -> list[Run]:
     builds = [CHECKOUT, _compile_once(folders.compiled), *PEERS]
-    return alternate(("steady", "windowed"), builds, SETTINGS, folders.scratch, RUNS)
+    return alternate(("steady", "windowed"), builds, SETTINGS, folders.scratch, SPEED_RUNS)
 
 
 def connections(folders: Folders) -> list[Run]:

@@ -19,6 +19,8 @@ Formula = Callable[[Run, Build], float]  # raises `KeyError` if a scenario has n
 PACES = (6, 12, 30)  # conversations per agent and hour
 _RECONNECT_TITLES = {
     "disconnected_desks": "desks that lost their connection",
+    "moves": "sockets that pages lost or left",
+    "last_move_s": "seconds from the last fault until the last of them",
     "replayed_desks": "desks whose gap was replayed",
     "reloaded_desks": "desks that reloaded their lists",
     "desk_requests": "desks' requests",

@@ -33,8 +33,9 @@ from tests.tools.bench.servers import BenchError
 from tests.tools.bench.settings import Settings
 
 EVERYDAY = ("sqlite", "mariadb", "next", "steady", "burst")
-NAMES = (*EVERYDAY, "shared", "notes", "messages", "sparse", "views", "teams", *FAILOVERS, "surge")
-KNOWN = (*NAMES, "installations", "distance", "ageing")  # these run only on request
+_STORMS = (*(name for name in FAILOVERS if name != "pauses"), "surge")
+NAMES = (*EVERYDAY, "shared", "notes", "messages", "sparse", "views", "teams", *_STORMS)
+KNOWN = (*NAMES, "installations", "distance", "ageing", "pauses")  # these run only on request
 DISTANCES_MS = (0, 2, 20)  # round trips to the database
 PEERS = (Build("socketio_search"), Build("socketio_spaced"))
 SPARSE_PER_S = 1  # messages; too few to share a commit or a read

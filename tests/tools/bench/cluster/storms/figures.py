@@ -28,6 +28,12 @@ def count_cores(used: Figures) -> Figures:
     return {f"{name}_cores": used[f"{name}_cpu_s"] / used["seconds"] for name in names}
 
 
+def count_moves(records: Sequence[Record], calm_from: float) -> Figures:
+    """Count how often pages lost or left a socket, and for how long after the last fault."""
+    times = [one["at"] - calm_from for one in records if one["kind"] == "offline"]
+    return {"moves": len(times), "last_move_s": max([0, *times])}
+
+
 def summarize(
     records: Sequence[Record], start: float, window_s: float, end: float, *, is_silent: bool = False
 ) -> Figures:

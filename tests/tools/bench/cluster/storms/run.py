@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import itertools
 import signal
 import time
 from collections import Counter
@@ -13,18 +14,28 @@ from typing import NamedTuple
 
 from tests.tools.bench.builds import Build
 from tests.tools.bench.cluster.installation import Shape
-from tests.tools.bench.cluster.storms.figures import Record, count_cores, subtract_calm, summarize
+from tests.tools.bench.cluster.storms.figures import (
+    Record,
+    count_cores,
+    count_moves,
+    subtract_calm,
+    summarize,
+)
 from tests.tools.bench.cluster.storms.servers import HEALTH_INTERVAL_S, StormNodes
 from tests.tools.bench.cluster.storms.stage import StormStage
 from tests.tools.bench.load import Figures
 
-# They share a stage, in this order: only the last two can spread the clients over both nodes.
-FAILOVERS = ("kill", "fallback", "freeze", "restart", "reload")
+# They share a stage, in this order: only the last three can spread the clients over both nodes.
+FAILOVERS = ("kill", "fallback", "freeze", "restart", "reload", "pauses")
 _MESSAGES_PER_CHAT_S = 0.5
 _LEAD_S = 3  # of ordinary load, in which the proxy also finds a restarted node
 _MIN_UPTIME_S = 12  # a node replays no gap that may have begun before its own start
 _NOTICE_S = 11  # until every page has had a ping fail
-_VERDICT_INTERVAL_S = 30  # a page follows at most one verdict in this time
+_VERDICT_INTERVAL_S = 30  # a page of 0.11 follows at most one verdict in this time
+_PAUSING_S = 30
+_PAUSE_S = 3  # long enough for a verdict, and too short for a timeout
+_BETWEEN_PAUSES_S = (1, 2, 3)
+_AFTER_PAUSES_S = 20
 _POLL_S = 0.5
 
 
@@ -56,6 +67,7 @@ class Storms(contextlib.AsyncExitStack):
         self._is_surge = is_surge
         self._stages: dict[Build, StormStage] = {}
         self._next_freeze_at: dict[Build, float] = {}
+        self._last_pause_end = 0.0
         self._capacity = 0.0  # of the first build, so that all get the same load
         self._chats = min(plan.storm_chats, plan.desks)
         teams = min(plan.storm_teams, plan.desks)
@@ -130,7 +142,7 @@ class Storms(contextlib.AsyncExitStack):
 
     async def _observe(self, name: str, stage: StormStage) -> Figures:
         window_s = self._plan.surge_seconds if self._is_surge else self._plan.storm_seconds
-        victim = "" if name in ("reload", "surge") else await stage.nodes.find_busiest()
+        victim = "" if name in ("reload", "surge", "pauses") else await stage.nodes.find_busiest()
         survivors = [node for node in stage.nodes.nodes if node != victim]
         if name == "fallback":
             await stage.change_settings(survivors[0])
@@ -145,7 +157,9 @@ class Storms(contextlib.AsyncExitStack):
             used = _read_used(stage, before)
         if name == "freeze":
             stage.nodes.kill(victim)
+        calm_from = self._last_pause_end if name == "pauses" else start
         return summarize(records, start, window_s, end, is_silent=name == "freeze") | {
+            **count_moves(records, calm_from),
             "failed_checks": sum(not check.result() for check in checks),
             "reassigned": stage.count_reassigned() - reassigned,
             "unfinished": len(unfinished),
@@ -171,6 +185,9 @@ class Storms(contextlib.AsyncExitStack):
             stage.nodes.send(victim, signal.SIGSTOP)
             await asyncio.sleep(_NOTICE_S)
             self._next_freeze_at[stage.build] = time.monotonic() + _VERDICT_INTERVAL_S
+        elif name == "pauses":
+            await self._pause_in_turn(stage.nodes)
+            await asyncio.sleep(_AFTER_PAUSES_S)
         elif name == "restart":
             await asyncio.to_thread(stage.nodes.stop, victim)
             await stage.nodes.start_missing()
@@ -182,6 +199,18 @@ class Storms(contextlib.AsyncExitStack):
             await stage.set_rates(**self._calm | {"views": views, "guests": 1, "answers": 0.4})
             await asyncio.sleep(self._plan.surge_seconds)
             await stage.set_rates(**self._calm)
+
+    async def _pause_in_turn(self, nodes: StormNodes) -> None:
+        end = time.monotonic() + _PAUSING_S
+        gaps_s = itertools.cycle(_BETWEEN_PAUSES_S)
+        for name in itertools.cycle(nodes.nodes):
+            nodes.send(name, signal.SIGSTOP)
+            await asyncio.sleep(_PAUSE_S)
+            nodes.send(name, signal.SIGCONT)
+            self._last_pause_end = time.monotonic()
+            if self._last_pause_end >= end:
+                return
+            await asyncio.sleep(next(gaps_s))
 
     async def _await_finished(self, stage: StormStage, arrived_by: float) -> list[Record]:
         """Return the records that are unfinished at the time limit."""
