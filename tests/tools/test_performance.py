@@ -58,5 +58,5 @@ def test_the_readme_repeats_the_measured_figures():
     killed, _, frozen = medians("to replay, median")
     readme = (ROOT / "README.md").read_text()
     assert f"back on another after {killed} s" in readme
-    assert f"takes {frozen} s, and {medians('the same, longest')[2]} s for the last" in readme
+    assert f"takes {frozen} s, and {medians('the same, longest')[2]} s for the slowest" in readme
     assert f"costs {medians('CPU time per conversation')[1]} ms of CPU time" in readme
