@@ -61,6 +61,7 @@ from zmqchat.store.cases import (
     topics,
     visitor_sign_in,
 )
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import handovers, routes
 from zmqchat.store.database import Store
 from zmqchat.store.db import threads
@@ -347,7 +348,7 @@ class Driver:
         fields["request_id"] = f"a{len(self.actions)}"
         row = self._read(topics.find_conversation, customer)
         fields["seen_version"] = row.case_version if row else None
-        request = event((agent, agent), **fields)
+        request = event(Author(agent, agent), **fields)
         self._run(self._node.cases.act(self._identity(agent), customer, request))
         self.actions.append((customer, request))
 
@@ -356,7 +357,7 @@ class Driver:
         if is_late:
             action = replace(action, request_id="late")
         with contextlib.suppress(repeats.AlreadyApplied):
-            self._run(self._node.cases.act(self._identity(action.by[0]), customer, action))
+            self._run(self._node.cases.act(self._identity(action.by.account), customer, action))
 
     def case(self, customer: str):
         return self._read(case_entries.read_case, customer)
@@ -368,7 +369,7 @@ class Driver:
 
     def close_duplicate(self, agent: str, customer: str, target: str, seq: int) -> None:
         action, viewer = (
-            case_events.Close((agent, agent), seq),
+            case_events.Close(Author(agent, agent), seq),
             self._node.settings.teams.viewer_for(agent),
         )
         self._write(duplicates.close, customer, target, action, viewer)
@@ -378,7 +379,7 @@ class Driver:
 
     def redirect(self, agent: str, old: str, new: str, seq: int) -> None:
         self._in_transaction(
-            handovers.redirect, old, new, case_events.Close((agent, agent), seq), seq
+            handovers.redirect, old, new, case_events.Close(Author(agent, agent), seq), seq
         )
 
     def _in_transaction(self, function, *args) -> None:

@@ -23,12 +23,13 @@ from zmqchat.protocol.server_events import PublicProfile
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.models import EventTable
 
 pytestmark = pytest.mark.long
 
-CLOSE = Close(("anna", "Anna"))
+CLOSE = Close(Author("anna", "Anna"))
 
 
 class LetterShop(Shop):

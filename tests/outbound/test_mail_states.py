@@ -21,6 +21,7 @@ from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.records import Side
 from zmqchat.store.messages import (
     conversation_lists,
@@ -107,7 +108,9 @@ async def test_a_database_outage_after_sending_causes_no_duplicate(tmp_path, ser
 )
 async def test_a_failed_answer_queues_the_customer_once(tmp_path, server, reply, reason):
     async with mailing(tmp_path, server) as (node, post):
-        store, backlog, close = node.services.store, await answered(node), Close(("anna", "Anna"))
+        store = node.services.store
+        backlog = await answered(node)
+        close = Close(Author("anna", "Anna"))
         await store.write(cases.act, "zoe", close)
         server.refusal_of_recipient = reply
         await post.send(backlog)
@@ -224,7 +227,7 @@ async def test_an_unconfirmed_answer_waits_for_a_report_or_an_agent(tmp_path, ou
         if outcome == "asked":
             await store_draft(store, draft("zoe", "And the bill?"))
         if outcome == "failed":
-            await store.write(cases.act, "zoe", Close(("anna", "Anna")))
+            await store.write(cases.act, "zoe", Close(Author("anna", "Anna")))
         if outcome in ("delivered", "failed"):
             await report(outcome)
         (state,) = data_of(await ask(url, here["faq"], {"arrived": [2]}))["states"]

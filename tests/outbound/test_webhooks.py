@@ -25,6 +25,7 @@ from zmqchat.outbound.addresses import CheckedResolver, is_public
 from zmqchat.outbound.webhooks import sample_event
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind, encode_event
 from zmqchat.store.cases.case_events import BlockSpam, UndoSpam
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.outbound import event_queue
 
@@ -78,7 +79,8 @@ async def test_spam_and_its_undo_are_reported(tmp_path: Path) -> None:
     settings = webhook_settings(hook, events=["opened", "done"])
     async with hook.serving(), one_node(tmp_path, **settings) as node:
         await store_draft(node.services.store, draft("zoe", "help"))
-        desk, by = identity_of(DESK, agent=True), (DESK, DESK)
+        desk = identity_of(DESK, agent=True)
+        by = Author(DESK, DESK)
         for count, action in enumerate((BlockSpam(by), UndoSpam(by)), 2):
             await node.services.chat.cases.act(desk, "zoe", action)
             await until("its event", lambda n=count: len(hook.taken) == n, lambda: hook.taken)

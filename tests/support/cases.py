@@ -17,4 +17,4 @@ def action(act: str, by: Author, **fields: Any) -> Action:
 
 
 def author_of(agent: Identity) -> Author:
-    return agent.user, agent.display_name
+    return Author(agent.user, agent.display_name)

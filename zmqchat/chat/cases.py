@@ -177,7 +177,7 @@ class Cases:
         by_program = agent.scopes is not None and agent.role is not Role.BOT
         name = _name_with_token(agent) if by_program else agent.display_name
         msg = self._store.mask(mark_hidden_text(msg) if by_program else msg)
-        return (agent.user, name), msg, by_program
+        return Author(agent.user, name), msg, by_program
 
     def publish(self, conversation: str, case: Case, entry: Entry | None = None) -> None:
         """Notify agents of a committed change."""

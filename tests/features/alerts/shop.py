@@ -22,6 +22,7 @@ from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.merging import SettingsSources
 from zmqchat.store.accounts import accounts, devices
 from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.notifications.notifications import Medium
 from zmqchat.store.queue.reader import QueueContext
 
@@ -101,7 +102,7 @@ class AlertShop:
         await asyncio.gather(*(send(self.store, draft(c, text, agent=agent)) for c in customers))
 
     async def act(self, customer, act, agent, **options):
-        await self.store.write(cases.act, customer, action(act, (agent, agent), **options))
+        await self.store.write(cases.act, customer, action(act, Author(agent, agent), **options))
 
     async def decide(self):
         if await self.job.is_due():

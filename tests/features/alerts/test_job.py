@@ -17,6 +17,7 @@ from zmqchat.protocol.cases import AssignmentReason, CaseAction
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, api_tokens, bots, teams
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.notifications import alert_preferences, looking
 
@@ -123,7 +124,7 @@ async def test_a_handover_pushes_one_customer_and_then_a_summary(db):
         for seconds in 1, 700, 3600:
             await shop.after(seconds)
         plan = [assignment.Assignment(case, "ben") for case in await shop.store.read(waiting_cases)]
-        await shop.store.write(assignment.assign, plan, None, ("anna", "Anna"))
+        await shop.store.write(assignment.assign, plan, None, Author("anna", "Anna"))
         assert await shop.after(1) == {"push ben": "max"}
         assert await shop.after(1) == {}
         assert await shop.after(65) == {"push ben": "summary 3"}

@@ -17,10 +17,11 @@ from zmqchat.protocol.customer_profile import Visit
 from zmqchat.store.accounts import bots
 from zmqchat.store.cases import cases, closing
 from zmqchat.store.cases.case_events import Close, MarkUnanswered, MarkUrgent, Snooze
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import customer_profile
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 DELAY_S = 600
 
 

@@ -34,7 +34,7 @@ async def test_a_reminder_counts_as_automatic_mail(tmp_path, mail_servers, monke
         await shop.question()
         reminder = Draft(
             conversation=shop.customer,
-            author=SYSTEM_AUTHOR[0],
+            author=SYSTEM_AUTHOR.account,
             by_desk=True,
             sender=shop.services.config.support.account,
             receiver=shop.customer,

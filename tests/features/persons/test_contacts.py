@@ -13,13 +13,15 @@ from zmqchat.features.search import customers as search
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Block, Close, Unblock
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses, blocking, contacts
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.db.visibility import UNRESTRICTED
 from zmqchat.store.messages import customer_edits
 from zmqchat.store.outbound import event_queue
 
-ANNA, FORM = ("anna", "Anna"), "form@site.example"
+ANNA = Author("anna", "Anna")
+FORM = "form@site.example"
 TAGGED = "paula+shop@example.com"
 
 

@@ -11,6 +11,7 @@ from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import AuditEntry
@@ -51,4 +52,4 @@ async def store_personal_data(store: Store, db: TempDatabase) -> None:
     for name in ("u1", "u2"):
         await store_draft(store, draft(name, f"I am {name}", client_id="c1"))
         await store_draft(store, draft(name, "hello", agent="Ann", client_id="c1"))
-    await store.write(cases.add_note, "u1", ("Ann", "A."), "a regular", None)
+    await store.write(cases.add_note, "u1", Author("Ann", "A."), "a regular", None)

@@ -31,6 +31,7 @@ from zmqchat.store.accounts import accounts, profiles, read_log
 from zmqchat.store.accounts.read_log import ReadAccess, ReadKind
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close, Give, Reopen, Snooze
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log, bulk
 from zmqchat.store.db.events import Receiver
@@ -88,14 +89,16 @@ async def converse(store: Store) -> None:
     await send_file(store)
     answer = draft(CUSTOMER, f"Dear {NAME}, get well", agent=AGENT)
     await store_draft(store, msgspec.structs.replace(answer, agent=AGENT_NAME, reply_to=1))
-    await store.write(cases.add_note, CUSTOMER, (AGENT, AGENT_NAME), f"{NAME} has a {TEXT}", None)
+    await store.write(
+        cases.add_note, CUSTOMER, Author(AGENT, AGENT_NAME), f"{NAME} has a {TEXT}", None
+    )
     await store.write(labels.apply, CUSTOMER, [(await store.write(labels.create, "pets")).id])
-    await store.write(cases.act, CUSTOMER, Close((AGENT, AGENT_NAME)))
+    await store.write(cases.act, CUSTOMER, Close(Author(AGENT, AGENT_NAME)))
     await store.write(cases.rate, CUSTOMER, Rating.BAD, f"poor {TEXT}")
     for action in (
-        Reopen((AGENT, AGENT_NAME)),
-        Give(("lead", "Lead"), AGENT, seen=AGENT, note=f"@{AGENT} the {TEXT}"),
-        Snooze((AGENT, AGENT_NAME), reminder=f"@{AGENT} the {TEXT}"),
+        Reopen(Author(AGENT, AGENT_NAME)),
+        Give(Author("lead", "Lead"), AGENT, seen=AGENT, note=f"@{AGENT} the {TEXT}"),
+        Snooze(Author(AGENT, AGENT_NAME), reminder=f"@{AGENT} the {TEXT}"),
     ):
         await store.write(cases.act, CUSTOMER, action)
     later = draft(CUSTOMER, f"How is the {TEXT}?", agent="lead", client_id="c")
@@ -144,7 +147,7 @@ async def test_erased_team_member_is_nowhere(db: TempDatabase) -> None:
         await converse(store)
         await store.write(profiles.update, AGENT, by=AGENT, is_public=True)
         for note in ("@JIRI NOVAK, please", "ask @jiří", f"@{AGENT}!"):
-            await store.write(cases.add_note, CUSTOMER, ("lead", "Lead"), note, None)
+            await store.write(cases.add_note, CUSTOMER, Author("lead", "Lead"), note, None)
         for entry in (
             AuditEntry("sign_in_failed", AGENT_EMAIL.upper(), address="10.0.0.1"),
             AuditEntry("sign_in_failed", AGENT.title(), address="10.0.0.1"),
@@ -261,7 +264,7 @@ async def test_expired_conversation_leaves_only_its_counter(
 ) -> None:
     async with opened(db, clock=lambda: OLD_MS, receivers=[HOOK]) as store:
         await converse(store)
-        await store.write(cases.act, CUSTOMER, Close((AGENT, AGENT_NAME)))
+        await store.write(cases.act, CUSTOMER, Close(Author(AGENT, AGENT_NAME)))
     if is_blocked:
         db.run(f"UPDATE user SET disabled_at = 1 WHERE name = '{CUSTOMER}'")
     async with opened(db) as store:
@@ -320,7 +323,7 @@ async def test_recent_note_visit_or_password_keeps_the_name(db: TempDatabase) ->
             await store_draft(store, draft(name, "hi"))
     db.run("UPDATE user SET password_version = 1 WHERE name = 'signs-in'")
     async with opened(db) as store:
-        await store.write(cases.add_note, "noted", (AGENT, AGENT_NAME), "call back", None)
+        await store.write(cases.add_note, "noted", Author(AGENT, AGENT_NAME), "call back", None)
         await store.write(customer_profile.update, "visited", {"email": EMAIL})
         # Timers change a conversation too.
         db.run(f"UPDATE conversation SET updated_at = {await store.time_ms()}")

@@ -19,6 +19,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Block, Close, Reopen, Unblock
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.messages import edits
 from zmqchat.store.models import ConversationTable
 
@@ -77,7 +78,7 @@ async def test_lists_follow_the_messages(tmp_path, db):
 
 
 async def test_junk_is_left_out_until_it_is_taken_back(tmp_path, db):
-    tom = ("tom", "Tom")
+    tom = Author("tom", "Tom")
     async with open_shop(tmp_path, database=db.url) as shop:
         await converse(shop.store, range(8))
         await shop.store.write(cases.act, "c0", Block(tom))

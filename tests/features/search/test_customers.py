@@ -17,6 +17,7 @@ from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.db.visibility import Viewer
@@ -145,7 +146,7 @@ async def test_messages_are_found_by_a_name_and_a_word(db: TempDatabase) -> None
             assert (hit.conversation, hit.message.msg) == ("u1", "My Tent leaks")
         for q in ("becker", "anna becker", "becker stove"):
             assert await store.read(named_messages.find, q, 10) == []
-        await store.write(cases.act, "u1", Give(("ben", "Ben"), team="sales"))
+        await store.write(cases.act, "u1", Give(Author("ben", "Ben"), team="sales"))
         outsider = Viewer("cleo", frozenset())
         assert await store.read(named_messages.find, "becker tent", 10, outsider) == []
 

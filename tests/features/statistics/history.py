@@ -12,6 +12,7 @@ from zmqchat.errors import Refused
 from zmqchat.protocol.cases import Rating
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 
 DAY_MS = 24 * 3600 * 1000
 NAMES = ["shop:1", "shop:2", "forum:1", "v-1@shop", "v-2@b2b", "v-3", "u:v", "ann", "a@b"]
@@ -55,7 +56,7 @@ async def simulate(db: TempDatabase, rng: random.Random) -> list[Event]:
                 elif what == "answers":
                     await store_draft(store, draft(customer, "!", agent=agent))
                 elif what == "done":
-                    await store.write(cases.act, customer, Close((agent, agent)))
+                    await store.write(cases.act, customer, Close(Author(agent, agent)))
                 else:
                     await store.write(cases.rate, customer, Rating(what), "")
                 events.append(Event(now, customer, what, agent))

@@ -20,6 +20,7 @@ from zmqchat.protocol.cases import Rating
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 
 MINUTE_MS = 60_000
 
@@ -39,7 +40,7 @@ async def test_the_teams_figures_leave_out_bots_and_closed_hours(db):
         now += 1000
         for customer in "shop:1", "shop:2":
             await store_draft(store, draft(customer, "!", agent="robo"))
-        await store.write(cases.act, "shop:1", Close(("robo", "Robo")))
+        await store.write(cases.act, "shop:1", Close(Author("robo", "Robo")))
         await store.write(cases.rate, "shop:1", Rating.BAD, "")
         now = ms("2026-12-14") + (9 * 60 + 10) * MINUTE_MS
         await store_draft(store, draft("shop:3", "!", agent="anna"))

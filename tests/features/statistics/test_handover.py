@@ -16,13 +16,14 @@ from zmqchat.features.statistics.sources import ReportScope
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close, Give, MarkUrgent
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.queue.reader import QueueContext, read_queue
 
 DAY = "2026-12-14"
 MINUTE_MS = 60_000
 CUSTOMER = "shop:1"
-ROBO = ("robo", "Robo")
-ACTIONS = {"urgent": MarkUrgent(ROBO), "done": Close(("anna", "Anna"))}
+ROBO = Author("robo", "Robo")
+ACTIONS = {"urgent": MarkUrgent(ROBO), "done": Close(Author("anna", "Anna"))}
 
 # Steps, one per minute -> the minutes that each answer took, for programs and for the team.
 STORIES = {

@@ -16,9 +16,11 @@ from zmqchat.features.statistics.sources import ReportScope
 from zmqchat.protocol.cases import ClosingReason, Rating
 from zmqchat.store.cases import cases, spam
 from zmqchat.store.cases.case_events import Block, BlockSpam, Close, Reopen, Unblock, UndoSpam
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.visibility import UNRESTRICTED
 
-ANNA, DAY = ("anna", "Anna"), "2026-12-14"
+ANNA = Author("anna", "Anna")
+DAY = "2026-12-14"
 SPAM = Close(ANNA, reason=ClosingReason.SPAM)
 
 

@@ -16,6 +16,7 @@ from zmqchat.features.statistics.listing import Selection
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 
 HOUR_MS = 3600_000
 
@@ -87,7 +88,7 @@ async def test_a_wait_over_the_weekend_counts_the_hours_of_its_site(db):
         now += 66 * HOUR_MS  # Monday, 10:00
         for customer in "shop:1", "forum:1":
             await store_draft(store, draft(customer, "here", agent="anna"))
-        await store.write(cases.act, "shop:2", Close(("ben", "Ben")))
+        await store.write(cases.act, "shop:2", Close(Author("ben", "Ben")))
         period = make_period("2026-12-14", "2026-12-14", "Asia/Kolkata", now)
         waits = await list_all(store, period, Selection("wait"))
         assert [(row.customer_name, row.msg, row.waited_ms / HOUR_MS) for row in waits] == [

@@ -24,6 +24,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close, Give, MarkUnanswered, Reopen
+from zmqchat.store.cases.case_state import Author
 
 
 def expected_statistics(events: list[Event], first: str, last: str, zone: str) -> dict[str, Any]:
@@ -165,7 +166,7 @@ async def test_rating_can_be_changed_while_case_is_closed(db: TempDatabase) -> N
         with pytest.raises(Refused, match="not done"):
             await store.write(cases.rate, "u1", Rating.GOOD, "")
         for _ in range(2):
-            await store.write(cases.act, "u1", Close(("anna", "Anna")))
+            await store.write(cases.act, "u1", Close(Author("anna", "Anna")))
             assert await store.read(cases.find_rating, "u1") is None
             before, first = await store.write(cases.rate, "u1", Rating.BAD, "slow")
             after, second = await store.write(cases.rate, "u1", Rating.GOOD, "sorry")
@@ -188,13 +189,13 @@ async def test_resumed_wait_counts_once(db: TempDatabase) -> None:
             await store_draft(store, draft(customer, "help"))
         now = 2000
         await store_draft(store, draft("u1", "a moment", agent="anna"))
-        await store.write(cases.act, "u1", MarkUnanswered(("anna", "Anna")))
-        await store.write(cases.act, "u2", Close(("anna", "Anna")))
-        await store.write(cases.act, "u2", Reopen(("anna", "Anna")))
+        await store.write(cases.act, "u1", MarkUnanswered(Author("anna", "Anna")))
+        await store.write(cases.act, "u2", Close(Author("anna", "Anna")))
+        await store.write(cases.act, "u2", Reopen(Author("anna", "Anna")))
         now = 5000
         for customer in ("u1", "u2"):
             await store_draft(store, draft(customer, "here", agent="anna"))
-        await store.write(cases.act, "u1", Give(("anna", "Anna"), to="ben", seen="anna"))
+        await store.write(cases.act, "u1", Give(Author("anna", "Anna"), to="ben", seen="anna"))
         await store_draft(store, draft("u1", "hello, I am Ben", agent="ben"))
     rows = db.run("SELECT since, ended_at, agent FROM ended_wait")
     assert [tuple(row) for row in rows] == [(1000, 5000, "anna")] * 2
@@ -213,7 +214,7 @@ async def test_labels_and_agents_get_their_own_waits_and_ratings(db: TempDatabas
             now += wait_ms
             await store_draft(store, draft("u1", "here", agent=agent))
             await store.write(labels.apply, "u1", ids, [])
-            await store.write(cases.act, "u1", Close((agent, agent)))
+            await store.write(cases.act, "u1", Close(Author(agent, agent)))
             now += 1000
             await store.write(cases.rate, "u1", rating, f"about {agent}")
         now += 1000

@@ -21,6 +21,7 @@ from zmqchat.features.suggestions.suggester import Suggester
 from zmqchat.features.suggestions.vectors import index
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Block, Unblock
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import edits
 
@@ -44,7 +45,7 @@ async def test_junk_neither_teaches_nor_displaces_real_examples(
 ):
     monkeypatch.setattr(index, "NEWEST", 1)
     monkeypatch.setattr(index, "NEAREST", 1)
-    tom = ("tom", "Tom")
+    tom = Author("tom", "Tom")
     async with open_shop(tmp_path, database=db.url, suggestions=with_model) as shop:
         first, second = [await shop.teach(ODD, "hours") for _ in range(2)]
         await shop.store.write(cases.act, second, Block(tom))

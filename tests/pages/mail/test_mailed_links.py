@@ -19,6 +19,7 @@ from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.tokens import Purpose, Tokens
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import rating_tokens
 from zmqchat.store.db import nodes
 from zmqchat.store.messages import conversations, customer_profile
@@ -118,7 +119,7 @@ def rating_link(staff, user, **claims):
 def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows, staff):
     ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
     with staff.transactions() as transactions:
-        cases.act(transactions, ina.user, Close(("anna", "Anna")))
+        cases.act(transactions, ina.user, Close(Author("anna", "Anna")))
         page = windows.page(rating_link(staff, ina.user))
         expect(page.get_by_role("button", name="Not really", pressed=True)).to_be_visible()
         is_accessible(page)
@@ -149,7 +150,7 @@ def test_the_link_of_a_reply_can_only_rate(windows, staff):
     ina.sees("It left today.")
     with staff.transactions() as transactions:
         database = transactions.database
-        cases.act(transactions, ina.user, Close(("anna", "Anna")))
+        cases.act(transactions, ina.user, Close(Author("anna", "Anna")))
         (answer,) = conversations.read_page(database, ina.user, before=None, limit=1).messages
         claims = rating_tokens.make_claims(answer, int(time.time() * 1000))
         token = Tokens(nodes.cluster_secret(transactions), "test").make(Purpose.RATING, claims)

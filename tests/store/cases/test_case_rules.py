@@ -6,10 +6,11 @@ from zmqchat.errors import Refused
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases import case_rules
 from zmqchat.store.cases.case_rules import TYPING_HOLD_MS, decide
-from zmqchat.store.cases.case_state import CaseState, Change
+from zmqchat.store.cases.case_state import Author, CaseState, Change
 from zmqchat.store.db.records import Revision
 
-ANNA, NOW_MS = ("anna", "Anna"), 1_000_000
+ANNA = Author("anna", "Anna")
+NOW_MS = 1_000_000
 
 
 def test_every_event_has_a_rule():
@@ -34,7 +35,7 @@ def test_timer_yields_to_typing_and_to_a_newer_change(timer):
 
 
 def test_unseen_question_cannot_be_closed_after_a_colleague_snoozed_it():
-    snoozed = decide(CaseState(False, 5, None, 2), events.Snooze(("ben", "Ben")), NOW_MS).case
+    snoozed = decide(CaseState(False, 5, None, 2), events.Snooze(Author("ben", "Ben")), NOW_MS).case
     with pytest.raises(Refused, match="written again"):
         decide(snoozed, events.Close(ANNA, seq=1), NOW_MS + 1)
     assert decide(snoozed, events.Close(ANNA, seq=2), NOW_MS + 1).case.is_done

@@ -24,13 +24,15 @@ from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.cases import abandoned, case_entries, cases, closing, topics
 from zmqchat.store.cases.case_events import Close, Give, Snooze
 from zmqchat.store.cases.case_rules import UNANSWERED_SNOOZE_MS
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import edits, scheduled, scheduled_answers
 from zmqchat.store.notifications import bell
 
 STEP_MS = 1000
-ANNA, BEN = ("anna", "Anna"), ("ben", "Ben")
+ANNA = Author("anna", "Anna")
+BEN = Author("ben", "Ben")
 DAY = days_between(datetime.date(1970, 1, 1), datetime.date(1970, 1, 1), zoneinfo.ZoneInfo("UTC"))
 
 
@@ -404,7 +406,7 @@ async def test_reply_to_a_mention_notifies_the_colleague_who_asked_once(db):
         await shop.play("ask")
         write, name = shop.store.write, shop.name
         await write(cases.add_note, name, ANNA, "@ben refund?", None, mentioned={"ben": ""})
-        for author, text in ((("root", "Root"), "unrelated"), (BEN, "yes"), (BEN, "to do")):
+        for author, text in ((Author("root", "Root"), "unrelated"), (BEN, "yes"), (BEN, "to do")):
             await write(cases.add_note, name, author, text, None)
         assert await shop.bell("anna") == [("note", "yes")]
 

@@ -16,10 +16,12 @@ from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Block, Close, Give, Take, Unblock
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db import audit_log
 from zmqchat.store.messages import conversation_lists, conversations
 
-ANNA, BEN = ("anna", "Anna"), ("ben", "Ben")
+ANNA = Author("anna", "Anna")
+BEN = Author("ben", "Ben")
 OPEN, DONE = Status.OPEN, Status.DONE
 BOT = "faq"
 

@@ -4,13 +4,14 @@ from tests.store.stores import draft, opened, store_draft
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, teams
 from zmqchat.store.cases import cases, entry_ids
+from zmqchat.store.cases.case_state import Author
 
 NOW_MS = 1_800_000_000_000
 
 
 async def test_ids_depend_on_the_time_and_survive_collisions(db, monkeypatch):
     async def note(customer):
-        _, entry = await store.write(cases.add_note, customer, ("anna", "Anna"), "note", None)
+        _, entry = await store.write(cases.add_note, customer, Author("anna", "Anna"), "note", None)
         return entry.id
 
     async with opened(db) as store:

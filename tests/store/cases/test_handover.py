@@ -13,8 +13,9 @@ from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give
+from zmqchat.store.cases.case_state import Author
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 
 
 async def test_answered_conversation_waits_from_the_handover(db):

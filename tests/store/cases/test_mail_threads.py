@@ -22,6 +22,7 @@ from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.accounts import accounts, teams
 from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases import cases, closing, duplicates, references, topics
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses, handovers, routes, threads
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.transactions import open_database
@@ -29,7 +30,9 @@ from zmqchat.store.db.visibility import UNRESTRICTED, Viewer
 from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound.channel_answers import ChannelRouter
 
-ANNA, CHANNEL, ADDRESS = ("anna", "Anna"), "mailbox-a", "ann@home.example"
+ANNA = Author("anna", "Anna")
+CHANNEL = "mailbox-a"
+ADDRESS = "ann@home.example"
 CLOSE = events.Close(ANNA)
 
 
@@ -299,7 +302,7 @@ async def test_known_agent_had_the_contacts_latest_thread_in_the_team(db):
         for thread, agent, team in (("a", "ben", None), ("b", "anna", None), ("c", "ben", "sales")):
             for address in (ADDRESS, ""):
                 name = await desk.mail(thread, team=team, address=address)
-                await desk.act(name, events.Take((agent, agent)))
+                await desk.act(name, events.Take(Author(agent, agent)))
                 await desk.act(name, CLOSE)
         for address in (ADDRESS, "", "tom@home.example"):
             await desk.mail("d", address=address)

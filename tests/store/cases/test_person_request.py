@@ -11,9 +11,11 @@ from zmqchat.errors import Refused
 from zmqchat.store.accounts import bots
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import Close, Give, Reopen, Snooze, Take
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.messages import earlier_texts, scheduled, scheduled_answers, scheduled_claims
 
-BOT, ANNA = ("faq", "FAQ"), ("anna", "Anna")
+BOT = Author("faq", "FAQ")
+ANNA = Author("anna", "Anna")
 QUESTION = draft("zoe", "Where is it?")
 REQUEST = replace(QUESTION, msg="Talk to a person", wants_person=True)
 ANSWER = replace(draft("zoe", "Here.", agent="Anna"), author="anna")

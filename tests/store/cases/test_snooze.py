@@ -17,9 +17,10 @@ from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import case_entries, cases, snooze
 from zmqchat.store.cases.case_events import Snooze, SnoozeDue, Unsnooze
 from zmqchat.store.cases.case_rules import MAX_SNOOZE_MS
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable, fetch_rows
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 STEP_MS = 1000
 
 # Steps, counted from 1, and the recorded waits as (first step, last step, who answered).
@@ -99,7 +100,7 @@ async def test_case_leaves_the_queue_and_comes_back_once(db):
     async with snooze_desk(db) as desk:
         store, until = desk.store, 60_000
         await desk.play("ask take")
-        case, _ = await store.write(cases.act, "mia", Snooze(("ben", "Ben"), until, "call"))
+        case, _ = await store.write(cases.act, "mia", Snooze(Author("ben", "Ben"), until, "call"))
         assert (case.snoozed, case.snoozed_until) == (True, iso_time(until))
         assert await store.read(waiting_cases) == []
         assert await store.read(count_open_cases, ["anna"]) == {"anna": 0}

@@ -23,13 +23,14 @@ from zmqchat.store.cases.case_events import (
     Snooze,
     SnoozeDue,
 )
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.thanks import is_thanks
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.db.records import Revision
 from zmqchat.store.writer.routing import Router
 
 EXAMPLES = tomllib.loads(Path(__file__).with_name("thanks_examples.toml").read_text("utf-8"))
-ANNA = ("Anna", "Anna")
+ANNA = Author("Anna", "Anna")
 
 
 def test_measured_accuracy_is_the_documented_one():

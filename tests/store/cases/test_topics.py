@@ -15,10 +15,11 @@ from zmqchat.features.statistics.sources import ReportScope
 from zmqchat.features.statistics.topics import count_topics
 from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.store.cases import case_entries, cases, topics
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.topic_rules import StatusEntry, TopicSpan, split_topics
 from zmqchat.store.messages import conversation_lists
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 ASK, ANSWER, THANKS = "Where is it?", "On its way.", "Thanks, Anna!"
 
 

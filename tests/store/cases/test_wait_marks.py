@@ -10,12 +10,13 @@ from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import case_entries, cases, wait_marks
 from zmqchat.store.cases.case_events import Snooze, SnoozeDue, Unsnooze
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.models import ConversationTable, EndedWaitTable, fetch_rows
 from zmqchat.store.queue import reader
 from zmqchat.store.queue.deadlines import with_deadlines
 from zmqchat.store.queue.escalation import escalates_at
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 IDA = "v-email-0123456789abcdef"
 HOUR = 3_600_000
 TARGET = 8

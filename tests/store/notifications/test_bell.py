@@ -10,12 +10,14 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close, Give, Snooze, SnoozeDue, Take
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.models import CaseEntryTable, ConversationTable, NotificationTable
 from zmqchat.store.notifications import bell, notifications
 from zmqchat.store.notifications.notifications import Notification, NotificationKind
 
-ANNA, BEN = ("anna", "Anna"), ("ben", "Ben")
+ANNA = Author("anna", "Anna")
+BEN = Author("ben", "Ben")
 
 
 @contextlib.asynccontextmanager
@@ -69,7 +71,7 @@ async def test_the_assignee_of_an_open_case_hears_of_a_colleagues_note_once(db):
     async with shop(db) as store:
         await store.write(accounts.add_user, "crm", role=Role.BOT, password=None)
         await store.write(cases.act, "zoe", Take(BEN))
-        for author, text in ((ANNA, "She called"), (BEN, "own"), (("crm", "CRM"), "synced")):
+        for author, text in ((ANNA, "She called"), (BEN, "own"), (Author("crm", "CRM"), "synced")):
             await store.write(cases.add_note, "zoe", author, text, None)
         await mention(store, "FYI")
         await store.write(cases.act, "zoe", Snooze(ANNA, None, "later"))

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from zmqchat.protocol.webhooks import WEBHOOK_KINDS, EventKind
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.outbound import event_queue
 from zmqchat.store.outbound.event_queue import QueuedEvent
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 ALL = Receiver("all", frozenset(map(EventKind, WEBHOOK_KINDS)))
 ANSWERS = Receiver("answers", frozenset({EventKind.ANSWER}), delay_ms=500)
 

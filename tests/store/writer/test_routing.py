@@ -18,12 +18,13 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.cases import abandoned, case_entries, cases
 from zmqchat.store.cases.case_events import Close, Give, MarkUrgent, Take
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects import mysql_sql, sqlite_sql
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import scheduled
 from zmqchat.store.writer.routing import Router
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 TEAMS = [
     TeamConfig("support", "Support"),
     TeamConfig("internal", "Internal", offered=False),

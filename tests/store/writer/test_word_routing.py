@@ -10,10 +10,11 @@ from zmqchat.config import Routing, TeamConfig
 from zmqchat.protocol.cases import Route
 from zmqchat.store.cases import case_entries, cases
 from zmqchat.store.cases.case_events import ArticlesOffered, Close, Give, MarkUrgent, Take
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects import mysql_sql, sqlite_sql
 from zmqchat.store.writer.routing import Router
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 TEAMS = [
     TeamConfig("support", "Support", offered=False),
     TeamConfig("bills", "Bills", words=["invoice"], offered=False),

@@ -12,6 +12,7 @@ from tests.web.world import world
 from zmqchat.protocol.client_events import Key
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.notifications import alert_preferences, looking
 
 pytestmark = pytest.mark.long
@@ -71,7 +72,7 @@ async def test_unannounced_changes_reach_every_device(tmp_path):
         await call(here, "ann", "/api/messages", {"msg": "hello"})
         desk = await connected(here.url, here["anna"])
         _, entry = await here.node.services.store.write(
-            cases.act, here["ann"].user, Give(("root", "Root"), to="anna")
+            cases.act, here["ann"].user, Give(Author("root", "Root"), to="anna")
         )
         await desk.wait_for(Key.NOTIFICATION)
         phone = await connected(here.url, here["anna"])

@@ -20,6 +20,7 @@ from zmqchat.features.assignment.rules import Staffing, decide, distribute, dist
 from zmqchat.settings.live import LiveSettings
 from zmqchat.store.cases import abandoned
 from zmqchat.store.cases.case_events import Give
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db.visibility import may_change
 from zmqchat.store.jobs.timed_worker import TimedJob
@@ -66,7 +67,8 @@ class Assigner:
         Returns the new assignee of each case, or None for a case that is not reassigned.
         """
         teams, store = self._settings.teams, self._store
-        viewer, author = teams.viewer(team_lead), (team_lead.user, team_lead.display_name)
+        viewer = teams.viewer(team_lead)
+        author = Author(team_lead.user, team_lead.display_name)
         waiting = await self._queue.read(await store.time_ms())
         entries = [
             case
@@ -88,7 +90,7 @@ class Assigner:
         """
         teams = self._settings.teams
         viewer = teams.viewer(team_lead)
-        action = Give((team_lead.user, team_lead.display_name))
+        action = Give(Author(team_lead.user, team_lead.display_name))
         work = await self._store.read(open_work.read, assignee, viewer, action)
 
         def members(team: str | None) -> Set[str]:
@@ -107,7 +109,7 @@ class Assigner:
     async def _reassign(
         self,
         plan: Sequence[Assignment],
-        author: tuple[str, str],
+        author: Author,
         *,
         dry_run: bool,
         is_handover: bool = False,

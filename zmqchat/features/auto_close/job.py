@@ -95,7 +95,7 @@ class AutoCloser:
         customer = case.conversation
         draft = Draft(
             conversation=customer,
-            author=SYSTEM_AUTHOR[0],
+            author=SYSTEM_AUTHOR.account,
             by_desk=True,
             sender=self._settings.config.support.account,
             receiver=customer,

@@ -13,6 +13,7 @@ from zmqchat.store.accounts import accounts
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import cases, duplicates, references, repeats
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.visibility import Viewer
@@ -70,10 +71,8 @@ class DuplicateHandler(ApiHandler):
             raise NotApplicable(
                 "other_person", "of: expected a conversation of the same person", field="of"
             )
-        by, restricted = (
-            (self.caller.user, self.caller.display_name),
-            self.services.teams.restricted,
-        )
+        by = Author(self.caller.user, self.caller.display_name)
+        restricted = self.services.teams.restricted
         action = body.make_repeatable(Close(by, body.seq, seen_at=to_ms(body.seen_time)))
         try:
             updates = await store.write(

@@ -35,7 +35,7 @@ from zmqchat.store.notifications.notifications import NotificationKind
 
 def _take(case: CaseState, event: events.Take, now_ms: int) -> Change:
     case = steps.assign(
-        steps.reopened(case, now_ms) if case.is_done else case, event.by[0], event.seen
+        steps.reopened(case, now_ms) if case.is_done else case, event.by.account, event.seen
     )
     return Change(case, NewEntry(CaseAction.TAKE, event.by))
 
@@ -59,8 +59,9 @@ def _give(case: CaseState, event: events.Give, now_ms: int) -> Change:
     entry = NewEntry(
         CaseAction.ASSIGN, event.by, event.to, event.note, event.team, by_program=event.by_program
     )
-    notices = steps.notify([event.to], NotificationKind.ASSIGNED, but=event.by[0])
-    return Change(case, entry, notices + steps.mentions(event.mentioned, event.by[0], event.to))
+    notices = steps.notify([event.to], NotificationKind.ASSIGNED, but=event.by.account)
+    notices += steps.mentions(event.mentioned, event.by.account, event.to)
+    return Change(case, entry, notices)
 
 
 def _close(case: CaseState, event: events.Close, now_ms: int) -> Change:
@@ -122,7 +123,7 @@ def _snooze(case: CaseState, event: events.Snooze, now_ms: int) -> Change:
         case = replace(case, person_asked_at=0)  # the snooze must not renew an earlier request
     if until is None and case.waiting_since is not None:
         until = now_ms + UNANSWERED_SNOOZE_MS
-    snooze = SnoozeState(now_ms, until, event.reminder, event.by[0])
+    snooze = SnoozeState(now_ms, until, event.reminder, event.by.account)
     case = replace(waits.end(case, now_ms, WaitEnd.SNOOZED), snooze=snooze)
     entry = NewEntry(
         NOTE, event.by, msg=event.reminder, reason=SnoozeReason.SNOOZED, by_program=event.by_program
@@ -137,7 +138,7 @@ def _unsnooze(case: CaseState, event: events.Unsnooze, _now_ms: int) -> Change:
 
 
 def _add_note(case: CaseState, event: events.AddNote, _now_ms: int) -> Change:
-    author = event.by[0]
+    author = event.by.account
     readers = {None if case.is_done else case.assignee, *event.askers} - event.mentioned.keys()
     is_quiet = event.by_bot or event.by_program
     notices = () if is_quiet else steps.notify(readers, NotificationKind.NOTE, but=author)

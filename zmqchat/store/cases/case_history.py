@@ -207,7 +207,8 @@ def _select_requeue_time(conversation_id: int, after_ms: int) -> Any:
     return entry.select(fn.MIN(entry.create_time + 0)).where(
         entry.conversation == conversation_id,
         entry.create_time + 0 > after_ms,
-        (entry.author != SYSTEM_AUTHOR[0]) | (entry.added_reason == str(RequeueReason.NOT_CHANGED)),
+        (entry.author != SYSTEM_AUTHOR.account)
+        | (entry.added_reason == str(RequeueReason.NOT_CHANGED)),
         is_for_team | is_marked,
     )
 
@@ -230,7 +231,7 @@ def is_question_by(customer: Any, message: Any = MessageTable) -> Any:
 def is_answer(customer: Any) -> Any:
     """Match messages by an agent or a bot that are neither withdrawn nor interim."""
     message = MessageTable
-    is_by_desk = (message.author != customer) & (message.author != SYSTEM_AUTHOR[0])
+    is_by_desk = (message.author != customer) & (message.author != SYSTEM_AUTHOR.account)
     return is_by_desk & ~message.is_withdrawn & ~message.is_interim
 
 
@@ -368,7 +369,7 @@ def is_assigned_by_hand(*, by_assignee: bool) -> Any:
         ~message.is_withdrawn,
     )
     is_by_assignee = entry.author == table.assignee
-    is_handover = (entry.assignee == table.assignee) & (entry.author != SYSTEM_AUTHOR[0])
+    is_handover = (entry.assignee == table.assignee) & (entry.author != SYSTEM_AUTHOR.account)
     decided = is_by_assignee if by_assignee else is_handover & ~is_by_assignee
     closing, reopening = CaseEntryTable.alias(), CaseEntryTable.alias()
     undone = reopening.select(reopening.id).where(

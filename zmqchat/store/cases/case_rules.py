@@ -146,6 +146,6 @@ def check_bot_action(case: CaseState, action: events.Action) -> None:
     has_snooze = waits.settle(case).snooze is not None
     if not wants_person(case.person_asked_at, case.waiting_since, has_snooze=has_snooze):
         return
-    is_to_itself = isinstance(action, events.Give) and action.to == action.by[0]
+    is_to_itself = isinstance(action, events.Give) and action.to == action.by.account
     if is_to_itself or isinstance(action, (events.Take, events.Snooze, events.Close)):
         raise Refused(ErrorCode.FORBIDDEN, "the customer is waiting for a person")

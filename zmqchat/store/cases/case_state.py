@@ -9,8 +9,15 @@ import msgspec
 
 from zmqchat.store.notifications.notifications import Notice
 
-Author = tuple[str, str]  # an account and its display name
-SYSTEM_AUTHOR: Author = ("", "zmqchat")  # of automatic entries and messages
+
+class Author(NamedTuple):
+    """The author of an action or a note."""
+
+    account: str
+    display_name: str
+
+
+SYSTEM_AUTHOR = Author("", "zmqchat")  # of automatic entries and messages
 
 
 class WaitEnd(enum.StrEnum):

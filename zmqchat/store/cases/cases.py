@@ -170,14 +170,15 @@ def act(
         repeats.check_is_new(transactions.database, conversation, action)
         check_bot_action(transactions.database, row, action)
         if isinstance(action, Block | Unblock):
-            accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=is_block)
+            agent = action.by.account
+            accounts.set_blocked(transactions, now_ms, conversation, agent, blocked=is_block)
         if isinstance(action, Give) and (action.to is not None or action.team is None):
             _check_agent(transactions.database, action.to)
         return with_entry(apply(transactions, now_ms, row, action))
 
 
 def check_bot_action(database: Database, row: ConversationTable, action: Action) -> None:
-    if row.person_asked_at and _is_bot(database, action.by[0]):
+    if row.person_asked_at and _is_bot(database, action.by.account):
         case_rules.check_bot_action(case_history.read_state(database, row), action)
 
 
@@ -213,10 +214,10 @@ def add_note(
     with transactions.write() as now_ms:
         database = transactions.database
         row = lock(database, conversation, viewer)
-        if existing := find_note(database, conversation, agent[0], client_id):
+        if existing := find_note(database, conversation, agent.account, client_id):
             return read_case(database, conversation), existing
-        askers = bell.list_askers(database, row.id, agent[0])
-        by_bot = _is_bot(database, agent[0])
+        askers = bell.list_askers(database, row.id, agent.account)
+        by_bot = _is_bot(database, agent.account)
         note = AddNote(agent, msg, client_id, mentioned or {}, tuple(askers), by_bot, by_program)
         return with_entry(apply(transactions, now_ms, row, note))
 
@@ -249,7 +250,7 @@ def rate(
         previous = find_rating(database, customer)
         closings = read_entries(database, customer, CaseEntryTable.kind == str(CaseAction.DONE), 1)
         event = Rated(
-            (customer, customer if account is None else account.display_name),
+            Author(customer, customer if account is None else account.display_name),
             rating,
             msg,
             answered_by=case_history.find_rated_agent(database, row),

@@ -141,7 +141,7 @@ def find_inactive(
     )
     last_seq = peewee.fn.COALESCE(others.order_by(other.seq.desc()).limit(1), table.last_seq)
     is_last = (message.conversation == table.id) & (message.seq == last_seq)
-    is_automatic: Any = message.author == SYSTEM_AUTHOR[0]
+    is_automatic: Any = message.author == SYSTEM_AUTHOR.account
     is_reminder = is_automatic & ~message.is_interim  # not a greeting or an away reply
     last_answer = message.select().where(
         is_last,

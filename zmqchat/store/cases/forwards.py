@@ -54,7 +54,8 @@ def _stays(database: Database, forward: str, action: Action) -> bool:
     # An agent who has only taken it loses it by a handover, but not because the source is taken.
     kinds = (CaseAction.ASSIGN,) if isinstance(action, Give) else ASSIGNMENT_ACTIONS
     is_moved = CaseEntryTable.kind.in_([str(kind) for kind in kinds])
-    if read_entries(database, forward, is_moved & (CaseEntryTable.author != SYSTEM_AUTHOR[0]), 1):
+    is_moved &= CaseEntryTable.author != SYSTEM_AUTHOR.account
+    if read_entries(database, forward, is_moved, 1):
         return True
     is_joined = references.has_reason(ReferenceReason.HAS_DUPLICATE)
     is_joined |= references.has_reason(ClosingReason.DUPLICATE)

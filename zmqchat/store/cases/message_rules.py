@@ -189,7 +189,7 @@ def _scheduled_answer_failed(
 ) -> Change:
     reason = RequeueReason.MAYBE_SENT if event.may_have_left else RequeueReason.NOT_SENT
     entry = NewEntry(NOTE, event.by, msg=event.text, reason=reason)
-    recipients = {case.assignee, event.by[0], *event.admins}
+    recipients = {case.assignee, event.by.account, *event.admins}
     if waits.is_closed_unanswered(case, event.written_at) and not case.late_answer:
         case = waits.resume(case, now_ms)
     case = waits.start(case, case.waiting_since or now_ms)
@@ -200,14 +200,14 @@ def _scheduled_answer_restored(
     case: CaseState, event: events.ScheduledAnswerRestored, _now_ms: int
 ) -> Change:
     entry = NewEntry(NOTE, event.by, msg=event.text, reason=HoldReason.MAYBE_CANCELLED)
-    return Change(case, entry, steps.notify([event.by[0]], NotificationKind.NOTE))
+    return Change(case, entry, steps.notify([event.by.account], NotificationKind.NOTE))
 
 
 def _scheduled_answer_held(
     case: CaseState, event: events.ScheduledAnswerHeld, _now_ms: int
 ) -> Change:
     entry = NewEntry(NOTE, event.by, msg=event.text, reason=HoldReason.HELD)
-    return Change(case, entry, steps.notify([event.by[0]], NotificationKind.NOTE))
+    return Change(case, entry, steps.notify([event.by.account], NotificationKind.NOTE))
 
 
 def _scheduled_answer_cancelled(

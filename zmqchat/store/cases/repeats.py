@@ -52,7 +52,7 @@ def check_is_new(database: Database, conversation: str, action: Action) -> None:
     """Raise `AlreadyApplied` for a repeat. The conversation must be locked."""
     if action.request_id is None:
         return
-    entry = find_entry(database, conversation, action.by[0], action.request_id)
+    entry = find_entry(database, conversation, action.by.account, action.request_id)
     if entry is not None:
         later = read_entries(database, conversation, CaseEntryTable.id > entry.id, 1)
         raise AlreadyApplied(read_case(database, conversation), entry, is_newest=not later)
@@ -66,7 +66,7 @@ def check_version(database: Database, conversation: str, action: Action) -> None
     """
     if action.seen_version is None:
         return
-    if _find_decision(database, conversation, action.by[0], action.seen_version):
+    if _find_decision(database, conversation, action.by.account, action.seen_version):
         raise CaseChanged(read_case(database, conversation))
 
 

@@ -43,7 +43,8 @@ def _block(
         repeats.check_is_new(transactions.database, conversation, action)
         case, entry = cases.with_entry(cases.apply(transactions, now_ms, row, action))
         if entry.kind == CaseAction.BLOCK:
-            accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=True)
+            agent = action.by.account
+            accounts.set_blocked(transactions, now_ms, conversation, agent, blocked=True)
         return [(replace(case, blocked=True), entry)]
 
 
@@ -57,7 +58,8 @@ def _undo(
         repeats.check_is_new(database, conversation, action)
         repeats.check_version(database, conversation, action)
         if _is_blocked_as_spam(database, conversation):
-            accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=False)
+            agent = action.by.account
+            accounts.set_blocked(transactions, now_ms, conversation, agent, blocked=False)
             changes.append(cases.apply(transactions, now_ms, row, Unblock(action.by)))
             row = cases.lock(database, conversation)
         reopen = Reopen(action.by, request_id=action.request_id)

@@ -54,7 +54,7 @@ def _reassign(case: CaseState, event: events.Reassign, now_ms: int) -> Change:
     # A snoozed case needs no notification, since its reminder comes later.
     agents = [] if waits.is_snoozed(case) else [event.to]
     # The regular alert follows, and reports many customers in one push.
-    notices = steps.notify(agents, NotificationKind.ASSIGNED, but=event.by[0], is_quiet=True)
+    notices = steps.notify(agents, NotificationKind.ASSIGNED, but=event.by.account, is_quiet=True)
     if event.is_handover:
         notices = tuple(notice._replace(handover_of=case.assignee) for notice in notices)
     return Change(replace(case, assignee=event.to), entry, notices)

@@ -173,7 +173,7 @@ def is_follow_up() -> Any:
         # COALESCE and "+ 0" avoid the large indexes of these columns.
         fn.COALESCE(CaseEntryTable.kind, "") == str(CaseAction.WAIT),
         (CaseEntryTable.create_time + 0).between(mark.at, wait.ended_at),
-        CaseEntryTable.author != SYSTEM_AUTHOR[0],
+        CaseEntryTable.author != SYSTEM_AUTHOR.account,
     )
     follow_ups = _select(mark.id).where(
         mark.kind == str(MarkKind.FOLLOW_UP), mark.since == wait.since, mark.at <= wait.ended_at

@@ -108,7 +108,7 @@ class AutomaticReplies(NamedTuple):
     def _make_draft(self, customer: str, text: str, client_id: str | None) -> Draft:
         return Draft(
             conversation=customer,
-            author=SYSTEM_AUTHOR[0],
+            author=SYSTEM_AUTHOR.account,
             by_desk=True,
             sender=self.config.support.account,
             receiver=customer,

@@ -33,7 +33,8 @@ def act(
         repeats.check_is_new(database, conversation, action)
         repeats.check_version(database, conversation, action)
         action = replace(action, seen_version=None)  # the other threads have their own versions
-        accounts.set_blocked(transactions, now_ms, conversation, action.by[0], blocked=is_block)
+        agent = action.by.account
+        accounts.set_blocked(transactions, now_ms, conversation, agent, blocked=is_block)
         _set_all(transactions, now_ms, address, is_block=is_block)
         for name in dict.fromkeys((conversation, *_list_affected(database, address, action))):
             update = cases.apply_if_exists(transactions, now_ms, name, action)

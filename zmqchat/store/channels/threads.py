@@ -265,7 +265,8 @@ def _find_closed_seq(database: Database, customer: str) -> int:
 def _select_closed_seq(customer: str) -> Any:
     entry, is_own = CaseEntryTable, ConversationTable.customer == customer
     closings = entry.select(fn.MAX(entry.seq)).join(ConversationTable)
-    is_final = (entry.author != SYSTEM_AUTHOR[0]) | (entry.seq <= ConversationTable.imported_seq)
+    is_imported = entry.seq <= ConversationTable.imported_seq
+    is_final = (entry.author != SYSTEM_AUTHOR.account) | is_imported
     later = CaseEntryTable.alias()
     undone = later.select(later.id).where(
         later.conversation == entry.conversation,

@@ -20,7 +20,7 @@ def has_person_answered(
     query = message.select(message.id).join(ConversationTable)
     query = query.join(UserTable, JOIN.LEFT_OUTER, on=UserTable.name == message.author).where(
         ConversationTable.customer == customer,
-        message.author.not_in([customer, SYSTEM_AUTHOR[0]]),
+        message.author.not_in([customer, SYSTEM_AUTHOR.account]),
         fn.COALESCE(is_bot, 0) == 0,
     )
     if among_seqs is not None:

@@ -33,7 +33,7 @@ from zmqchat.store.cases.case_events import (
     Snooze,
 )
 from zmqchat.store.cases.case_rules import TEMPLATE_SNOOZE_MS
-from zmqchat.store.cases.case_state import SYSTEM_AUTHOR
+from zmqchat.store.cases.case_state import SYSTEM_AUTHOR, Author
 from zmqchat.store.cases.wait_rules import unless_ahead
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery, insert_row, update_row
@@ -211,7 +211,7 @@ def _resent_event(
     if template := case_history.find_template(database, row, seq):
         agent = messages.select(message.agent).where(message.seq == seq).scalar(database)
         until = min(template.at, now_ms) + TEMPLATE_SNOOZE_MS
-        return Snooze((template.author, agent), until=until) if until > now_ms else None
+        return Snooze(Author(template.author, agent), until=until) if until > now_ms else None
     if (answer := case_history.find_answer(database, row, message.seq == seq)) is None:
         return None
     # A scheduled answer may have been written at any time during the wait.
@@ -235,7 +235,7 @@ def _find_last_decision(database: Database, row: ConversationTable) -> str | Non
     kind, added_reason = fn.COALESCE(entry.kind, ""), fn.COALESCE(entry.added_reason, "")
     is_plain_note = (kind == NOTE) & entry.reason.is_null() & (added_reason == "")
     is_assignment = kind.in_([str(CaseAction.TAKE), str(CaseAction.UNASSIGN)]) | (
-        (kind == str(CaseAction.ASSIGN)) & (entry.author == SYSTEM_AUTHOR[0])
+        (kind == str(CaseAction.ASSIGN)) & (entry.author == SYSTEM_AUTHOR.account)
     )
     is_remark = added_reason.in_(
         [str(one) for one in (*ArticleReason, *HoldReason, *VisitorReason, *SEPARATE_REPLY_REASONS)]

@@ -12,7 +12,7 @@ from zmqchat.store.cases.case_events import (
     ScheduledAnswerHeld,
     ScheduledAnswerSent,
 )
-from zmqchat.store.cases.case_state import Answer
+from zmqchat.store.cases.case_state import Answer, Author
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import scheduled, scheduled_claims
@@ -77,7 +77,7 @@ def hold_overtaken(transactions: Transactions) -> list[tuple[str, cases.CaseUpda
             is_pending = (table.id == row_id) & ~table.is_held & table.node.is_null(False)
             if hold.where(is_pending).execute(database):
                 cancelled = scheduled.cancellation(database, customer, written_at)
-                for event in (cancelled, ScheduledAnswerHeld((author, agent), text)):
+                for event in (cancelled, ScheduledAnswerHeld(Author(author, agent), text)):
                     update = cases.apply_if_exists(transactions, now_ms, customer, event)
                     updates += [] if update is None else [(customer, update)]
     return updates
@@ -98,7 +98,7 @@ def note_failure(
     database, draft = transactions.database, due.draft
     admins = accounts.read(database, UserTable.role == Role.ADMIN)
     event = ScheduledAnswerFailed(
-        (draft.author, draft.agent or draft.author),
+        Author(draft.author, draft.agent or draft.author),
         read_text(database, due),
         due.written_at or now_ms,
         tuple(admin.name for admin in admins),

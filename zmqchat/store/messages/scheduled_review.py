@@ -15,6 +15,7 @@ from peewee import fn
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerRestored
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
@@ -66,7 +67,7 @@ def review_next(transactions: Transactions, note_letter: LetterNoter | None) -> 
             update = scheduled_answers.note_failure(transactions, now_ms, due, may_have_left=True)
         else:
             text = scheduled_answers.read_text(database, due)
-            event = ScheduledAnswerRestored((author, str(due.draft.agent)), text)
+            event = ScheduledAnswerRestored(Author(author, str(due.draft.agent)), text)
             update = cases.apply_if_exists(transactions, now_ms, customer, event)
         return [(customer, update)] if update else []
 

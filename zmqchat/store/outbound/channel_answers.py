@@ -202,7 +202,8 @@ def read(database: Database, customer: str, messages: Mapping[int, Message]) -> 
     seqs, author = [message.seq for message in messages.values()], MessageTable.author
     found = routes.find_for_answers(database, customer, seqs)
     attempts = delivery_states.find_next_attempts(database, customer, get_kind(customer), seqs)
-    is_automatic = (author == SYSTEM_AUTHOR[0]) | UserTable.is_bot | (UserTable.role == Role.BOT)
+    is_by_system = author == SYSTEM_AUTHOR.account
+    is_automatic = is_by_system | UserTable.is_bot | (UserTable.role == Role.BOT)
     query = (
         EventTable.select(EventTable.id, MessageTable.seq, is_automatic, EventTable.target)
         .join(MessageTable, on=EventTable.about == MessageTable.id)

@@ -154,8 +154,8 @@ class CaseActsHandler(ApiHandler):
         check_length(body.msg)
         bell, note = self.services.chat.bell, body.msg if body.act is CaseAction.ASSIGN else ""
         mentions = await bell.find_mentions(self.caller.user, note)
-        action = body.to_event((self.caller.user, self.caller.display_name), mentions.recipients)
-        action = body.make_repeatable(action)
+        by = Author(self.caller.user, self.caller.display_name)
+        action = body.make_repeatable(body.to_event(by, mentions.recipients))
         try:
             case, entry = await self.services.chat.cases.act(self.caller, conversation, action)
         except repeats.AlreadyApplied as repeat:

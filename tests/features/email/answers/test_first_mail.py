@@ -4,6 +4,7 @@ from tests.features.email.intake.shop import ANN, open_shop
 from tests.web.teams import configure
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give
+from zmqchat.store.cases.case_state import Author
 
 
 async def test_hidden_mailboxes_and_conversations_are_refused(tmp_path):
@@ -17,7 +18,7 @@ async def test_hidden_mailboxes_and_conversations_are_refused(tmp_path):
 
         body["mailbox"] = "support"
         customer = (await shop.call("/api/mails", body, "sam"))["conversation"]
-        give = Give(("sam", "Sam"), to=None, team="billing", seen="sam")
+        give = Give(Author("sam", "Sam"), to=None, team="billing", seen="sam")
         await shop.store.write(cases.act, customer, give)
         assert (await shop.ask("/api/mails", body)).code == 403
 

@@ -22,6 +22,7 @@ from zmqchat.features.statistics.sources import days_between
 from zmqchat.protocol.cases import CaseAction
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import abandoned, cases, closing, topics
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.outbound import backlog
 from zmqchat.store.settings import setup
 
@@ -85,7 +86,7 @@ async def test_only_a_new_answer_is_followed_by_a_reminder(db):
     async with alert_shop(db) as shop:
         write = shop.store.write
         await write(move_in, *(history(c, RECENT_MS, "When?", "Today") for c in ("zoe", "yan")))
-        await write(cases.add_note, "yan", ("anna", "Anna"), "Seen", None)
+        await write(cases.add_note, "yan", Author("anna", "Anna"), "Seen", None)
         await shop.write("zoe", agent="anna")
         due = await shop.store.read(closing.find_inactive, 0, START_MS + DAY_MS, is_reminded=False)
         assert [case.conversation for case in due] == ["zoe"]

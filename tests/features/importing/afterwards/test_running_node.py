@@ -26,6 +26,7 @@ from zmqchat.features.search.service import Search
 from zmqchat.protocol.client_events import Key
 from zmqchat.protocol.webhooks import EventKind
 from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.outbound import backlog
 
@@ -45,7 +46,7 @@ async def test_old_history_is_found_counted_and_expires(tmp_path, db):
     async with world(tmp_path, {"database": db.url}) as here:
         store, search = here.node.services.store, here.node.services.component(Search)
         await store_draft(store, draft("new", "My teapot leaks"))
-        await store.write(cases.add_note, "new", ("anna", "Anna"), "Refund it", None)
+        await store.write(cases.add_note, "new", Author("anna", "Anna"), "Refund it", None)
         await search.index_batch()
         days = {"zoe": 0, "yan": 2000, "xia": -6000, "wim": 1}
         texts = ("A teapot?", "Sold out")

@@ -33,6 +33,7 @@ from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import cases, topics
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile, files
 from zmqchat.store.models import table_name, tables
@@ -133,7 +134,7 @@ def test_another_source_does_not_repeat_the_newest_message(db, monkeypatch):
 
 def test_what_was_changed_here_stays(db):
     run(db, history("q1 #tents open"), replies=[REPLY])
-    call(db, cases.add_note, "zoe", ("bo", "Bo"), "I will call her", None)
+    call(db, cases.add_note, "zoe", Author("bo", "Bo"), "I will call her", None)
     call(db, replies.save, "hello", {})
     db.run("DELETE FROM topic_label")
     db.run("DELETE FROM label")
@@ -148,7 +149,7 @@ def test_a_change_during_the_import_is_not_overwritten(db):
     run(db, history("q1 open"))
 
     def add_note():
-        call(db, cases.add_note, "zoe", ("bo", "Bo"), "mine", None)
+        call(db, cases.add_note, "zoe", Author("bo", "Bo"), "mine", None)
 
     report = run(db, history("q1 n2 q3 open"), history("q4", name="max"), add_note)
     assert (texts(db), report.added.messages, report.done) == ("q1 q3 q4", 2, 2)

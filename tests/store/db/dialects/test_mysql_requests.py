@@ -14,11 +14,12 @@ from zmqchat.cli.diagnosis import checks
 from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close, Take
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects import dialect_from_url, mysql_requests
 from zmqchat.store.db.records import Stored
 from zmqchat.store.messages import edits
 
-ANNA = ("anna", "Anna")
+ANNA = Author("anna", "Anna")
 
 
 @pytest.fixture

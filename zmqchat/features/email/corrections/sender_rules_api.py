@@ -18,6 +18,7 @@ from zmqchat.protocol.client_events import Number
 from zmqchat.protocol.customer_profile import MAX_EMAIL_CHARS
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.cases.case_events import Close, Reopen
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.repeats import AlreadyApplied
 from zmqchat.store.messages import conversations
 from zmqchat.web.api.desk import RepeatableRequest
@@ -111,7 +112,8 @@ class SpamHandler(ApiHandler):
         `clientId` and `version` work as for `done`.
         """
         name, body = await self.checked_conversation(user), self.parse_body(SpamRequest)
-        services, by = self.services, (self.caller.user, self.caller.display_name)
+        services = self.services
+        by = Author(self.caller.user, self.caller.display_name)
         seen_ms = round(body.seen_time.timestamp() * 1000) if body.seen_time else None
         close = Close(by, seq=body.seq, seen_at=seen_ms, reason=ClosingReason.SPAM)
         close = body.make_repeatable(close)
@@ -147,7 +149,8 @@ class NotSpamHandler(ApiHandler):
                 client_id=self.get_query_argument("clientId", None),
                 version=self.int_argument("version"),
             )
-            reopen = request.make_repeatable(Reopen((self.caller.user, self.caller.display_name)))
+            by = Author(self.caller.user, self.caller.display_name)
+            reopen = request.make_repeatable(Reopen(by))
             try:
                 case, entry = await chat.cases.act(self.caller, name, reopen)
             except AlreadyApplied as repeat:

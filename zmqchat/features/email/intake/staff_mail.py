@@ -62,11 +62,11 @@ def find_author(database: Database, arrival: Arrival) -> Author | None:
     for one in () if is_shared else accounts.list_agents(database, disabled=True):
         can_answer = not (one.disabled or one.auditor or one.role is Role.BOT)
         if can_answer and one.email and to_stored(one.email) == sender.address:
-            return one.name, one.display_name or one.name
+            return Author(one.name, one.display_name or one.name)
     if not (is_shared or arrival.is_in_sent):
         return None
     address = arrival.source.address
-    return address[:MAX_NAME_CHARS], (sender.name or address)[:MAX_NAME_CHARS]
+    return Author(address[:MAX_NAME_CHARS], (sender.name or address)[:MAX_NAME_CHARS])
 
 
 def place(

@@ -13,6 +13,7 @@ from zmqchat.features.email.letters.rows import Row
 from zmqchat.features.email.letters.versions import LetterState
 from zmqchat.store.cases import cases, topics
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft
@@ -166,7 +167,8 @@ def _hold(
     if sending.closes_case:
         case = cases.lock(database, draft.conversation)
         if not case.is_done:
-            update = cases.apply(transactions, now_ms, case, Close((change.author, change.agent)))
+            close = Close(Author(change.author, change.agent))
+            update = cases.apply(transactions, now_ms, case, close)
             updates.append((draft.conversation, cases.with_entry(update)))
     return updates
 

@@ -16,6 +16,7 @@ from zmqchat.protocol.server_events import Receipt
 from zmqchat.store.accounts import nonces
 from zmqchat.store.cases import case_entries, cases, topics
 from zmqchat.store.cases.case_events import Reopen
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import Draft, Upload
@@ -131,7 +132,7 @@ def _reopen(transactions: Transactions, now_ms: int, due: scheduled.DueMessage) 
     for last in case_entries.read_entries(database, draft.conversation, is_closing, 1):
         is_own = (last.kind, last.author) == (CaseAction.DONE, draft.author) and not last.reason
         if row is not None and row.is_done and is_own:
-            update = cases.apply(transactions, now_ms, row, Reopen((last.author, last.agent)))
+            update = cases.apply(transactions, now_ms, row, Reopen(Author(last.author, last.agent)))
             return [(row.customer, cases.with_entry(update))]
     return []
 

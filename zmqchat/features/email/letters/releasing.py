@@ -16,6 +16,7 @@ from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_site
 from zmqchat.store.cases import case_entries, cases, references
 from zmqchat.store.cases.case_events import Forwarded, LetterSent
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
@@ -90,7 +91,7 @@ def _store(
         return stored, []
 
     # Each of the two conversations gets an entry that points to the other.
-    author = (draft.author, str(draft.agent))
+    author = Author(draft.author, str(draft.agent))
     old = cases.lock(database, source)
     new = cases.lock(database, draft.conversation)
     source_range = (letter.source_seq, letter.source_seq)

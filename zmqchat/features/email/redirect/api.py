@@ -14,6 +14,7 @@ from zmqchat.features.email.reading.limits import MAX_SUBJECT_CHARS
 from zmqchat.features.email.reading.mail import MailAddress
 from zmqchat.features.email.redirect import file_copies, mail_copies, storing
 from zmqchat.protocol.names import clean_name
+from zmqchat.store.cases.case_state import Author
 from zmqchat.web.api import messages
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.operations import ROW_ID, operation
@@ -66,7 +67,7 @@ class RedirectMailHandler(messages.SenderHandler):
             raise Refused(ErrorCode.NOT_FOUND, "its mailbox was removed")
         address = MailboxChannel(services, mailbox).check_address(body.address)
         to = MailAddress(address, clean_name(store.mask(body.name)))
-        by = (agent.user, agent.display_name)
+        by = Author(agent.user, agent.display_name)
         is_admin = self.caller.is_admin
         return storing.Redirection(source, to, body.always, mailbox, by, self.viewer, is_admin)
 

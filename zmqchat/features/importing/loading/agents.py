@@ -52,7 +52,7 @@ class Agents:
         self._found = {
             name: agent for name, agent in self._found.items() if agent.name in self._emails
         }
-        self._found[""] = Agent(SYSTEM_AUTHOR[0]) if context.source.is_archive else self._desk
+        self._found[""] = Agent(SYSTEM_AUTHOR.account) if context.source.is_archive else self._desk
         if context.source.keeps_names:
             self._found[context.desk] = self._desk
 

@@ -121,10 +121,11 @@ class Converter:
         is_rating = record.kind in RATINGS
         author = self._customer if is_rating else self.author(record.author, record.agent)
         is_added = record.reason in ADDED_REASONS
+        shown_name = self._shown_name(author, record.agent) or author.name
         return EntryRow(
             kind=str(record.kind),
             author=author.name,
-            agent=self._shown_name(author, record.agent) or author.name or SYSTEM_AUTHOR[1],
+            agent=shown_name or SYSTEM_AUTHOR.display_name,
             create_time=self._staged.to_ms(record.create_time),
             seq=seq,
             msg=record.msg,

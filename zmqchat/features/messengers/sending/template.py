@@ -27,11 +27,11 @@ def send(
         row = cases.lock(database, customer, viewer)
         draft = Draft(
             conversation=customer,
-            author=by[0],
+            author=by.account,
             by_desk=True,
             sender=desk,
             receiver=customer,
-            agent=by[1],
+            agent=by.display_name,
             msg=_read_allowed_text(store, row, now_ms),
             client_id=f"{TEMPLATE_PREFIX}{row.last_seq}",
             is_interim=True,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from zmqchat.errors import NotApplicable
 from zmqchat.features.messengers.sending import template
 from zmqchat.protocol.client_events import Message, Role
+from zmqchat.store.cases.case_state import Author
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.operations import operation
@@ -29,7 +30,8 @@ class MessengerTemplateHandler(ApiHandler):
         if caller.role is Role.BOT:
             raise NotApplicable("bot", "only a person can send a template")
         services.limiter.events.check(caller.user, len(self.request.body), agent=True)
-        store, by = services.store, (caller.user, caller.display_name)
+        store = services.store
+        by = Author(caller.user, caller.display_name)
         stored, updates = await store.write(
             template.send, store, name, by, self.viewer, services.config.support.account
         )

@@ -37,6 +37,7 @@ from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.store.accounts import accounts, pictures
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.channels import addresses, routes
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import customer_profile, delivery_states, edits, files
@@ -45,7 +46,8 @@ from zmqchat.store.models import MessageTable
 from zmqchat.store.models.incoming_mail import IncomingMailTable
 from zmqchat.web.api.pictures import read_picture
 
-ANNA, ADDRESS = ("anna", "Anna"), "mia@mail.example"
+ANNA = Author("anna", "Anna")
+ADDRESS = "mia@mail.example"
 ENVELOPE = {
     "sender": {"address": ADDRESS},
     "to": [],
