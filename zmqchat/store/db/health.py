@@ -266,17 +266,18 @@ def _store(database: Database, result: _Result, at_ms: int) -> None:
     table, row = ServiceHealthTable, _matches(result.service, result.stage)
     empty = HealthRecord(result.fingerprint)._asdict()
     stored = _select_stored(database, result.service.kind, result.service.item, result.stage.value)
+    fingerprint, slow_since, row_id = stored[0] if stored else (None, None, 0)
     if not stored:
         insert = table.insert(**result.service._asdict(), stage=result.stage.value, **empty)
         insert.on_conflict_ignore().execute(database)
-    elif stored[0][0] != result.fingerprint:
+    elif fingerprint != result.fingerprint:
         table.update(empty).where(row).execute(database)
     values = _changed_values(result, at_ms)
     if stored and not any(isinstance(value, Node) for value in values.values()):
-        update_row(database, table, stored[0][2], values)  # the usual success, as a prepared query
+        update_row(database, table, row_id, values)  # the usual success, as a prepared query
     else:
         table.update(values).where(row).execute(database)
-    was_slow = bool(stored) and stored[0][1] is not None
+    was_slow = slow_since is not None
     if result.stage is Stage.CONNECTION and was_slow and values.get("slow_since", 0) is None:
         # Slow connections explain the slow deliveries, so there is no need to wait for the next.
         delivery = _matches(result.service, Stage.DELIVERY)

@@ -178,15 +178,24 @@ def release(transactions: Transactions, author: str, client_id: str) -> DueMessa
     raise Refused(ErrorCode.NOT_FOUND, f"{author!r} has no scheduled message {client_id!r}")
 
 
-def read_timetable(database: Database) -> set[tuple[str, str, bool, str, int, bool]]:
-    """Return a row for each answer, to detect changes.
+class TimetableRow(NamedTuple):
+    """The fields of a scheduled answer whose changes a desk must learn about."""
 
-    It has the receiver, the author, whether it is a letter, the client id, due time and hold.
-    """
+    conversation: str
+    author: str
+    is_letter: bool
+    client_id: str
+    due_at: int
+    is_held: bool
+
+
+def read_timetable(database: Database) -> set[TimetableRow]:
+    """Return a row for each scheduled answer. Callers compare two results to detect changes."""
     table = ScheduledMessageTable
     columns = (table.receiver, table.author, table.letter.is_null(False))
     query = table.select(*columns, table.client_id, table.due_at, table.is_held)
-    return set(database.execute(query.where(table.agent.is_null(False))).fetchall())
+    rows = database.execute(query.where(table.agent.is_null(False))).fetchall()
+    return set(map(TimetableRow._make, rows))
 
 
 def read_authors(database: Database) -> set[tuple[str, str]]:

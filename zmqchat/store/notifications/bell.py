@@ -332,8 +332,9 @@ def _select_items(viewer: Viewer, where: Any, limit: int, *, grouped: bool = Fal
 def _to_items(
     database: Database, rows: list[tuple[Any, ...]], *, grouped: bool = False
 ) -> list[BellItem]:
-    colleagues = {row[1]: row[-1] for row in rows if grouped and row[-1]}  # by entry
-    names = accounts.display_names(database, {row[0] for row in rows}.union(colleagues.values()))
+    colleagues = {about: user for _, about, *_, user in rows if grouped and user}
+    customers = {customer for customer, *_ in rows}
+    names = accounts.display_names(database, customers.union(colleagues.values()))
     handovers = {entry_id: names.get(user, user) for entry_id, user in colleagues.items()}
     return [
         BellItem(

@@ -153,7 +153,8 @@ def _queue(
         ConversationTable.customer == customer, message.author != customer, _IS_UNREAD, where
     )
     rows = fetch_rows(database, query.order_by(message.seq.desc()).limit(BATCH_EVENTS))
-    results, for_channels = [], routes.find_for_answers(database, customer, [r[2] for r in rows])
+    for_channels = routes.find_for_answers(database, customer, [seq for _, _, seq, *_ in rows])
+    results = []
     for conversation, message_id, seq, sent_at, state_id in reversed(rows):
         if seq in for_channels:
             continue

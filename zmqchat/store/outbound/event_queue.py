@@ -50,7 +50,6 @@ IS_CHANNEL_ANSWER = IS_ANSWER & (EventTable.receiver != CHAT_MAIL_RECEIVER)
 CHANNEL_EDIT = "channel edit"  # the ``target`` of an edit that a channel must follow
 _PAUSE_PREFIX = "paused_"
 _QUEUE_COLUMNS = (EventTable.id, EventTable.at, EventTable.tries, EventTable.kind)
-_CONVERSATION_COLUMNS = (ConversationTable.customer, *CASE_ROW)
 _MESSAGE_KINDS = (EventKind.MESSAGE, EventKind.EDITED, EventKind.ANSWER)
 
 
@@ -149,32 +148,44 @@ def read_rows(database: Database, rows: Collection[int]) -> dict[int, QueuedEven
     return {one.row: one for batch in batched(rows) for one in _read_events(database, list(batch))}
 
 
+class _EventRow(NamedTuple):
+    """A row of `_select_events`."""
+
+    id: int
+    at_ms: int
+    tries: int
+    kind: EventKind
+    about: Any  # the id of the event's message, rating or delivery state, or None
+    display_name: str | None
+    customer: str
+    case: Sequence[Any]  # the columns of `CASE_ROW`
+
+
 @PreparedQuery
 def _select_events(rows: list[int]) -> Any:
     customer = UserTable.name == ConversationTable.customer
-    query = EventTable.select(
-        *_QUEUE_COLUMNS,
-        EventTable.about,
-        UserTable.display_name,
-        *_CONVERSATION_COLUMNS,
-    )
+    columns = (EventTable.about, UserTable.display_name, ConversationTable.customer)
+    query = EventTable.select(*_QUEUE_COLUMNS, *columns, *CASE_ROW)
     query = query.join(ConversationTable).join(UserTable, peewee.JOIN.LEFT_OUTER, on=customer)
     return query.where(EventTable.id.in_(rows))
 
 
 def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
-    results = _select_events(database, rows)
-    # Column 3 is the kind. Column 4, ``about``, is the id of the event's message, rating or state.
-    messages = _read_messages(database, [row[4] for row in results if row[3] in _MESSAGE_KINDS])
-    ratings = _read_ratings(database, [row[4] for row in results if row[3] == EventKind.RATED])
-    state_ids = [row[4] for row in results if row[3] == EventKind.DELIVERY]
+    case_start = _EventRow._fields.index("case")
+    found = [
+        _EventRow._make((*row[:case_start], row[case_start:]))
+        for row in _select_events(database, rows)
+    ]
+    messages = _read_messages(database, [row.about for row in found if row.kind in _MESSAGE_KINDS])
+    ratings = _read_ratings(database, [row.about for row in found if row.kind == EventKind.RATED])
+    state_ids = [row.about for row in found if row.kind == EventKind.DELIVERY]
     states = delivery_states.read_by_id(database, state_ids)
-    headings = contacts.read_headings(database, {row[6] for row in results})  # by customer
+    headings = contacts.read_headings(database, {row.customer for row in found})
     queued = []
-    for row_id, at_ms, tries, kind, subject_id, display_name, name, *case in results:
-        message = messages.get(subject_id) if kind in _MESSAGE_KINDS else None
-        rating = ratings.get(subject_id) if kind == EventKind.RATED else None
-        delivery = states.get(subject_id) if kind == EventKind.DELIVERY else None
+    for row_id, at_ms, tries, kind, about, display_name, name, case in found:
+        message = messages.get(about) if kind in _MESSAGE_KINDS else None
+        rating = ratings.get(about) if kind == EventKind.RATED else None
+        delivery = states.get(about) if kind == EventKind.DELIVERY else None
         profile = customer_profile.find(database, name) if kind == EventKind.CUSTOMER else None
         heading = headings.get(name, contacts.NO_HEADING)
         event = webhooks.Event(
@@ -184,14 +195,14 @@ def _read_events(database: Database, rows: list[int]) -> list[QueuedEvent]:
             conversation=name,
             display_name=display_name or name,
             message=message,
-            case=make_case(*case) if subject_id is None else None,
+            case=make_case(*case) if about is None else None,
             rating=rating,
             delivery=delivery,
             email=None if profile is None else profile.preferred_email,
             subject=heading.subject,
             contact=heading.contact,
         )
-        is_complete = subject_id is None or any((message, rating, delivery))
+        is_complete = about is None or any((message, rating, delivery))
         queued.append(QueuedEvent(row_id, at_ms, tries, kind, event if is_complete else None))
     return queued
 
