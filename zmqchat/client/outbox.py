@@ -17,7 +17,7 @@ from weakref import WeakValueDictionary
 from zmqchat.client.connection import retry_delay_s
 from zmqchat.client.events import Receipt
 from zmqchat.client.scheduling import ScheduleFields
-from zmqchat.errors import Closed, ErrorCode, Refused, Unanswered, Unreachable
+from zmqchat.errors import CloseCode, Closed, ErrorCode, Refused, Unanswered, Unreachable
 from zmqchat.protocol.client_events import Message, Send
 
 MAX_IN_FLIGHT = 16  # maximum unacknowledged messages; a customer may send 20 per second
@@ -106,7 +106,8 @@ class SendQueue:
         deadline = now() + self._patience_s
         for attempt_number in itertools.count():
             is_extra = attempt_number > (self._retries if client_id else 0)
-            if is_extra and not (client_id and may_be_stored and now() + wait_s < deadline):
+            is_awaited = client_id and not pending.outcome.done() and now() + wait_s < deadline
+            if is_extra and not (may_be_stored and is_awaited):
                 break
             await asyncio.sleep(wait_s)
             wait_s = 0.0
@@ -126,7 +127,8 @@ class SendQueue:
                 if error.code is ErrorCode.RATE_LIMITED:
                     wait_s += RATE_LIMIT_DELAY_S
             except Exception as error:  # noqa: BLE001 - passed to the caller
-                if not (is_extra and isinstance(error, Closed)):  # else it stays unanswered
+                # A message that the program's own closing interrupts stays unanswered.
+                if not (is_extra and isinstance(error, Closed) and error.code == CloseCode.NORMAL):
                     failure = error
                 break
             else:

@@ -174,7 +174,7 @@ class Rest:
         """Ask one node whether a session that has sent this many events is lost."""
         query = urlencode({"via": route.via, "session": session, "sent": sent})
         target = f"{self._address_path}?{query}"
-        return await self._request(route.url, target, _VERDICT_DECODER, None, self.token)
+        return await self._request_signed_in(route.url, target, _VERDICT_DECODER, None)
 
     @property
     def _address_path(self) -> str:

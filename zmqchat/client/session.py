@@ -17,6 +17,7 @@ from zmqchat.protocol.server_events import Ack
 
 WELCOME_TIMEOUT_S = 5.0
 PING_TIMEOUT_S = 3.0
+LOW_LIMIT_INTERVAL_S = 20.0  # WELCOME names it if the user may send under two events per second
 ACTIVE_S = 60.0  # a chat is active for this long after a message
 CONNECTION_ENDED = "the connection has ended"
 
@@ -39,7 +40,7 @@ class NodeSession:
         self._ping_requested = asyncio.Event()
         self._now = asyncio.get_running_loop().time
         self._welcome_at = 0.0
-        self._ack_at = 0.0  # when an ACK last arrived
+        self._traffic_at = 0.0  # of the last ACK, or the last sent event that expects no answer
         self._next_event: asyncio.Future[None] | None = None
         self._ping_times: collections.deque[float] = collections.deque()  # unanswered pings
         self.received_until_ms = 0  # all events up to this database time have arrived
@@ -88,19 +89,23 @@ class NodeSession:
         self._ping_times.append(self._now())
         await self.send_event(Ping())
 
-    async def wait_for_pause(self) -> None:
+    async def wait_for_extra_ping(self, *, may_postpone: bool) -> None:
         """Wait for half a ping interval, or for a tenth in an active chat.
 
-        Each ACK starts the pause again, so that pings leave a busy program its whole rate limit.
+        Pings count towards the user's rate limit. So the program's own traffic postpones them, and
+        a user with a low limit sends none.
         """
         interval_s = self._welcome.result().ping_interval_ms / 1000
+        if interval_s >= LOW_LIMIT_INTERVAL_S:
+            await asyncio.Event().wait()
         start = self._now()
         while True:
             is_active = self._now() - self.message_at < ACTIVE_S
-            end = max(start, self._ack_at) + interval_s / (10 if is_active else 2)
-            if end <= self._now():
+            start = max(start, self._traffic_at) if may_postpone else start
+            left_s = start + interval_s / (10 if is_active else 2) - self._now()
+            if left_s <= 0:
                 return
-            await asyncio.sleep(min(end - self._now(), interval_s / 10))
+            await asyncio.sleep(min(left_s, interval_s / 10))
 
     def expect_event(self) -> asyncio.Future[None]:
         """Return a future that the next event of any kind completes."""
@@ -128,6 +133,9 @@ class NodeSession:
         self.sent_count += 1
         if isinstance(event, Send):
             self.message_at = self._now()
+        expects_answer = event.client_id if isinstance(event, Send) else isinstance(event, Ping)
+        if not expects_answer:
+            self._traffic_at = self._now()
         with contextlib.suppress(OSError):
             await self.connection.send(encode(event))
 
@@ -166,7 +174,7 @@ class NodeSession:
         if isinstance(event, Message):
             self.message_at = self._now()
         if isinstance(event, Ack):
-            self._ack_at = self._now()
+            self._traffic_at = self._now()
             _resolve(self._acks.get(event.client_id), event)
         elif isinstance(event, Resumed):
             if event.conversation == self._resume_conversation:  # ignore stale responses

@@ -40,12 +40,12 @@ class Verdicts:
         self._questions_left = 0
 
     async def watch(self, session: NodeSession) -> Move:
-        """Ping the node after each pause, until a node says that the connection is lost."""
+        """Send extra pings, until a node says that the connection is lost."""
         name = (await session.welcome()).session
         round_trip_s = 0.0  # a recent peak, so that a node that is often slow is seldom doubted
         prompt_count = 0
         while True:
-            await session.wait_for_pause()
+            await session.wait_for_extra_ping(may_postpone=not self._is_in_period)
             start = self._now()
             late_s = max(LATE_S, 2 * round_trip_s)
             move: asyncio.Future[Move] = asyncio.get_running_loop().create_future()
@@ -66,6 +66,10 @@ class Verdicts:
             if prompt_count >= HEALTHY_PONGS:
                 self._period_start = -math.inf
 
+    @property
+    def _is_in_period(self) -> bool:
+        return self._now() - self._period_start < PERIOD_S
+
     def _start_period(self, questions: int) -> None:
         self._period_start = self._now()
         self._questions_left = questions
@@ -76,7 +80,7 @@ class Verdicts:
         """Ask the nodes once the pong is late. No question waits for an earlier one."""
         sent = session.sent_count  # includes the ping, whose task has started first
         await asyncio.sleep(late_s)
-        if self._now() - self._period_start >= PERIOD_S:
+        if not self._is_in_period:
             self._start_period(MAX_QUESTIONS)
         urls = self._rest.nodes.in_order()  # the session's own is the first, and is asked last
         unanswered: set[int] = set()

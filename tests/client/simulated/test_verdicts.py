@@ -1,6 +1,7 @@
 """Verdicts on a silent connection, and how long a message waits for a failover."""
 
 import asyncio
+import collections
 import json
 from asyncio import sleep
 from pathlib import Path
@@ -9,7 +10,7 @@ import pytest
 
 from tests.client.simulated.clock import elapsed_s
 from tests.client.simulated.node import SILENCE, Late, refusal
-from zmqchat.client import ErrorCode, Refused, Unanswered
+from zmqchat.client import ErrorCode, Refused, SiteUser, Typing, Unanswered
 from zmqchat.protocol.client_events import Key
 
 CASES = json.loads((Path(__file__).parents[1] / "failover_cases.json").read_text())["cases"]
@@ -87,20 +88,65 @@ async def test_a_node_that_answers_while_another_hangs_is_asked_again(cluster):
 
 
 async def test_pings_are_frequent_only_for_a_minute_after_a_message(cluster):
-    cluster.ping_interval_s = 200
     async with cluster.connect():
-        await sleep(110)
+        await sleep(60.5)
         cluster.write("ann", "hello")
-        await sleep(89)
-    assert [round(one.at_s) for one in cluster.requests("ping")] == [100, 120, 140, 160]
+        await sleep(120)
+    minutes = collections.Counter(one.at_s // 60 for one in cluster.requests("ping"))
+    assert max(minutes[0], minutes[2]) < 20 < 55 < minutes[1]
 
 
-async def test_a_busy_program_pings_only_once_per_interval(cluster):
+@pytest.mark.parametrize("method", ["send", "tell"])
+async def test_a_busy_program_pings_only_once_per_interval(cluster, method):
     async with cluster.connect() as ann:
+        await ann.client.send("hello")
         for _ in range(20):
-            await ann.client.send("hello")
+            await (
+                ann.client.send("hi") if method == "send" else ann.client.tell(Typing(typing=True))
+            )
             await sleep(0.9)
     assert [one.at_s for one in cluster.requests("ping")] == [10]
+
+
+async def test_a_user_with_a_low_rate_limit_pings_only_once_per_interval(cluster):
+    cluster.ping_interval_s = 20
+    async with cluster.connect() as ann:
+        await ann.client.send("hello")
+        await sleep(50)
+    assert [one.at_s for one in cluster.requests("ping")] == [20, 43]
+
+
+async def test_a_busy_program_leaves_each_frozen_node_early(cluster):
+    for node in cluster.nodes:
+        node.verdict = {"lost": True}
+    async with cluster.connect() as ann:
+        for node in (cluster.n1, cluster.n2):
+            for _ in range(8):
+                await ann.client.send("hello")
+                await sleep(0.5)
+            node.freeze()
+            async with asyncio.timeout(2.5):
+                await ann.client.send("hello")
+            node.recover()
+    assert ann.nodes == ["n1", "n2", "n1"]
+
+
+async def test_an_expired_login_is_renewed_for_a_question(cluster):
+    cluster.n2.verdict = {"lost": True}
+    async with cluster.connect(SiteUser(lambda: "ann")) as ann:
+        cluster.bearers.clear()
+        cluster.n1.freeze()
+        await sleep(6.1)
+        assert ann.nodes == ["n1", "n2"]
+
+
+async def test_a_cancelled_message_gets_no_extra_attempts(cluster):
+    cluster.n1.usual["send"] = SILENCE
+    async with cluster.connect() as ann:
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(ann.client.send("hello"), 1)
+        await sleep(30)
+    assert len(cluster.requests("send")) == 3
 
 
 async def test_by_default_a_message_outlasts_an_outage_of_25_s(cluster):

@@ -12,6 +12,8 @@
  *
  * Sockets are *blocked* once three in a row have failed although their node would accept them.
  *
+ * @typedef {{address: string, roundTripMs: number, repeats: number}} Target where to connect, how
+ *   long that answer took, and how often a handshake that hangs may be repeated
  * @typedef {import("./chat-api.js").ChatApi} ChatApi
  * @typedef {Pick<ChatApi, "getSocketAddress"> & Partial<Pick<ChatApi, "getVerdict">>} Api
  */
@@ -57,7 +59,7 @@ export class NodeChoice {
     const address = await this.#api.getSocketAddress(this.#user, this.#isPinned, () => {
       startTime = performance.now();
     });
-    return { address, roundTripMs: performance.now() - startTime };
+    return { address, roundTripMs: performance.now() - startTime, repeats: 0 };
   }
 
   /** @param {unknown} error */

@@ -12,7 +12,7 @@
  *
  * The Python client has the same rules; tests/client/failover_cases.json is run against both.
  *
- * @typedef {{address: string, roundTripMs: number, repeats: number}} Move where a verdict leads
+ * @typedef {import("./node-choice.js").Target} Target
  * @typedef {import("./nodes.js").Route} Route
  * @typedef {import("./chat-api.js").Verdict} Verdict
  */
@@ -40,7 +40,7 @@ export class Verdicts {
    * @param {number} doubt.lateMs
    * @param {AbortSignal} doubt.signal ends the doubt
    * @param {(route: Route) => Promise<Verdict>} doubt.ask
-   * @param {(move: Move) => void} doubt.onLost must end the doubt
+   * @param {(target: Target) => void} doubt.onLost must end the doubt
    */
   seek({ lateMs, signal, ask, onLost }) {
     if (performance.now() - this.#periodStart >= PERIOD_MS) this.#startPeriod(MAX_QUESTIONS);
