@@ -37,6 +37,14 @@ test("a key keeps only its last text, and equal texts with different keys", (t) 
   assert.deepEqual(after(), ["ok.\nok.\nTo Ben."]);
 });
 
+test("a status that is cleared within its moment is not said", (t) => {
+  const { speech, after } = open(t);
+  speech.say("Ann is typing", { key: "typing" });
+  speech.say("Ann: Hello");
+  speech.say("", { key: "typing" });
+  assert.deepEqual(after(), ["Ann: Hello."]);
+});
+
 test("a text of a later moment is said again", (t) => {
   const { speech, after } = open(t);
   speech.say("Nobody waits.");
@@ -81,6 +89,16 @@ test("an erasure removes whatever may name its customer", (t) => {
   speech.say("Erased");
   speech.forget("ann");
   assert.deepEqual(after(), ["About ben.", "Erased."]);
+});
+
+test("an erasure of an unknown customer removes the texts about all", (t) => {
+  const { speech, after } = open(t);
+  speech.say("About Ann", { conversation: "ann" });
+  after();
+  speech.say("About Ben", { conversation: "ben" });
+  speech.say("Erased", { conversation: "" });
+  speech.forget(null);
+  assert.deepEqual(after(), ["Erased."]);
 });
 
 const message = (seq, time = NOW, version = 0) => ({

@@ -500,7 +500,8 @@ export class Chat {
    * @param {import("./timeline.js").ExtraRow[]} extraRows
    */
   #announceNews(name, extraRows) {
-    this.#news ??= new News(this.messages, extraRows);
+    // If the user has written while the history loaded, it may already have a bot's answer.
+    this.#news ??= new News(this.#hasReplied ? [] : this.messages, extraRows);
     const news = this.#news.take(this.messages, extraRows);
     // For a hidden thread, the desk's alert rule speaks, or the page around the closed widget.
     if (news.length === 0 || !isFrameShown() || byId("log", HTMLElement).clientHeight === 0) return;

@@ -32,6 +32,7 @@ export function focusNewestRow(log) {
 export function stepThroughRows(log, event) {
   const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
   if (!step || event.shiftKey || event.altKey || event.ctrlKey || event.metaKey) return;
+  if (event.target instanceof HTMLInputElement) return; // a player's slider, or an address with suggestions
   const all = /** @type {HTMLElement[]} */ ([...log.querySelectorAll(ROW_SELECTOR)]);
   const rows = all.filter(({ offsetHeight }) => offsetHeight > 0);
   const index = rows.findIndex((row) => row.contains(/** @type {Node} */ (event.target)));

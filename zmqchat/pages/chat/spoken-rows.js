@@ -62,7 +62,7 @@ function describeMessage(message, view) {
 }
 
 /** @param {string} text */
-function shorten(text) {
+export function shorten(text) {
   const start = truncate(text, MAX_CHARS);
   return start === text ? text : `${start}…`;
 }

@@ -6,6 +6,7 @@
 
 import { forgetDrafts, listLocalConversations } from "../compose/clear-local-data.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
+import { forgetSpeech } from "../ui/announcer.js";
 import { byId, setText } from "../ui/dom.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { showError, showToast } from "../ui/toasts.js";
@@ -66,7 +67,10 @@ export class RemovalHandler {
   async onFullLoad(removed) {
     const { roster } = this.#components;
     if (removed.length > 0) this.removeFromLists(removed);
-    for (const conversation of removed) forgetResult(conversation);
+    for (const conversation of removed) {
+      forgetResult(conversation);
+      forgetSpeech(conversation);
+    }
     for (const conversation of listLocalConversations(this.#user)) {
       try {
         if (!roster.has(conversation)) await this.#checkUnlisted(conversation);

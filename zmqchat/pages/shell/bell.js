@@ -12,7 +12,7 @@ import { deskPath } from "./address.js";
 import { rethrowUnexpected, Refused } from "../client/rest.js";
 import { pause } from "./pause.js";
 import { countAbove } from "../ui/speech.js";
-import { announce, forgetSpeech } from "../ui/announcer.js";
+import { announce } from "../ui/announcer.js";
 import { formatCount, t, watchLanguage } from "../ui/i18n.js";
 import { byId, icon, make, setText } from "../ui/dom.js";
 import { showTime } from "./relative-time.js";
@@ -101,7 +101,6 @@ export class Bell {
 
   /** @param {string} conversation an erased or hidden conversation */
   forget(conversation) {
-    forgetSpeech(conversation);
     const others = this.items.filter((item) => item.conversation !== conversation);
     if (this.stored.data) this.stored.set("", others);
   }

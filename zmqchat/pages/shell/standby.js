@@ -8,7 +8,7 @@
  * @typedef {import("../client/protocol.js").Account} Account
  */
 
-import { announce } from "../ui/announcer.js";
+import { announce, forgetSpeech } from "../ui/announcer.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 import { currentAccount, requestOwnNode } from "../net/account.js";
 import { addressPath } from "../client/chat-api.js";
@@ -90,6 +90,7 @@ export class Standby {
     } else if (isRemoval) {
       closeNotifications(data.conversation);
     }
+    if (key === KEY.ERASED) forgetSpeech(data.conversation);
     if (key === KEY.HIDDEN && data.conversation === null) this.#checkAccount();
     if (isRemoval || key === KEY.CASE) badge?.onChange();
     if (isRemoval || key === KEY.WELCOME || key === KEY.NOTIFICATION) bell?.reload();

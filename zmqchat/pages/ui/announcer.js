@@ -5,7 +5,7 @@ import { Speech } from "./speech.js";
 
 /** @type {{host: HTMLElement, region: HTMLElement, observer: MutationObserver} | undefined} */
 let parts;
-/** @type {Map<HTMLElement, (string | null)[]>} the texts that each watched element had last */
+/** @type {Map<HTMLElement, Map<HTMLElement, string | null>>} each watched element's last texts, by item */
 const watched = new Map();
 
 const speech = new Speech((text) => {
@@ -18,22 +18,22 @@ const speech = new Speech((text) => {
  * @param {import("./speech.js").SpeechOptions} [options]
  */
 export function announce(text, options) {
-  start();
   followDialogs();
   speech.say(text, options);
 }
 
-/** @param {string} conversation an erased one, whose words and names must leave the page */
+/** @param {string | null} conversation an erased one, whose words must leave the page; null if it is unknown */
 export function forgetSpeech(conversation) {
   speech.forget(conversation);
 }
 
 /**
  * Say an element's text whenever it appears or changes; of a list, only the new items.
+ * An item's `data-spoken` is said instead of its text.
  * @param {HTMLElement} element
  */
 export function announceChanges(element) {
-  watched.set(element, []);
+  watched.set(element, new Map());
   start().observer.observe(element, { subtree: true, childList: true, characterData: true });
 }
 
@@ -74,18 +74,20 @@ function followDialogs() {
 
 /** @param {HTMLElement} element */
 function sayChanges(element) {
-  const known = watched.get(element) ?? [];
+  const known = watched.get(element) ?? new Map();
   const all = /** @type {HTMLElement[]} */ (
     element.localName === "ul" ? [...element.children] : [element]
   );
   const items = all.filter((item) => item.textContent && !item.closest("[hidden]"));
-  watched.set(
-    element,
-    items.map((item) => item.textContent),
-  );
+  const texts = new Map(items.map((item) => [item, item.textContent]));
+  watched.set(element, texts);
+  const [before, now] = [known, texts].map((map) => [...map.values()]);
+  for (const [item, text] of known) {
+    if (!now.includes(text)) speech.say("", { key: item }); // it went before it was said
+  }
   for (const item of items) {
-    if (known.includes(item.textContent) || item.getClientRects().length === 0) continue;
+    if (before.includes(item.textContent) || item.getClientRects().length === 0) continue;
     // biome-ignore lint/performance/useDomNodeTextContent: it separates buttons, and omits hidden parts
-    speech.say(item.innerText, { key: item });
+    speech.say(item.dataset.spoken ?? item.innerText, { key: item });
   }
 }

@@ -30,14 +30,14 @@ export class Speech {
   }
 
   /**
-   * @param {string} words
+   * @param {string} words without any, the key's text is taken back
    * @param {SpeechOptions} [options]
    */
   say(words, options = {}) {
     const text = words.replace(/\s+/g, " ").trim();
-    if (text === "") return;
     const key = options.key ?? text;
     this.#pending.delete(key);
+    if (text === "") return;
     this.#pending.set(key, { ...options, text });
     this.#timer ??= setTimeout(() => this.#flush(), MOMENT_MS);
   }
@@ -49,14 +49,18 @@ export class Speech {
     this.#timer = setTimeout(() => this.#flush(), MOMENT_MS);
   }
 
-  /** @param {string} erased a conversation; a shown text without one may name its customer too */
+  /**
+   * A shown text without a conversation is removed too, since it may name the customer.
+   * @param {string | null} erased a conversation; null if it is unknown
+   */
   forget(erased) {
-    for (const [key, { conversation }] of this.#pending) {
-      if (conversation === erased) this.#pending.delete(key);
+    const isErased = (/** @type {Utterance} */ { conversation }) =>
+      Boolean(conversation) && (erased === null || conversation === erased);
+    for (const [key, utterance] of this.#pending) {
+      if (isErased(utterance)) this.#pending.delete(key);
     }
     for (const [remove, utterances] of this.#shown) {
-      if (utterances.some(({ conversation }) => !conversation || conversation === erased))
-        this.#remove(remove);
+      if (utterances.some((one) => !one.conversation || isErased(one))) this.#remove(remove);
     }
   }
 

@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.assist import Assist
 from tests.support.browser.phones import SMALL_PHONE, fits
+from tests.support.browser.speech import hears, spoken
 from tests.support.language_models.mock import MockModel
 from tests.support.processes import wait_until
 from zmqchat.features.assist.prompts import NAME_LANGUAGE
@@ -56,6 +57,8 @@ def test_the_newest_messages_are_translated_and_changes_follow(windows, start_cl
     erika.say("Frage M")
     expect(shown.last).to_have_text("Question M")
     assert shown.first.bounding_box() == position
+    hears(desk.page, "Machine translation: Question M")
+    assert "Machine translation: Question K." not in spoken(desk.page)  # history
 
     path = f"/api/conversations/{erika.user}/messages/13"
     erika.request(path, {"act": "edit", "msg": "Frage N"})

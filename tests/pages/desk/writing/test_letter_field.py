@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 from tests.support.browser import letters
 from tests.support.browser.accessibility import is_accessible
 from tests.support.browser.phones import SMALL_PHONE, fits
-from tests.support.browser.speech import hears
+from tests.support.browser.speech import hears, spoken
 from tests.support.browser.traffic import disable_timeouts
 from tests.support.processes import wait_until
 from tests.support.scoped_tokens import make_token
@@ -193,6 +193,7 @@ def test_an_agent_writes_first_and_takes_the_automatic_reply(windows, staff, des
     is_accessible(page)
     desk.hold_letter()
     hears(page, f"Sending to {ann.address}")
+    assert "It has shipped" not in " ".join(spoken(page))  # its row counts the seconds
     page.keyboard.press("Alt+r")
     expect(desk.box).to_have_value("It has shipped.")
 

@@ -8,9 +8,11 @@
 
 import { getCaption } from "../../chat/attachment.js";
 import { desk } from "../../chat/session.js";
+import { shorten } from "../../chat/spoken-rows.js";
 import { nullIfNotFound } from "../../client/rest.js";
 import { getConnected, onConnectedChange } from "../../shell/connected.js";
-import { currentLanguage } from "../../ui/i18n.js";
+import { announce } from "../../ui/announcer.js";
+import { currentLanguage, t } from "../../ui/i18n.js";
 import { chat, renderWithThread } from "../components.js";
 import { conversationClosed, conversationOpened } from "../state/signals.js";
 import { askModel, Task } from "./request.js";
@@ -39,6 +41,7 @@ class Translations {
   #choices = new Map();
   /** @type {Set<string>} ids that go last, so that one that always fails blocks no other */
   #unfinished = new Set();
+  #firstSpokenSeq = 0; // earlier messages are history, and their translations are silent
 
   constructor() {
     conversationOpened.subscribe(() => this.#reset());
@@ -57,6 +60,7 @@ class Translations {
 
   toggle() {
     this.isOn = !this.isOn;
+    this.#firstSpokenSeq = chat.messages.filter(isWritten).at(-1)?.seq ?? 0;
     this.#task.cancel();
     renderWithThread();
   }
@@ -149,6 +153,10 @@ class Translations {
     if (signal.aborted) return;
     this.#unfinished.delete(id);
     this.#results.set(key, result);
+    const isSpoken =
+      this.#choices.get(id) ?? (conversation === chat.name && seq >= this.#firstSpokenSeq);
+    if (result && isSpoken)
+      announce(`${t("translation.title")}: ${shorten(result.text)}`, { key, conversation });
     renderWithThread();
   }
 

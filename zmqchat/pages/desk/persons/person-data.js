@@ -46,7 +46,7 @@ export async function eraseData(customer) {
   const name = names.get(customer);
   const chosen = await confirmErasure(customer, name);
   if (chosen.length === 0) return;
-  const progress = showToast(t("customer.erasing", { name }), "good", PROGRESS_TOAST_MS);
+  const progress = showToast(t("customer.erasing", { name }), "good", PROGRESS_TOAST_MS, customer);
   try {
     await Promise.all(chosen.map(erase)); // all at once, so that they continue if the page closes
     showToast(t("customer.erased"), "good");

@@ -105,6 +105,7 @@ function makeButton(run) {
  */
 function updateRow(row, text) {
   const labels = [describeState(text), t("message.edit"), t("message.discard")];
+  row.dataset.spoken = labels[0];
   for (const [index, part] of [...row.querySelectorAll("strong, button")].entries()) {
     setText(/** @type {HTMLElement} */ (part), labels[index]);
   }

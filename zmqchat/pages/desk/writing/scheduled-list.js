@@ -89,7 +89,7 @@ class ScheduledList {
     this.#followLetters();
     rowSources.push(() => {
       const held = this.#listed.filter((one) => isHeld(one) && one.receiver === chat.name);
-      return held.map((one) => ({ ...makeHeldRow(one), agent: account?.displayName }));
+      return held.map((one) => makeHeldRow(one));
     });
     renderers.push(() => this.#render());
     watchLanguage(() => this.#render());
@@ -328,6 +328,7 @@ function updateRow(row, message) {
   cancel.hidden = isUndoing(clientId);
   cancel.classList.add("undo");
   setText(time, joinParts(describeUndo(clientId) || due, route));
+  row.dataset.spoken = isHeld(message) ? "" : joinParts(due, route); // neither a countdown nor her own words
   time.classList.toggle("may-leave", describeUndo(clientId) !== "");
   setText(deliver, t("schedule.send_now"));
   setText(cancel, t("message.cancel"));
