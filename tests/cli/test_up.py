@@ -292,7 +292,7 @@ def test_frozen_child_is_restarted(start_up: StartUp) -> None:
     """A child that never sent heartbeats is left alone."""
     require_linux()
     up = start_up(
-        {"n1": f"{NOTIFYING}\nready(); beat()", "n2": "ready()"},
+        {"n1": f"{NOTIFYING}\nnotify(b'WATCHDOG=1'); ready(); beat()", "n2": "ready()"},
         timeouts=TIMEOUTS._replace(heartbeat_s=3.0),
     )
     up.expect(r"up \| customer .*n1, n2\)")
