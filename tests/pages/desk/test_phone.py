@@ -6,7 +6,14 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.accessibility import is_accessible
-from tests.support.browser.phones import LARGE_TEXT, PHONE, PHONE_WITH_KEYBOARD, SMALL_PHONE, fits
+from tests.support.browser.phones import (
+    LARGE_TEXT,
+    PHONE,
+    PHONE_WITH_KEYBOARD,
+    SMALL_PHONE,
+    TOUCH,
+    fits,
+)
 from tests.support.browser.scrolling import scroll
 from tests.support.browser.speech import hears
 from zmqchat.protocol.client_events import Role
@@ -19,9 +26,9 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
     ben = staff.peer(windows, staff.hire("Ben"))
     ben.say("One moment", to=customer.user)
     staff.hire("Greta")
+    windows.context = {"viewport": SMALL_PHONE, **TOUCH}
     desk = staff.desk(windows, staff.hire("Mina"))
     page, panel = desk.page, desk.page.get_by_role("dialog")
-    page.set_viewport_size(SMALL_PHONE)
     desk.select("Thea")
     desk.sees("One moment")
 
@@ -66,7 +73,7 @@ def test_replies_labels_and_assignment_work_by_buttons(staff, windows):
 
 def test_phone_shows_one_pane_at_a_time(staff, windows):
     """Selecting shows the conversation and Back the lists; unseen messages stay unread."""
-    windows.context = {"viewport": PHONE}
+    windows.context = {"viewport": PHONE, **TOUCH}
     desk = staff.desk(windows, staff.hire("Anna"))
     windows.peers.customer(staff.urls[0], "Oskar", "are you there?")
     expect(desk.person("Oskar")).to_have_attribute("data-unread", "true")
@@ -92,7 +99,7 @@ def test_waiting_customers_get_the_room(staff, windows):
     """One row of tabs, the checklist after the rows, and a list that stays where it was."""
     for number in range(8):
         windows.peers.customer(staff.urls[0], f"Customer {number}", "hello")
-    windows.context = {"viewport": SMALL_PHONE}
+    windows.context = {"viewport": SMALL_PHONE, **TOUCH}
     desk = staff.desk(windows, staff.hire("Anna", role=Role.ADMIN))
     page, rows = desk.page, desk.page.locator("#waiting-panel .person")
     expect(page.locator("#checklist")).to_be_visible()
