@@ -25,17 +25,15 @@ const summarize = countAbove(MAX_ROWS, (count) => t("chat.newer", { count }), MA
 export function announceRow(item, conversation, view) {
   // The desk learns only later that an e-mail or another tab's answer is its own.
   if (view.agent !== null && item.agent === view.agent) return;
-  if ("seq" in item) {
-    if (!isAuthor(item, view))
-      announce(describeMessage(item, view), { key: item.seq, conversation, summarize });
-  } else if (item.kind !== "topic") {
-    const heading = [item.author, item.title].filter(Boolean).join(", ");
-    announce([heading, shorten(item.text)].filter(Boolean).join(": "), {
-      key: item.key,
-      conversation,
-      summarize,
-    });
-  }
+  if ("seq" in item ? isAuthor(item, view) : item.kind === "topic") return;
+  const text = "seq" in item ? describeMessage(item, view) : describeRow(item);
+  announce(text, { key: "seq" in item ? item.seq : item.key, conversation, summarize });
+}
+
+/** @param {import("./timeline.js").ExtraRow} row */
+function describeRow({ author, title, text }) {
+  const heading = [author, title].filter(Boolean).join(", ");
+  return [heading, shorten(text)].filter(Boolean).join(": ");
 }
 
 /**

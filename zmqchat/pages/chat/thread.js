@@ -119,7 +119,7 @@ export class Thread {
 
   /** @param {boolean} isBusy whether messages are loading */
   setBusy(isBusy) {
-    if (this.#log.getAttribute("aria-busy") !== String(isBusy)) this.#log.setAttribute("aria-busy", String(isBusy));
+    this.#log.setAttribute("aria-busy", String(isBusy));
   }
 
   /**

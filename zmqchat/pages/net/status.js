@@ -45,7 +45,6 @@ export class StatusLine {
   /** @type {State} */
   #state = { name: "connecting" };
   #isDelayed = false;
-  #phase = ""; // as last announced; "" until the first attempt to connect has ended
 
   /**
    * @param {object} options
@@ -76,28 +75,16 @@ export class StatusLine {
     this.#line.dataset.state = state.name;
     this.#line.dataset.node = state.name === "online" ? state.node : "";
     this.#render();
-    this.#announce(state.name);
     if (state.name === "online") this.showError("");
   }
 
   /** @param {boolean} isDelayed whether the connected node cannot store messages */
   showDelayed(isDelayed) {
+    const hasChanged = isDelayed !== this.#isDelayed;
     this.#isDelayed = isDelayed;
     this.#line.dataset.state = isDelayed ? "delayed" : this.#state.name;
     this.#render();
-    this.#announce(isDelayed ? "delayed" : this.#state.name);
-  }
-
-  /**
-   * Say when an outage starts and ends, but nothing of its retries.
-   * @param {State["name"] | "delayed"} name
-   */
-  #announce(name) {
-    const previous = this.#phase;
-    if (name === "connecting" && previous !== "online" && previous !== "delayed") return;
-    this.#phase = name === "connecting" ? "waiting" : name;
-    if (this.#phase === previous || (previous === "" && name === "online")) return;
-    announce(this.#phase === "waiting" ? t("status.lost") : this.text);
+    if (hasChanged) announce(this.text);
   }
 
   /** @param {string} text "" clears the error */

@@ -37,12 +37,10 @@ export function announceChanges(element) {
   start().observer.observe(element, { subtree: true, childList: true, characterData: true });
 }
 
-/** Start the announcer, and watch the elements that the page's HTML marks with `data-announce`. */
+/** Watch the elements that the page's HTML marks with `data-announce`. */
 export function activateAnnouncer() {
-  start();
-  for (const element of document.querySelectorAll("[data-announce]")) {
-    if (element instanceof HTMLElement && !watched.has(element)) announceChanges(element);
-  }
+  for (const element of document.querySelectorAll("[data-announce]"))
+    announceChanges(/** @type {HTMLElement} */ (element));
 }
 
 function start() {

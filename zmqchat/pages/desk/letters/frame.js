@@ -8,6 +8,7 @@ import { putBlock } from "../../shell/writing/field-edits.js";
 import { announce } from "../../ui/announcer.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { byId, setText } from "../../ui/dom.js";
+import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
 import { chat, lists, noteForm, renderers } from "../components.js";
 import { joinParts } from "../conversation/channels.js";
@@ -90,7 +91,7 @@ function ignoreSecondUndo(event) {
 function isDoubleTap(first, second) {
   const isNear = Math.hypot(second.x - first.x, second.y - first.y) < DOUBLE_TAP_PX;
   const isSoon = second.timeStamp - first.timeStamp < DOUBLE_TAP_MS;
-  return isNear && isSoon && matchMedia("(pointer: coarse)").matches;
+  return isNear && isSoon && hasTouchKeyboard();
 }
 
 function nameField() {

@@ -123,7 +123,8 @@ class CardView {
       const line = make("span", "addresses", addresses, " ", makeDoubt(entry, card));
       const time = makeTime(entry.date);
       this.#people.replaceChildren(make("bdi", "author", entry.author), line, time);
-      if (!isFolded) readTimeLast(this.#item, time);
+      if (isFolded) this.#item.removeAttribute("aria-owns");
+      else readTimeLast(this.#item, time);
       this.#summary.replaceChildren(...(isFolded ? makeSummary(entry, card) : []));
       this.#menuButton.setAttribute("aria-label", t("email.actions"));
     }
