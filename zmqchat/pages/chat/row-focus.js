@@ -1,6 +1,6 @@
 /** How the keyboard and screen readers go through the rows of a conversation. */
 
-export const ROW_SELECTOR = ".messages > li";
+const ROW_SELECTOR = ".messages > li";
 export const NEWEST_ROW_SELECTOR = `${ROW_SELECTOR}[tabindex="0"]`;
 
 let timeCount = 0;

@@ -6,12 +6,11 @@
 
 import { forgetDrafts, listLocalConversations } from "../compose/clear-local-data.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
-import { forgetSpeech } from "../ui/announcer.js";
 import { byId, setText } from "../ui/dom.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { showError, showToast } from "../ui/toasts.js";
 import { t } from "../ui/i18n.js";
-import { forgetResult } from "./actions/action-result.js";
+import { forgetErased } from "./actions/action-result.js";
 import { letterStore } from "./letters/state/desk-store.js";
 import { conversationErased, conversationUnlisted } from "./state/signals.js";
 
@@ -67,10 +66,7 @@ export class RemovalHandler {
   async onFullLoad(removed) {
     const { roster } = this.#components;
     if (removed.length > 0) this.removeFromLists(removed);
-    for (const conversation of removed) {
-      forgetResult(conversation);
-      forgetSpeech(conversation);
-    }
+    for (const conversation of removed) forgetErased(conversation);
     for (const conversation of listLocalConversations(this.#user)) {
       try {
         if (!roster.has(conversation)) await this.#checkUnlisted(conversation);

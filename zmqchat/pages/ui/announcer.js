@@ -53,7 +53,7 @@ function start() {
   document.body.append(host);
   const observer = new MutationObserver(() => {
     followDialogs();
-    for (const element of watched.keys()) sayChanges(element);
+    watched.forEach(sayChanges);
   });
   observer.observe(document.body, { subtree: true, attributeFilter: ["open", "hidden"] });
   parts = { host, region, observer };
@@ -70,9 +70,11 @@ function followDialogs() {
   parent.append(host);
 }
 
-/** @param {HTMLElement} element */
-function sayChanges(element) {
-  const known = watched.get(element) ?? new Map();
+/**
+ * @param {Map<HTMLElement, string | null>} known
+ * @param {HTMLElement} element
+ */
+function sayChanges(known, element) {
   const all = /** @type {HTMLElement[]} */ (
     element.localName === "ul" ? [...element.children] : [element]
   );

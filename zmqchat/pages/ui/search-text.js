@@ -31,7 +31,7 @@ export function fold(text) {
 }
 
 /** @param {string} text */
-export function foldLetters(text) {
+function foldLetters(text) {
   if (/^[\0-\x7f]*$/.test(text)) return text.toLowerCase();
   const plain = text.normalize("NFKD").replace(IGNORED, "").toLowerCase();
   return plain.replace(/[^\0-\x7f]/g, (char) => REPLACEMENTS.get(char) ?? char).normalize("NFC");

@@ -89,7 +89,7 @@ class ScheduledList {
     this.#followLetters();
     rowSources.push(() => {
       const held = this.#listed.filter((one) => isHeld(one) && one.receiver === chat.name);
-      return held.map((one) => makeHeldRow(one));
+      return held.map(makeHeldRow);
     });
     renderers.push(() => this.#render());
     watchLanguage(() => this.#render());
