@@ -42,7 +42,7 @@ from zmqchat.store.models.desk import WaitMarkTable
 from zmqchat.store.notifications import looking
 from zmqchat.tasks import PeriodicTask
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("zmqchat.store.jobs.positions")  # operators filter by this name
 
 REPEAT_INTERVAL_S = 10.0
 TRUST_AFTER_S = 900.0  # NTP has corrected a wrong boot by then
