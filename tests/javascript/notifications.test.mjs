@@ -11,12 +11,15 @@ class Element {
   closest() {}
 }
 
-// The real module fetches its catalogue from a node.
+// The real modules fetch a catalogue from a node, and need a page.
+const STAND_INS = {
+  "i18n.js": "export const t = (key) => key, watchLanguage = () => {}, currentLanguage = t;",
+  "announcer.js": "export const announce = () => {}, announceChanges = announce;",
+};
 registerHooks({
   load(url, context, next) {
-    if (!url.endsWith("/ui/i18n.js")) return next(url, context);
-    const source = "export const t = (key) => key, watchLanguage = () => {}, currentLanguage = t;";
-    return { format: "module", source, shortCircuit: true };
+    const source = STAND_INS[url.split("/ui/")[1]];
+    return source ? { format: "module", source, shortCircuit: true } : next(url, context);
   },
 });
 Object.assign(globalThis, {
@@ -81,7 +84,7 @@ const ANSWER = { ...QUESTION, id: "a", sender: "desk", createTime: "2026-01-01T0
 
 function makeDesk() {
   const roster = { summary: () => ({ preview: QUESTION }) };
-  return new DeskAlerts({ lists: {}, roster, getName: (name) => name });
+  return new DeskAlerts({ lists: {}, roster, getName: (name) => name, getShown: () => null });
 }
 
 const ALERTS = {
