@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import Windows
+from tests.support.browser.speech import hears
 from tests.support.browser.staff import Staff
 from tests.support.browser.timers import pause_clock
 from tests.support.browser.traffic import Traffic, wait_for
@@ -26,9 +27,9 @@ def test_typing_is_shown_to_the_others(windows: Windows, staff: Staff) -> None:
     anna = staff.desk(windows, staff.hire("Anna"))
     anna.select("Vincent")
     line = customer.page.locator("#typing")
-    expect(line).to_have_role("status")
     anna.box.press_sequentially("hm")
     expect(line).to_have_text("Support is typing…")
+    hears(customer.page, "Support is typing…")
     anna.box.press("Enter")
     expect(line).to_have_text("")
     customer.box.press_sequentially("wait")
