@@ -8,6 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.support.browser.pages import ADDRESSES, Windows, unpin
+from tests.support.browser.speech import hears
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import Traffic, wait_for
 from zmqchat.protocol.cases import Rating
@@ -25,6 +26,7 @@ def test_a_rating_comment_survives_a_lost_connection(windows: Windows, staff: St
     customer.say("where is my stove?")
     customer.sees("where is my stove?")
     agent.mark_done(customer.identity["user"], "where is my stove?")
+    hears(customer.page, "How did we do? Good, Not good")
     good = customer.page.get_by_role("button", name="Good", exact=True)
     place = good.bounding_box()
     good.click()

@@ -146,10 +146,18 @@ export class RatingForm {
     for (const [rating, button] of Object.entries(this.#buttons)) {
       button.setAttribute("aria-pressed", String(rating === this.#rating));
     }
-    setText(byId("rating-words", HTMLElement), t(this.#statusKey));
+    const words = byId("rating-words", HTMLElement);
+    words.dataset.spoken = `${t(this.#statusKey)} ${this.#spokenControls}`;
+    setText(words, t(this.#statusKey));
     this.#input.placeholder = t(this.#rating === "bad" ? "rating.comment_bad" : "rating.comment");
     this.#input.setAttribute("aria-label", this.#input.placeholder);
     this.#toggleComment(this.#rating !== null && this.#isCommenting);
+  }
+
+  /** What appears with the words, and does not take the focus. */
+  get #spokenControls() {
+    if (this.#rating === null) return `${t("rating.good")}, ${t("rating.bad")}`;
+    return this.#rating === "good" && this.#isCommenting ? t("rating.comment") : "";
   }
 
   /** @returns {import("../ui/i18n.js").Key} */
