@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { News } from "../../zmqchat/pages/chat/news.js";
 import { setServerTime } from "../../zmqchat/pages/client/clock.js";
-import { countAbove, MOMENT_MS, Speech } from "../../zmqchat/pages/ui/speech.js";
+import { countAbove, MOMENT_MS, Speech, TYPING_PAUSE_MS } from "../../zmqchat/pages/ui/speech.js";
 
 const NOW = 1_000_000;
 
@@ -77,6 +77,18 @@ test("a dialog removes what was said, and delays what was not", (t) => {
   speech.restart();
   assert.deepEqual(after(MOMENT_MS - 1), []);
   assert.deepEqual(after(1), ["New."]);
+});
+
+test("texts wait for a pause in the typing", (t) => {
+  const { speech, after } = open(t);
+  for (const text of ["Before", "Between", ""]) {
+    speech.say(text);
+    speech.hold();
+    assert.deepEqual(after(TYPING_PAUSE_MS - 1), []);
+  }
+  assert.deepEqual(after(1), ["Before.\nBetween."]);
+  speech.say("After");
+  assert.equal(after()[1], "After.");
 });
 
 test("an erasure removes whatever may name its customer", (t) => {

@@ -56,6 +56,7 @@ function start() {
     watched.forEach(sayChanges);
   });
   observer.observe(document.body, { subtree: true, attributeFilter: ["open", "hidden"] });
+  addEventListener("input", () => speech.hold());
   parts = { host, region, observer };
   return parts;
 }

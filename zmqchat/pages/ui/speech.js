@@ -13,6 +13,7 @@
  */
 
 export const MOMENT_MS = 250; // also lets a screen reader notice a live region that has moved
+export const TYPING_PAUSE_MS = 700;
 export const STAY_MS = 7000; // a reader may fetch the text only when its turn comes
 
 export class Speech {
@@ -45,8 +46,13 @@ export class Speech {
   /** Remove what was said, which a dialog would make new again, and give the rest a full moment. */
   restart() {
     for (const remove of this.#shown.keys()) this.#remove(remove);
+    this.hold(MOMENT_MS);
+  }
+
+  /** Say nothing until the typing pauses, because each key discards a screen reader's queue. */
+  hold(ms = TYPING_PAUSE_MS) {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#flush(), MOMENT_MS);
+    this.#timer = setTimeout(() => this.#flush(), ms);
   }
 
   /**
