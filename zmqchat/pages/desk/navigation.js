@@ -136,12 +136,12 @@ export class Navigation {
   /** Open the next conversation of the list; see `AgentQueue.nextWaiting`. */
   openNextWaiting() {
     const { chat, lists } = this.#components;
-    const isQueue = toFragment(lists.query) === "";
+    const othersWait = toFragment(lists.query) === "" && !this.#nextButton.disabled;
     const name = lists.queue.nextWaiting(chat.name);
     if (name !== null) {
       this.#skipFor(name);
       this.openForReply(name);
-    } else if (!this.#nextButton.disabled) showToast(t(isQueue ? "desk.all_viewed" : "desk.list_end"), "bad");
+    } else showToast(t(othersWait ? "desk.all_viewed" : "desk.list_end"), "bad");
   }
 
   /** The empty pane counts the whole queue, so its button may have to look beyond the list. */

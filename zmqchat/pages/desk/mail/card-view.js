@@ -79,6 +79,10 @@ class CardView {
     menuCount += 1;
     this.#menuButton.id = `letter-menu-${menuCount}`;
     this.#menuButton.setAttribute("aria-haspopup", "menu");
+    // A tab stop only from within the card, so that Shift+Tab from the field reaches the row first.
+    this.#menuButton.tabIndex = -1;
+    item.addEventListener("focusin", () => this.#menuButton.removeAttribute("tabindex"));
+    item.addEventListener("focusout", () => this.#menuButton.setAttribute("tabindex", "-1"));
     this.#menuButton.addEventListener("click", () => this.#createMenu().open(), { once: true });
   }
 
