@@ -47,7 +47,7 @@ TECHNICAL = {
     "not all",
     "${section}: {internal: true}",  # a line of nodes.yaml
     *("state-line health", "form-stack test-result"),
-    "quiet more",
+    *("quiet more", "unseen announcer"),
     *("quiet letter-menu", "message letter", "doubt in-panel", "file-chip refused-file"),
     "allow-same-origin allow-popups allow-popups-to-escape-sandbox allow-modals",
     "?${new URLSearchParams(named)}",
