@@ -40,7 +40,7 @@ async def test_refused_is_raised_only_if_message_is_not_stored(
 
     async with (
         one_node(tmp_path) as node,
-        Client.connect(node.record.url, Name("u1")) as customer,
+        Client.connect(node.record.url, Name("u1"), retries=2) as customer,
     ):
         monkeypatch.setattr(NodeSession, "send", send)
         with pytest.raises(expected):
