@@ -164,8 +164,23 @@ def message(seq: int, time: str, sender: str = DESK, agent: str | None = None) -
     return {"id": f"{seq:016x}", "seq": seq, "msg": f"m{seq}", **names, **rest}
 
 
+NO_COMPARISON = f"""{{
+    const send = WebSocket.prototype.send;
+    WebSocket.prototype.send = function (text) {{
+        const event = JSON.parse(text);
+        if (event.key === {Key.RESUME:d}) delete event.data.newest;
+        send.call(this, JSON.stringify(event));
+    }};
+}}"""
+
+
 def with_history(page: Page, messages: Iterable[dict[str, Any]]) -> None:
-    """Answer every history request with these messages."""
+    """Answer every history request with these messages.
+
+    The node lacks them, so it is not asked to compare them. Otherwise, a page whose history
+    arrives before its WELCOME would conclude that they were lost, and clear its screen.
+    """
+    page.add_init_script(NO_COMPARISON)
     data = list(messages)
 
     def answer(route: Route) -> None:
