@@ -13,6 +13,7 @@ const MODULES = [
   "desk/writing/colleague-answers.js",
 ];
 const TIMEOUTS_FROM_MS = 5000;
+const QUESTION = /[?&]session=/; // asks for a verdict
 
 class GappedDesk extends Desk {
   #page = {};
@@ -24,11 +25,13 @@ class GappedDesk extends Desk {
     await super.start(origin, cookie, (network) => ({
       ...network,
       WebSocket: this.#watch(network.WebSocket),
+      // A node would report the withheld pings as lost, even while the page is still starting.
+      fetch: (url, options) =>
+        QUESTION.test(url) ? new Promise(() => {}) : network.fetch(url, options),
       // A busy machine must cause no gap, and no slow timer may repair an omission.
       setTimeout: (run, ms = 0) => (ms < TIMEOUTS_FROM_MS ? setTimeout(run, ms / 10) : 0),
     }));
     for (const name of MODULES) Object.assign(this.#page, await this.use(name));
-    this.#page.api.getVerdict = undefined; // a node would report the withheld pings as lost
     const { gapReplayed, listsResynced } = this.#page;
     let outcome = "reloaded";
     gapReplayed.subscribe(({ missed }) => {
