@@ -20,7 +20,13 @@ from tests.support.processes import Process, wait_until
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 MINUTE_MS = 60_000
-RELOAD_MS = 10_000  # of a frame without texts
+# A frame without texts reloads when the test says so. Advancing the clock instead could let the
+# frame's sign-in time out, which it does not repeat.
+HOLD_RELOAD = """{
+    const start = window.setTimeout;
+    window.setTimeout = (callback, ms) =>
+        /location.reload/.test(callback) ? (window.reloadNow = callback) : start(callback, ms);
+}"""
 # Files in the folder choose the response. The text of the 404 is Traefik's.
 SITE = """proxy_cache_path {folder}/cache keys_zone=scripts:1m;
 server {{
@@ -119,15 +125,17 @@ def test_pages_return_and_send_what_was_typed(behind_nginx, windows, tmp_path):
     # The widget meets the outage at each later step of its start too.
     steps = ("de.js", "identity")
     failed = []
+    page.add_init_script(HOLD_RELOAD)
     page.on("response", lambda one: one.status == 503 and failed.append(one.url.split("/")[-1]))
     for step in steps:
         (tmp_path / f"503-{step}").touch()
     (tmp_path / "503").unlink()
     desk.page.clock.fast_forward(MINUTE_MS)
     skip_to_next_frame(widget)
-    wait_for(page, 1, lambda: [name for name in failed if name == "de.js"])
+    frame = widget.iframe.content_frame.locator("html")
+    wait_for(page, 1, lambda: [True] if frame.evaluate("'reloadNow' in window") else [])
     (tmp_path / "503-de.js").unlink()
-    page.clock.fast_forward(RELOAD_MS)
+    frame.evaluate("reloadNow()")
     # One sign-in tries a balancer five times.
     wait_for(page, 6, lambda: [name for name in failed if name == "identity"])
     (tmp_path / "503-identity").unlink()
