@@ -12,6 +12,12 @@ from tests.support.messengers.telegram import MockTelegram
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 REFUSAL = {"code": 0, "error": "forbidden"}
+# Presses Alt+U between the end of an action and the render that returns the focus to the list.
+PRESS_NEXT_WHEN_DONE = """(bar) => {
+    const key = { key: "u", code: "KeyU", altKey: true, bubbles: true, cancelable: true };
+    const press = () => document.activeElement.dispatchEvent(new KeyboardEvent("keydown", key));
+    new MutationObserver(() => setTimeout(press)).observe(bar, { attributeFilter: ["aria-busy"] });
+}"""
 
 
 def press(page, name):
@@ -106,12 +112,19 @@ def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, staff):
 def test_the_next_customer_can_be_answered_after_an_action(windows, staff):
     mails = store_mails(staff, 2)
     page = staff.desk(windows, staff.hire("Anna")).page
+    held = []
+    page.route("**/case", lambda route: held.append(route))  # noqa: PLW0108
     row(page, mails[0]).press("Space")
-    page.keyboard.press("Alt+y")
+    with page.expect_request("**/case"):
+        page.keyboard.press("Alt+y")
     expect(page.locator("#bulk-bar")).to_be_hidden()
     windows.peers.customer(staff.urls[0], "Ada", "hi")
     expect(page.locator("#waiting-count")).to_have_text("3")
-    page.keyboard.press("Alt+u")
+    page.locator("#bulk-bar").evaluate(PRESS_NEXT_WHEN_DONE)
+    held.pop().continue_()
+    expect(page.locator("#text")).to_have_attribute("aria-label", "Message to Ada")
+    windows.peers.customer(staff.urls[0], "Bob", "hi")
+    expect(page.locator("#waiting-count")).to_have_text("4")
     expect(page.locator("#text")).to_be_focused()
 
 

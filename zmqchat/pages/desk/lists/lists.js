@@ -73,7 +73,8 @@ export class Lists {
   #heading;
   #isReadOnly;
   #toReveal = ""; // a row to scroll to after the next render
-  #wantsFocus = false;
+  /** @type {(() => boolean) | null} */
+  #wantsFocus = null;
   #isFocusWaiting = false;
   selection = new RowSelection((name) => this.#sources.roster.summary(name));
   /** @type {import("../state/queue.js").CaseLookup} */
@@ -334,8 +335,8 @@ export class Lists {
   /** During a search, the focus waits on the tab. It moves on to the rows unless the agent took it. */
   #moveFocus() {
     const tab = byId(`${this.#currentList}-tab`, HTMLElement);
-    const shouldMove = this.#wantsFocus || (this.#isFocusWaiting && document.activeElement === tab);
-    this.#wantsFocus = false;
+    const shouldMove = this.#wantsFocus?.() || (this.#isFocusWaiting && document.activeElement === tab);
+    this.#wantsFocus = null;
     this.#isFocusWaiting = shouldMove && this.found.matches.isPending;
     if (shouldMove) (this.shown.length > 0 ? this : tab).focus();
   }
@@ -460,9 +461,12 @@ export class Lists {
     this.#lists[this.#currentList].focus(name);
   }
 
-  /** After the next render, focus the current list, or its tab if the list is then empty. */
-  requestFocus() {
-    this.#wantsFocus = true;
+  /**
+   * After the next render, focus the current list, or its tab if the list is then empty.
+   * @param {() => boolean} [isWanted] asked only then, since the agent may move on meanwhile
+   */
+  requestFocus(isWanted = () => true) {
+    this.#wantsFocus = isWanted;
     this.#onChanged();
   }
 
