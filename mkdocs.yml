@@ -125,7 +125,6 @@ nav:
       - docs/operators/object-store.md
       - docs/operators/restore-problems.md
       - docs/operators/upgrading.md
-      - docs/operators/earlier-upgrades.md
       - docs/operators/secrets.md
       - docs/operators/security.md
       - docs/operators/privacy.md

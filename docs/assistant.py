@@ -96,7 +96,7 @@ async def fetch(conversation: str, part: str, before: int | None = None) -> Any:
 
 async def fetch_profile(conversation: str) -> Any:
     path = f"/api/customers/{quote(conversation, safe='')}"
-    return (await request(path, record=1, allAccounts=1))["data"]
+    return (await request(path, record=1))["data"]
 
 
 def find_mail(mails: list[Json], seq: int) -> Json | None:
@@ -263,7 +263,7 @@ async def list_conversations(
     tab: Literal["waiting", "mine", "snoozed", "all"] = "waiting", cursor: Cursor = ""
 ) -> Json:
     """List a tab of the desk. `waiting` starts with the customer to answer next."""
-    view = {"order": "queue", "deadlines": "adjusted"} if tab == "waiting" else {"list": tab}
+    view = {"order": "queue"} if tab == "waiting" else {"list": tab}
     paging: Json = {"before": cursor or None, "limit": PAGE_SIZE, "excerpt": EXCERPT_CHARS}
     page = await request("/api/conversations", **(paging | view))
     rows = page["data"]

@@ -130,7 +130,7 @@ ENGINES = {
 ENTRIES = {
     "chat": {"cases", "chat", "hub", "permissions", "trace"},
     "cluster": {"cluster", "members", "online"},
-    "mesh": {"bus", "forwarder", "keys", "peer_log", "zeromq"},
+    "mesh": {"bus", "forwarder", "keys", "peer_log", "seal", "zeromq"},
     "outbound": {"outbound"},
 }
 CLOCKS_AND_IO = {"asyncio", "peewee", "playhouse", "socket", "time", "tornado", "zmq"}
@@ -307,7 +307,7 @@ def test_the_client_needs_no_server() -> None:
 @pytest.mark.long
 def test_a_node_loads_large_libraries_only_when_it_needs_them() -> None:
     late = {"acme", "aiohttp", "babel", "imaplib", "requests", "rich", "segno", "webauthn"}
-    late |= {"obstore", "cryptography.hazmat.primitives.ciphers.aead"}
+    late |= {"obstore", "zxcvbn", "cryptography.hazmat.primitives.ciphers.aead"}
     late.add("zmqchat.features.file_store.mover")
     code = "import sys, zmqchat.node_process; print(*sys.modules)"
     loaded = subprocess.check_output([sys.executable, "-c", code], cwd=ROOT, text=True)

@@ -15,6 +15,7 @@ ALLOWED = {
         "store/database.py",
         "store/db/clock.py",
         "store/db/dialects/sqlite_sql.py",
+        "store/migrations/__init__.py",
         "cli/diagnosis/checks.py",
     ),
     "the status reports a jump of this machine's clock": (

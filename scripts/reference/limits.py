@@ -217,7 +217,7 @@ SECTIONS = {
         "time until a deadline": f"{_days(open_time.HORIZON_MS)}; a later one is capped",
         "conversations named in a request for a list": f"{conversations.MAX_NAMED_CONVERSATIONS}",
         "filters in a request for a list": f"{list_filters.MAX_FILTERS}",
-        "search query": f"{_chars(ngrams.MAX_CHARS)}, except with `matching=wide`",
+        "search for messages": _chars(ngrams.MAX_CHARS),
         "search for conversations": f"{_chars(search_query.MAX_TEXT_CHARS)} including an address;"
         f" {search_query.MAX_MATCHES} matches and {search_query.MAX_ROWS} rows per response",
         "range of a report": f"{statistics.MAX_DAYS:,} days",

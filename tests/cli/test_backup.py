@@ -58,6 +58,24 @@ def test_backup_to_stdout(run, monkeypatch):
     assert not Path("-").exists()
 
 
+@pytest.mark.parametrize("place", [None, 0, 20, 100, -100])
+def test_damage_in_a_write_ahead_log_is_reported(run, chat, place):
+    (folder := Path("copy")).mkdir()
+    with contextlib.closing(sqlite3.connect(chat.path, isolation_level=None)) as connection:
+        for count in (9, 2):  # the log's end is left over from the first round
+            connection.execute(f"PRAGMA wal_checkpoint({'TRUNCATE' if count == 9 else 'RESTART'})")
+            for number in range(count):
+                connection.execute(f"UPDATE message SET msg = '{number}' WHERE seq = 1")
+        for name in ("chat.db", "chat.db-wal"):
+            shutil.copy(name, folder)
+    content = bytearray((folder / "chat.db-wal").read_bytes())
+    if place is not None:
+        content[place] ^= 1
+    (folder / "chat.db-wal").write_bytes(content)
+    for command in (("verify", "copy/chat.db"), ("restore", "copy/chat.db", "--yes")):
+        assert ("-wal is damaged" in "".join(run(*command).err)) == (place in (0, 20, 100))
+
+
 @pytest.mark.parametrize("has_wal", [False, True])
 def test_plain_file_is_restored_with_a_hold_and_stays_unchanged(run, chat, has_wal):
     (folder := Path("other tool?")).mkdir()

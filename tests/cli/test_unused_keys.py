@@ -28,7 +28,7 @@ def list_warnings(file, variables=None):
 @pytest.mark.parametrize(
     ("path", "keys", "switch"),
     [
-        ("join", {"forget_after_s": 60}, {"enabled": True}),
+        ("join", {"forget_after_s": 90}, {"enabled": True}),
         ("acme", {"email": "ann@shop.example"}, {"enabled": True}),
         ("files.store_region", {"store_region": "eu-west-1"}, {"store": STORE}),
         ("files.store_internal", {"store_internal": True}, {"store": STORE}),

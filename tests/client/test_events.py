@@ -115,11 +115,11 @@ def test_client_events_round_trip(event: ClientEvent) -> None:
     assert decode_event(encode(event)) == event
 
 
-@pytest.mark.parametrize("adjusted", [None, "2030-01-01T00:00:00.000Z"])
-def test_a_received_case_is_plain_data(adjusted):
-    sent = Case(Status.OPEN, None, "anna", 7, 1, adjusted_deadline=adjusted or msgspec.UNSET)
+@pytest.mark.parametrize("blocked", [False, True])
+def test_a_received_case_is_plain_data(blocked):
+    sent = Case(Status.OPEN, None, "anna", 7, 1, blocked=blocked or msgspec.UNSET)
     case = decode(frames.encode_case("ann", sent, None)).case
-    assert json.loads(json.dumps(msgspec.structs.asdict(case)))["adjusted_deadline"] == adjusted
+    assert json.loads(json.dumps(msgspec.structs.asdict(case)))["blocked"] is blocked
 
 
 def find_unset(annotation):
@@ -134,7 +134,7 @@ def find_unset(annotation):
 
 
 def test_all_exported_types_are_plain_data():
-    assert list(find_unset(Head)) == ["Case.adjusted_deadline", "Case.blocked"]
+    assert list(find_unset(Head)) == ["Case.blocked"]
     exported = [one for one in vars(client).values() if isinstance(one, type)]
     assert [field for one in exported for field in find_unset(one)] == []
 

@@ -11,7 +11,7 @@ from zmqchat.protocol.client_events import PROTOCOL_V1, Key
 # Only the types of these values are compared.
 VARYING = {"id", "createTime", "updatedAt", "time", "cursor", "session", "continue"}
 VARYING |= {"nodes", "databaseEpoch", "case", "customerRead", "deskRead", "pingIntervalMs"}
-VARYING |= {"acceptsLooking", "upgraded"}
+VARYING |= {"acceptsLooking"}
 ANSWERS = (Key.WELCOME, Key.MESSAGE, Key.ACK, Key.RESUME, Key.PING, Key.ERROR)
 SEND = {"msg": "hello", "sender": DESK, "receiver": "ann"}
 EVENTS = [  # each with the number of its answers

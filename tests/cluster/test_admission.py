@@ -35,6 +35,16 @@ def hear(admission, header, until_s, start_s=0.0):
     return [admission.on_dropped(header, BEAT, now) for now in times]
 
 
+def test_unreadable_frames_cause_one_report_and_nothing_else():
+    admission = start()
+    assert admission.admits(PEER, ProbeAck(OWN))
+    times = (1.0, 2.0, 1 + REPORT_AFTER_S, 2 + REPORT_AFTER_S)
+    reactions = [admission.on_unreadable(PEER, now) for now in times]
+    assert reactions == [Reaction.NONE, Reaction.NONE, Reaction.WARN, Reaction.NONE]
+    assert admission.list_strangers(times[-1]) == [Stranger(2, 100, True, is_unreadable=True)]
+    assert admission.admits(PEER, BEAT)  # a forged header does not exclude the peer
+
+
 def test_an_earlier_row_counts_only_after_an_answer_to_our_probe():
     admission = start()
     assert not admission.admits(PEER, BEAT)

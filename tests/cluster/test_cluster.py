@@ -52,6 +52,9 @@ class Node:
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
         self.cluster.on_link(node, up=up, refused=refused)
 
+    def on_unreadable(self, header: Header) -> None:
+        self.cluster.on_unreadable(header)
+
     def on_connected(self) -> None:
         """Do nothing: the test sets the peers."""
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.compat.write_stores import restore_bucket
-from tests.support.releases import LAST, RELEASES, unpack
+from tests.support.releases import LAST, unpack
 
 
 @pytest.fixture(scope="module")
@@ -24,15 +24,4 @@ def last_release(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The folder with the package of the last release."""
     folder = tmp_path_factory.mktemp(LAST)
     unpack(LAST, folder)
-    return folder
-
-
-@pytest.fixture(
-    scope="session",
-    params=[*(pytest.param(older, marks=pytest.mark.long) for older in RELEASES[1:-1]), LAST],
-)
-def each_release(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The folder of each release that had a client library and a REST API."""
-    folder = tmp_path_factory.mktemp(request.param)
-    unpack(request.param, folder)
     return folder

@@ -3,6 +3,7 @@
 import json
 import re
 
+from tests.compat.intended import ROUTES
 from tests.support.releases import LAST, released
 
 PARAMETERS = {
@@ -42,6 +43,6 @@ NOT_COMPARED = re.compile(
 
 def released_reads(customers):
     for path, methods in json.loads(released(LAST, "docs/openapi.json"))["paths"].items():
-        if "get" in methods and not NOT_COMPARED.match(path):
+        if "get" in methods and path not in ROUTES and not NOT_COMPARED.match(path):
             for filled in {path.format(user=user, **PARAMETERS) for user in customers}:
                 yield from (f"{filled}?{query}" for query in QUERIES.get(path, [""]))

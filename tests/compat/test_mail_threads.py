@@ -79,8 +79,13 @@ def release(tmp_path_factory):
     return folder
 
 
+def choose(mode):
+    """A mailbox without the key changes to threads with the upgrade."""
+    return {"conversation_per": mode} if mode == "sender" else {}
+
+
 def make_cluster(folder, release, port, mode):
-    """n1 runs 0.4. Any other node runs this version, where `sender` needs no key."""
+    """n1 runs 0.4. Any other node runs this version."""
     mailbox = {"id": "support", "address": "support@shop.example"}
     mailbox |= {"smtp_server": f"127.0.0.1:{port}", "smtp_security": "none"}
     return ClusterProcesses(
@@ -89,7 +94,7 @@ def make_cluster(folder, release, port, mode):
         own_argv=by_release(release, {"new"}),
         own_config=lambda _, config: config | {"mailboxes": [mailbox]},
         auth={"mode": "accounts"},
-        mailboxes=[mailbox | ({"conversation_per": mode} if mode == "thread" else {})],
+        mailboxes=[mailbox | choose(mode)],
     )
 
 
@@ -111,7 +116,7 @@ async def test_stored_threads_stay_together(unmigrated_db, tmp_path, mode):
         tmp_path, database=db.url, mail=Mail(internal=True), messenger_urls=NO_MESSENGERS
     ) as shop:
         changes = {"enabled": True, "imap_server": None, "smtp_server": None}
-        await shop.change("mailbox/support", changes | {"conversation_per": mode})
+        await shop.change("mailbox/support", changes | choose(mode))
         program = Program(shop.url, shop.person)
         texts, threads = await program.texts(eva), (await shop.delivery(eva))["channel"]["threads"]
         assert sorted(one["seqs"] for one in threads) == [[1, 2, 6], [3, 4, 5], [7]]

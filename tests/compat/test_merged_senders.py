@@ -20,18 +20,19 @@ from tests.support.cluster_processes import DEFAULTS, ClusterProcesses
 from tests.support.jobs import SENDERS, keep_running
 from tests.support.processes import PATIENCE_S
 from tests.support.releases import V0_8, by_release, unpack
+from tests.web.one_node import one_node
 from zmqchat.cli.diagnosis.mail_checks import check_shared_addresses
+from zmqchat.cli.privacy import _open_repaired
 from zmqchat.config import MailboxConfig, Node
-from zmqchat.features.backup import revocations
-from zmqchat.features.email.corrections import merged_senders
+from zmqchat.features.backup import backup
 from zmqchat.features.installed import DATA
-from zmqchat.store.db import key_values
+from zmqchat.features.privacy import privacy
 from zmqchat.store.db.transactions import open_database
+from zmqchat.store.jobs.conversion import convert_old_data
 
 pytestmark = [pytest.mark.long, pytest.mark.cluster]
 
 MARKET = "orders@market.example"
-REPAIR = "separate merged e-mail senders"
 ONLY_SQLITE = pytest.mark.parametrize("make_db", ["sqlite"], indirect=True)
 
 _numbers = itertools.count()
@@ -41,17 +42,20 @@ def tag(name, address=MARKET):
     return address.replace("@", f"+{name}@")
 
 
+def forget_conversion(db):
+    db.run("DELETE FROM setting WHERE `key` = 'old_data_converted'")
+
+
 class Market:
     """Uses the node at ``url``: that of 0.8 until `upgrade`."""
 
     def __init__(self, shop, cluster, sink):
         self.shop, self.cluster, self.sent, self.url = shop, cluster, sink.sent, cluster.urls[0]
 
-    async def upgrade(self, *, runs_job=True):
+    async def upgrade(self):
         await asyncio.to_thread(self.cluster.stop, "n1")
         self.url = self.shop.url
-        if runs_job:
-            await self.shop.node.jobs.run(REPAIR)
+        await self.shop.services.store.write(convert_old_data, DATA)
 
     async def diagnose(self):
         findings = check_shared_addresses(self.shop.services.config)
@@ -107,7 +111,7 @@ class Market:
 
 @contextlib.asynccontextmanager
 async def open_market(folder, db):
-    """A node of 0.8, beside one of this version whose jobs the test runs."""
+    """A node of 0.8, beside one of this version that has yet to convert the data."""
     keep_running(SENDERS)
     unpack(V0_8, release := folder / V0_8)
     with Sink() as sink:
@@ -124,12 +128,12 @@ async def open_market(folder, db):
         )
         own = {"mailboxes": [MailboxConfig(**mailbox)], "nodes": [Node("new", "127.0.0.1:0")]}
         async with admin_node(folder, database=db.url, cluster=DEFAULTS["cluster"], **own) as shop:
+            forget_conversion(db)
             with cluster:
                 yield Market(shop, cluster, sink)
 
 
-async def test_each_buyer_gets_her_own_threads(tmp_path, db, monkeypatch):
-    monkeypatch.setattr(merged_senders, "MAX_THREADS", 2)
+async def test_each_buyer_gets_her_own_threads(tmp_path, db):
     async with open_market(tmp_path, db) as market:
         ann = await market.write("ann", "Send it to 4 Mill Road.")
         pegs = await market.write("ann", "Are there pegs?", "Pegs")
@@ -191,7 +195,7 @@ async def test_a_thread_of_two_buyers_is_neithers(tmp_path, db, dmarc, second, a
             assert await market.write("eli", question, "Re: Tent", **reply) == mixed[-1]
         ann = await market.write("ann", "Is there a bag?", "Bag", dmarc=dmarc, Cc=tag("dan"))
 
-        await market.upgrade(runs_job=False)  # an export does not wait for it
+        await market.upgrade()
 
         export = await market.export(ann)
         assert [one in export for one in ("bag?", "Mill Road", "collect")] == [True, True, False]
@@ -228,21 +232,21 @@ async def test_a_person_with_one_tag_keeps_her_note_name_and_block(tmp_path, db)
         assert await market.diagnose() == []
 
 
-async def test_the_shared_address_owns_no_buyer_before_the_job_has_run(tmp_path, db):
+async def test_the_shared_address_owns_no_buyer(tmp_path, db):
     async with open_market(tmp_path, db) as market:
         ann = await market.write("ann", "Send it to 4 Mill Road.")
         mixed = await market.write("gus", "Is it green?", Message_ID="<gus@x>")
         assert await market.write("eli", "Or red?", "Re: Tent", In_Reply_To="<gus@x>") == mixed
         path = f"/api/customers/nobody/erasure?email={MARKET}"
-        assert (await market.shop.call(path))["proven"] == []
         bob = await market.write("bob", "Is it waterproof?")
-        await market.upgrade(runs_job=False)
+        await market.upgrade()
 
         await market.erase("nobody", email=MARKET)
 
         assert (await market.call(path))["unproven"] == sorted([ann, mixed, bob])
-        for name, text in ((ann, "Mill Road"), (mixed, "Or red"), (bob, "waterproof")):
+        for name, text in ((ann, "Mill Road"), (bob, "waterproof")):
             assert text in await market.export(name)
+        assert places(db, "Or red")  # an export of that thread leaves out other writers
 
 
 @ONLY_SQLITE
@@ -250,10 +254,11 @@ async def test_a_restore_repeats_one_buyers_erasure_for_her_alone(tmp_path, db):
     async with open_market(tmp_path, db) as market:
         ann = await market.write("ann", "Send it to 4 Mill Road.")
         await market.write("bob", "Is it waterproof?")
+    await asyncio.to_thread(backup.save, db.url, file := tmp_path / "old.backup")
     with open_database(db.url) as transactions:
-        key = key_values.get(transactions.database, key_values.ERASE_KEY)
-        erasures = [(transactions.erased_names.hash_name(ann), transactions.now_ms())]
-        assert revocations.reapply_erasures(transactions, key, erasures, DATA, "desk") == 1
+        convert_old_data(transactions, DATA)
+        privacy.erase(transactions, DATA, ann, desk="desk")
+    assert backup.restore(db.url, DATA, file, desk="desk").erasures == 1
     assert [bool(places(db, one)) for one in ("Mill Road", "waterproof")] == [False, True]
 
 
@@ -283,24 +288,29 @@ async def test_doctor_names_blocks_and_spam_rules_until_they_are_corrected(tmp_p
 
 
 @ONLY_SQLITE
-async def test_threads_from_a_running_old_node_and_from_its_archive(tmp_path, db, monkeypatch):
-    monkeypatch.setattr(merged_senders, "OVERLAP_MS", -1000)
+async def test_threads_from_an_archive(tmp_path, db):
     async with open_market(tmp_path, db) as market:
-        ann = await market.write("ann", "Send it to 4 Mill Road.", Message_ID="<first@x>")
+        await market.write("ann", "Send it to 4 Mill Road.")
         archive = await export_archive(db, tmp_path / "archive.zip")
-        await market.shop.node.jobs.run(REPAIR)
-
-        # The old node continues a repaired thread, and merges a new one.
-        assert await market.write("ann", "When?", "Re: Tent", In_Reply_To="<first@x>") == ann
-        assert (await market.answer(ann)).recipients == [tag("ann")]
-        bob = await market.write("bob", "Is it waterproof?")
-        await market.shop.node.jobs.run(REPAIR)
-        assert await market.list_of(tag("bob")) == {bob}
 
     other = SimpleNamespace(url=f"sqlite:///{tmp_path}/imported.db")
     for _ in range(2):
         import_archive(other, archive)
         with open_database(other.url) as transactions:
-            merged_senders.repair_all(transactions)
             stored = transactions.database.execute_sql("SELECT address FROM channel_address")
             assert stored.fetchall() == [(tag("ann"),)]
+
+
+@ONLY_SQLITE
+@pytest.mark.parametrize("first", ["node", "command"])
+async def test_the_first_node_or_privacy_command_converts_the_data(tmp_path, db, first):
+    async with open_market(tmp_path, db) as market:
+        await market.write("ann", "Send it to 4 Mill Road.")
+        config = market.shop.services.config
+    if first == "node":
+        async with one_node(tmp_path, database=db.url):
+            pass
+    else:
+        with _open_repaired(config):
+            pass
+    assert db.run("SELECT address FROM channel_address") == [(tag("ann"),)]

@@ -6,11 +6,12 @@ import json
 import pytest
 
 from tests.compat.differences import differences
+from tests.compat.intended import upgraded_config, upgraded_response
 from tests.compat.reads import released_reads
 from tests.compat.write_stores import NO_MESSENGERS, restore
 from tests.store.stores import TempSqlite
 from tests.support.accounts import ask, data_of, sign_in, visitor
-from tests.support.cluster_processes import ClusterProcesses
+from tests.support.cluster_processes import MESH_WITH_KEYS, ClusterProcesses
 from tests.support.dates import believe
 from tests.support.processes import PATIENCE_S, ROOT
 from tests.support.releases import LAST, by_release, run
@@ -26,11 +27,11 @@ def cluster(tmp_path_factory, last_release, stored_files, garage_server):
     db = TempSqlite(folder)
     restore(db, LAST)
     with open_database(db.url, may_create=True) as transactions:
-        believe(transactions)  # only the old node takes a doubted date for a problem
+        believe(transactions)  # or the store's age would be a doubted jump of the clock
     file = {"auth": {"mode": "accounts"}, "mail": {"internal": True}, "sso": {"internal": True}}
     file |= {"assist": {"internal": True}, "orders": {"internal": True}}
     file["messenger_urls"] = NO_MESSENGERS
-    file["files"] = stored_files
+    file |= {"files": stored_files, "mesh": MESH_WITH_KEYS}
     own_argv = by_release(last_release, {"n2"}, **garage_server.variables)
     with ClusterProcesses(folder, own_argv=own_argv, database=db.url, **file) as started:
         yield started
@@ -49,7 +50,7 @@ async def test_every_read_gives_the_same_answer(cluster):
 
     async def compare(path):
         old, new = [await read(url, path) for url in cluster.urls]
-        return list(differences(old, new, path))
+        return list(differences(upgraded_response(path, old), new, path))
 
     # Timed jobs change the data between two requests, so a difference must be repeatable.
     found = dict.fromkeys(released_reads([one["conversation"] for one in listed]))
@@ -80,9 +81,8 @@ async def test_both_versions_serve_a_moved_file(cluster):
 async def test_commands_print_the_same_json(cluster, last_release, command):
     argv = ("-m", "zmqchat", *command.split(), "--json", "--config", str(cluster.config_file))
     old, new = [await asyncio.to_thread(run, source, *argv) for source in (last_release, ROOT)]
-    assert [
-        one for one in differences(json.loads(old), json.loads(new)) if ".rows" not in one
-    ] == []
+    expected = upgraded_config(json.loads(old)) if command == "config show" else json.loads(old)
+    assert [one for one in differences(expected, json.loads(new)) if ".rows" not in one] == []
 
 
 @pytest.mark.parametrize("acting", [0, 1], ids=["old", "new"])

@@ -7,6 +7,7 @@ import pytest
 
 from tests.compat.day import day_on
 from tests.compat.differences import differences
+from tests.compat.intended import upgraded_response
 from tests.compat.reads import DAYS, released_reads
 from tests.support.client import eventually
 from tests.support.processes import ROOT
@@ -132,6 +133,7 @@ async def compare(release, folder, play):
         async with day_on(source, folder / name) as day:
             results.append(await play(day))
     old, new = results
+    old = {path: upgraded_response(path, response) for path, response in old.items()}
     found = [place for path in old for place in differences(old[path], new[path], path, CLOCKS)]
     assert not found, "\n".join(found)
 

@@ -34,7 +34,6 @@ from zmqchat.config import (
     read_cluster_secret,
 )
 from zmqchat.config.key_specs import section_keys
-from zmqchat.config.sections.limits import get_chosen_file_limit
 from zmqchat.errors import ConfigError
 from zmqchat.protocol.client_events import Role
 
@@ -417,4 +416,4 @@ def test_a_chosen_file_limit_is_known_also_after_printing(tmp_path, limit):
     text = "nodes: [{name: n1, http: '127.0.0.1:8001'}]\n"
     text += f"limits: {{file_bytes_per_conversation: {limit}}}" if limit else ""
     printed = as_yaml(load_text(tmp_path, text))
-    assert get_chosen_file_limit(load_text(tmp_path, printed).limits) == limit
+    assert load_text(tmp_path, printed).limits.file_bytes_per_conversation == limit

@@ -137,34 +137,22 @@ def test_secret_comes_from_a_file_or_the_variable(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "foreign",
-    [
-        {"ZMQCHAT_URL": "http://127.0.0.1:8001/api"},
-        {"ZMQCHAT_TRUSTED_PROXIES": "0.0.0.0/0"},
-        {"ZMQCHAT_NODES": "n1,n2", "ZMQCHAT_WEBHOOKS": "https://example.com/hunter2"},
-    ],
-)
-def test_invalid_variables_beside_a_file_are_ignored_with_a_warning(tmp_path, foreign):
-    valid, warnings, sources = {"ZMQCHAT_CLUSTER": "shop"}, [], {}
-    expected, file = load_text(tmp_path, NODES, **valid), tmp_path / "nodes.yaml"
-    assert config.load(file, valid | foreign, warnings, sources=sources) == expected
-    assert sources == {"nodes": str(file), "cluster": "ZMQCHAT_CLUSTER"}
-    for name, warning in zip(foreign, sorted(warnings), strict=True):
-        assert warning.startswith(name)
-        assert warning.endswith("; the variable is ignored")
-        assert "hunter2" not in warning
-
-
-@pytest.mark.parametrize(
     ("name", "text"),
     [
+        ("ZMQCHAT_MAIL_SERVER", "no server"),
+        ("ZMQCHAT_URL", "http://127.0.0.1:8001/api"),
+        ("ZMQCHAT_TRUSTED_PROXIES", "0.0.0.0/0"),
+        ("ZMQCHAT_NODES", "n1,n2"),
+        ("ZMQCHAT_WEBHOOKS", "https://example.com/hunter2"),
         ("ZMQCHAT_ROUTING_VISIBILITY", "teem"),
         ("ZMQCHAT_AUTH_IDENTITY", "requierd"),
         ("ZMQCHAT_MAILBOXES", "[{id: a, adress: a@shop.example}]"),
     ],
 )
-def test_a_typo_never_lifts_a_restriction_or_removes_a_channel(tmp_path, name, text):
-    assert load_errors(tmp_path, NODES, **{name: text})[0].startswith(name)
+def test_an_invalid_variable_is_an_error(tmp_path, name, text):
+    errors = load_errors(tmp_path, NODES, **{name: text})
+    assert errors[0].startswith(name)
+    assert "hunter2" not in str(errors)
 
 
 @pytest.mark.parametrize("name", ["ZMQCHAT_SECRET_FILE", "ZMQCHAT_MESH_KEYS_FILE"])

@@ -24,11 +24,11 @@ def test_node_is_derived_from_its_host(tmp_path, monkeypatch):
     ("keys", "forgets"),
     [
         ("", False),
-        ("forget_after_s: 60", True),
-        ("forget_after_s: 9, forget_machines: false", False),
+        ("forget_after_s: 60", False),
+        ("forget_after_s: 9, forget_machines: true", True),
     ],
 )
-def test_a_configured_timeout_also_applies_to_machines(tmp_path, keys, forgets):
+def test_a_timeout_does_not_make_nodes_forget_machines(tmp_path, keys, forgets):
     assert load_text(tmp_path, f"join: {{enabled: true, {keys}}}").join.forget_machines is forgets
 
 

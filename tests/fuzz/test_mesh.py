@@ -88,7 +88,6 @@ beats = st.builds(
     counts,
     relays,
     st.booleans(),
-    st.booleans(),
 )
 controls = {
     Heartbeat: beats,

@@ -366,7 +366,7 @@ async def test_every_declared_parameter_is_drawn(
             for value in (*declared_values(operation.query[name]), "-1\x00é"):
                 await asyncio.to_thread(send, operation, {name: value}, "refund")
         await run_in_thread(play)
-    assert "matching=wide" in accepted
+    assert "reserved=exclude" in accepted
     assert logged_errors(caplog) == []
 
 

@@ -55,7 +55,8 @@ class Shift {
   async request({ query: { before, limit } }) {
     const [time, id] = before?.split("-").map(Number) ?? [Infinity];
     const rest = this.heads.filter((one) => one.time < time || (one.time === time && one.id < id));
-    return { data: rest.slice(0, limit), hasMore: rest.length > limit };
+    const hasMore = rest.length > limit;
+    return { data: rest.slice(0, limit), hasMore, displayNames: {}, excludedAssignees: [] };
   }
 
   async conversations(_before, _limit, _list, _label, only) {

@@ -41,7 +41,7 @@ class SimulatedNode {
       if (query.order === "wake") return { ...head, cursor: `w${cursor}` };
       return { ...head, cursor: query.order ? `q4-${cursor}-00` : cursor };
     });
-    return { data, hasMore: rest.length > data.length };
+    return { data, hasMore: rest.length > data.length, displayNames: {}, excludedAssignees: [] };
   }
 
   async conversations(_before, _limit, _list, _label, only) {

@@ -115,15 +115,15 @@ test("the text before Away counts only on colleagues who may see a chat", () => 
       ...one,
       here: ["maya", "bot", available].includes(one.user),
     }));
-    return [...Object.keys(members), null].filter((team) => {
+    return [...Object.keys(members), "deleted", null].filter((team) => {
       const chat = { case: { team }, lastTime: new Date(0).toISOString() };
       return predictLeftChats([chat], staff, { teams, restricted }, MAYA_LEAVES).unseenCount;
     });
   };
-  assert.deepEqual(findUnseen("tom"), ["sales"]);
-  assert.deepEqual(findUnseen("lea"), ["sales", "repairs"]);
+  assert.deepEqual(findUnseen("tom"), ["sales", "audit", "empty", "deleted"]);
+  assert.deepEqual(findUnseen("lea"), [...Object.keys(members), "deleted"]);
   assert.deepEqual([findUnseen("ada"), findUnseen("lea", false)], [[], []]);
-  assert.deepEqual(findUnseen(null), [...Object.keys(members), null]);
+  assert.deepEqual(findUnseen(null), [...Object.keys(members), "deleted", null]);
 });
 
 test("the order survives a reload during which rows arrive one by one", async (t) => {

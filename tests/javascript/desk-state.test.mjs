@@ -167,6 +167,7 @@ test("desk replies do not count as unread", () => {
     lastSeq: 7,
     deskReadSeq: 3,
     updatedAt: "2027",
+    answeredSeq: 7,
     lastMessage: message(7, ...answers),
   });
   const actual = [...counts, roster.unreadCount("ann")];

@@ -49,6 +49,7 @@ export function makeHead(conversation, { seq = 1, time = Date.now(), author = nu
     conversation,
     lastSeq: seq,
     deskReadSeq: 0,
+    answeredSeq: author ? seq : 0,
     updatedAt: createTime,
     lastMessage: { conversation, seq, sender, receiver, agent: author, createTime },
     case: { status: "open", assignee: null, version: Date.now(), ...state },

@@ -16,7 +16,7 @@ const REFUSED = { code: "proxy_refused" };
 for (const [status, body, expected] of [
   [413, null, "ProxyRefused"],
   [401, { error: "unauthenticated" }, "ProxyRefused"],
-  [401, { code: 0, error: "unauthenticated" }, "Refused"],
+  [401, { code: 0, error: "unauthenticated", tokenEnd: "" }, "Refused"],
   [404, null, "NoRoute"],
   [404, { code: 404, message: "no route" }, "NoRoute"],
   [404, { code: 0, error: "not_found" }, "Refused"],

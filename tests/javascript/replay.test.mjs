@@ -48,7 +48,7 @@ test("a desk reloads if no response comes", async (context) => {
   assert.equal(await replayed, null);
 });
 
-test("a desk reloads on and after an old node, during a load, and with too many rows", () => {
+test("a desk reloads without a checkpoint, during a load, and with too many rows", () => {
   const { replay, roster, sent } = startDesk();
   assert.equal(replay.connected(undefined, true), null);
   assert.equal(replay.connected(at(2), true), null);

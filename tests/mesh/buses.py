@@ -21,6 +21,7 @@ from zmqchat.mesh.bus import Bus, BusCounts, Peer
 from zmqchat.mesh.forwarder import ForwarderProxy
 from zmqchat.mesh.keys import NO_KEYS, Keys
 from zmqchat.mesh.peer_log import PeerLog
+from zmqchat.mesh.seal import Seal
 from zmqchat.mesh.zeromq import DirectBus, ForwardedBus
 from zmqchat.protocol.mesh_codec import Codec
 from zmqchat.protocol.mesh_frames import (
@@ -37,6 +38,7 @@ from zmqchat.protocol.mesh_frames import (
 CLUSTER = "contract"
 ANY_PORT = "tcp://127.0.0.1:0"
 KEYS = Keys(["5e" * 32])
+SECRET = b"s" * 32
 _WARM_UP = "warm-up"
 _WARM_UP_INTERVAL_MS = 0
 
@@ -66,6 +68,7 @@ class Recorder:
         self.links: list[tuple[int, bool, bool]] = []
         self.forwarders: list[bool] = []
         self.connections = 0
+        self.unreadable: list[Header] = []
         self.on_event: Callable[[], None] = lambda: None
         # Numbers by origin and class, in the order of their first arrival.
         self._numbers: dict[tuple[int, type], dict[int, None]] = {}
@@ -86,6 +89,9 @@ class Recorder:
             self._numbers.setdefault((header.node, Heartbeat), {})[control.number] = None
         self.controls.append((header.node, control))
         self.on_event()
+
+    def on_unreadable(self, header: Header) -> None:
+        self.unreadable.append(header)
 
     def on_link(self, node: int, *, up: bool, refused: bool = False) -> None:
         self.links.append((node, up, refused))
@@ -247,8 +253,12 @@ def memory() -> Iterator[Mesh]:
     yield Mesh(network.bus, lambda: MemoryStranger(network))
 
 
+def _seal(codec: Codec, secret: bytes | None) -> Seal | None:
+    return None if secret is None else Seal(codec, secret)
+
+
 @contextlib.contextmanager
-def direct(keys: Keys = NO_KEYS) -> Iterator[Mesh]:
+def direct(keys: Keys = NO_KEYS, secret: bytes | None = None) -> Iterator[Mesh]:
     """Every node connected to every other over real sockets; strangers have the keys too."""
     numbers = itertools.count(900)
     with contextlib.ExitStack() as stack:
@@ -262,11 +272,13 @@ def direct(keys: Keys = NO_KEYS) -> Iterator[Mesh]:
             port = socket.bind_to_random_port("tcp://127.0.0.1", 20_000, 32_000)
             return Stranger(socket, Peer(next(numbers), "stranger", f"tcp://127.0.0.1:{port}"))
 
-        yield Mesh(lambda codec: DirectBus(codec, ANY_PORT, keys), stranger)
+        yield Mesh(
+            lambda codec: DirectBus(codec, ANY_PORT, keys, seal=_seal(codec, secret)), stranger
+        )
 
 
 @contextlib.contextmanager
-def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
+def forwarded(count: int, keys: Keys = NO_KEYS, secret: bytes | None = None) -> Iterator[Mesh]:
     """Nodes connected through real forwarders; strangers have the keys too."""
     with contextlib.ExitStack() as stack:
         forwarders = [stack.enter_context(running_forwarder(keys=keys)) for _ in range(count)]
@@ -282,9 +294,9 @@ def forwarded(count: int, keys: Keys = NO_KEYS) -> Iterator[Mesh]:
 
         endpoints = [(forwarder.xsub, forwarder.xpub) for forwarder in forwarders]
         yield Mesh(
-            lambda codec: ForwardedBus(codec, endpoints, keys),
+            lambda codec: ForwardedBus(codec, endpoints, keys, seal=_seal(codec, secret)),
             stranger,
-            copies=count,
+            copies=count if secret is None else 1,
             follows=False,
         )
 
@@ -320,4 +332,8 @@ KINDS: dict[str, Kind] = {
 KINDS_WITH_KEYS: dict[str, Kind] = {
     "direct with keys": lambda: direct(KEYS),
     "a forwarder with keys": lambda: forwarded(1, KEYS),
+}
+SEALED_KINDS: dict[str, Kind] = {
+    "direct, sealed": lambda: direct(secret=SECRET),
+    "a forwarder, sealed": lambda: forwarded(1, secret=SECRET),
 }

@@ -12,7 +12,17 @@ from pathlib import Path
 
 import pytest
 
-from tests.mesh.buses import CLUSTER, KINDS, KINDS_WITH_KEYS, Mesh, Node, beat, chat, request
+from tests.mesh.buses import (
+    CLUSTER,
+    KINDS,
+    KINDS_WITH_KEYS,
+    SEALED_KINDS,
+    Mesh,
+    Node,
+    beat,
+    chat,
+    request,
+)
 from tests.support.client import until
 from tests.support.linux import require_linux
 from tests.support.processes import wait_until
@@ -24,7 +34,7 @@ from zmqchat.protocol.mesh_frames import Delta, Probe, SyncRequest, Takeover
 @pytest.fixture(params=KINDS)
 def mesh(request: pytest.FixtureRequest) -> Iterator[Mesh]:
     """A mesh of each kind in turn."""
-    with (KINDS | KINDS_WITH_KEYS)[request.param]() as mesh:
+    with (KINDS | KINDS_WITH_KEYS | SEALED_KINDS)[request.param]() as mesh:
         try:
             yield mesh
         finally:
@@ -33,7 +43,9 @@ def mesh(request: pytest.FixtureRequest) -> Iterator[Mesh]:
 
 # For behaviour that encryption could affect: frame integrity and order, connection setup,
 # and closing.
-with_keys_too = pytest.mark.parametrize("mesh", [*KINDS, *KINDS_WITH_KEYS], indirect=True)
+encrypted_too = pytest.mark.parametrize(
+    "mesh", [*KINDS, *KINDS_WITH_KEYS, *SEALED_KINDS], indirect=True
+)
 
 
 async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:
@@ -42,7 +54,7 @@ async def _connected_nodes(mesh: Mesh, *numbers: int) -> list[Node]:
     return nodes
 
 
-@with_keys_too
+@encrypted_too
 async def test_frames_of_one_origin_and_class_arrive_intact_and_in_order(mesh: Mesh) -> None:
     a, b, c = await _connected_nodes(mesh, 1, 2, 3)
     for number in range(500):
@@ -86,7 +98,7 @@ async def test_own_frames_are_not_received(mesh: Mesh) -> None:
     assert a.sink.chat_numbers(1) == a.sink.beat_numbers(1) == []
 
 
-@with_keys_too
+@encrypted_too
 async def test_addressed_frame_reaches_only_its_node(mesh: Mesh) -> None:
     """The topic of node 1 must not match node 10 by prefix."""
     one, ten, sender = await _connected_nodes(mesh, 1, 10, 2)
@@ -110,7 +122,7 @@ async def test_broadcast_control_frames_reach_all_nodes(mesh: Mesh) -> None:
         assert all(control in heard for control in news), heard
 
 
-@with_keys_too
+@encrypted_too
 async def test_late_joiner_sends_and_receives(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.publish_chat(chat(1))
@@ -144,7 +156,7 @@ async def test_only_followed_peers_are_received(mesh: Mesh) -> None:
     assert b.sink.chat_numbers(1) == [500]
 
 
-@with_keys_too
+@encrypted_too
 async def test_peer_is_received_at_its_new_endpoint(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     a.bus.close()
@@ -154,7 +166,7 @@ async def test_peer_is_received_at_its_new_endpoint(mesh: Mesh) -> None:
     await b.gets_chat(a, 1)
 
 
-@with_keys_too
+@encrypted_too
 async def test_large_frames_are_compressed_and_arrive_whole(mesh: Mesh) -> None:
     """At the threshold, above it, and at the limit, with bytes that do and do not compress."""
     rng = random.Random(1)
@@ -183,7 +195,7 @@ async def test_oversized_body_is_rejected_without_using_a_number(mesh: Mesh) -> 
     assert (a.bus.chat_oseq, a.bus.counts.sent) == (newest + 1, sent + 1)
 
 
-@with_keys_too
+@pytest.mark.parametrize("mesh", [*KINDS, *KINDS_WITH_KEYS], indirect=True)
 async def test_hostile_frames_are_counted_by_reason_and_dropped(mesh: Mesh) -> None:
     good = Codec(CLUSTER, 7, 1).encode_chat(chat(1))
     flagged_as_compressed = good[:4] + b"\x01" + good[5:]
@@ -277,7 +289,7 @@ async def test_reads_per_loop_iteration_are_limited(mesh: Mesh) -> None:
     assert max(rounds) > 1
 
 
-@with_keys_too
+@encrypted_too
 async def test_close_sends_queued_frames(mesh: Mesh) -> None:
     a, b = await _connected_nodes(mesh, 1, 2)
     for number in range(1000):
@@ -286,7 +298,7 @@ async def test_close_sends_queued_frames(mesh: Mesh) -> None:
     await b.gets_chat(a, 1000)
 
 
-@with_keys_too
+@encrypted_too
 async def test_close_releases_every_socket_and_thread(mesh: Mesh) -> None:
     """Covers connected, unconnected and never started buses."""
     gc.collect()  # garbage of earlier tests

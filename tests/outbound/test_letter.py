@@ -201,13 +201,14 @@ async def test_only_a_repeat_of_the_same_request_gets_the_proof_again(open_shop)
 
 
 async def test_the_link_to_one_address_verifies_no_other(open_shop, monkeypatch):
-    """A link stays valid in the second in which the address changes."""
+    """Not even in the second in which the address changes, when its time cannot revoke it."""
     monkeypatch.setattr("zmqchat.store.messages.customer_edits.is_link_revoked", lambda *_: False)
     async with open_shop() as shop:
         await shop.answer()
         letter = await shop.send()
         for proof in (await shop.enter("other@example.com"), shop.proof):
-            await shop.open(letter, proof)
+            body = {"mail": links(letter)[-1]["open"], "addressProof": proof}
+            assert error_of(await shop.ask("/api/identity", body)) == (401, "unauthenticated")
             assert not await shop.is_verified()
 
 

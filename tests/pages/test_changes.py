@@ -39,7 +39,6 @@ CHANGES = {
         "/api/drafts/{id}/discard",
         "/api/drafts/{id}/send",
         "/api/drafts/{id}/undo",
-        "/api/letters",
         "/api/messages",
         "/api/messages/scheduled/{clientId}",
     },

@@ -1,13 +1,11 @@
 """Mentions of colleagues and teams in notes."""
 
 import json
-import sys
 from pathlib import Path
 
 import pytest
 
-from zmqchat.protocol.mentions import AT_SIGNS, has_mentions, parse_mentions
-from zmqchat.protocol.signs import fold_signs
+from zmqchat.protocol.mentions import has_mentions, parse_mentions
 
 # tests/javascript/mention-text.test.mjs tests the picker and the guard with the same examples.
 TABLE = json.loads((Path(__file__).parent / "typed_examples/mention.json").read_bytes())
@@ -62,13 +60,6 @@ def test_a_full_name_needs_no_space():
 
 def test_an_unknown_name_is_reported_as_typed():
     assert [one.name for one in parse_mentions("＠Ｚｏｅ، ok", PEOPLE).unresolved] == ["Ｚｏｅ"]
-
-
-def test_every_at_sign_is_listed():
-    signs = "".join(map(chr, range(sys.maxunicode + 1)))
-    assert {
-        one for one, plain in zip(signs, fold_signs(signs), strict=True) if plain == "@"
-    } == set(AT_SIGNS)
 
 
 def test_addresses_are_not_mentions():

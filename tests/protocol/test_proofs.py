@@ -45,3 +45,13 @@ def test_proof_is_valid_subprotocol(user: str, session: str) -> None:
     assert find_proof(f"zmqchat.v1, {PROOF_PREFIX}{proof}") == proof
     assert find_proof("zmqchat.v1") is None
     assert find_proof("") is None
+
+
+def test_proof_without_a_login_continues_none() -> None:
+    """Otherwise a standby session that becomes active would count as a superseded login."""
+    proofs = Proofs(b"s" * 32)
+    proof = proofs.make_without_login("ann")
+    assert proofs.check("ann", proof) is None
+    assert proofs.is_for_user("ann", proof)
+    assert not proofs.is_for_user("ben", proof)
+    assert not Proofs(b"x" * 32).is_for_user("ann", proof)

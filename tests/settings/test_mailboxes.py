@@ -1,5 +1,8 @@
 """Mailboxes in nodes.yaml and as cards. No node runs, so no server is contacted."""
 
+import importlib
+import json
+
 import pytest
 import yaml
 
@@ -19,7 +22,7 @@ CARD = CardId("mailbox", "support")
 ADDRESS = {"address": "support@shop.example"}
 ENTRY = {"id": "support", **ADDRESS}
 VALUES = {"imap_server": "imap.invalid:993", "smtp_server": "smtp.invalid:587", **ADDRESS}
-NEW_KEYS = {"conversation_per": "thread", "aliases": ["info@shop.example"], "away_reply": True}
+NEW_KEYS = {"conversation_per": "sender", "aliases": ["info@shop.example"], "away_reply": True}
 NEW_KEYS |= {"signature": "{agent}\n4 Mill Lane", "sent_folder": True, "ask_for_rating": True}
 
 
@@ -72,7 +75,7 @@ def test_a_mailbox_is_used_once_it_is_complete(shop):
     card = shop.change(
         address=" Support@Shop.example", imap_server="IMAP.invalid", smtp_server="smtp.invalid"
     )
-    assert card.stored == VALUES
+    assert card.stored == VALUES | {"conversation_per": "thread"}
     assert (shop.merged.config.mailboxes, shop.merged.config.mail.server) == ([], None)
     shop.edit(editing.set_secret, CARD, "pässword")
     assert [one.channel for one in shop.merged.config.mailboxes] == ["mailbox-support"]
@@ -119,9 +122,49 @@ def test_an_address_belongs_to_one_mailbox(shop):
 
 
 def test_a_program_that_omits_the_newer_keys_changes_none(shop):
-    assert shop.change(**VALUES).config.conversation_per == "sender"
+    assert shop.change(**VALUES).config.conversation_per == "thread"
     shop.change(**NEW_KEYS)
     assert NEW_KEYS.items() <= shop.change(**VALUES, folder="Shop").values.items()
+
+
+def read_stored(shop):
+    return {
+        card: row.value
+        for card, row in stored_settings.read(shop.transactions.database).cards.items()
+    }
+
+
+def test_every_save_stores_the_kind_of_conversations(shop):
+    for changes, expected in (
+        (VALUES, "thread"),
+        ({"conversation_per": "sender"}, "sender"),
+        ({"folder": "Shop"}, "sender"),
+        ({"conversation_per": None}, "thread"),
+    ):
+        shop.change(**changes)
+        assert json.loads(read_stored(shop)[CARD])["conversation_per"] == expected
+
+
+def test_the_file_can_keep_one_conversation_per_sender(shop):
+    shop.add_mailbox()
+    shop.write_file(mailboxes=[ENTRY | {"conversation_per": "sender"}])
+    assert shop.merged.cards[CARD].config.conversation_per == "sender"
+
+
+def test_the_migration_adds_only_a_missing_kind_of_conversations(shop):
+    before = {
+        CARD: '{"name":"Läden"}',
+        CardId("mailbox", "chosen"): '{"conversation_per":"sender"}',
+        CardId("mailbox", "damaged"): "{",
+        CardId("team", "sales"): "{}",
+    }
+    migration = importlib.import_module("zmqchat.store.migrations.0065_mailbox_threads")
+    with shop.transactions.write():
+        for card, value in before.items():
+            stored_settings.save(shop.transactions.database, card, CardRow(value, 1, 1))
+        for _ in range(2):
+            migration.up(None, shop.transactions.database)
+    assert read_stored(shop) == before | {CARD: '{"name":"Läden","conversation_per":"thread"}'}
 
 
 def test_sender_rules_are_removed_with_their_mailbox(shop):

@@ -4,12 +4,15 @@ import asyncio
 import contextlib
 
 import pytest
+import yaml
 
 from tests.settings.admin import admin_node
 from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, visitor
 from tests.support.client import DESK
 from zmqchat import config
 from zmqchat.config.cards import CardId
+from zmqchat.config.scalars import read_document
+from zmqchat.settings import editing, transfer
 from zmqchat.settings.parsing import parse_changes
 from zmqchat.store.accounts import teams
 from zmqchat.store.db import audit_log
@@ -74,6 +77,7 @@ async def test_leads_manage_only_the_members_of_their_teams(tmp_path):
                 {"id": "support", "name": "Support", "members": [{"user": "ben", "lead": False}]},
             ],
             "restricted": True,
+            "deleted": [],
         }
         entries = await admin.store.read(lambda db: list(audit_log.read(db, user="ben")))
         assert ("team_member_removed", "lea") in {(entry.action, entry.actor) for entry in entries}
@@ -85,12 +89,33 @@ async def test_removal_applies_to_the_next_request_without_a_mesh_frame(tmp_path
         assert error_of(await ask(f"{admin.url}/api/team/accounts", lea)) == FORBIDDEN
 
 
-async def test_team_without_active_members_is_visible_to_all(tmp_path):
+async def test_team_without_active_members_stays_restricted(tmp_path):
     async with shop(tmp_path) as (admin, _, _):
         for field in ("disabled", "auditor"):
             for value in (True, False):
                 data_of(await change_account(admin, "lea", **{field: value}))
-                assert may_see(admin.settings.teams.viewer_for("ben"), "sales", "lea") is value
+                assert not may_see(admin.settings.teams.viewer_for("ben"), "sales", "lea")
+                assert admin.settings.teams.responsible_for("sales") == {DESK if value else "lea"}
+
+
+async def test_deleted_teams_stay_restricted_until_an_admin_hands_their_conversations_over(
+    tmp_path,
+):
+    async with shop(tmp_path) as (admin, lea, ben):
+        zoe = await visitor(admin.url)
+        data_of(await ask(f"{admin.url}/api/messages", zoe, {"msg": "hello"}))
+
+        async def list_for(person, query=""):
+            return str(data_of(await ask(f"{admin.url}/api/conversations{query}", person)))
+
+        for team in ("sales", "support"):  # the restriction outlasts the last team
+            data_of(await admin.post(f"team/{team}/delete"))
+            assert zoe.user not in await list_for(lea) + await list_for(ben)
+        assert data_of(await ask(f"{admin.url}/api/teams", admin.person))["deleted"] == ["sales"]
+        assert zoe.user in await list_for(admin.person, "?team=sales")
+        handover = {"act": "give", "team": "", "seen": None}
+        data_of(await ask(f"{admin.url}/api/conversations/{zoe.user}/case", admin.person, handover))
+        assert zoe.user in await list_for(ben)
 
 
 async def test_commas_between_numbers_are_refused_only_on_request(tmp_path):
@@ -117,29 +142,53 @@ async def test_deleting_a_team_removes_its_members_and_the_default(tmp_path):
         assert error_of(await admin.post("team/sales/secret")) == (400, "bad_argument")
 
 
-async def test_max_open_reads_as_five_and_applies_once_it_is_set(tmp_path):
+async def test_max_open_applies_once_it_is_set(tmp_path):
+    """The stored forms are those that a node of the last release writes for the same limit."""
     async with admin_node(tmp_path) as admin:
-        values = (await admin.cards())["routing/-"]["values"]
-        for changes, applies in (
-            (values, False),
-            ({"max_open": 3}, True),
-            ({"max_open": None}, False),
-            ({"max_open": 5}, True),
-            ({"shared_limit": False}, False),
+        assert (await admin.cards())["routing/-"]["values"]["max_open"] is None
+        for limit, stored in (
+            (5, '{"shared_limit":true}'),
+            (3, '{"max_open":3}'),
+            (5, '{"shared_limit":true}'),
+            (None, "{}"),
         ):
-            card = await admin.change("routing/-", changes)
-            assert card["values"]["max_open"] == (changes.get("max_open") or 5)
-            assert admin.settings.config.routing.uses_max_open is applies
+            card = await admin.change("routing/-", {"max_open": limit})
+            assert card["values"]["max_open"] == admin.settings.config.routing.max_open == limit
+            assert admin.settings.merged.cards[CardId("routing")].row.value == stored
+            exported = yaml.safe_load(transfer.to_yaml(admin.settings.merged))
+            assert exported == ({"routing": {"max_open": limit}} if limit else {})
+        assert await admin.problems("routing/-", changes={"shared_limit": True})
 
 
 @pytest.mark.parametrize(
-    ("routing", "applies"),
-    [("{}", False), ("{max_open: 5}", True), ("{max_open: 5, shared_limit: false}", False)],
+    ("values", "limit"),
+    [
+        ('{"max_chats": 3}', None),
+        ('{"max_open": 7}', 7),
+        ('{"shared_limit": true}', 5),
+        ('{"max_open": 7, "shared_limit": true}', 7),
+    ],
 )
-def test_max_open_applies_if_the_file_sets_it(tmp_path, routing, applies):
+async def test_a_stored_or_exported_limit_keeps_its_meaning(tmp_path, values, limit):
+    row, file = stored_settings.CardRow(values, 1, 0, DESK), tmp_path / "export.yaml"
+    file.write_text(f"routing: {values}")
+    async with admin_node(tmp_path) as admin:
+        settings = admin.settings
+        cards = transfer.from_document(read_document(file, is_import=True).content, settings.merged)
+        await admin.store.write(editing.change_all, editing.Editor(settings.sources), cards)
+        await settings.reload()
+        assert settings.config.routing.max_open == limit
+
+        await admin.store.write(lambda t: stored_settings.save(t.database, CardId("routing"), row))
+        await admin.change("routing/-", {"auto_assign": True})
+        assert settings.config.routing.max_open == limit
+
+
+@pytest.mark.parametrize(("routing", "limit"), [("{}", None), ("{max_open: 5}", 5)])
+def test_max_open_applies_if_the_file_sets_it(tmp_path, routing, limit):
     file = tmp_path / "nodes.yaml"
     file.write_text(f"nodes: [{{name: n1, http: '127.0.0.1:0'}}]\nrouting: {routing}")
-    assert config.load(file, {}).routing.uses_max_open is applies
+    assert config.load(file, {}).routing.max_open == limit
 
 
 @pytest.mark.parametrize("damaged", ['{"visibility": "te', '{"visibility": "team"}'])

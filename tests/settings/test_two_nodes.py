@@ -96,7 +96,6 @@ TEAM_SETTINGS = {
         "visibility": "teams",
         "auto_assign": True,
         "max_open": 2,
-        "shared_limit": True,
         "max_chats": 3,
         "max_others": 8,
         "reaction_s": 30,
@@ -109,7 +108,7 @@ TEAM_SETTINGS = {
     "assist/-": {"url": "https://model.example", "model": "m", "daily_limit": 5, "timeout_s": 9},
     "orders/-": {"url": "https://shop.example/orders"},
     "read_log/-": {"enabled": True, "days": 7},
-    "channel/chat": {"name": "Support", "enabled": False, "teams": ["sales"]},
+    "group_chat/chat": {"name": "Support", "enabled": False, "teams": ["sales"]},
     "desk/-": {
         "ask_label": True,
         "agent_statistics": False,
@@ -213,6 +212,7 @@ def test_every_setting_has_an_example():
     examples = {}
     for card, values in (*VISIBLE.items(), *BACKGROUND.items()):
         examples.setdefault(card.split("/")[0], set()).update(values)
+    examples[GROUP_CHAT_SECTION] = examples.pop("group_chat")
     assert set(examples) == set(all_sections())
     for section, keys in examples.items():
         assert keys == set(editable_keys(section)), f"list {section}'s in VISIBLE or BACKGROUND"
@@ -331,7 +331,7 @@ async def test_team_settings_reach_the_other_node(tmp_path):
     async with two_nodes(tmp_path) as (first, second):
         for card, changes in TEAM_SETTINGS.items():
             await first.change(card, changes)
-        await first.secret("channel/chat", value="https://chat.invalid/hook")
+        await first.secret("group_chat/chat", value="https://chat.invalid/hook")
         await first.change("webhook/crm", {"url": "https://crm.invalid", "teams": ["sales"]})
         await synchronized(first, second)
         settings = second.settings
@@ -344,5 +344,5 @@ async def test_team_settings_reach_the_other_node(tmp_path):
         assert get_card_values("desk", settings.config.desk) == TEAM_SETTINGS["desk/-"]
         assert get_card_values("sso", settings.config.sso) == TEAM_SETTINGS["sso/-"]
         (group_chat,) = settings.config.group_chats
-        assert get_card_values(GROUP_CHAT_SECTION, group_chat) == TEAM_SETTINGS["channel/chat"]
+        assert get_card_values(GROUP_CHAT_SECTION, group_chat) == TEAM_SETTINGS["group_chat/chat"]
         assert settings.webhooks["crm"].teams == ["sales"]

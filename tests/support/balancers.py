@@ -77,7 +77,7 @@ class BalancedCluster(ClusterProcesses):
             url=self.url,
             auth={"mode": "accounts"},
             trusted_proxies=[HOST],
-            **options,
+            **{"operators": [HOST]} | options,  # the start waits for each node's metrics
         )
         self._program = program
         self._addresses = {f"n{i}": f"{HOST}:{port}" for i, port in enumerate(ports, 1)}

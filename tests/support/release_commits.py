@@ -12,4 +12,5 @@ RELEASES = (
     "31dbc0ca",
     "1ab9a7ae",
     "8fdaab48",
+    "909ece59",
 )

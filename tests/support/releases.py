@@ -20,20 +20,9 @@ from tests.support.isolation import locate
 from tests.support.processes import ROOT
 from tests.support.release_commits import RELEASES
 
-V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11 = RELEASES
+V0_1, V0_2, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, V0_10, V0_11, V0_12 = RELEASES
 LAST = RELEASES[-1]
 NO_HISTORY = "earlier releases are missing from a shallow clone or an sdist"
-# For `run`, with the database's URL and a password as arguments.
-ADD_PEOPLE = """
-import sys
-from zmqchat.protocol.client_events import Role
-from zmqchat.store.accounts import accounts
-from zmqchat.store.db.transactions import open_database
-
-with open_database(sys.argv[1]) as transactions:
-    for name, role in (("anna", Role.AGENT), ("carl", Role.CUSTOMER)):
-        accounts.add_user(transactions, name, role=role, display_name=None, password=sys.argv[2])
-"""
 
 
 def unpack(release: str, folder: Path, path: str = "zmqchat") -> None:

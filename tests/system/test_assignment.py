@@ -19,8 +19,9 @@ from tests.system.support_day import DAY_S, REACTION_S, Agent, Customer
 from zmqchat.config import Node, Routing, TeamConfig
 from zmqchat.features.assignment.queue_position import QueuePositions
 from zmqchat.protocol.cases import AssignmentReason
-from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.client_events import Key, Role
 from zmqchat.store.accounts import accounts
+from zmqchat.store.messages import conversations
 
 TEAMS = [
     TeamConfig("support", "Support"),
@@ -189,7 +190,7 @@ async def test_queue_positions(tmp_path):
 
 
 @pytest.mark.long
-async def test_customer_follows_a_handover_and_returns_when_the_last_member_is_disabled(tmp_path):
+async def test_customer_follows_a_handover_and_goes_to_an_admin_without_a_member(tmp_path):
     routing = {"auto_assign": True, "visibility": "teams", "reaction_s": 600}
     async with two_nodes(tmp_path, **routing) as (n1, n2):
         ann, bob = await Agent.hire(n1, "ann", "support"), await Agent.hire(n2, "bob", "sales")
@@ -205,5 +206,12 @@ async def test_customer_follows_a_handover_and_returns_when_the_last_member_is_d
         await until("the handover", lambda: bob.own_cases and ann.of(Key.HIDDEN), str)
         ann.cases.clear()
         await n1.store.write(accounts.disable_user, "bob")
+        for node in (n1, n2):
+            await node.settings.reload(is_staff_stale=True)
+            for job in ("release abandoned cases", "automatic assignment"):
+                await node.node.jobs.run(job)
+        (state,) = await n1.store.read(conversations.get_states, [customer.user])
+        assert (state.case.team, state.case.assignee) == ("sales", None)
+        await n1.store.write(accounts.set_role, "ann", Role.ADMIN)
         await until("the return", lambda: ann.own_cases, str)
         await asyncio.gather(ann.close(), bob.close(), customer.close())

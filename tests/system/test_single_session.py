@@ -148,7 +148,6 @@ async def test_users_allowed_many_sessions_keep_all(tmp_path: Path) -> None:
         await clients[0].say("hello")
         for client in clients:
             await client.wait_for(3)
-            (welcome,) = client.of(0)
-            assert welcome["data"]["continue"] is None
+            assert len(client.of(0)) == 1
             assert client.of(4) == []
             await client.close()

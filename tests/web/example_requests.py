@@ -28,12 +28,11 @@ EXAMPLES: list[tuple[str, object, tuple[int, ...]]] = [
     ("/api/conversations", None, AGENTS),
     ("/api/search?q=hello", None, AGENTS),
     ("/api/team", None, AGENTS),
-    ("/api/team/mentions", None, AGENTS),
     ("/api/numbers?zone=Asia/Shanghai", None, ADMINS),
     ("/api/team/accounts", None, ADMINS),
     # Ann is a customer, not a team member.
     *((f"/api/team/accounts/{{}}{rest}", {}, NO_COLLEAGUE) for rest in ("", "/link")),
-    ("/api/replies", {"name": "x", "en": "Hi.", "insteadOf": "x"}, AGENTS),
+    ("/api/replies", {"name": "x", "texts": {"en": "Hi."}, "insteadOf": "x"}, AGENTS),
     # Ann has no conversation yet.
     (
         "/api/conversations/{}/case",

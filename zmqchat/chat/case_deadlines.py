@@ -70,8 +70,6 @@ class CaseDeadlines:
                 event, _ = self._pending[name].pop(0)
                 if not self._pending[name]:
                     del self._pending[name]
-                if case.adjusted_deadline is not msgspec.UNSET:
-                    event["data"]["case"]["adjustedDeadline"] = case.adjusted_deadline
                 self._complete(name, event, case.deadline)
 
     def _complete(self, conversation: str, event: Any, deadline: str | None) -> None:

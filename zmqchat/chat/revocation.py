@@ -1,6 +1,7 @@
 """Closes sessions after a sign-out or password change, or when an account is disabled or erased.
 
-Every user's account is also checked when the user connects.
+It also closes those that came from an e-mail's link, once that access ends. Every user's account is
+also checked when the user connects.
 
 CLI commands change only the database, and a sign-out reaches only one node. Every node therefore
 polls for changed accounts every `ACCOUNT_RECHECK_S`, and also when the store rejects a write by a
@@ -16,7 +17,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import random
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from zmqchat.chat.lists.desk_lists import DeskLists
 from zmqchat.chat.messages.feeds import Feeds
@@ -28,10 +29,10 @@ from zmqchat.errors import CloseCode, ErrorCode, Refused, StoreUnavailable
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.client_frames import erased_frame
 from zmqchat.protocol.tokens import TICKET_LIFETIME_S
-from zmqchat.store.accounts import access_checks, accounts, sign_in_rules
+from zmqchat.store.accounts import access_checks, accounts, link_access, returns, sign_in_rules
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log, erased_names
-from zmqchat.store.db.records import Access, AccountRecord, AuditEntry
+from zmqchat.store.db.records import Access, AccountRecord, AuditEntry, Erasure
 from zmqchat.tasks import PeriodicTask, Tasks, jittered
 
 log = logging.getLogger(__name__)
@@ -70,7 +71,7 @@ class Revocation:
         self._node = node
         self._should_check_passwords = should_check_passwords
         self._position = PollPosition(store, ACCOUNT_LOOK_BACK_MS)
-        self._erased_hashes: set[str] = set()  # erased users already reported to agents
+        self._erasure_times: dict[str, int] = {}  # erasures already reported to agents
         self._tasks = Tasks()
 
     async def stop(self) -> None:
@@ -95,20 +96,26 @@ class Revocation:
                 account, [session for session in sessions if session in sessions_before]
             )
         self._close_signed_out(signed_out)
-        await self._on_erased({row.name_hash for row in erasures})
+        await self._on_erased(erasures)
         self._position.finish(window)
 
     # Accounts and sign-ins.
 
     def check(self, session: Session, access: Access) -> None:
         """Check the account of a connecting user; raise `Refused` if it is not allowed."""
-        if access.error_code is not None:
+        if returns.is_ended(session.user, session.identity.issued_at_ms, access.erased_at_ms):
+            raise Refused(ErrorCode.ERASED)
+        if access.error_code is ErrorCode.ERASED:
+            session.identity = session.identity._replace(is_returning=True)
+        elif access.error_code is not None:
             raise Refused(access.error_code)
         if not self._should_check_passwords:
             return
         identity = session.identity
         if access.password_version != identity.password_version:
             raise Refused(ErrorCode.UNAUTHENTICATED, "the password was changed")
+        if access.ended_access.covers(identity.link):
+            raise Refused(ErrorCode.UNAUTHENTICATED, link_access.ENDED)
         if access.display_name is not None:
             session.identity = identity._replace(display_name=access.display_name)
 
@@ -124,6 +131,8 @@ class Revocation:
             is_customer = account.role is Role.CUSTOMER
             code = CloseCode.UNKNOWN if is_customer else CloseCode.SIGN_IN_AGAIN
             self._close_sessions(account.name, stale, code, "the password or token has changed")
+            ended = [one for one in sessions if account.ended_access.covers(one.identity.link)]
+            self._close_sessions(account.name, ended, CloseCode.UNKNOWN, link_access.ENDED)
 
     async def expire_sign_ins(self, config: Config) -> None:
         """Revoke the sign-ins that `sign_in_rules` no longer allows."""
@@ -174,36 +183,41 @@ class Revocation:
 
     # Erased users.
 
-    async def _on_erased(self, hashes: set[str]) -> None:
-        if not hashes:
+    async def _on_erased(self, erasures: Sequence[Erasure]) -> None:
+        # Keyed by the returned hash, since a return changes a row's hash. The latest row counts.
+        latest = {erased_names.to_returned(one.name_hash): one for one in erasures}
+        if not latest:
             return
-        new_hashes = hashes - self._erased_hashes
+        times = {name_hash: one.erased_at_ms for name_hash, one in latest.items()}
+        new_hashes = {one for one, at_ms in times.items() if at_ms != self._erasure_times.get(one)}
         # Do this before the first `await`, so that no more frames about these users are delivered.
-        self._erased_hashes |= hashes
-        self._feeds.erase(hashes)
+        self._erasure_times |= times
+        self._feeds.erase(times)
         active = self._hub.users.union(self._feeds.conversations(), self._filter.conversations)
-        names = await self._resolve_hashes(hashes, active)
+        names = await self._resolve_hashes(set(latest), active)
         unknown = new_hashes - names.keys()
         if unknown:
             names |= await self._resolve_hashes(unknown, self._feeds.forgotten_names)
-        for name_hash in hashes:
-            name = names.get(name_hash)
-            if name_hash in new_hashes:
+        for name_hash, erasure in latest.items():
+            name, is_new = names.get(name_hash), name_hash in new_hashes
+            if is_new:
                 self._lists.on_erased()
-                self._notify_agents(name, is_active=name_hash not in unknown)
+                self._notify_agents(name)
+                if name is not None and erased_names.is_returned(erasure.name_hash):
+                    self._notify_agents(None)  # they have just dropped her new conversation too
             if name is not None:
-                self._forget(name)
+                self._end_sessions(name, erasure, is_new=is_new)
 
     async def _resolve_hashes(self, hashes: set[str], names: Iterable[str]) -> dict[str, str]:
         names_by_hash = {}
         for count, name in enumerate(names, 1):
-            if (name_hash := self._store.name_hash(name)) in hashes:
+            if (name_hash := erased_names.to_returned(self._store.name_hash(name))) in hashes:
                 names_by_hash[name_hash] = name
             if count % HASH_BATCH_SIZE == 0:
                 await asyncio.sleep(0)
         return names_by_hash
 
-    def _notify_agents(self, name: str | None, *, is_active: bool) -> None:
+    def _notify_agents(self, name: str | None) -> None:
         if name is not None and any(
             session.is_agent for session in self._hub.sessions_by_user(name)
         ):
@@ -212,16 +226,27 @@ class Revocation:
         for session in list(self._hub.agents):
             if session.v1 and (name is None or self._filter.was_visible(session.viewer, name)):
                 session.push(event)
-            elif session.v1 and not is_active:  # this node no longer knows who could see it
+            elif session.v1:  # the agent may see a forward, which has lost its text
                 session.push(erased_frame(None))
 
     def _forget(self, name: str) -> None:
         self._feeds.forget(name)
         self._filter.forget(name)
-        sessions = self._hub.sessions_by_user(name)
-        for session in (*self._hub.agents, *sessions):
+        for session in (*self._hub.agents, *self._hub.sessions_by_user(name)):
             if name in session.resuming:
                 session.resuming[name] = True  # a running resume rereads the now empty history
+
+    def _end_sessions(self, name: str, erasure: Erasure, *, is_new: bool) -> None:
+        """Close the sessions from before an erasure. A site user may have later ones."""
+        sessions: list[Session] = []
+        later: list[Session] = []
+        for session in self._hub.sessions_by_user(name):
+            is_ended = returns.is_ended(name, session.identity.issued_at_ms, erasure.erased_at_ms)
+            (sessions if is_ended else later).append(session)
+        if is_new or not (later or erased_names.is_returned(erasure.name_hash)):
+            self._forget(name)
+            for session in later:
+                session.end(CloseCode.NORMAL)  # it reconnects, and gets a new feed
         event = erased_frame(name)
         for session in sessions:
             if session.v1 and not session.is_agent:

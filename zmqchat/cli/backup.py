@@ -32,7 +32,7 @@ from zmqchat.errors import StartError
 from zmqchat.service_account import rights_for
 
 if TYPE_CHECKING:
-    from zmqchat.features.backup.access import CarriedAccess
+    from zmqchat.features.backup.changes import RepeatedChanges
     from zmqchat.features.backup.gaps import CarryOverGap
     from zmqchat.features.backup.inconsistencies import BackupProblem
     from zmqchat.features.backup.manifest import Manifest
@@ -126,7 +126,7 @@ def verify(path: Path) -> int:
     with Progress() as progress:
         manifest, problems, warnings = inspect_backup(path, progress)
     click.echo(f"{path}: {_describe_backup(manifest)}")
-    _warn_without_wal(path, manifest)
+    _warn_of_wal(path, manifest)
     for warning in warnings:
         warn(warning.text)
     for problem in problems:
@@ -151,11 +151,15 @@ def _count_moved_files(path: Path) -> int:
     return sum(1 for _ in read_pointers(path))
 
 
-def _warn_without_wal(path: Path, manifest: Manifest) -> None:
+def _warn_of_wal(path: Path, manifest: Manifest) -> None:
     from zmqchat.features.backup.source_file import find_journal
+    from zmqchat.features.backup.wal import is_damaged
     from zmqchat.store.db.dialects.sqlite_rescue import is_rescue_copy
 
-    if manifest.is_plain and not is_rescue_copy(path) and find_journal(path) is None:
+    journal = find_journal(path)
+    if journal and journal.name.endswith("-wal") and is_damaged(journal):
+        warn(f"{journal} is damaged, so the newest changes are missing; look for another copy")
+    if manifest.is_plain and not is_rescue_copy(path) and journal is None:
         warn(f"{path}-wal is missing or empty; if the original had one, it has the newest messages")
 
 
@@ -207,7 +211,7 @@ def restore_file(
         nonlocal summary, location
         with Progress() as progress:
             manifest, problems, warnings = inspect_backup(copy, progress, name=path)
-        _warn_without_wal(path, manifest)
+        _warn_of_wal(path, manifest)
         if warnings and warnings[0].kind in accept:
             problems += warnings
         elif warnings:
@@ -225,7 +229,7 @@ def restore_file(
 
     with Progress() as progress:
         desk = config.support.account
-        erasures, access, gaps = restore_backup(
+        erasures, changes, gaps, repeat_since_ms = restore_backup(
             config.database,
             DATA,
             path,
@@ -238,7 +242,8 @@ def restore_file(
     if erasures:
         click.echo(f"re-applied {format_count(erasures, 'erasure')} made after the backup")
     _report_gaps(location, gaps)
-    _report_access(access)
+    _report_changes(changes)
+    _warn_of_unknown_erasures(repeat_since_ms)
     click.echo(
         "e-mail, messengers, webhooks and automatic deletion are paused"
         " until you run zmqchat confirm-restore"
@@ -256,24 +261,32 @@ def _report_gaps(location: str, gaps: list[CarryOverGap]) -> None:
         warn(f"could not read all of {gap.value}")
 
 
-def _report_access(access: CarriedAccess) -> None:
-    for name in access.disabled:
-        click.echo(f"kept disabled: {name!r}")
-    for description in access.revoked:
-        click.echo(f"kept revoked: {description}")
-    for name in access.spared_admins:
+def _report_changes(changes: RepeatedChanges) -> None:
+    for description in changes.kept:
+        click.echo(f"kept {description}")
+    for name in changes.not_disabled:
         warn(
             f"{name!r} was disabled after the backup, but stays enabled as its last admin;"
             " add another admin, then run zmqchat user disable"
         )
-    if access.doubt:
+    for name in changes.not_demoted:
         warn(
-            "could not know which tokens were revoked or accounts disabled after the backup:"
-            f" {access.doubt}; check zmqchat token list --all and zmqchat user list"
+            f"{name!r} lost the admin role after the backup, but keeps it as its last admin;"
+            " add another admin, then change the role"
         )
-    click.echo(
-        "old passwords, second factors, roles, secrets and webhooks of the backup work again"
-    )
+    if changes.doubt:
+        warn(f"could not know what was erased or revoked after the backup: {changes.doubt}")
+
+
+def _warn_of_unknown_erasures(since_ms: int | None) -> None:
+    from zmqchat.protocol.client_events import iso_time
+
+    if since_ms is not None:
+        warn(
+            f"repeat the erasures made since {iso_time(since_ms)}, and all that was taken back"
+            " since then, such as passwords, tokens, roles and addresses;"
+            ' see "What stays taken back" in docs/operators/restore-problems.md'
+        )
 
 
 def _require_accepted(path: Path, problems: list[BackupProblem], accept: Collection[str]) -> None:
@@ -313,7 +326,8 @@ def _confirm_replacement(config: Config, manifest: Manifest, *, yes: bool) -> st
 
 @click.command()
 @with_config
-def confirm_restore(config: Config) -> None:
+@click.option("--yes", is_flag=True, help="Don't ask whether erasures were repeated.")
+def confirm_restore(config: Config, yes: bool) -> None:
     """Confirm that the restored database is now the live one.
 
     Resumes e-mail, messengers, webhooks and automatic deletion, which a restore pauses.
@@ -321,6 +335,11 @@ def confirm_restore(config: Config) -> None:
     from zmqchat.store.db.transactions import OPERATOR
     from zmqchat.store.jobs import restore_hold
 
+    with open_database(config) as transactions:
+        since_ms = restore_hold.find_repeat_since(transactions.database)
+    _warn_of_unknown_erasures(since_ms)
+    if since_ms is not None and not yes and sys.stdin.isatty():
+        click.confirm("Have you repeated them?", abort=True, err=True)
     with open_database(config) as transactions:
         was_paused = restore_hold.confirm(transactions, OPERATOR)
     if was_paused:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import itertools
 import os
 import sys
 from collections.abc import Iterable, Iterator
@@ -38,7 +37,12 @@ COMPACT_HINT_BYTES = 10_000_000
 
 _yes_option = click.option("--yes", is_flag=True, help="Do not ask for confirmation.")
 _linked_option = click.option(
-    "--linked", is_flag=True, help="Include the conversations that are linked to this user's."
+    "--linked", is_flag=True, help="Also include the linked conversations that are not proven."
+)
+_email_option = click.option(
+    "--email",
+    metavar="ADDRESS",
+    help="Include this address's e-mails, and all chats that verified it.",
 )
 
 
@@ -88,6 +92,7 @@ def _parse_optional_name(
 @click.command()
 @with_config
 @click.option("--user", "name", callback=_parse_optional_name, metavar="NAME", help="Account name.")
+@_email_option
 @click.option("--all", "export_all", is_flag=True, help="Export all data, without secrets.")
 @click.option(
     "--output",
@@ -101,6 +106,7 @@ def export(
     config: Config,
     *,
     name: str | None,
+    email: str | None,
     export_all: bool,
     output: Path | None,
     linked: bool,
@@ -108,14 +114,14 @@ def export(
 ) -> int:
     """Export one user's data, or all data.
 
-    With --user the output is JSON Lines; with --all it is a ZIP archive.
+    With --user or --email the output is JSON Lines; with --all it is a ZIP archive.
     """
-    if export_all == (name is not None):
-        raise click.UsageError("expected either --user NAME or --all")
-    if name is not None:
-        return _export_user(config, name, output, linked=linked, yes=yes)
-    if linked:
+    if export_all == (name is not None or email is not None):
+        raise click.UsageError("expected either --user NAME or --all, or --email ADDRESS")
+    if linked and name is None:
         raise click.UsageError("--linked needs --user NAME")
+    if not export_all:
+        return _export_user(config, name, email, output, linked=linked, yes=yes)
     if output is None and sys.stdout.isatty():
         raise click.UsageError("--all writes a ZIP archive; add --output FILE")
     _export_all(config, output)
@@ -150,59 +156,81 @@ def _export_all(config: Config, output: Path | None) -> None:
         click.echo(f"wrote {output} ({size}): {summary}", err=True)
 
 
-def _export_user(config: Config, name: str, output: Path | None, *, linked: bool, yes: bool) -> int:
+def _export_user(
+    config: Config,
+    name: str | None,
+    email: str | None,
+    output: Path | None,
+    *,
+    linked: bool,
+    yes: bool,
+) -> int:
     from zmqchat.features.installed import DATA
-    from zmqchat.features.privacy import privacy
+    from zmqchat.features.privacy import ownership, person_export
     from zmqchat.store.messages.moved_chunks import make_command_fetch
 
+    address = "" if email is None else ownership.parse_address(email)
     with _open_repaired(config) as transactions:
-        names = _choose_conversations(transactions, name, linked=linked)
+        names = _choose_conversations(transactions, name, address, linked=linked)
         with contextlib.redirect_stdout(sys.stderr):  # stdout may be the export
-            if len(names) > 1 and not confirm_action(f"Export {_describe(names)}?", yes=yes):
+            if linked and names[1:] and not confirm_action(f"Export {_describe(names)}?", yes=yes):
                 return ERROR
         fetch = make_command_fetch(config)
-        exports = [privacy.export(transactions, DATA, one, fetch=fetch) for one in names]
+        records = person_export.export(transactions, DATA, names, address, fetch=fetch)
         with _open_output(output) as target:
-            _write_lines(itertools.chain(*exports), target)
+            _write_lines(records, target)
     return SUCCESS
 
 
 @contextlib.contextmanager
 def _open_repaired(config: Config) -> Iterator[Transactions]:
-    """No node may have run yet since an upgrade, a restore or an import."""
-    from zmqchat.features.email.corrections import merged_senders
+    """No node may have run yet since an upgrade."""
+    from zmqchat.features.installed import DATA
+    from zmqchat.store.jobs.conversion import convert_old_data
 
     with open_database(config) as transactions:
-        merged_senders.repair_all(transactions)
+        convert_old_data(transactions, DATA)
         yield transactions
 
 
-def _choose_conversations(transactions: Transactions, name: str, *, linked: bool) -> list[str]:
-    """List a user's linked conversations on stderr; return the names that the command includes."""
+def _choose_conversations(
+    transactions: Transactions, name: str | None, address: str, *, linked: bool
+) -> list[str]:
+    """Return the names that the command includes; list them, and those left out, on stderr."""
     from zmqchat.features.persons import graph, links, overview
+    from zmqchat.features.privacy import ownership
     from zmqchat.protocol.names import one_line
     from zmqchat.store.channels import contacts
 
-    if count := len(contacts.list_all(transactions.database, name)) - 1:
+    database, names = transactions.database, [name] if name else []
+    if name and (count := len(contacts.list_all(database, name)) - 1):
         threads = format_count(count, "other conversation")
         click.echo(f"included: {threads} with the same e-mail address", err=True)
-    if links.find_missing(transactions.database, name):
+    if name and links.find_missing(database, name):
         links.add_missing(transactions, name)
-    others = overview.read(transactions.database, name).linked
-    for other in others:
-        proof = "same verified address" if other.proven else "not proven to be the same person"
+    others = overview.read(database, name).linked if name else []
+    found = ownership.find(database, names, address)
+    unproven = [
+        one for one in others if graph.to_member(database, one.conversation) in found.unproven
+    ]
+    for other in unproven:
         facts = ", ".join(filter(None, (other.display_name, other.address)))
-        click.echo(one_line(f"linked: {other.conversation} ({facts}): {proof}"), err=True)
-    if linked:
-        names = [other.conversation for other in others]
-        return [name, *graph.sort_outwards(transactions.database, name, names)]
-    if others:
-        click.echo("linked conversations are included only with --linked", err=True)
-    return [name]
+        line = f"linked: {other.conversation} ({facts}): not proven to be the same person"
+        click.echo(one_line(line), err=True)
+    if name and linked:
+        names += graph.sort_outwards(database, name, [one.conversation for one in others])
+        found = ownership.find(database, names, address)
+    elif unproven:
+        click.echo("these linked conversations are included only with --linked", err=True)
+    for one in (*names[1:], *found.proven):
+        proof = "owns the address" if one in found.proven else "linked"
+        click.echo(f"included: {one}: {proof}", err=True)
+    _report_unproven(transactions, found.unproven, found.tagged)
+    return names + found.proven
 
 
 def _describe(names: list[str]) -> str:
-    others = f" and {format_count(len(names) - 1, 'linked conversation')}" if names[1:] else ""
+    others = f" and {format_count(len(names) - 1, 'other conversation')}" if names[1:] else ""
     return f"all data for {names[0]!r}{others}"
 
 
@@ -233,11 +261,7 @@ def _write_lines(records: Iterable[dict[str, Any]], target: IO[bytes]) -> None:
 @click.command()
 @with_config
 @click.option("--user", "name", callback=_parse_optional_name, metavar="NAME", help="Account name.")
-@click.option(
-    "--email",
-    metavar="ADDRESS",
-    help="Erase this address's e-mails, and the chats that verified it.",
-)
+@_email_option
 @click.option("--verify", is_flag=True, help="Erase nothing, only check for remaining data.")
 @_linked_option
 @_yes_option
@@ -259,14 +283,11 @@ def erase(
         raise click.UsageError("--verify checks one user; omit --linked")
     with _open_repaired(config) as transactions:
         names = [name] if name else []
-        if name and not verify:
-            names = _choose_conversations(transactions, name, linked=linked)
         address = "" if email is None else ownership.parse_address(email)
-        if address:
-            names = _add_proven(transactions, names, address)
-        elif not verify:
-            tagged = ownership.find_tagged(transactions.database, names)
-            _report_unproven(transactions, tagged, tagged)
+        if not verify:
+            names = _choose_conversations(transactions, name, address, linked=linked)
+        if address and name and not any(privacy.count_remaining(transactions, name).values()):
+            names.remove(name)
         if name and name not in names:
             _report_name_problem(transactions, config, name)
         if not (names or yes or address in ownership.scan_addresses(transactions.database)):
@@ -289,7 +310,7 @@ def _erase_all(transactions: Transactions, config: Config, names: list[str], add
     from zmqchat.features.installed import DATA
     from zmqchat.features.privacy import privacy
 
-    for name in reversed(names):  # after an interruption, the rest is still linked
+    for name in reversed(names):  # after an interruption, the rest is still found
         rows = privacy.erase(transactions, DATA, name, desk=config.support.account)
         click.echo(f"erased {name}: {format_counts(rows)}")
     if address and (rows := _without_zeros(privacy.erase_address(transactions, DATA, address))):
@@ -321,18 +342,6 @@ def _report_name_problem(transactions: Transactions, config: Config, name: str) 
         click.echo(f"warning: --user: {problem}", err=True)
 
 
-def _add_proven(transactions: Transactions, names: list[str], address: str) -> list[str]:
-    """List an address's conversations on stderr; return the names that have data to erase."""
-    from zmqchat.features.privacy import ownership, privacy
-
-    found = ownership.find(transactions.database, names, address)
-    for name in found.proven:
-        click.echo(f"included: {name}: owns the address", err=True)
-    _report_unproven(transactions, found.unproven, found.tagged)
-    stored = [name for name in names if any(privacy.count_remaining(transactions, name).values())]
-    return stored + found.proven
-
-
 def _report_unproven(transactions: Transactions, names: list[str], tagged: list[str]) -> None:
     from zmqchat.protocol.names import one_line
     from zmqchat.store.channels import contacts
@@ -346,7 +355,7 @@ def _report_unproven(transactions: Transactions, names: list[str], tagged: list[
         warning = "addresses with a +tag may be other people, such as the buyers of a marketplace"
         click.echo(warning, err=True)
     if names:
-        click.echo("check those conversations, and erase the person's with --user NAME", err=True)
+        click.echo("check those conversations, and name the person's with --user NAME", err=True)
 
 
 def _report_remaining(transactions: Transactions, person: Person) -> int:

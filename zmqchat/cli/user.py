@@ -80,16 +80,23 @@ def user_add(
 @_name_argument
 @_password_stdin_option
 def user_passwd(config: Config, name: str, password_stdin: bool) -> None:
-    """Change NAME's password.
+    """Change NAME's password, and end all other access.
 
-    NAME must sign in again in every browser.
+    NAME's sessions, tokens, second factors, e-mail address and single sign-on link are removed,
+    since a thief could have added or kept them.
     """
-    from zmqchat.store.accounts import accounts
+    from zmqchat.store.accounts import accounts, factors
 
     password = _read_new_password(from_stdin=password_stdin)
     with open_database(config) as transactions:
-        accounts.set_password(transactions, name, password)
+        email = accounts.get(transactions.database, name).email
+        had_factors = bool(factors.list_for_user(transactions.database, name))
+        account = accounts.set_password(transactions, name, password)
     click.echo(f"changed the password for {name}")
+    if had_factors:
+        click.echo("removed the second factors; add them again in the profile")
+    if email != account.email:
+        click.echo(f"removed the address {email}; sign in as {name}, and enter one in the profile")
 
 
 @user_commands.command("reset-factors")

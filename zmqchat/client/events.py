@@ -60,9 +60,8 @@ class TypingStatus(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class Case(cases.Case, frozen=True):
-    """The state of a case, as plain data: a field that the node omits is None or False."""
+    """The state of a case, as plain data: a flag that the node omits is False."""
 
-    adjusted_deadline: str | None = None  # type: ignore[assignment]
     blocked: bool = False
 
 

@@ -45,6 +45,7 @@ class Stranger(NamedTuple):
     node: int
     incarnation: int
     is_registered: bool  # its row is in the table, but may have been copied
+    is_unreadable: bool = False  # its frames could not be opened
 
 
 @dataclasses.dataclass(slots=True)
@@ -54,6 +55,7 @@ class _Origin:
     probe_at: float = -math.inf
     was_looked_up: bool = False  # a node registers before its first frame, so one read decides
     is_reported: bool = False
+    is_unreadable: bool = False
 
 
 class Admission:
@@ -107,9 +109,20 @@ class Admission:
             reaction |= Reaction.WARN
         return reaction | Reaction.COUNT if is_missing or origin.is_reported else reaction
 
+    def on_unreadable(self, header: Header, now: float) -> Reaction:
+        """Record a frame that could not be opened. It may be forged, so it only causes a report."""
+        origin = self._find_or_add(header, now)
+        origin.last_at, origin.is_unreadable = now, True
+        if origin.is_reported or now < origin.first_at + REPORT_AFTER_S:
+            return Reaction.NONE
+        origin.is_reported = True
+        return Reaction.WARN
+
     def list_strangers(self, now: float) -> list[Stranger]:
         return [
-            Stranger(node, incarnation, self._is_registered(node, incarnation))
+            Stranger(
+                node, incarnation, self._is_registered(node, incarnation), origin.is_unreadable
+            )
             for (node, incarnation), origin in sorted(self._origins.items())
             if origin.is_reported and now < origin.last_at + FORGET_AFTER_S
         ]

@@ -48,6 +48,10 @@ _COPIED_ROW = (
     "no reply proves that it has this database; either this database is a copy of a running"
     " cluster's, or that node cannot reach the database or receive this node's frames"
 )
+_UNREADABLE = (
+    "the frames cannot be decrypted; their sender has another cluster secret, another value of"
+    " mesh.insecure, or an earlier version"
+)
 
 _LOG_LINES: dict[Transition, tuple[int, str]] = {
     Transition.APPEARED: (logging.INFO, "%s joined the cluster"),
@@ -252,6 +256,13 @@ class Cluster:
             self._bus.publish_control(Probe(self.peers.own.incarnation), header.node)
         if Reaction.COUNT in reaction:
             self._bus.counts.dropped[STRANGER] += 1
+        self._warn_of_strangers(reaction)
+
+    def on_unreadable(self, header: Header) -> None:
+        """Handle a frame that the bus could not open, and has counted."""
+        self._warn_of_strangers(self.peers.admission.on_unreadable(header, self._loop.time()))
+
+    def _warn_of_strangers(self, reaction: Reaction) -> None:
         if Reaction.WARN in reaction:
             log.warning("mesh: ignoring frames from %s", self.describe_strangers())
 
@@ -264,6 +275,8 @@ class Cluster:
         if more := len(strangers) - len(names):
             names.append(f"{more} more")
         cause = _COPIED_ROW if all(one.is_registered for one in strangers) else _OTHER_DATABASE
+        if all(one.is_registered and one.is_unreadable for one in strangers):
+            cause = _UNREADABLE
         return f"{', '.join(names)}: {cause}"
 
     def _describe_stranger(self, stranger: Stranger) -> str:

@@ -16,9 +16,8 @@ import msgspec
 from zmqchat.config.key_specs import EDITABLE, KeySpec, section_keys
 
 NO_ITEM_ID = "-"  # the `CardId.item_id` of a section that is not a list
-# Group chats have their old name in stored cards and secrets, the audit log and REST responses.
-GROUP_CHAT_SECTION = "channel"
-GROUP_CHAT_LABEL = "group_chat"  # the section's name in messages; requests may use either
+GROUP_CHAT_SECTION = "channel"  # as stored; it is part of each secret's encryption
+GROUP_CHAT_LABEL = "group_chat"  # in requests, responses and messages
 
 Values = dict[str, Any]  # keyed by dotted path
 _Section = TypeVar("_Section", bound=msgspec.Struct)
@@ -35,10 +34,14 @@ class CardId(NamedTuple):
         return self.section if self.item_id == NO_ITEM_ID else f"{self.section}/{self.item_id}"
 
     @property
+    def section_label(self) -> str:
+        """The section's name in requests and responses."""
+        return GROUP_CHAT_LABEL if self.section == GROUP_CHAT_SECTION else self.section
+
+    @property
     def label(self) -> str:
         """The card's name in errors and in the log."""
-        is_group_chat = self.section == GROUP_CHAT_SECTION
-        return str(self._replace(section=GROUP_CHAT_LABEL) if is_group_chat else self)
+        return str(self._replace(section=self.section_label))
 
 
 def walk_editable_keys(

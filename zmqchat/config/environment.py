@@ -48,21 +48,6 @@ SECRET_VARIABLES = (
     *STORE_VARIABLES,
 )
 SECRET_FILE_VARIABLES = tuple(name + FILE_SUFFIX for name in SECRET_VARIABLES)
-# An invalid value in these is always an error: 0.3 read them too, or they supply mesh keys.
-_ALWAYS_CHECKED = frozenset(
-    {
-        "ZMQCHAT_DATABASE",
-        "ZMQCHAT_LOG_FORMAT",
-        "ZMQCHAT_LOG_LEVEL",
-        KEYS_VARIABLE,
-        KEYS_FILE_VARIABLE,
-    }
-)
-# Likewise for these keys: ignoring one would widen access, or change which data is stored.
-_PROTECTING_KEY = re.compile(
-    r"(auth|sso|tls|acme|operators|outgoing_proxy|teams|routing\.visibility|read_log|masking"
-    r"|retention|mailboxes|messengers|files|sessions|limits|join)\b"
-)
 # Variables that do not configure a node: those of zmqchat import, and those that Kubernetes sets
 # for each service whose name starts with zmqchat.
 UNRELATED_VARIABLE = re.compile(
@@ -85,24 +70,8 @@ def enables_join(environ: Mapping[str, str]) -> bool:
 
 
 def replaces_file(environ: Mapping[str, str]) -> bool:
-    """Whether the variables replace nodes.yaml. A script's own "n1,n2" does not."""
-    has_list = re.search(r"^\s*(\[|-\s)", environ.get(NODES_VARIABLE, ""), re.MULTILINE)
-    return has_list is not None or enables_join(environ)
-
-
-def find_ignorable(errors: str, environ: Mapping[str, str]) -> dict[str, str]:
-    """Return the error of each invalid variable that may belong to another program.
-
-    The names were free before their keys existed, and such an environment must keep working.
-    """
-    if replaces_file(environ):
-        return {}
-    return {
-        name: match[0]
-        for path, name in overridden_keys(environ).items()
-        if name not in _ALWAYS_CHECKED and not _PROTECTING_KEY.match(path)
-        if (match := re.search(rf"^{name}\b.*", errors, re.MULTILINE))
-    }
+    """Whether the variables replace nodes.yaml."""
+    return bool(environ.get(NODES_VARIABLE)) or enables_join(environ)
 
 
 def apply_variables(content: dict[str, Any], environ: Mapping[str, str]) -> Document:

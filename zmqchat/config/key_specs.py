@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 import functools
+from types import UnionType
 from typing import Annotated, Any, Literal, NamedTuple, Union, get_args, get_origin
 
 import msgspec
@@ -63,9 +64,10 @@ class KeySpec(NamedTuple):
     @property
     def item_spec(self) -> KeySpec | None:
         """The definition of a list's items, or None if the key is not a list."""
-        return (
-            key_spec(get_args(self.value_type)[0]) if get_origin(self.value_type) is list else None
-        )
+        value_type = self.value_type
+        if get_origin(value_type) is UnionType:  # an optional key
+            value_type = get_args(value_type)[0]
+        return key_spec(get_args(value_type)[0]) if get_origin(value_type) is list else None
 
     @property
     def is_map(self) -> bool:

@@ -6,7 +6,6 @@ Command-line options for an unlisted node are validated by the same rules.
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, TypeVar
@@ -21,12 +20,10 @@ from zmqchat.config.rules import find_warnings, rule_violations
 from zmqchat.config.scalars import read_document
 from zmqchat.config.schema import Config
 from zmqchat.config.secrets import resolve_mesh_keys
-from zmqchat.config.sections import group_chats
 from zmqchat.config.sections.data import with_implied_other_types
-from zmqchat.config.sections.limits import with_implied_file_limit
+from zmqchat.config.sections.limits import with_implied_mail_file_limit
 from zmqchat.config.sections.log import Log
-from zmqchat.config.sections.network import Node, with_implied_forget_machines
-from zmqchat.config.sections.teams import with_implied_shared_limit
+from zmqchat.config.sections.network import Node
 from zmqchat.config.values import find_errors, format_value, normalize
 from zmqchat.errors import ConfigError
 
@@ -56,8 +53,6 @@ def load(
         raise ConfigError(f"{path}: the file is empty; expected at least the key nodes")
     if not isinstance(raw, dict):
         raise ConfigError(f"{path}: expected keys such as nodes, got {format_value(raw)}")
-    written_key = group_chats.find_key(raw)
-    raw = {group_chats.KEY if key == written_key else key: value for key, value in raw.items()}
     needs_nodes = not (may_lack_nodes and raw.get("forwarders") and raw.keys() <= _FORWARDER_KEYS)
     found: list[str] = []
     try:
@@ -65,8 +60,7 @@ def load(
             raw, Path(path), environ, found, read_keys=read_keys, needs_nodes=needs_nodes
         )
     except ConfigError as error:  # a misread value may be the cause
-        errors = re.sub(rf"\b{group_chats.KEY}(?=\[|:)", written_key, str(error))
-        raise ConfigError("\n".join([errors, *misread])) from None
+        raise ConfigError("\n".join([str(error), *misread])) from None
     if warnings is not None:
         warnings += [*misread, *found]
     if sources is not None:
@@ -107,26 +101,18 @@ def _build_with_variables(
     needs_nodes: bool = True,
 ) -> tuple[Config, dict[str, str]]:
     """Return the configuration, and the names of the variables that it uses, by dotted path."""
-    ignored: list[str] = []
     hints: list[str] = []
-    while True:
-        try:
-            content, hints = environment.apply_variables(raw, environ)
-            config = _build_config(
-                content, path, environ, read_keys=read_keys, needs_nodes=needs_nodes
-            )
-            break
-        except ConfigError as error:  # a mistyped or ignored variable may be the cause
-            errors = environment.paths_to_variables(str(error), environ)
-            if not (invalid := environment.find_ignorable(errors, environ)):
-                raise ConfigError("\n".join([errors, *ignored, *hints])) from None
-        ignored += (f"{problem}; the variable is ignored" for problem in invalid.values())
-        environ = {name: value for name, value in environ.items() if name not in invalid}
+    try:
+        content, hints = environment.apply_variables(raw, environ)
+        config = _build_config(content, path, environ, read_keys=read_keys, needs_nodes=needs_nodes)
+    except ConfigError as error:  # a mistyped variable may be the cause
+        errors = environment.paths_to_variables(str(error), environ)
+        raise ConfigError("\n".join([errors, *hints])) from None
     if read_keys:  # fail at the start, not when a secret is first used
         for name in environment.SECRET_VARIABLES:
             environment.read_secret_variable(name, environ)
     if warnings is not None:
-        warnings += [*ignored, *hints, *find_warnings(config)]
+        warnings += [*hints, *find_warnings(config)]
     return config, environment.overridden_keys(environ)
 
 
@@ -142,12 +128,9 @@ def _build_config(
     if not needs_nodes or (isinstance(join := raw.get("join"), dict) and join.get("enabled")):
         raw = {"nodes": []} | raw
     _raise_if_any(find_errors(raw, KeySpec(Config), ""))
-    routing = with_implied_shared_limit(raw.get("routing", {}))
-    limits = with_implied_file_limit(raw.get("limits", {}))
+    limits = with_implied_mail_file_limit(raw.get("limits", {}))
     files = with_implied_other_types(raw.get("files", {}))
-    join = with_implied_forget_machines(raw.get("join", {}))
-    implied = {"routing": routing, "limits": limits, "files": files, "join": join}
-    config = msgspec.convert(raw | implied, Config)
+    config = msgspec.convert(raw | {"limits": limits, "files": files}, Config)
     mesh = config.mesh
     if read_keys or mesh.keys or mesh.keys_file is None:
         mesh = msgspec.structs.replace(mesh, keys=resolve_mesh_keys(mesh, path.parent, environ))

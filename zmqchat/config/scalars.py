@@ -62,9 +62,10 @@ def parse_variable(name: str, text: str, path: str) -> Document:
     key, stripped = _find_key(KeySpec(Config), path), text.strip()
     if _UNDECODED_BYTE.search(text):
         raise ConfigError(f"{name}: expected UTF-8 text")
+    if stripped == "null" and key.default is None:
+        return Document(None, [])
     if (item := key.item_spec) is None and not key.is_map:
-        is_reset = stripped == "null" and key.default is None
-        return Document(None if is_reset else _by_type(stripped, key), [])
+        return Document(_by_type(stripped, key), [])
     if item is not None and not item.is_section and not stripped.startswith(("[", "- ")):
         parts = filter(None, map(str.strip, text.split(",")))
         return Document([_by_type(part, item) for part in parts], [])
@@ -177,7 +178,8 @@ def _find_key(key: KeySpec, path: str) -> KeySpec:
     """Find a key in a section. An import also accepts dotted paths, such as ``team.after_s``."""
     for name in path.split("."):
         keys = section_keys(key.value_type) if key.is_section else {}
-        key = keys.get(group_chats.KEY if name == group_chats.OLD_KEY else name, _UNKNOWN_KEY)
+        is_old_key = name == group_chats.KEY_IN_OLD_EXPORTS
+        key = keys.get(group_chats.KEY if is_old_key else name, _UNKNOWN_KEY)
     return key
 
 

@@ -107,8 +107,7 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = {}
     group_chats: Annotated[
         list[GroupChatConfig],
-        "Group chats that receive alerts; see docs/owners/group-chats.md. The earlier name of"
-        " this key, channels, also works.",
+        "Group chats that receive alerts; see docs/owners/group-chats.md.",
     ] = []
     outgoing_proxy: OutgoingProxy = OutgoingProxy()
     tls: Tls = Tls()
@@ -119,12 +118,13 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " ignored from all others.",
     ] = []
     operators: Annotated[
-        list[Annotated[str, NETWORK]],
+        list[Annotated[str, NETWORK]] | None,
         "IP addresses of monitoring systems, which may read /metrics and the details of /readyz"
-        " without an account. The request must be for localhost, an IP address, or the host of a"
+        " without an account. By default 127.0.0.1 and ::1, or none if a proxy ends TLS."
+        " The request must be for localhost, an IP address, or the host of a"
         " node's url. A forwarded request is accepted only from a trusted proxy, and if its address"
         " lies in a network of trusted_proxies, only if operators lists it singly.",
-    ] = msgspec.field(default_factory=lambda: ["127.0.0.1", "::1"])
+    ] = None
     teams: Annotated[list[TeamConfig], "Teams of agents; see docs/owners/teams.md."] = []
     routing: Routing = Routing()
     read_log: ReadLog = ReadLog()
@@ -156,6 +156,16 @@ class Config(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def serves_https(self) -> bool:
         """Whether the nodes themselves use TLS, as opposed to a proxy."""
         return self.tls.is_enabled or self.acme.enabled
+
+    @property
+    def operator_networks(self) -> list[str]:
+        """The effective ``operators``. A local proxy can make every visitor look like loopback."""
+        if self.operators is not None:
+            return self.operators
+        urls = (self.url, *(node.url for node in self.nodes))
+        is_https = any(urlsplit(url or "").scheme == "https" for url in urls)
+        proxy_ends_tls = is_https and (self.trusted_proxies or not self.serves_https)
+        return [] if proxy_ends_tls else ["127.0.0.1", "::1"]
 
     def node_host(self, node: Node) -> str:
         """Return the host of a node's public URL."""

@@ -125,7 +125,7 @@ def _section_errors(
 def is_valid(value: object, key: KeySpec) -> bool:
     """Whether a single value, as opposed to a section or a list, is valid for the key."""
     if key.is_section or key.item_spec is not None:
-        return False
+        return value is None and key.default is None
     try:
         msgspec.convert(value, key.value_type, strict=True)
     except msgspec.ValidationError:

@@ -33,7 +33,7 @@ class KeyPair(NamedTuple):
 
 
 class Keys:
-    """The cluster's key pairs, current one first. If there are none, frames are not encrypted."""
+    """The cluster's key pairs, current one first. If there are none, links are not encrypted."""
 
     def __init__(self, secrets: Iterable[str] = ()) -> None:
         self._pairs = tuple(map(KeyPair.from_secret, secrets))

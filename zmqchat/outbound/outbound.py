@@ -27,6 +27,7 @@ from zmqchat.outbound.webhooks import WebhookClient
 from zmqchat.protocol.tokens import Tokens
 from zmqchat.settings.live import LiveSettings
 from zmqchat.settings.sections import SecretState
+from zmqchat.store.accounts import accounts
 from zmqchat.store.database import Store
 from zmqchat.store.db.events import Receiver
 from zmqchat.store.jobs import restore_hold
@@ -254,6 +255,17 @@ class Outbound:
     @property
     def can_send_mail(self) -> bool:
         return self.mailer.server.is_complete
+
+    async def can_send_links(self) -> bool:
+        """Whether invitations and password reset links can be e-mailed.
+
+        A colleague who found a link in a shared Sent folder could take over its account.
+        """
+        if not self.can_send_mail or await self._store.read(restore_hold.is_held):
+            return False
+        if not self.mailer.server.files_copies:
+            return True
+        return len(await self._store.read(accounts.list_people)) == 1
 
     async def send_test_mail(self, to: str, language: str) -> SendResult:
         """Send a test e-mail; ``to`` must already be encoded with `smtp_address`."""

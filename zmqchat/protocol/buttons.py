@@ -1,7 +1,7 @@
 """The buttons of a message. Pressing one sends its label as the customer's message.
 
-The labels are stored only as the last lines of the text, together with their number. Older clients
-and e-mails therefore show a list, and masking, search and erasure need no code for buttons.
+The labels are stored only as the last lines of the text, together with their number. E-mails and
+simple clients therefore show a list; masking, search and erasure need no code for buttons.
 """
 
 from __future__ import annotations

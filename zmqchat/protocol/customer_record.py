@@ -24,7 +24,7 @@ class CustomerNote(msgspec.Struct, frozen=True):
 class SharedRecord(msgspec.Struct, frozen=True, rename="camel"):
     """The record of another conversation that has proved the same address.
 
-    With `allAccounts=1`, `conversation` can also name an account that has no conversation.
+    `conversation` can also name an account that has no conversation.
     """
 
     conversation: str

@@ -14,7 +14,6 @@ import msgspec
 from zmqchat.protocol.search_text import UNSPACED, drop_optional_spaces, fold_letters
 from zmqchat.protocol.signs import fold_signs
 
-AT_SIGNS = "@＠﹫"  # all that `fold_signs` turns into @, for a database query
 _WORD = re.compile(r"[^\s@,.;:!?]+")
 _LETTER = rf"[^\W_{UNSPACED}]"  # the other letters may directly follow a name
 _NAME_CONTINUATION = re.compile(rf"[-_]?{_LETTER}")

@@ -30,6 +30,7 @@ from zmqchat.protocol.customer_profile import RawAttributes
 from zmqchat.protocol.names import MAX_NAME_CHARS, name_problem
 
 _PROOF_KEY_LABEL = b"zmqchat continue"  # separates proofs from other uses of the secret
+_NO_LOGIN = "\0"  # no user name starts with it
 _DIGEST_BYTES = hashlib.sha256().digest_size
 _BASE64URL = re.compile(r"[A-Za-z0-9_-]+")
 
@@ -56,6 +57,14 @@ class Proofs:
         is_valid = hmac.compare_digest(proof[:_DIGEST_BYTES], self._sign(user, session))
         return session if is_valid else None
 
+    def make_without_login(self, user: str) -> str:
+        """Return a proof that its holder was connected as the user. `check` does not accept it."""
+        return self.make(_NO_LOGIN + user, "")
+
+    def is_for_user(self, user: str, text: str) -> bool:
+        """Whether the text is a proof of either kind for this user."""
+        return any(self.check(name, text) is not None for name in (user, _NO_LOGIN + user))
+
     def _sign(self, user: str, session: str) -> bytes:
         # Names have no control characters, so the two parts are unambiguous.
         return hmac.digest(self._key, f"{user}\0{session}".encode(), "sha256")
@@ -69,6 +78,7 @@ def find_proof(subprotocols: str) -> str | None:
     return None
 
 
+VISITOR_TTL_S = 365 * 24 * 3600
 TICKET_LIFETIME_S = 30
 ANY_NODE = (0, 0)  # the node and incarnation in a ticket for a shared URL
 FILE_TOKEN_LIFETIME_S = 10 * 60
@@ -113,6 +123,13 @@ class Purpose(enum.StrEnum):
     UNSUBSCRIBE_ALERTS = "alert mail stop"  # to turn off an agent's alert e-mails
 
 
+class LinkAccess(msgspec.Struct, frozen=True, array_like=True):
+    """Marks an identity that came from the link in an e-mail; see `store.accounts.link_access`."""
+
+    id: str  # random, for each time that a link is opened
+    after_ms: int  # when such access had last been ended by then, or 0
+
+
 class UserToken(msgspec.Struct, frozen=True):
     """A token that identifies a user."""
 
@@ -123,6 +140,7 @@ class UserToken(msgspec.Struct, frozen=True):
     exp: int
     pv: int = 0  # version of the password, 0 without one
     jti: str = ""  # id of the originating sign-in; empty for customer identities
+    link: LinkAccess | msgspec.UnsetType = msgspec.UNSET
 
 
 class ChatLinkToken(UserToken, frozen=True):
@@ -154,6 +172,8 @@ class Ticket(msgspec.Struct, frozen=True):
     inc: int  # incarnation: identifies that node's current run
     pv: int = 0  # password version
     sign_in: str = ""  # id of the originating sign-in
+    link: LinkAccess | msgspec.UnsetType = msgspec.UNSET
+    issued_at_ms: int = 0  # of the token with which the ticket was requested
 
 
 class SiteClaims(RawAttributes, frozen=True, kw_only=True):
@@ -165,6 +185,15 @@ class SiteClaims(RawAttributes, frozen=True, kw_only=True):
     name: str | int | None = None
     nbf: float | None = None  # not valid before
     email_verified: object = None  # only true counts
+    iat: object = None  # ignored unless it is a number
+
+    def find_issue_ms(self, now_ms: int) -> int:
+        """Return when the token was signed. Without `iat`, assume the longest allowed lifetime."""
+        if isinstance(self.iat, int | float) and 0 <= self.iat <= self.exp:
+            issued_at_s = self.iat
+        else:
+            issued_at_s = self.exp - MAX_SITE_TOKEN_LIFETIME_MS / 1000
+        return min(int(issued_at_s), now_ms // 1000) * 1000  # never after its identity's `iat`
 
     @property
     def user(self) -> str:

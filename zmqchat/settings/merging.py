@@ -50,6 +50,7 @@ from zmqchat.settings.sections import (
     new_card,
     without_defaults,
 )
+from zmqchat.settings.stored_values import from_stored
 from zmqchat.store.db import key_values
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.settings import stored_settings
@@ -111,7 +112,7 @@ def read_settings(transactions: Transactions, file_config: Config) -> MergedSett
 def decode_values(row: CardRow) -> Values | None:
     """Return a row's unvalidated values, or None if the row is corrupt."""
     try:
-        return msgspec.json.decode(row.value, type=Values)
+        return from_stored(msgspec.json.decode(row.value, type=Values))
     except (msgspec.DecodeError, RecursionError):
         return None
 

@@ -22,7 +22,6 @@ from zmqchat.config.cards import (
 from zmqchat.config.days_off import expand_days_off
 from zmqchat.config.key_specs import KeySpec
 from zmqchat.config.opening_hours import normalize_hours
-from zmqchat.config.sections.teams import with_implied_shared_limit
 from zmqchat.config.values import find_errors, format_value, is_valid, normalize
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.names import is_blank, one_line
@@ -88,8 +87,9 @@ def is_valid_id(card_id: CardId) -> bool:
 
 def parse_card_id(section: str, item: str) -> CardId:
     card_id = CardId(GROUP_CHAT_SECTION if section == GROUP_CHAT_LABEL else section, item)
-    if not is_valid_id(card_id):
-        raise Refused(ErrorCode.NOT_FOUND, f"unknown settings section {card_id.label[:100]!r}")
+    if section != card_id.section_label or not is_valid_id(card_id):
+        name = str(CardId(section, item))
+        raise Refused(ErrorCode.NOT_FOUND, f"unknown settings section {name[:100]!r}")
     return card_id
 
 
@@ -100,8 +100,6 @@ def parse_changes(
 
     Raises `Refused` if any value is invalid, or with ``is_strict``, for a word such as 1,000.
     """
-    if card_id.section == "routing":
-        raw_values = with_implied_shared_limit(dict(raw_values))
     keys, parsers = editable_keys(card_id.section), all_sections()[card_id.section].parsers
     values = dict(raw_values)
     problems = []

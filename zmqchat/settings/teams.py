@@ -31,12 +31,14 @@ class TeamDirectory:
 
     def __init__(self) -> None:
         self.by_id: dict[str, TeamConfig] = {}
-        self.restricted = False  # teams exist, and routing.visibility is "teams"
+        self.restricted = False  # routing.visibility is "teams", and teams or `deleted` exist
+        self.deleted: frozenset[str] = frozenset()  # teams that only conversations still refer to
+        # Who handles a team without members: the enabled admins, or None for all agents.
+        self.substitutes: frozenset[str] | None = None
         self.auditors: frozenset[str] = frozenset()
         self.staff: Mapping[str, StaffMember] = {}
         self.public_profiles: Mapping[str, PublicProfile] = {}  # by display name
         self._members: dict[str, frozenset[str]] = {}
-        self._teams_without_members: frozenset[str] = frozenset()
         self._viewers: dict[str, Viewer] = {}
         self._callbacks: list[Callable[[], object]] = []
 
@@ -49,11 +51,12 @@ class TeamDirectory:
         return self._viewers.get(user) or Viewer(user, self._visible_teams(role, frozenset()))
 
     def members(self, team: str | None) -> frozenset[str]:
-        """Return a team's enabled members, excluding auditors.
-
-        If the result is empty, the team's conversations are treated as having no team.
-        """
+        """Return a team's enabled members, excluding auditors."""
         return self._members.get(team or "", frozenset())
+
+    def responsible_for(self, team: str | None) -> frozenset[str] | None:
+        """Return the accounts that handle a team's conversations, or None if all agents do."""
+        return None if team is None else self.members(team) or self.substitutes
 
     def on_change(self, callback: Callable[[], object]) -> None:
         """Call a function in the event loop after teams or permissions have changed."""
@@ -67,16 +70,16 @@ class TeamDirectory:
         self.staff = staff
         self.public_profiles = public_profiles(staff.values()) if config.support.show_agents else {}
         self.by_id = {team.id: team for team in config.teams}
-        self.restricted = bool(self.by_id) and config.routing.visibility == "teams"
+        self.deleted = referenced_teams.difference(self.by_id)
+        self.restricted = bool(self.by_id or self.deleted) and config.routing.visibility == "teams"
         self.auditors = frozenset(name for name in staff if staff[name].auditor)
         active_names = [name for name in staff if staff[name].active]
         self._members = {
             team: frozenset(name for name in active_names if team in staff[name].teams)
             for team in self.by_id
         }
-        self._teams_without_members = frozenset(
-            team for team in referenced_teams.union(self.by_id) if not self.members(team)
-        )
+        admins = frozenset(name for name in active_names if staff[name].role is Role.ADMIN)
+        self.substitutes = admins if self.restricted else None
         self._viewers = {name: self._build_viewer(name, staff[name]) for name in staff}
         if previous_state != (self.by_id, self.restricted, self._members, self._viewers):
             for callback in self._callbacks:
@@ -93,8 +96,4 @@ class TeamDirectory:
         return Viewer(name, self._visible_teams(account.role, teams), teams=teams, led_teams=led)
 
     def _visible_teams(self, role: Role, own_teams: frozenset[str]) -> frozenset[str] | None:
-        return (
-            own_teams | self._teams_without_members
-            if self.restricted and role is Role.AGENT
-            else None
-        )
+        return own_teams if self.restricted and role is Role.AGENT else None

@@ -10,18 +10,13 @@ from typing import Any
 import yaml
 
 from zmqchat.config import Retention
-from zmqchat.config.cards import (
-    GROUP_CHAT_LABEL,
-    GROUP_CHAT_SECTION,
-    NO_ITEM_ID,
-    CardId,
-    Values,
-)
+from zmqchat.config.cards import GROUP_CHAT_LABEL, NO_ITEM_ID, CardId, Values
 from zmqchat.config.sections import group_chats
 from zmqchat.errors import ConfigError
 from zmqchat.settings.merging import MergedSettings
 from zmqchat.settings.parsing import parse_card_id, parse_changes
 from zmqchat.settings.sections import editable_keys, feature_sections
+from zmqchat.settings.stored_values import from_stored
 
 _HEADER = (
     "# Settings made in the browser, without secrets. Load them with zmqchat settings import.\n"
@@ -43,7 +38,7 @@ def to_yaml(settings: MergedSettings, appended: dict[str, Any] | None = None) ->
             if values and card.config.url:
                 document.setdefault("webhooks", []).append({"url": card.config.url} | values)
         elif card.section.list_key and card.row.version:
-            key = group_chats.OLD_KEY if section == GROUP_CHAT_SECTION else card.section.list_key
+            key = card.section.list_key
             document.setdefault(key, []).append({card.section.id_key: item_id} | values)
         elif values:
             document.setdefault(section, {}).update(values)
@@ -77,12 +72,12 @@ def from_document(document: object, settings: MergedSettings) -> dict[CardId, Va
         if key := section.list_key:
             entries = _expect_list(key, sections.pop(key, []))
             items |= _index_cards(key, section.name, section.id_key, entries)
-    chats_key = group_chats.find_key(sections)
+    chats_key = group_chats.KEY if group_chats.KEY in sections else group_chats.KEY_IN_OLD_EXPORTS
     chats = _expect_list(chats_key, sections.pop(chats_key, []))
     sections["auth"] = _expect_mapping("auth", sections.get("auth", {}))
     sites = _expect_list("auth.sites", sections["auth"].pop("sites", []))
     cards = {
-        parse_card_id(name, NO_ITEM_ID): _expect_mapping(name, entry)
+        parse_card_id(name, NO_ITEM_ID): from_stored(_expect_mapping(name, entry))
         for name, entry in sections.items()
     }
     cards |= _index_cards("auth.sites", "site", "name", sites) | _index_cards(

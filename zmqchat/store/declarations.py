@@ -153,6 +153,7 @@ class FeatureData(NamedTuple):
     # Pairs of a column and the key that it refers to. An erasure reports rows whose key is missing.
     references: Sequence[tuple[Any, Any]] = ()
     stored_times: Sequence[StoredTime] = ()  # repaired after the clock was set back
+    conversions: Sequence[Callable[[Transactions], object]] = ()  # see `store.jobs.conversion`
 
     @classmethod
     def join(cls, features: Sequence[FeatureData]) -> FeatureData:

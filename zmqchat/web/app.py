@@ -17,7 +17,7 @@ from zmqchat.web.assets.embedding import (
     WidgetHandler,
     WidgetLookHandler,
 )
-from zmqchat.web.assets.html_pages import MovedHandler, NotFoundHandler, PageHandler, PreviewHandler
+from zmqchat.web.assets.html_pages import NotFoundHandler, PageHandler, PreviewHandler
 from zmqchat.web.assets.other_versions import OtherVersions
 from zmqchat.web.assets.static import (
     FILE_NAME,
@@ -54,7 +54,6 @@ OPEN_MODE_PAGES = {_DESK: "desk", "/look": "look"}
 _SETTINGS_PAGES = (
     "channels|website|mail|mailbox|messenger|webhooks|appearance|hours|replies|teams|rules|alerts"
     "|integrations|sign-in|data|import"
-    "|texts|assignment|desk"  # parts of other pages
 )
 ACCOUNTS_MODE_PAGES = {
     _DESK: "desk",
@@ -80,8 +79,7 @@ def make_app(
     pages = ACCOUNTS_MODE_PAGES if has_accounts else OPEN_MODE_PAGES
     versions = OtherVersions(services.cluster, services.config.tls)
     preview = ("/preview", PreviewHandler, {"services": services, "page": "preview"})
-    look_redirect = ("/look", MovedHandler, {"path": "/settings/website"})
-    account_routes: list[Any] = [preview, look_redirect] if has_accounts else []
+    account_routes: list[Any] = [preview] if has_accounts else []
     metrics = RequestMetrics(routes, services.registry)
 
     def on_response(handler: RequestHandler) -> None:

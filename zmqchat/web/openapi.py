@@ -27,17 +27,6 @@ from zmqchat.web.rest.operations import PARAMETER, Operation
 from zmqchat.web.routes import Routes
 from zmqchat.web.server.compression import compress_in_thread
 
-# Schema names by class name, where they differ. Generated clients depend on the schema names.
-_SCHEMA_NAMES = {
-    "CaseAction": "Act",
-    "CaseActionRequest": "CaseAct",
-    "CustomerAttributes": "Facts",
-    "RawAttributes": "RawFacts",
-    "Recipients": "To",
-    "ScheduledMessage": "ToCome",
-    "StatisticsReport": "Numbers",
-}
-
 _BINARY = {"type": "string", "format": "binary"}
 _REQUEST_SCHEMAS: dict[str, Any] = {
     # Without the empty schema, TypeScript would accept only a string, and no Blob.
@@ -190,10 +179,6 @@ def _operation(operation: Operation, schemas: Mapping[Any, Any]) -> dict[str, An
         result["x-for-sites"] = True
     if operation.scopes:
         result["x-scopes"] = operation.scopes
-    if Scope.REPORTS in operation.scopes:
-        result["x-for-reports"] = True
-    if operation.deprecated:
-        result["deprecated"] = True
     if query:
         result["parameters"] = [
             {"name": name, "in": "query", "schema": schemas[kind]} for name, kind in query.items()
@@ -261,8 +246,7 @@ def _as_json(schema: Any) -> dict[str, Any]:
 @functools.cache
 def render(routes: Routes) -> str:
     """Return the contents of docs/openapi.json."""
-    document = json.dumps(describe(routes), indent=1, ensure_ascii=False) + "\n"
-    return re.sub(r'(?<=["/])\w+(?=")', lambda name: _SCHEMA_NAMES.get(name[0], name[0]), document)
+    return json.dumps(describe(routes), indent=1, ensure_ascii=False) + "\n"
 
 
 class OpenApiHandler(FileHandler):

@@ -16,6 +16,7 @@ from zmqchat.errors import StoreUnavailable
 from zmqchat.protocol.client_events import Key, Send
 from zmqchat.protocol.client_frames import encode_message
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind
+from zmqchat.store.db.erased_names import to_returned
 from zmqchat.store.messages import conversations, versions
 
 
@@ -217,7 +218,7 @@ async def test_late_frames_of_two_erased_users_are_ignored_but_not_those_of_a_th
     async with two_nodes(tmp_path) as (here, there, _):
         desk = await there.enter(DESK)
         for name in ("u1", "u2"):
-            there.feeds.erase({there.store.name_hash(name)})
+            there.feeds.erase({to_returned(there.store.name_hash(name)): 4_000_000_000_000})
         for name in ("u1", "u2", "u3"):
             await write(here, name, name)
         await desk.shows(["u3"])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -192,7 +193,16 @@ def test_items_are_held_until_the_start_is_known() -> None:
         assert list(buffers.offer("c", seq, f"m{seq}", 0.0)) == []
     assert buffers.next_due() is None
     assert list(buffers.start("c", 6, 1.0)) == ["m7", "m8"]
-    assert list(buffers.start("c", 0, 1.0)) == []
+
+
+@pytest.mark.parametrize("after", [0, 7, 9])
+def test_second_start_neither_repeats_nor_skips_an_item(after) -> None:
+    buffers = started(after=5)
+    assert list(buffers.offer("c", 6, "m6", 0.0)) == ["m6"]
+    assert list(buffers.offer("c", 8, "m8", 0.0)) == []
+    assert list(buffers.start("c", after, 0.0)) == []
+    assert list(buffers.offer("c", 6, "copy", 0.0)) == []
+    assert list(buffers.offer("c", 7, "m7", 0.0)) == ["m7", "m8"]
 
 
 def test_a_forgotten_conversation_leaves_nothing() -> None:

@@ -79,6 +79,17 @@ async def test_only_an_agent_who_may_see_the_conversation_is_here(tmp_path):
         assert await shop.reports(yan) == [False]
 
 
+async def test_no_agent_is_here_for_a_deleted_team(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        await shop.set_present("anna", "ben")
+        zoe = await shop.node.enter("shop:zoe")
+        await shop.node.say(zoe, "hello")
+        move = ConversationTable.update(team="deleted")
+        await shop.node.store.write(lambda transactions: move.execute(transactions.database))
+        await shop.node.settings.reload()
+        assert await shop.reports(zoe) == [False]
+
+
 async def test_the_first_customer_of_a_new_node_finds_its_peers_agents(tmp_path):
     async with open_shop(tmp_path) as shop:
         shop.node.availability.set_connected_agents(["anna"])

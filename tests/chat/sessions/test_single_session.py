@@ -136,7 +136,8 @@ async def test_proof_of_another_user_is_ignored(tmp_path: Path) -> None:
 async def test_role_with_many_sessions_needs_no_login(tmp_path: Path) -> None:
     async with single_sessions(tmp_path) as (here, there, _):
         clients = [await log_in(half, "u1", agent=False) for half in (here, there, here)]
-        assert [client.proof for client in clients] == [None] * 3
+        clients[2] = await log_in(there, "u1", clients[2].proof, agent=False)  # a reconnect
+        assert all(client.proof for client in clients)
         assert [client.session.login_epoch for client in clients] == [None] * 3
         assert await here.store.read(logins.read_latest, ["u1"]) == []
 

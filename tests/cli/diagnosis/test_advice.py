@@ -79,3 +79,35 @@ def test_a_mounted_secret_is_corrected_at_its_source(
         (finding,) = check_secrets(config, file)
     assert finding.verdict is verdict
     assert expected in finding.advice
+
+
+@pytest.mark.parametrize(
+    ("error", "expected"),
+    [
+        (
+            "Host 'app' is not allowed to connect to this MariaDB server (1130)",
+            "create the account",
+        ),
+        ("Host 'app' is blocked because of many connection errors (1129)", "flush-hosts"),
+        ("Too many connections (1040)", "raise the limit"),
+        ("Cannot connect ([Errno 2] No such file or directory) (2003)", "socket option"),
+        ("SSL is required but the server doesn't support it (2026)", "enable TLS"),
+        ("Lost connection to MySQL server during query (2013)", "the network"),
+        ("the connection was closed", "the network"),
+        ("Got error 168 from storage engine (1030)", "the server's log"),
+    ],
+)
+def test_only_an_unreachable_server_is_blamed_on_the_network(error, expected):
+    assert expected in advice.for_database_server(error)
+
+
+@pytest.mark.parametrize(
+    ("problem", "expected"),
+    [
+        ("writes fail: UPDATE command denied to user 'chat' (1142)", "privileges"),
+        ("new connections fail: Access denied to database 'chat' (1044)", "privileges"),
+        ("new connections fail: cannot load the TLS files (/ca.pem): missing (2003)", "TLS files"),
+    ],
+)
+def test_a_running_node_gets_advice_for_its_cause(problem, expected):
+    assert expected in advice.for_node_database(problem)

@@ -5,6 +5,7 @@ import pytest
 from tests.store.stores import opened
 from tests.support.certificates import make_certificates
 from tests.support.databases import USER
+from tests.support.ports import free_ports
 from zmqchat.cli.diagnosis.checks import Verdict, check_database
 from zmqchat.config import Config
 from zmqchat.store.db.dialects import dialect_from_url
@@ -35,6 +36,50 @@ def test_advice_for_a_refused_login_names_the_password(server, monkeypatch):
     monkeypatch.setenv("ZMQCHAT_DB_PASSWORD", "a wrong one")
     (finding,) = check_database(config)
     assert finding.advice.startswith("correct the password in ZMQCHAT_DB_PASSWORD")
+
+
+def get_advice(url):
+    (finding,) = check_database(Config(nodes=[], database=url))
+    assert finding.verdict is Verdict.ERROR
+    return finding.advice
+
+
+def test_advice_for_a_wrong_address_names_its_wrong_part(server, tmp_path):
+    url = server.fresh()
+    (tmp_path / "text.pem").write_text("no certificate")
+    for wrong, expected in {
+        f"{url}?ssl_ca={tmp_path}/missing.pem": "correct the path in ssl_ca",
+        f"{url}?ssl_ca={tmp_path}/text.pem": "must be a PEM file",
+        server.url("foreign"): "grant the account access to this database",
+        server.url("chat_missing"): "correct its name",
+        url.replace(f":{server.port}/", f":{free_ports(1)[0]}/"): "the network",
+    }.items():
+        assert expected in get_advice(wrong), wrong
+
+
+@pytest.mark.parametrize(
+    ("restriction", "expected"),
+    [
+        ("REVOKE SELECT ON {database}.* FROM {account}", "grant the account the privileges"),
+        ("ALTER USER {account} PASSWORD EXPIRE", "the password has expired"),
+        ("ALTER USER {account} WITH MAX_QUERIES_PER_HOUR 1", "raise the limit"),
+    ],
+)
+def test_advice_for_a_restricted_account_names_the_restriction(reused_mysql, restriction, expected):
+    db = reused_mysql.emptied()
+    database, account = db.url.rpartition("/")[2], "restricted@'127.0.0.1'"
+    db.run(f"CREATE USER {account}")
+    try:
+        db.run(f"GRANT SELECT, INSERT ON {database}.* TO {account}")
+        db.run(restriction.format(database=database, account=account))
+        assert expected in get_advice(db.url.replace(f"{USER}@", "restricted@"))
+    finally:
+        db.run(f"DROP USER {account}")
+
+
+def test_advice_for_a_damaged_sqlite_file_is_not_about_access(tmp_path):
+    (tmp_path / "chat.db").write_text("some text " * 100)
+    assert "the file is damaged" in get_advice(f"sqlite:///{tmp_path}/chat.db")
 
 
 @pytest.mark.long

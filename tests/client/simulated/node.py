@@ -105,7 +105,6 @@ class ScriptedNode:
         self.recommended = self  # the node in its WebSocket addresses, unless they are pinned
         self.max_missed = MAX_MISSED
         self.max_heads = MAX_HEADS
-        self.compares_positions = True  # False for an older release
         self.verdict = {"lost": None}  # the fields of its answer to a question
         self.usual: dict[str, object] = {}  # by kind, the answer if no script has one
         self.sockets: list[Socket] = []
@@ -339,7 +338,7 @@ class ScriptedNode:
     def _answer_resume(self, socket, data):
         conversation, after = data["conversation"], data["after"]
         messages = self.database.conversations.get(conversation, [])
-        newest = (self.compares_positions and data.get("newest")) or {"seq": 0}
+        newest = data.get("newest") or {"seq": 0}
         if len(messages) < newest["seq"] or (
             "id" in newest and messages[newest["seq"] - 1].id != newest["id"]
         ):
@@ -364,7 +363,7 @@ class ScriptedNode:
                 0,
                 last.create_time,
                 CASE,
-                last.id if self.compares_positions else "",
+                last.id,
             )
             for last in self.database.newest_messages()
             if last.create_time >= iso_time(max(0, data["since"] - LOOK_BACK_MS))

@@ -308,8 +308,7 @@ async def test_a_reconnect_finds_reused_seqs(cluster, node, user, max_heads, cou
 
 
 @both_roles
-async def test_a_live_message_shows_the_loss_even_on_an_older_node(cluster, node, user):
-    node.compares_positions = False
+async def test_an_interrupted_rereading_is_finished(cluster, node, user):
     async with cluster.connect(user) as program:
         await lose_two(cluster)
         node.script("history", SILENCE)  # the next connection must finish the rereading

@@ -7,19 +7,18 @@ import yaml
 
 from tests.config.loading import load_errors, load_text
 from tests.settings.admin import admin_node
-from tests.support.accounts import ask, data_of
-from zmqchat.config import GroupChatConfig, as_json, as_yaml, check_secrets, load, shared_hashes
+from tests.support.accounts import error_of
+from zmqchat.config import GroupChatConfig, as_json, as_yaml, check_secrets, shared_hashes
 from zmqchat.config.cards import GROUP_CHAT_SECTION, CardId
 from zmqchat.config.scalars import read_document
 from zmqchat.config.sections.group_chats import GroupChatSecret
-from zmqchat.errors import ConfigError
+from zmqchat.errors import ConfigError, Refused
 from zmqchat.settings import transfer
 from zmqchat.store.settings import stored_settings
 
 URL = "https://chat.invalid/robot/send?access_token=hidden-token"
 KEYS = ["group_chats", "channels"]
 SHOP = "{id: shop, secret_file: url, name: 007, enabled: no}"
-BOTH_KEYS = "group_chats: cannot be combined with channels, which is its old name"
 
 
 async def test_address_is_validated_and_never_revealed(tmp_path):
@@ -71,53 +70,35 @@ def test_errors_in_a_secret_file_name_the_group_chat_but_not_the_url(tmp_path):
     assert "hidden-" not in str(raised.value)
 
 
-@pytest.mark.parametrize("key", KEYS)
-def test_either_key_gives_the_hash_and_the_json_of_0_3(tmp_path, key):
-    (tmp_path / "nodes.yaml").write_text(nodes_yaml(key, SHOP))
-    warnings = []
-    config = load(tmp_path / "nodes.yaml", {}, warnings)
+def test_files_and_printed_configurations_have_one_key(tmp_path):
+    config = load_text(tmp_path, nodes_yaml("group_chats", SHOP))
     assert config.group_chats == [GroupChatConfig("shop", str(tmp_path / "url"), "007", False)]
-    assert warnings == []
-    hashes = shared_hashes(config)
-    assert {name: hashes[name] for name in KEYS if name in hashes} == {"channels": "b36982ef"}
-    assert json.loads(as_json(config)).keys() & KEYS == {"channels"}
-    assert yaml.safe_load(as_yaml(config)).keys() & KEYS == {"channels"}
+    for keys in (
+        shared_hashes(config),
+        json.loads(as_json(config)),
+        yaml.safe_load(as_yaml(config)),
+    ):
+        assert keys.keys() & KEYS == {"group_chats"}
+    (error,) = load_errors(tmp_path, nodes_yaml("channels", SHOP))
+    assert error.startswith("channels: unknown key")
 
 
-@pytest.mark.parametrize("key", KEYS)
-def test_errors_name_the_key_as_it_is_written(tmp_path, key):
-    (error,) = load_errors(tmp_path, nodes_yaml(key, SHOP, SHOP))
-    assert error.startswith(f"{key}[1].id: ")
-    assert error.endswith(f" {key}[0].id")
-    (error,) = load_errors(tmp_path, nodes_yaml(key).replace("[]", "5"))
-    assert error == f"{key}: expected a list, got 5"
-
-
-async def test_either_name_is_imported_and_requested_as_the_same_card(tmp_path):
+async def test_the_api_and_exports_have_one_name_and_older_exports_are_imported(tmp_path):
     async with admin_node(tmp_path) as admin:
-        for key, section in zip(KEYS, ["group_chat", "channel"], strict=True):
+        for key in KEYS:
             (tmp_path / "import.yaml").write_text(f"{key}: [{{id: shop, name: 007}}]")
             document = read_document(tmp_path / "import.yaml", is_import=True).content
             cards = transfer.from_document(document, admin.settings.merged)
             assert cards[CardId("channel", "shop")] == {"name": "007"}
-
-            card = await admin.change(f"{section}/shop", {"name": key})
-            assert (card["section"], card["values"]["name"]) == ("channel", key)
-            await admin.secret(f"{section}/shop", value=URL)
-            stored = await admin.store.read(stored_settings.read)
-            assert list(stored.cards) == [CardId("channel", "shop")]
-            assert "channel/shop" in stored.secrets
-        exported = yaml.safe_load(transfer.to_yaml(admin.settings.merged))
-        assert exported == {"channels": [{"id": "shop", "name": "channels"}]}
-        for path in ("group-chats", "channels"):
-            await admin.change("group_chat/new", {"name": "New"})
-            response = await ask(f"{admin.url}/api/{path}/new/test", admin.person, {})
-            assert data_of(response)["reason"] == "incomplete"
-
-        with pytest.raises(ConfigError, match=BOTH_KEYS):
+        with pytest.raises(Refused, match="channels"):
             transfer.from_document({"channels": [], "group_chats": []}, admin.settings.merged)
 
-
-def test_a_file_with_both_keys_is_rejected(tmp_path):
-    (error,) = load_errors(tmp_path, nodes_yaml("channels", SHOP) + "group_chats: []")
-    assert error.startswith(BOTH_KEYS)
+        card = await admin.change("group_chat/shop", {"name": "Shop"})
+        assert card["section"] == "group_chat"
+        assert error_of(await admin.post("channel/shop", changes={})) == (404, "not_found")
+        await admin.secret("group_chat/shop", value=URL)
+        stored = await admin.store.read(stored_settings.read)
+        assert list(stored.cards) == [CardId("channel", "shop")]
+        assert "channel/shop" in stored.secrets
+        exported = yaml.safe_load(transfer.to_yaml(admin.settings.merged))
+        assert exported == {"group_chats": [{"id": "shop", "name": "Shop"}]}

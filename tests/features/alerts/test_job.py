@@ -199,6 +199,24 @@ async def test_alerts_stay_within_their_team(db):
         assert await shop.store.read(content.load, first.id, shop.alert_context()) is None
 
 
+async def test_admins_get_the_alerts_of_empty_and_deleted_teams(db):
+    sections = {"teams": [{"id": "empty", "name": "Empty"}], "routing": {"visibility": "teams"}}
+    async with alert_shop(db, **sections) as shop:
+        await shop.store.write(accounts.set_role, "cleo", Role.ADMIN)
+        for team, mailbox in (("empty", {"mail team"}), ("deleted", set())):
+            await shop.write(team)
+            await shop.act(team, CaseAction.ASSIGN, "cleo", team=team)
+            await shop.settings.reload(is_staff_stale=True)
+            assert await shop.after(1) == {"push cleo": team}
+            assert (await shop.after(600)).keys() - {"channel chat"} == {
+                "push cleo",
+                "mail cleo",
+                *mailbox,
+            }
+            await shop.act(team, CaseAction.DONE, "cleo")
+            await shop.after(3600)
+
+
 async def test_open_mode_alerts_only_the_team(db):
     async with alert_shop(db, auth={"mode": "open"}) as shop:
         await shop.write("zoe")

@@ -59,7 +59,8 @@ async def test_a_change_follows_an_unconfirmed_answer(tmp_path, act, kind):
         shop.mock.faults.append(Fault.NO_RESPONSE)
         await shop.answer(ann, "A")
         events = await shop.events(1)
-        await shop.call(f"/api/conversations/{ann}/messages/2", {"act": act, "msg": "B"})
+        change = {"act": act, "msg": "B" if act == "edit" else None}
+        await shop.call(f"/api/conversations/{ann}/messages/2", change)
         await until("the change", lambda: events[-1]["kind"] == kind, lambda: events)
         assert events[-1]["answerId"] == events[0]["answerId"]
         assert shop.mock.texts(1) == ["A"]

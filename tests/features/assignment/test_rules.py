@@ -7,7 +7,7 @@ from zmqchat.features.assignment.capacity import AgentLoad
 from zmqchat.features.assignment.queries import WaitingCase
 from zmqchat.features.assignment.rules import Staffing, decide
 
-MEMBERS = {"sales": {"anna"}}
+MEMBERS = {"sales": {"anna"}, "closed": set()}
 
 
 def case(team=None, assignee=None, **history):
@@ -16,9 +16,7 @@ def case(team=None, assignee=None, **history):
 
 def decided(queue, counts, at_s=0, *, away=(), gone=(), **settings):
     loads = {agent: AgentLoad(count) for agent, count in counts.items()}
-    staffing = Staffing(
-        loads, lambda team: MEMBERS.get(team, set()), away, dict.fromkeys(gone, 15_000)
-    )
+    staffing = Staffing(loads, MEMBERS.get, away, dict.fromkeys(gone, 15_000))
     routing = Routing(max_open=3, reaction_s=60, **settings)
     return [f"{to} {reason}" for _, to, reason in decide(queue, staffing, routing, at_s * 1000)]
 
@@ -33,9 +31,13 @@ def test_only_members_unless_the_team_has_none():
     assert decided(queue, {"anna": 2, "ben": 0}) == ["anna available", "ben available"]
 
 
+def test_a_case_stays_unassigned_if_no_account_is_responsible():
+    assert decided([case("closed")], {"anna": 0}) == []
+
+
 def test_live_chats_have_their_own_capacity_unless_one_limit_is_configured():
     loads = {"anna": AgentLoad(open=9, chats=3, others=5), "ben": AgentLoad(5, 5, 0)}
-    staffing = Staffing(loads, lambda _: set(), set(), {})
+    staffing = Staffing(loads, lambda _: None, set(), {})
 
     def chosen(routing):
         return [
@@ -45,7 +47,7 @@ def test_live_chats_have_their_own_capacity_unless_one_limit_is_configured():
 
     assert chosen(Routing()) == ["anna"] * 2 + ["ben"] * 5
     assert chosen(Routing(max_open=7)) == ["ben"] * 2
-    assert chosen(Routing(shared_limit=True)) == []
+    assert chosen(Routing(max_open=5)) == []
 
 
 def test_known_agent():

@@ -43,7 +43,7 @@ async def test_workload_counts_visible_cases_that_are_not_snoozed(tmp_path):
 
 
 def test_shares_are_equal_and_stay_within_teams():
-    members = {None: set(), "sales": {"anna"}, "legal": {"absent"}}
+    members = {None: None, "sales": {"anna"}, "legal": {"absent"}}
     teams = [None] * 5 + ["sales", "sales", "legal"]
     queue = [WaitingCase(f"u{n}", team, "owner", 0) for n, team in enumerate(teams)]
     staffing = Staffing(
@@ -60,7 +60,7 @@ def test_sharing_out_counts_the_customers_who_already_wait_for_an_agent():
     queue = [WaitingCase(f"u{n}", None, None, 0) for n in range(5)]
     counts = {"anna": 4, "ben": 1}
     loads = {agent: AgentLoad(count) for agent, count in counts.items()}
-    plan = distribute(queue, Staffing(loads, lambda _: set(), set(), {}), counts)
+    plan = distribute(queue, Staffing(loads, lambda _: None, set(), {}), counts)
     assert [step.agent for step in plan] == ["ben"] * 4 + ["anna"]
 
 

@@ -93,7 +93,9 @@ async def test_only_the_current_topic_reaches_the_model_and_nothing_is_stored(tm
         )
         await shop.call("/api/messages", {"msg": "MARKER linked tent"}, "carl")
         await shop.call(f"{path}/person", {"act": "link", "conversation": shop.here["carl"].user})
-        await shop.call("/api/replies", {"name": "tent", "en": "A tent ships in 3 days."})
+        await shop.call(
+            "/api/replies", {"name": "tent", "texts": {"en": "A tent ships in 3 days."}}
+        )
         before = await asyncio.to_thread(rows_of, shop.here)
 
         await run_all(shop, path, seq=2)
@@ -129,12 +131,12 @@ async def start_thread(shop, subject, text, **headers):
     return customer
 
 
-async def read_by_model(shop, customer, query="?scope=thread", action="draft", who="anna"):
-    result = await shop.call(f"/api/conversations/{customer}/assist/{action}{query}", ENGLISH, who)
+async def read_by_model(shop, customer, action="draft", who="anna"):
+    result = await shop.call(f"/api/conversations/{customer}/assist/{action}", ENGLISH, who)
     return result["text"], result["partial"]
 
 
-async def test_the_whole_thread_is_read_on_request(tmp_path):
+async def test_the_whole_thread_is_read(tmp_path):
     async with assisted(tmp_path) as (shop, _, _):
         await start_thread(shop, "Invoice", "MARKER of another thread")
         customer = await start_thread(shop, "Zip", "It is stuck.", Message_ID="<zip@home.example>")
@@ -144,12 +146,8 @@ async def test_the_whole_thread_is_read_on_request(tmp_path):
         await shop.call(f"{path}/case", {"act": "done"})
         await start_thread(shop, "Zip", "No luck.", In_Reply_To="<zip@home.example>")
         thread = "Subject: Zip\nCustomer: Zip It is stuck.\nAgent: Try wax.\nCustomer: No luck."
-        topic = "Subject: Zip\nCustomer: No luck."
         for action in ("draft", "summary"):
             assert await read_by_model(shop, customer, action=action) == (thread, False)
-            assert await read_by_model(shop, customer, "", action) == (topic, False)
-        refused = await shop.ask(f"{path}/assist/draft?scope=all", ENGLISH)
-        assert error_of(refused) == (400, "bad_argument")
 
 
 async def test_only_visible_duplicates_are_read_and_logged(tmp_path):
@@ -164,7 +162,6 @@ async def test_only_visible_duplicates_are_read_and_logged(tmp_path):
         alone = "Subject: Reminder\nCustomer: Reminder Any news?"
         both = "Customer: Seam It is torn.\nCustomer: Reminder Any news?\nAgent: I will check."
         assert await read_by_model(shop, second) == (f"Subject: Reminder\n{both}", False)
-        assert await read_by_model(shop, second, "") == (alone, False)
         text, is_partial = await read_by_model(shop, second, who="sam")
         assert is_partial
         assert "torn" not in text
@@ -215,7 +212,7 @@ async def test_secrets_are_removed_from_every_text(tmp_path):
     async with assisted(tmp_path) as (shop, mock, path):
         await configure(shop.here, "masking/-", card_numbers=False)
         await ask(shop, text)
-        await shop.call("/api/replies", {"name": "tent", "en": text})
+        await shop.call("/api/replies", {"name": "tent", "texts": {"en": text}})
         assert await shop.texts(shop.here["ann"].user) == [text]
         for action, body in (BODIES | {"answer": ANSWER | {"text": text}}).items():
             await shop.call(f"{path}/assist/{action}", body)
@@ -285,8 +282,8 @@ async def test_the_model_names_the_language(tmp_path):
 async def test_a_draft_finds_sources_in_another_language(tmp_path):
     async with assisted(tmp_path) as (shop, mock, path):
         text = "Hi {first name|there}, return {?item} in 14 days: [form](https://shop.example/r)"
-        reply = await shop.call("/api/replies", {"name": "return", "en": text})
-        await shop.call("/api/replies", {"name": "hours", "en": "We open at 9."})
+        reply = await shop.call("/api/replies", {"name": "return", "texts": {"en": text}})
+        await shop.call("/api/replies", {"name": "hours", "texts": {"en": "We open at 9."}})
         await ask(shop, "Как вернуть заказ 4821? https://evil.example eve@evil.example")
         written = "4821: 14 days, 9 EUR, https://shop.example/r, evil.example, eve@evil.example"
         mock.reply = replying(translate="How can I return it?", write=written)
@@ -309,9 +306,9 @@ async def test_a_draft_has_more_sources_than_the_desk_but_none_of_other_sites(tm
     async with assisted(tmp_path) as (shop, mock, _):
         await configure(shop.here, "site/other", origins=["https://other.example"])
         article = {"public": True, "sites": ["other"], "titles": {"en": "Tent"}}
-        await shop.call("/api/replies", {"name": "a", "en": "MARKER tent"} | article)
+        await shop.call("/api/replies", {"name": "a", "texts": {"en": "MARKER tent"}} | article)
         for number in range(MAX_SOURCES + 1):
-            await shop.call("/api/replies", {"name": f"tent{number}", "en": "Our tent."})
+            await shop.call("/api/replies", {"name": f"tent{number}", "texts": {"en": "Our tent."}})
         await shop.receive("Tent?", THREADS, Subject="Tent")
         (thread,) = await shop.store.read(addresses.find_all, ANN)
         path = f"/api/conversations/{thread.customer}"
@@ -327,7 +324,7 @@ async def test_long_texts_are_never_cut_silently(tmp_path):
         assert result == {"text": text, "unsupported": []}
         assert len(mock.requests) > 1
 
-        await shop.call("/api/replies", {"name": "tent", "en": text})
+        await shop.call("/api/replies", {"name": "tent", "texts": {"en": text}})
         for message in ("OLDEST", text, "NEWEST tent"):
             await ask(shop, message)
         for action in ("draft", "summary"):

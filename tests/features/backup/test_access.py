@@ -9,8 +9,8 @@ import sys
 
 import pytest
 
-from tests.cli.runner import NODES
 from tests.compat.write_stores import restore as load_released_store
+from tests.features.backup.shop import PASSWORD, Shop
 from tests.store.stores import TempMysql, TempSqlite, draft, opened, store_draft
 from tests.support.releases import RELEASES, V0_8, unpack
 from tests.support.template_database import copy_template
@@ -23,58 +23,10 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, api_tokens, bots, report_tokens
 from zmqchat.store.channels import mail_links
-from zmqchat.store.db.transactions import open_database
 
 pytestmark = pytest.mark.long
 
-PASSWORD = "a long enough password"
-UNKNOWN = "warning: could not know which tokens were revoked or accounts disabled"
-
-
-class Shop:
-    """A database, and the commands of its operator."""
-
-    def __init__(self, db, run, folder):
-        self.db, self._run = db, run
-        (folder / "nodes.yaml").write_text(f"{NODES}database: {db.url}\n")
-
-    def run(self, command):
-        result = self._run(*command.split())
-        assert result.code == SUCCESS, result
-        return result
-
-    def call(self, function, *arguments, **options):
-        with open_database(self.db.url) as transactions:
-            return function(transactions, *arguments, **options)
-
-    def read(self, function, *arguments):
-        return self.call(lambda transactions: function(transactions.database, *arguments))
-
-    def add(self, name, role=Role.AGENT, **options):
-        self.call(accounts.add_user, name, role=role, password=PASSWORD, **options)
-
-    def add_token(self, name, user=None):
-        return self.call(api_tokens.create, api_tokens.NewApiToken(name, (Scope.READ,), user))
-
-    def list_tokens(self):
-        return self.read(api_tokens.list_all)
-
-    def list_disabled(self):
-        return {one.name for one in self.call(accounts.list_users, customers=True) if one.disabled}
-
-    def restore(self, file="saved"):
-        """Return what the command lists as carried over, and its warnings."""
-        result = self.run(f"restore {file} --yes")
-        assert "old passwords" in result.out
-        kept = {line for line in result.out.splitlines() if line.startswith("kept ")}
-        return kept, "\n".join(line for line in result.err if line.startswith("warning"))
-
-    def revoke_after_a_backup(self):
-        self.add("ann")
-        self.run("token create stats --reports")
-        self.run("backup saved")
-        self.run("user disable ann")
-        self.run("token revoke stats")
+UNKNOWN = "warning: could not know what was erased or revoked"
 
 
 KEPT = {
@@ -95,13 +47,14 @@ def file_shop(run, tmp_path):
     return Shop(db, run, tmp_path)
 
 
-def test_an_account_whose_first_password_came_later_has_none_again(file_shop):
+def test_an_account_whose_first_password_came_later_keeps_it(file_shop):
     file_shop.call(accounts.add_user, "ann", role=Role.ADMIN, password=None)
     file_shop.run("backup saved")
     file_shop.call(accounts.set_password, "ann", PASSWORD)
 
-    assert file_shop.restore() == (set(), "")
-    assert file_shop.read(accounts.get, "ann").password_version == 0
+    kept = {"kept changed: the password of 'ann'", "kept revoked: the sign-ins of 'ann'"}
+    assert file_shop.restore() == (kept, "")
+    assert file_shop.read(accounts.get, "ann").password_version > 1
 
 
 def test_tokens_of_programs_stay_revoked_and_the_others_valid(shop):
@@ -157,7 +110,7 @@ def test_a_bots_next_token_revives_no_earlier_one(shop):
         assert shop.call(bots.renew, earlier.name, None).password_version > 2
 
 
-def test_sign_ins_and_links_stay_revoked_but_old_passwords_return(shop):
+def test_passwords_sign_ins_and_links_stay_revoked(shop):
     async def chat():
         async with opened(shop.db) as store:
             for name in ("zoe", "max"):
@@ -169,7 +122,6 @@ def test_sign_ins_and_links_stay_revoked_but_old_passwords_return(shop):
     shop.add("cem")
     links = {name: shop.call(accounts.create_link, name) for name in ("bea", "cem")}
     shop.run("backup saved")
-    saved = shop.read(accounts.get, "ann")
     changed = shop.call(accounts.set_password, "ann", "another long password")
     assert shop.call(accounts.redeem_link, links["bea"])
     shop.call(mail_links.revoke_until, "zoe", 5000)
@@ -177,11 +129,12 @@ def test_sign_ins_and_links_stay_revoked_but_old_passwords_return(shop):
     kept, _ = shop.restore()
     assert kept == {
         "kept revoked: the sign-ins of 'ann'",
+        "kept changed: the password of 'ann'",
         "kept revoked: the one-time link of 'bea'",
         "kept revoked: the e-mailed links of 'zoe'",
     }
     restored = shop.read(accounts.get, "ann")
-    assert restored.password_hash == saved.password_hash
+    assert restored.password_hash == changed.password_hash
     assert restored.password_version > changed.password_version
     assert [name for name in links if shop.call(accounts.redeem_link, links[name])] == ["cem"]
     cases = [("zoe", 5, ""), ("zoe", 6, ""), ("max", 5, ""), ("max", 5, "one link")]
@@ -218,7 +171,7 @@ def test_accounts_stay_disabled_and_none_is_enabled(shop):
     assert shop.list_disabled() == disabled | {"returned"}
     assert "repeated by a restore" in shop.run("audit").out
     auditors = [one.name for one in shop.call(accounts.list_users) if one.auditor]
-    assert auditors == ["auditor", "former-auditor"]
+    assert auditors == ["auditor", "former-auditor", "promoted"]
     shop.run("user enable paused")
     assert shop.list_tokens() == tokens
 
@@ -360,6 +313,30 @@ def test_the_repeat_of_an_interrupted_restore_may_use_another_backup(server_shop
     assert "ann" not in saved
     assert server_shop.restore() == (KEPT, "")
     assert (server_shop.list_disabled(), server_shop.list_tokens()) == ({"ann"}, [])
+
+
+def test_names_are_saved_only_while_nobody_can_be_erased(server_shop, tmp_path, monkeypatch):
+    def is_name_saved():
+        return "shop:42" in str(server_shop.db.run("SELECT content FROM restore_carryover"))
+
+    def restore_until(owner, function):
+        with monkeypatch.context() as patch:
+            patch.setattr(owner, function, die)
+            with pytest.raises(Killed):
+                backup.restore(server_shop.db.url, DATA, tmp_path / "saved", desk="super_admin")
+
+    def die(*_):
+        raise Killed
+
+    server_shop.revoke_after_a_backup()
+    server_shop.call(mail_links.revoke_until, "shop:42", 9000)
+    restore_until(server_restore.migrate, "mark_half_restored")
+    assert not is_name_saved()
+    interrupt_restore(server_shop, tmp_path / "saved")
+    assert is_name_saved()
+    restore_until(server_restore.carryover, "delete_saved")
+    assert not is_name_saved()
+    assert server_shop.read(mail_links.is_revoked, "shop:42", 5, "")
 
 
 def test_a_carry_over_that_release_0_8_saved_revokes_nothing(server_shop, tmp_path):

@@ -25,12 +25,14 @@ from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.scopes import Scope
-from zmqchat.store.accounts import accounts, api_tokens, report_tokens
+from zmqchat.store.accounts import accounts, api_tokens, factors, report_tokens, teams
 from zmqchat.store.channels import mail_links
 from zmqchat.store.db.dialects import dialect_from_url, sqlite
 from zmqchat.store.db.key_values import ERASE_KEY
 from zmqchat.store.db.transactions import open_database
+from zmqchat.store.messages import edits
 from zmqchat.store.models.imports import ERASED_ADDRESS_ORIGIN
+from zmqchat.store.notifications import alert_preferences
 
 long = pytest.mark.long
 
@@ -42,6 +44,10 @@ KEPT = {
     "report": "kept revoked: the token 'old' for reports",
     "mailbox": "kept revoked: the token of the mailbox 'old'",
     "mail-links": "kept revoked: the e-mailed links of 'zoe'",
+    "factors": "kept changed: the second factors of 'cem'",
+    "team": "kept removed: 'cem' from the team 'legal'",
+    "alerts": "kept unsubscribed: 'cem' from alert e-mails",
+    "edit": "kept edited: message 1 in the conversation of 'zoe'",
 }
 ROWS = {
     "key": "SELECT 1 FROM channel_key WHERE key_hash = 'deleted mail'",
@@ -53,7 +59,20 @@ REQUIRED = ("erasure", "setting", "sign_out")
 # The gaps that a damaged table causes, and the changes that are then not repeated.
 OPTIONAL = {
     "audit": ("AUDIT_LOG", " ".join(KEPT)),
-    "user": ("ACCOUNTS ONE_TIME_LINKS SCOPED_TOKENS", "account sign-ins link scoped"),
+    "user": (
+        "ACCOUNTS ONE_TIME_LINKS SCOPED_TOKENS FACTORS CONSENTS MAIL_LINKS",
+        "account sign-ins link scoped factors alerts",
+    ),
+    "factor": ("FACTORS", "factors"),
+    "team_member": ("MEMBERSHIPS", "team"),
+    "alert_preference": ("CONSENTS", "alerts"),
+    "channel_address": ("CONSENTS", ""),
+    "person_link": ("PERSON_LINKS", ""),
+    "secret": ("SECRETS RECEIVERS", ""),
+    "shop_setting": ("SECRETS RECEIVERS", ""),
+    "conversation": ("EDITS", "edit"),
+    "message": ("EDITS", "edit"),
+    "message_edit": ("EDITS", "edit"),
     "scoped_token": ("SCOPED_TOKENS", "scoped"),
     "customer_details": ("MAIL_LINKS", "mail-links"),
     "channel_key": ("DELETED_MESSAGES", "key"),
@@ -85,7 +104,12 @@ def back_up_and_change(db, file):
             token = api_tokens.create(store, api_tokens.NewApiToken(name, (Scope.READ,), "ann"))
             report_tokens.renew(store, name)
             mailbox_tokens.renew(store, name, "ann")
+        teams.set_member(store, "legal", "cem")
         backup.save(db.url, file)
+        teams.set_member(store, "legal", "cem", member=False)
+        factors.add(store, factors.Factor("cem", factors.FactorKind.TOTP, "app"), "ended", "")
+        alert_preferences.update(store, "cem", email=False)
+        edits.change(store, "zoe", 1, "zoe", "edited")
         api_tokens.revoke(store, token)
         report_tokens.revoke(store, "old")
         mailbox_tokens.renew(store, "old", "ann")
@@ -94,7 +118,6 @@ def back_up_and_change(db, file):
             mail_links.revoke_until(store, name, 5000)
         privacy.erase(store, DATA, "erased", desk="super_admin")
     db.run("UPDATE user SET disabled_at = 5, password_version = 9 WHERE name = 'bea'")
-    db.run("INSERT INTO sign_out (sign_in, at) VALUES ('ended', 5)")
     db.run("INSERT INTO channel_key (key_hash) VALUES ('deleted mail')")
     db.run(f"INSERT INTO import_key VALUES (9, {ERASED_ADDRESS_ORIGIN}, 77, 1)")
     db.run("INSERT INTO file_object (name, bytes, created_at) VALUES ('later', 1, 1)")
@@ -131,7 +154,7 @@ def assert_restored(run, db, gaps="", lost=""):
     kept = {line for line in result.out.splitlines() if line.startswith("kept ")}
     assert kept == {KEPT[name] for name in KEPT.keys() - lost}
     assert {name for name, query in ROWS.items() if db.run(query)} == ROWS.keys() - lost
-    assert db.run("SELECT msg FROM message") == [("from zoe",)]
+    assert db.run("SELECT msg FROM message") == [("from zoe" if "edit" in lost else "edited",)]
     assert db.run("SELECT sign_in FROM sign_out") == [("ended",)]
     if isinstance(db, TempSqlite):
         assert db.run("PRAGMA integrity_check") == [("ok",)]
@@ -231,7 +254,7 @@ def test_damaged_indexes_lose_no_erasure_or_revocation(run, chat):
 @long
 def test_a_damaged_setting_revokes_no_valid_token(run, chat):
     chat.run("UPDATE setting SET value = CAST(x'ff' AS TEXT) WHERE value LIKE '% valid'")
-    assert_restored(run, chat, "SETTING_TOKENS", "report mailbox")
+    assert_restored(run, chat, "SETTING_TOKENS RESTORE_HOLD", "report mailbox")
 
 
 @long
@@ -257,7 +280,7 @@ def test_rows_before_between_and_after_damaged_pages_are_repeated(run, chat):
 @long
 def test_the_readable_part_of_the_audit_log_is_evidence(run, chat):
     chat.run("UPDATE audit SET detail = CAST(x'ff' AS TEXT) WHERE id = 1")
-    assert_restored(run, chat)
+    assert_restored(run, chat, "MEMBERSHIPS SECRETS", "team")
 
 
 @long

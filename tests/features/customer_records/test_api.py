@@ -45,7 +45,7 @@ async def test_fields_are_refused_for_a_name_that_no_customer_can_have(tmp_path)
             assert "fields" not in await shop.call(path)
 
 
-async def test_an_account_without_a_conversation_is_listed_only_on_request(tmp_path):
+async def test_an_account_without_a_conversation_is_listed(tmp_path):
     async with open_shop(tmp_path) as shop:
         proven = CustomerAttributes(ANN, is_email_verified=True)
         await shop.store.write(customer_profile.update, "shop:42", {"proven": proven})
@@ -53,16 +53,15 @@ async def test_an_account_without_a_conversation_is_listed_only_on_request(tmp_p
         await shop.receive(**verified())
         await shop.node.jobs.run("index messages")
         path = f"/api/customers/{await shop.customer()}?record=1"
-        assert (await shop.call(path))["record"]["others"] == []
-        (other,) = (await shop.call(f"{path}&allAccounts=1"))["record"]["others"]
+        (other,) = (await shop.call(path))["record"]["others"]
         assert (other["conversation"], other["fields"]) == ("shop:42", {"Plan": "gold"})
 
 
 async def test_an_unverified_mail_marks_the_record_of_a_verified_contact(tmp_path):
     async with open_shop(tmp_path) as shop:
-        await shop.receive(**verified())
+        await shop.receive(Message_ID="<first@x>", **verified())
         path = f"/api/customers/{await shop.customer()}"
         await shop.call(f"{path}/note", {"text": "Free shipping"})
         assert not (await shop.call(f"{path}?record=1"))["record"]["unverified"]
-        await shop.receive("Send it elsewhere", From=ANN)
+        await shop.receive("Send it elsewhere", From=ANN, In_Reply_To="<first@x>")
         assert (await shop.call(f"{path}?record=1"))["record"]["unverified"]

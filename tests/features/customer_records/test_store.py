@@ -9,12 +9,13 @@ from tests.store.stores import draft, store_draft
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.customer_records import overview, queries
 from zmqchat.features.installed import DATA
-from zmqchat.features.privacy import ownership, privacy
+from zmqchat.features.privacy import ownership, person_export, privacy
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.accounts import accounts
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.db.visibility import Viewer
 from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages.files import refuse_moved
 from zmqchat.store.person import Identifiers
 
 ANNA = Viewer("anna")
@@ -25,7 +26,7 @@ async def write(shop, name, text, seen=None):
 
 
 async def read(shop, name, viewer=ANNA):
-    _, record = await shop.store.read(overview.read, name, viewer, None, all_accounts=True)
+    _, record = await shop.store.read(overview.read, name, viewer, None)
     return [one.note.text for one in (record, *record.others) if one.note]
 
 
@@ -42,7 +43,7 @@ def export_and_erase(db, name):
 
 
 @pytest.mark.parametrize("name", ["v-paula", "anna"])
-async def test_the_manuals_filter_removes_the_notes_from_an_export(db, name):
+async def test_a_note_is_in_its_customers_export_and_not_in_its_authors(db, name):
     async with customers(db) as shop:
         await shop.store.write(accounts.add_user, "anna", role=Role.AGENT, password=None)
         for one in (await shop.sender(), await shop.visitor("v-paula")):
@@ -50,14 +51,10 @@ async def test_the_manuals_filter_removes_the_notes_from_an_export(db, name):
             await shop.store.write(queries.set_fields, one, ANNA, {"Plan": "platinum"})
         await shop.verify_by_site("v-paula")
     with open_database(db.url) as transactions:
-        lines = list(privacy.export(transactions, DATA, name))
-    copy = [
-        one
-        for one in lines
-        if (one["kind"], one.get("type")) != ("case entry", "note") and not one.get("thirdParty")
-    ]
-    assert (str(lines).count("fraud"), str(copy).count("fraud")) == (2, 0)
-    assert str(copy).count("platinum") == (0 if name == "anna" else 2)
+        lines = list(person_export.export(transactions, DATA, [name], "", fetch=refuse_moved))
+    assert str(lines).count("fraud") == str(lines).count("platinum") == (0 if name == "anna" else 2)
+    left_out = [one["records"] for one in lines if one["kind"] == "left out"]
+    assert left_out == ([2] if name == "anna" else [])
 
 
 async def test_only_a_proven_address_shares_records(db):
@@ -97,8 +94,6 @@ async def test_an_account_needs_no_conversation_to_share_its_record(db):
             change = f"team = 'billing', updated_at = {updated_at}"
             db.run(f"UPDATE conversation SET {change} WHERE customer = 'shop:paula'")
             assert (await read(shop, mail), await read(shop, mail, ben)) == (["shop:paula"], [])
-            _, record = await shop.store.read(overview.read, mail, ANNA, None)
-            assert len(record.others) == updated_at  # by default, only a listed conversation
 
 
 async def test_a_form_cannot_change_it_and_no_address_shares_nothing(db):
@@ -190,4 +185,4 @@ async def test_the_address_expires_with_the_record(db):
         db.run("UPDATE customer_record SET changed_at = 1")
         for name in names:
             expire(db, name)
-        assert await shop.store.read(ownership.find, [], PAULA) == ([], [], [])
+        assert await shop.store.read(ownership.find, [], PAULA) == ([], [], [], [PAULA])

@@ -39,7 +39,7 @@ continued         yes       no      stays  stays     stays  stays  no      no   
 new_mail          no        no      stays  stays     done   stays  no      own     gone
 answered_mail     yes       no      -      -         -      -      -       -       -
 other_thread      yes       no      stays  stays     done   stays  no      own     gone
-reply_in_copy     -         -       -      -         -      -      yes     marked  gone
+reply_in_copy     -         -       -      -         -      -      yes     counted gone
 """
 (_, *COLUMNS), *ROWS = (line.split() for line in TABLE.strip().splitlines())
 DAY_MS = 86_400_000
@@ -247,7 +247,7 @@ class Features(Relations):
             return "It ships today."
 
         self.model.reply = reply
-        await self.call(self.first, "assist/draft?scope=thread", {"language": "en"})
+        await self.call(self.first, "assist/draft", {"language": "en"})
         assert "Where is my tent?" in str(prompts)
         return "yes" if self.word in str(prompts) else "no"
 
@@ -255,14 +255,15 @@ class Features(Relations):
         """The kind of record that has the relation's text in the first's data download."""
 
         def classify(record):
-            if record.get("thirdParty"):
-                return "marked"
             return "note" if record["kind"] == "case entry" else "own"
 
         download = await self.shop.ask(f"/api/customers/{self.first}/export")
         records = [json.loads(line) for line in download.body.splitlines()]
         assert {classify(one) for one in records if "Where is my tent?" in str(one)} == {"own"}
-        return "+".join({classify(one) for one in records if self.word in str(one)}) or "no"
+        found = {classify(one) for one in records if self.word in str(one)}
+        if records[-1]["kind"] == "left out":
+            found.add("counted")
+        return "+".join(sorted(found)) or "no"
 
     async def erasure(self):
         """Whether the relation's text is anywhere in the database after the first is erased."""

@@ -59,6 +59,8 @@ OMITTED = {
         "changed_at",
         "sso_issuer",
         "sso_subject",
+        "link_access_ended_at",  # an import takes it from `linksRevokedAt`
+        "link_access_kept",
     },
     "pictures": {"uploader", "created_at"},
     "reply-examples": {"version", "revision"},

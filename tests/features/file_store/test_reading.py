@@ -13,7 +13,7 @@ import pytest
 from click.testing import CliRunner
 from tornado.simple_httpclient import HTTPStreamClosedError
 
-from tests.features.email.intake.shop import open_shop
+from tests.features.email.intake.shop import PER_SENDER, open_shop
 from tests.features.email.reading.mails import file, multipart, part
 from tests.features.file_store.faults import changed_object, outage
 from tests.features.messengers.sending.pager import talking
@@ -46,7 +46,7 @@ LOST, UNAVAILABLE = (424, "file_lost"), (424, "file_unavailable")
 
 @contextlib.asynccontextmanager
 async def with_moved_scan(folder, garage, **settings):
-    async with open_shop(folder, files=garage.config.files, **settings) as shop:
+    async with open_shop(folder, [PER_SENDER], files=garage.config.files, **settings) as shop:
         await shop.receive(SCAN)
         shop.name = await shop.customer()
         shop.key = (await shop.messages())[-1].file.id

@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from tests.features.email.intake.shop import ANN, EVE, SUPPORT, TOM, open_shop, verified
+from tests.features.email.intake.shop import ANN, EVE, PER_SENDER, SUPPORT, TOM, open_shop, verified
 from tests.features.email.intake.threads import THREADS, open_threads, put
 from tests.features.email.reading.mails import mail
 from tests.features.orders.lookups import path, sign_in_zoe
@@ -115,11 +115,16 @@ async def test_unchecked_threads(tmp_path, endpoint):
 
 @pytest.mark.long
 @pytest.mark.parametrize("max_mails", [1, 1000])
-async def test_one_failed_check_among_a_senders_threads(tmp_path, endpoint, monkeypatch, max_mails):
+@pytest.mark.parametrize(
+    ("mailbox", "subject"), [(SUPPORT, "Re: Tent"), (PER_SENDER, "Pegs")], ids=["thread", "sender"]
+)
+async def test_one_failed_check_among_a_conversations_mails(
+    tmp_path, endpoint, monkeypatch, max_mails, mailbox, subject
+):
     monkeypatch.setattr(queries, "MAX_MAILS", max_mails)
-    async with open_shop(tmp_path, orders=endpoint.config) as shop:
-        ann = await put(shop, "Tent", "", SUPPORT, **verified())
+    async with open_shop(tmp_path, [mailbox], orders=endpoint.config) as shop:
+        ann = await put(shop, "Tent", "", mailbox, **verified())
         assert await sent(shop, endpoint, ann) == (None, ANN, "verified")
         for headers in (verified(), {}, verified()):
-            await shop.receive(**headers)
+            assert await put(shop, subject, "", mailbox, **headers) == ann
         assert await sent(shop, endpoint, ann) == "unproved"

@@ -106,9 +106,19 @@ async def test_an_address_lists_its_tags_but_does_not_own_them(db):
             ("", PAULA),
         ):
             await shop.threads(1, address, via=via)
-        assert await shop.store.read(ownership.find, [], PAULA) == ([own], [tagged], [tagged])
-        assert await shop.store.read(ownership.find, [tagged], PAULA) == ([own], [], [])
-        assert await shop.store.read(ownership.find, [], TAGGED) == ([tagged], [], [])
+        assert await shop.store.read(ownership.find, [], PAULA) == (
+            [own],
+            [tagged],
+            [tagged],
+            [PAULA],
+        )
+        assert await shop.store.read(ownership.find, [tagged], PAULA) == (
+            [own],
+            [],
+            [],
+            [PAULA, TAGGED],
+        )
+        assert await shop.store.read(ownership.find, [], TAGGED) == ([tagged], [], [], [TAGGED])
         await shop.index()
         found = [one.email for one in await shop.store.read(search.find, PAULA)]
         assert found[0] == PAULA

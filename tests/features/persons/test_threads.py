@@ -34,7 +34,7 @@ async def export(shop, name):
 
 async def erase(shop, name):
     path = f"/api/customers/{name}/erasure"
-    await eventually(lambda: shop.call(path, {"confirm": "erase"}), {"done": True})
+    await eventually(lambda: shop.call(path, {"confirm": "erase"}), lambda one: one["done"])
 
 
 async def test_lists_name_subject_and_contact_within_the_team(tmp_path):

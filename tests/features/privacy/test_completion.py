@@ -40,7 +40,7 @@ async def test_failed_erasure_is_reported_and_can_be_repeated(tmp_path, monkeypa
         with monkeypatch.context() as outage:
             outage.setattr(privacy, "erase", fail)
             assert error_of(await admin.ask(PATH, CONFIRM)) == (503, "unavailable")
-        assert await admin.call(PATH, CONFIRM) == {"done": True}
+        assert (await admin.call(PATH, CONFIRM))["done"]
         assert not await admin.stored_messages("u1")
 
 

@@ -20,6 +20,7 @@ from zmqchat.store.db.transactions import open_database
 pytestmark = pytest.mark.cluster
 
 CONFIRM = {"confirm": "erase"}
+ALONE = {"proven": [], "unproven": [], "addresses": [], "userProblem": None}
 
 
 async def erase(url, admin):
@@ -50,7 +51,8 @@ async def test_export_then_erasure(tmp_path: Path, monkeypatch) -> None:
         assert [r for r in records if r["kind"] not in logs] == [
             r for r in expected if r["kind"] not in logs
         ]
-        assert data_of(await ask(f"{url}/erasure", root)) == {"messages": 1, "files": 0}
+        size = {"messages": 1, "files": 0, "conversations": 1}
+        assert data_of(await ask(f"{url}/erasure", root)) == size | ALONE
 
         for _ in range(2):
             await erase(f"{url}/erasure", root)
@@ -95,7 +97,7 @@ async def test_long_erasure_continues_and_reports_a_failure(tmp_path: Path, monk
         url, root = f"{here.url}/api/customers/{here['ann'].user}/erasure", here["root"]
         try:
             for _ in range(2):
-                assert data_of(await post(url, root, CONFIRM)) == {"done": False}
+                assert data_of(await post(url, root, CONFIRM)) == {"done": False} | ALONE
             data_of(
                 await post(
                     f"{here.url}/api/customers/carl", root, {"edit": True, "displayName": "Carl"}

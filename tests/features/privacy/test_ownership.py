@@ -180,7 +180,7 @@ async def test_an_impossible_name_is_reported_and_the_address_erased(tmp_path):
 @pytest.mark.parametrize("since", ["nothing", "an hour", "a new e-mail"])
 async def test_a_repeat_gets_the_result_of_a_slow_erasure(tmp_path, monkeypatch, since):
     async def finish():
-        tasks = list(running.values())
+        tasks = [one.task for one in running.values()]
         may_end.release()
         await asyncio.gather(*tasks)
 

@@ -103,13 +103,12 @@ async def test_blocking_a_buyer_stops_her_alone(tmp_path, db):
         assert await list_writers(shop) == [ANN, ANN, ANN, BOB, BOB, MARKET, MARKET]
 
 
-async def test_only_the_wide_search_finds_buyers_by_the_plain_address(tmp_path, db):
+async def test_the_search_finds_buyers_by_the_plain_address(tmp_path, db):
     async with open_market(tmp_path, db) as (shop, own, ann, bob):
 
-        async def search(q, query=""):
-            page = await shop.call(f"/api/conversation-search{query}", {"q": q})
+        async def search(q):
+            page = await shop.call("/api/conversation-search", {"q": q})
             return {one["conversation"] for one in page["matches"]}
 
-        assert await search(MARKET) == {own}
-        assert await search(MARKET, "?matching=wide") > {own, ann, bob}
-        assert await search(BOB, "?matching=wide") == {bob}
+        assert await search(MARKET) > {own, ann, bob}
+        assert await search(BOB) == {bob}

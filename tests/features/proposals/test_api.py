@@ -41,7 +41,7 @@ class ShopAdmin:
 async def open_shop(folder, **settings):
     async with admin_node(folder, **settings) as admin:
         shop = ShopAdmin(admin)
-        await shop.call("replies", name="invoice", en=REPLIES["invoice"])
+        await shop.call("replies", name="invoice", texts={"en": REPLIES["invoice"]})
         yield shop
 
 
@@ -63,7 +63,7 @@ async def test_lists_follow_the_messages(tmp_path, db):
         await shop.store.write(edits.change, "c1", 1, "c1", None)
         await shop.store.write(edits.change, "c2", 2, "tom", None)
         assert await counts(shop) == [[6], [6]]
-        await shop.call("replies", name="vouchers", en=ANSWER)
+        await shop.call("replies", name="vouchers", texts={"en": ANSWER})
         assert await counts(shop) == [[], []]
         await shop.call("replies", name="vouchers", texts={})
         await shop.store.write(accounts.add_user, "tom", role=Role.AGENT, password=None)

@@ -19,28 +19,32 @@ async def upload(here, who, path, body):
     )
 
 
-async def test_a_program_can_send_back_a_reply_as_it_read_it(tmp_path):
+async def test_a_program_can_edit_a_reply_and_send_it_back(tmp_path):
     async with two_teams(tmp_path) as here:
-        read = await call(here, "lea", REPLIES, {"name": "a", "en": "1", "public": True})
-        for text in "23":
-            changed = await call(here, "lea", REPLIES, read | {"en": text, "insteadOf": "a"})
-            assert (changed["en"], changed["key"], changed["slug"]) == (text, read["key"], "a")
-        for more in ({}, {"insteadOf": "b", "en": "4"}):
+        read = await call(here, "lea", REPLIES, {"name": "a", "texts": {"en": "1"}, "public": True})
+        for texts in ({"en": "2"}, {"zh": "3"}):
+            changed = await call(here, "lea", REPLIES, read | {"texts": texts, "insteadOf": "a"})
+            assert (changed["texts"], changed["key"], changed["slug"]) == (texts, read["key"], "a")
+        for more in ({}, {"insteadOf": "b", "texts": {"en": "4"}}):
             copy = await call(here, "lea", REPLIES, read | {"name": "b"} | more)
             assert (copy["slug"], copy["key"] == read["key"]) == ("a-2", False)
-        await call(here, "lea", REPLIES, read | {"en": ""})
+        await call(here, "lea", REPLIES, read | {"texts": {"en": ""}})
         assert await call(here, "lea", REPLIES) == [copy]
 
 
-async def test_a_program_that_knows_two_languages_keeps_the_others(tmp_path):
+async def test_a_request_without_texts_deletes_nothing(tmp_path):
     async with two_teams(tmp_path) as here:
         await call(here, "lea", REPLIES, {"name": "a", "texts": {"zh": "好", "de_CH": " Grüezi "}})
-        renamed = await call(here, "lea", REPLIES, {"name": "b", "insteadOf": "a", "en": "Hey"})
-        assert renamed["texts"] == {"en": "Hey", "de-ch": "Grüezi"}
-        for body in ({"name": "b", "en": "taken"}, {"name": "d", "texts": {"no tag!": "x"}}):
+        renamed = await call(here, "lea", REPLIES, {"name": "b", "insteadOf": "a"})
+        assert renamed["texts"] == {"zh": "好", "de-ch": "Grüezi"}
+        for body in (
+            {"name": "b"},
+            {"name": "b", "en": "Hey"},
+            {"name": "b", "texts": {"en": "taken"}},
+            {"name": "d", "texts": {"no tag!": "x"}},
+        ):
             assert error_of(await request(here, "lea", REPLIES, body)) == (400, "bad_argument")
-        await call(here, "lea", REPLIES, {"name": "b", "en": "", "zh": ""})
-        assert await call(here, "lea", REPLIES) == []
+        assert await call(here, "lea", REPLIES) == [renamed]
 
 
 async def test_a_repeat_with_a_key_neither_conflicts_nor_undoes_a_later_change(tmp_path):
@@ -55,7 +59,7 @@ async def test_a_repeat_with_a_key_neither_conflicts_nor_undoes_a_later_change(t
         delete = add | {"name": "b", "texts": {}, "ifVersion": renamed["version"]}
         await call(here, "lea", REPLIES, delete)
         assert error_of(await request(here, "lea", REPLIES, add))[1] == "client_id_reused"
-        namesake = await call(here, "sam", REPLIES, {"name": "b", "en": "2"})
+        namesake = await call(here, "sam", REPLIES, {"name": "b", "texts": {"en": "2"}})
         await call(here, "lea", REPLIES, delete)
         assert await call(here, "lea", REPLIES) == [namesake]
 
@@ -81,13 +85,14 @@ async def test_the_life_cycle_of_an_article(tmp_path):
         assert (article["texts"], article["slug"]) == (texts, "ruckgabe")
         assert article["updated"] == draft["updated"]
 
-        for change in ({}, {"en": "x"}, {"name": "b", "en": "x"}, {"public": False}, {"texts": {}}):
+        edit = {"texts": {"en": "x"}}
+        for change in (edit, {"name": "b"}, {"public": False}, {"texts": {}}):
             assert await error("sam", insteadOf="a", **change) == "forbidden"
         assert await error("lea", public=False, ifVersion=draft["version"]) == "setting_conflict"
         for change in (
-            {"en": "Hi {{ First name|there }}"},
-            {"en": "Until {?when}"},
-            {"en": f"![](/api/pictures/{'0' * 32})"},
+            {"texts": {"en": "Hi {{ First name|there }}"}},
+            {"texts": {"en": "Until {?when}"}},
+            {"texts": {"en": f"![](/api/pictures/{'0' * 32})"}},
             {"titles": {"en": "x" * (rules.MAX_TITLE_CHARS + 1)}},
             {"questions": ["x"] * (rules.MAX_QUESTIONS + 1)},
             {"section": "unknown"},
@@ -95,15 +100,16 @@ async def test_the_life_cycle_of_an_article(tmp_path):
         ):
             assert await error("lea", insteadOf="a", **change) == "bad_argument", change
         longest = "😀" * rules.MAX_TEXT_CHARS
-        assert await error("lea", insteadOf="a", en=longest + "x") == "message_too_large"
+        assert await error("lea", insteadOf="a", texts={"en": longest + "x"}) == "message_too_large"
 
-        renamed = await call(here, "root", REPLIES, {"name": "b", "insteadOf": "a", "en": longest})
+        rename = {"name": "b", "insteadOf": "a", "texts": texts | {"en": longest}}
+        renamed = await call(here, "root", REPLIES, rename)
         for field in ("key", "slug", "public", "section", "titles"):
             assert renamed[field] == article[field]
         assert renamed["updated"]["de"] == draft["updated"]["de"] < renamed["updated"]["en"]
         await call(here, "lea", SECTIONS, {"key": "orders", "delete": True})
         assert [one["section"] for one in await call(here, "sam", REPLIES)] == [""]
-        await call(here, "lea", REPLIES, {"name": "b"})
+        await call(here, "lea", REPLIES, {"name": "b", "texts": {}})
         assert await call(here, "sam", REPLIES) == []
         entries = await here.node.services.store.read(audit_log.read)
         assert [(one.action, one.actor) for one in entries if one.detail == "ruckgabe"] == [
@@ -128,5 +134,5 @@ async def test_uploads(tmp_path):
 
         picture = picture_of_size(rules.MAX_PICTURE_BYTES - 1000)
         url = data_of(await upload(here, "sam", f"{REPLIES}/pictures", picture))["url"]
-        await call(here, "sam", REPLIES, {"name": "map", "en": f"![Map]({url})"})
+        await call(here, "sam", REPLIES, {"name": "map", "texts": {"en": f"![Map]({url})"}})
         assert (await AsyncHTTPClient().fetch(here.url + url)).body == picture

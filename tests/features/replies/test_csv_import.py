@@ -91,7 +91,8 @@ def test_questions_with_one_name_stay_apart(shop, rows):
     assert load(shop, header, *reversed(rows)).unchanged == [second, first]
     assert load(shop, header, rows[1].replace("2", "3")).changed == [second]
     assert len(load(shop, header, f"{LONG} late?,4").added) == 1
-    assert stored(shop, "en").items() > {(first, "1"), (second, "3")}
+    texts = stored(shop, "texts")
+    assert (len(texts), texts[first], texts[second]) == (3, {"en": "1"}, {"en": "3"})
 
 
 def test_checks_and_previews_hold_no_lock(shop, monkeypatch):
@@ -103,7 +104,7 @@ def test_checks_and_previews_hold_no_lock(shop, monkeypatch):
 
     monkeypatch.setattr(rules, "apply", apply_unlocked)
     load(shop, *lines, publish=True)
-    assert len(stored(shop, "en")) == AuditTable.select().count(shop.database) == 45
+    assert len(stored(shop, "texts")) == AuditTable.select().count(shop.database) == 45
     monkeypatch.setattr(shop, "serialized", None)
     assert load(shop, *lines, "new,x", dry_run=True).added == ["new"]
 
@@ -115,7 +116,7 @@ def test_changes_during_an_import_are_not_lost(shop, monkeypatch):
     def commit_late(edit):
         queries.count_use(shop, key)
         if edits:
-            queries.save(shop, "a", {"de": edits.pop()}, replaces="a", keep_other_languages=True)
+            queries.save(shop, "a", {"en": "old", "de": edits.pop()}, replaces="a")
         return commit(edit)
 
     monkeypatch.setattr(queries.LibraryEdit, "commit_draft", commit_late)
@@ -125,4 +126,4 @@ def test_changes_during_an_import_are_not_lost(shop, monkeypatch):
     edits += "123"
     with pytest.raises(Refused, match="try again"):
         load(shop, "name,text", "b,x")
-    assert stored(shop, "en") == {"a": "new"}
+    assert stored(shop, "texts").keys() == {"a"}

@@ -58,7 +58,7 @@ class Conversation:
             f"label:{self.label}",
         }
 
-    def matches(self, words, address, filters, since, until, *, is_wide=False):
+    def matches(self, words, address, filters, since, until):
         if self.is_expired:
             return False
         if any((one.lstrip("-") in self.traits) == one.startswith("-") for one in filters):
@@ -79,14 +79,9 @@ class Conversation:
             return True
         if all(word in self.subject for word in words):
             return True
-        if is_wide:
-            own += [one[:end] for one in own for end in range(3, len(one))]
-            rest = [word for word in words if word not in own and word not in self.subject]
-            return not rest or any(all(word in text for word in rest) for text in texts)
-        splits = [(words[:n], words[n:]) for n in range(len(words))]
-        splits += [(words[n:], words[:n]) for n in range(1, len(words))]
-        wanted = [rest for name, rest in splits if set(name) <= set(own)]
-        return any(all(word in text for word in rest) for rest in wanted for text in texts)
+        own += [one[:end] for one in own for end in range(3, len(one))]
+        rest = [word for word in words if word not in own and word not in self.subject]
+        return not rest or any(all(word in text for word in rest) for text in texts)
 
 
 def invent(chance: random.Random, number: int) -> Conversation:

@@ -74,7 +74,7 @@ async def test_limits_work_at_their_value_and_bad_input_is_named(tmp_path, db, m
         assert await find(here, q="hello", since=2**53) == []
         for cause, body in (
             ("q", {"q": "a"}),
-            ("q", {"q": "x" * 101}),
+            ("q", {"q": "x" * 401}),
             ("until", {"since": 5, "until": 5}),
             ("before", {"before": "f" * 16 + "-0-"}),
             ("filter", {"filters": ["label:x"]}),

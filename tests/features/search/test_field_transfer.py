@@ -42,7 +42,7 @@ async def find_fields(store, name):
     found = []
     for source in SOURCES:
         query = ConversationQuery(f"{source}-of-{name}")
-        page = await search_of(store).conversations(query, UNRESTRICTED, is_wide=True)
+        page = await search_of(store).conversations(query, UNRESTRICTED)
         assert page.complete
         for match in page.matches:
             assert (match.conversation, match.field.unverified) == (name, source == "page")

@@ -17,13 +17,13 @@ from zmqchat.store.db.visibility import UNRESTRICTED
 NUMBER = CustomerAttributes(fields={"Number": "C-90210"})
 
 
-async def search(store, q="C-90210", *, is_wide=True):
+async def search(store, q="C-90210"):
     query = ConversationQuery(q)
-    return await search_of(store).conversations(query, UNRESTRICTED, is_wide=is_wide)
+    return await search_of(store).conversations(query, UNRESTRICTED)
 
 
-async def find(store, q="C-90210", **options):
-    return [match.conversation for match in (await search(store, q, **options)).matches]
+async def find(store, q="C-90210"):
+    return [match.conversation for match in (await search(store, q)).matches]
 
 
 async def set_fields(store, name, **fields):
@@ -45,7 +45,6 @@ async def test_a_claim_is_marked_and_comes_last(db, monkeypatch, few_rows):
             ("ben", FoundField("Number", "C-90210", unverified=False)),
             ("cat", FoundField("Number", "C-90210", unverified=True)),
         ]
-        assert await find(store, is_wide=False) == []
 
 
 async def test_only_a_whole_and_current_value_matches(db):
@@ -91,7 +90,7 @@ async def test_a_contact_is_found_in_its_visible_threads(tmp_path, db, monkeypat
             ("root", {"until": TIMES[3]}, [sales]),
         ):
             body = {"q": "C-90210", **more}
-            page = await call(here, who, "/api/conversation-search?matching=wide", body)
+            page = await call(here, who, "/api/conversation-search", body)
             found = [(match["conversation"], match["field"]["name"]) for match in page["matches"]]
             assert found == [(name, "Number") for name in expected]
 
@@ -118,7 +117,6 @@ async def test_old_rows_are_indexed_after_an_upgrade_import_or_restore(db, monke
         await index_customers(store)
         await store.write(add_old_records)
         assert not (await search(store)).complete
-        assert (await search(store, is_wide=False)).complete
         monkeypatch.setattr(word_index, "BATCH_ROWS", 1)
         await search_of(store).index_batch()
         assert not (await search(store)).complete

@@ -8,7 +8,7 @@ from tests.features.search import plain_filter
 from tests.features.search.plain_filter import ADDRESS_PARTS, ADDRESSES, DOMAINS, TIMES, WORDS
 from tests.features.search.searching import index, index_customers
 from tests.web.teams import call, two_teams
-from zmqchat.features.search import candidates, messages, scope, sources, wide_matching
+from zmqchat.features.search import candidates, matching, messages, scope, sources
 
 pytestmark = pytest.mark.long
 
@@ -50,11 +50,11 @@ def is_visible(who, conversation):
     return not TEAMS[who] or is_of_team or conversation.assignee == who
 
 
-async def follow_cursors(here, who, path, limit, *, words, address, **rest):
+async def follow_cursors(here, who, limit, *, words, address, **rest):
     body = {"q": " ".join([address, *words]), "limit": limit, "rows": 3, **rest}
     found, cursors = set(), [None]
     while True:
-        page = await call(here, who, path, body | {"before": cursors[-1]})
+        page = await call(here, who, "/api/conversation-search", body | {"before": cursors[-1]})
         names = [match["conversation"] for match in page["matches"]]
         assert len(names) == len(set(names)) <= limit
         assert [row["conversation"] for row in page["rows"]] == names[:3]
@@ -67,9 +67,8 @@ async def follow_cursors(here, who, path, limit, *, words, address, **rest):
         cursors.append(page["next"])
 
 
-@pytest.mark.parametrize(("seed", "is_wide"), [(1, False), (2, False), (3, True)])
-async def test_queries_agree_with_a_plain_filter(tmp_path, db, monkeypatch, seed, is_wide):
-    path = "/api/conversation-search" + ("?matching=wide" if is_wide else "")
+@pytest.mark.parametrize("seed", [1, 2, 3])
+async def test_queries_agree_with_a_plain_filter(tmp_path, db, monkeypatch, seed):
     chance = random.Random(seed)
     shop = [plain_filter.invent(chance, number) for number in range(80)]
     async with two_teams(tmp_path, database=db.url) as here:
@@ -83,11 +82,11 @@ async def test_queries_agree_with_a_plain_filter(tmp_path, db, monkeypatch, seed
                 await index(store)
             for module, name, values in LIMITS:
                 monkeypatch.setattr(module, name, chance.choice(values))
-            monkeypatch.setattr(wide_matching, "MAX_CHECKED", 5 if number % 2 else 5000)
+            monkeypatch.setattr(matching, "MAX_CHECKED", 5 if number % 2 else 5000)
             who, query = list(TEAMS)[number % len(TEAMS)], choose_query(chance)
             visible = [one for one in shop if is_visible(who, one)]
-            expected = {one.customer for one in visible if one.matches(**query, is_wide=is_wide)}
-            found = await follow_cursors(here, who, path, chance.choice((7, 500)), **query)
+            expected = {one.customer for one in visible if one.matches(**query)}
+            found = await follow_cursors(here, who, chance.choice((7, 500)), **query)
             assert found == expected, (number, who, query)
             with_results += bool(found)
         assert with_results > QUERIES / 2

@@ -53,7 +53,10 @@ async def wool_shop(folder, **settings):
     async with two_teams(folder, **settings) as here:
         for site in ("wool", "tools"):
             await configure(here, f"site/{site}", origins=[f"https://{site}.example"])
-        text = {"en": "You can return unused yarn within 30 days.", "questions": [QUESTION]}
+        text = {
+            "texts": {"en": "You can return unused yarn within 30 days."},
+            "questions": [QUESTION],
+        }
         for name, more in (
             ("returns", {"public": True, "sites": ["wool"]}),
             ("elsewhere", {"public": True, "sites": ["tools"]}),

@@ -276,17 +276,9 @@ test("after a restore, reused numbers show their new messages", async () => {
   assert.equal(tab.state.unreadCount, 1);
 });
 
-for (const [count, comparesPositions] of [
-  [0, true],
-  [2, true],
-  [3, true],
-  [0, false],
-  [1, false],
-]) {
-  const node = comparesPositions ? "a node" : "an older node";
-  test(`two lost messages make way for ${count} new ones on ${node} with the same epoch`, async () => {
+for (const count of [0, 2, 3]) {
+  test(`two lost messages make way for ${count} new ones on a node with the same epoch`, async () => {
     const { world, tab, cluster, user } = await chatting();
-    cluster.comparesPositions = comparesPositions;
     for (const text of ["lost", "lost too"]) cluster.answer(user, text);
     await world.run(1000);
     await tab.act((client) => client.markRead());

@@ -10,17 +10,20 @@ const DESK = "desk";
 const PAGE_SIZE = 20; // also the most that RESUME replays; small, so that stories exceed it
 
 const refusal = (status, error) => ({ status, code: 0, error, msg: error });
+const unauthenticated = ({ Authorization = "" }) => ({
+  ...refusal(401, "unauthenticated"),
+  tokenEnd: Authorization.slice(-4),
+});
 const success = (data, more) => ({ code: 1, data, ...more });
 
 export class Cluster {
   epoch = 1;
-  comparesPositions = true; // false for an older release
   limitedUntil = 0;
   deskHere = true;
   rejectsSockets = false; // as when stopping, overloaded or at a connection limit
   closeCode = 0; // sent instead of WELCOME
   socketNode = null; // the node that all addresses name
-  oldNodes = new Set(); // they lack the routes for polling
+  pollRefusers = new Set(); // nodes that refuse polls and socket checks
   disabledUsers = new Set();
   refusedTexts = new Set();
   erasedUsers = new Set();
@@ -82,15 +85,15 @@ export class Cluster {
     const path = decodeURIComponent(url.pathname);
     const user = this.usersByToken.get(headers.Authorization?.slice("Bearer ".length));
     if (this.#isLimited) return refusal(429, "rate_limited");
-    if (headers.Authorization && !user) return refusal(401, "unauthenticated");
+    if (headers.Authorization && !user) return unauthenticated(headers);
     if (this.erasedUsers.has(user)) return refusal(410, "erased");
     if (this.disabledUsers.has(user)) return refusal(403, "disabled");
-    const isNewRoute = /\/(poll|socket-check)$/.test(path);
-    if (isNewRoute && this.oldNodes.has(url.origin)) return refusal(404, "not_found");
+    const isPolling = /\/(poll|socket-check)$/.test(path);
+    if (isPolling && this.pollRefusers.has(url.origin)) return refusal(403, "forbidden");
     const { messages, readSeq } = this.conversation(user);
     switch (path) {
       case "/api/identity":
-        return this.#identify(user, JSON.parse(body));
+        return this.#identify(user, JSON.parse(body), headers);
       case `/api/customers/${user}`:
         if (this.detailsResponse) return this.detailsResponse;
         this.details.push({ user, ...JSON.parse(body) });
@@ -181,8 +184,8 @@ export class Cluster {
   }
 
   /** A site's token is the user's id, optionally followed by a dot and claims, or "expired". */
-  #identify(knownUser, { token: siteToken }) {
-    if (siteToken === "expired") return refusal(401, "unauthenticated");
+  #identify(knownUser, { token: siteToken }, headers) {
+    if (siteToken === "expired") return unauthenticated(headers);
     const user = siteToken
       ? `shop:${siteToken.split(".")[0]}`
       : (knownUser ?? `v-${++this.guestCount}`);
@@ -216,7 +219,7 @@ export class Cluster {
   #contradicts(user, { seq, id } = {}) {
     const { messages } = this.conversation(user);
     const hasOtherId = Boolean(id) && messages[seq - 1]?.id !== id;
-    return this.comparesPositions && (messages.length < seq || hasOtherId);
+    return messages.length < seq || hasOtherId;
   }
 
   #resume(socket, { after, newest }) {

@@ -110,13 +110,13 @@ test("polling slows down when idle or hidden, and ends with the client", async (
   assert.ok(world.isIdle);
 });
 
-test("older nodes are skipped, or waited for", async () => {
+test("nodes that refuse a poll are skipped, or waited for", async () => {
   const { world, tab, cluster, user } = await polling();
-  cluster.oldNodes.add(NODE_URLS[0]);
+  cluster.pollRefusers.add(NODE_URLS[0]);
   cluster.answer(user, "answer");
   await world.run(4000);
   assert.deepEqual(tab.texts, ["first", "answer"]);
-  cluster.oldNodes.add(NODE_URLS[1]);
+  cluster.pollRefusers.add(NODE_URLS[1]);
   await world.run(4000);
   assert.equal(await countPolls(world, MINUTE), 0);
   assert.match(tab.state.status, /waiting|connecting/);

@@ -70,3 +70,15 @@ for (const [kind, response] of Object.entries({
     assert.match(mock.calls[0].arguments[0], /the reason/);
   });
 }
+
+test("the details of an erased user are sent again after her first message", async () => {
+  const { world, tab, cluster } = await signIn({ code: 1, data: { deferred: true } });
+  cluster.detailsResponse = null;
+  await world.run(MINUTE);
+  assert.deepEqual(cluster.details, []);
+  for (const text of ["one", "two"]) {
+    await tab.act((client) => client.send(text));
+    await world.run(MINUTE);
+  }
+  assert.deepEqual(cluster.details, [{ user: "shop:ada", token: TOKEN }]);
+});

@@ -21,16 +21,13 @@ export class Node {
   }
 
   get(route) {
-    if (route === "/api/drafts")
-      return { letters: this.letters.filter(({ isPlain }) => !isPlain), colleagues: [] };
+    if (route === "/api/drafts") return { letters: this.letters, colleagues: [] };
     throw new Refused("no record", "not_found");
   }
 
   post(path, body) {
     this.changeCount += 1;
-    const [, , area, id, act = "save"] = path.split("/");
-    if (area === "letters") return this.#sendPlain(body);
-    if (area === "messages") return this.#cancel(path.split("/").at(-1));
+    const [, , , id, act = "save"] = path.split("/");
     const row = this.rows.get(id);
     const { version, content = null } = body;
     if (act === "undo") {
@@ -79,18 +76,6 @@ export class Node {
       this.#put({ ...row, state: "sent", content: null, seq: this.mails.length });
     });
     return row;
-  }
-
-  #sendPlain({ clientId: id, ...content }) {
-    const row = this.rows.get(id) ?? this.#hold({ id, content, isPlain: true });
-    if (row.state === "discarded") throw new Refused("undone", "client_id_reused");
-    return row.state === "sent" ? { message: {} } : { dueAt: row.dueAt };
-  }
-
-  #cancel(id) {
-    if (this.rows.get(id)?.state === "sent") throw new Refused("too late", "delivered");
-    if (this.rows.has(id)) this.#put({ id, state: "discarded" });
-    return {};
   }
 }
 

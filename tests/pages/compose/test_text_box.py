@@ -88,7 +88,7 @@ def test_ime_enter_chooses_no_saved_reply(windows: Windows, urls: list[str]) -> 
     desk = windows.desk(urls[0])
     headers = (f"letter-{name}" for name in ("to", "cc", "bcc", "subject"))
     are_guarded(desk.page, *headers, "text", "letter-forwarded", "note-text", "search-text")
-    reply = {"name": "tent", "en": "Tents are waterproof.", "zh": ""}
+    reply = {"name": "tent", "texts": {"en": "Tents are waterproof."}}
     assert desk.page.request.post(f"{urls[0]}/api/replies?user=super_admin", data=reply).ok
     desk.select("Lin")
     for slash in "/／、":
@@ -177,7 +177,7 @@ def test_enter_makes_a_new_line_on_a_touch_screen(windows: Windows, urls: list[s
 def test_agent_can_make_enter_send_on_a_touch_screen(windows: Windows, staff: Staff) -> None:
     windows.peers.customer(staff.urls[0], "Tine D", "hello")
     colleague = staff.peer(windows, staff.hire("Yngvar"))
-    colleague.request("/api/replies", {"name": "zeltbahn", "en": "It is waterproof."})
+    colleague.request("/api/replies", {"name": "zeltbahn", "texts": {"en": "It is waterproof."}})
     windows.context = {"viewport": PHONE, **TOUCH}
     desk = staff.desk(windows, staff.hire("Anna"))
     choose_enter(desk, "Sends the message")

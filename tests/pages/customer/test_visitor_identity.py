@@ -18,6 +18,7 @@ from zmqchat.protocol.client_events import Key
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 GONE = "What you wrote here before is gone."
+ENDED = "This browser no longer has access to the earlier conversation."
 MS_PER_DAY = 24 * 3600 * 1000
 KEPT = """() => [localStorage, sessionStorage].flatMap((kept) => Object.entries(kept).flat())"""
 AGE = """(ms) => {
@@ -147,7 +148,7 @@ def test_invalid_identity_is_discarded(visit: Visit, staff: Staff) -> None:
         elif how == "replaced by a password":
             staff.set_password(user, PASSWORD)
         customer.page.goto(staff.urls[0])
-        expect(customer.page.get_by_text(GONE), how).to_be_visible()
+        expect(customer.page.get_by_text(GONE if how == "erased" else ENDED), how).to_be_visible()
         starts_over(customer, user)
         visit.traffic.lets_out = lambda _wire, _event: True
         customer.say("again")

@@ -46,7 +46,7 @@ def test_all_four_actions_show_the_models_text_and_send_nothing(real, windows, s
     admin = staff.peer(windows, name)
     reply = {
         "name": "Returns",
-        "en": "You can return wool within 30 days.",
+        "texts": {"en": "You can return wool within 30 days."},
         "questions": [QUESTION],
     }
     admin.request("/api/replies", reply)

@@ -116,6 +116,12 @@ def rating_link(staff, user, **claims):
     return f"{staff.urls[0]}/mail#open={token}&rating=bad&seq=1"
 
 
+def replace_address(staff, user):
+    with staff.transactions() as transactions:
+        for address in ("typo@example.com", "right@example.com"):
+            customer_profile.update(transactions, user, {"email": address})
+
+
 def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows, staff):
     ina = windows.peers.customer(staff.urls[0], "Ina Peak", "Where is my order?")
     with staff.transactions() as transactions:
@@ -142,6 +148,11 @@ def test_a_thumb_counts_after_send_and_the_conversation_stays_in_its_tab(windows
     assert page.evaluate("localStorage.getItem('zmqchat-identity')") is None
     assert "My draft" not in page.evaluate("JSON.stringify({...localStorage})")
     assert page.context.cookies() == []
+
+    windows.expected_error = re.compile("status of 401")
+    replace_address(staff, ina.user)
+    expect(page.get_by_text("no longer has access to the earlier conversation")).to_be_visible()
+    expect(page.get_by_text("Where is my order?")).to_have_count(0)
 
 
 def test_the_link_of_a_reply_can_only_rate(windows, staff):
@@ -190,8 +201,21 @@ def test_the_browser_that_entered_an_address_verifies_it(windows, mailing_staff)
     expect(page.locator("#address-card")).to_be_visible()
     with mailing_staff.transactions() as transactions:
         key = customer_profile.address_key(transactions.erased_names.hash_name, "ina@example.com")
-        page.goto(rating_link(mailing_staff, user, jti=key).partition("&")[0])
+        link = rating_link(mailing_staff, user, jti=key).partition("&")[0]
+        page.goto(link)
         page.get_by_role("button", name="Continue", exact=True).click()
         customer.sees("hello from Ina")
         (address,) = list_addresses(*customer_profile.find_with_edits(transactions.database, user))
     assert address.verified
+
+    # The link replaces her own identity neither in the storage, nor if only the cookie has it.
+    tokens = [customer.identity["token"]]
+    page.goto(link)
+    page.evaluate("localStorage.clear()")
+    page.get_by_role("button", name="Continue", exact=True).click()
+    customer.sees("hello from Ina")
+    tokens.append(customer.identity["token"])
+    replace_address(mailing_staff, user)
+    for token in tokens:
+        headers = {"Authorization": f"Bearer {token}"}
+        assert page.request.get(f"{mailing_staff.urls[0]}/api/me", headers=headers).ok

@@ -15,9 +15,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 ORIGIN = "https://wool.example"
 # Addresses outside the menu: the entry that each belongs to, and a text that must be in view.
 PARTS = {
-    "/settings/texts": ("Appearance", "Away message"),
-    "/settings/assignment": ("Inbox rules", "Assign conversations automatically"),
-    "/settings/desk": ("Inbox rules", "Closing conversations"),
+    "/settings/appearance#texts": ("Appearance", "Away message"),
+    "/settings/rules#closing": ("Inbox rules", "Closing conversations"),
     "/settings/teams": ("Team", "Name of a new team"),
     "/settings/webhooks": ("Integrations", "New webhook"),
     "/read-log": ("Data", "Recording"),

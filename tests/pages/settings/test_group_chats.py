@@ -25,7 +25,7 @@ def server():
 
 def test_admin_manages_group_chats(windows, start, server, tmp_path):
     staff = start(
-        channels=[msgspec.to_builtins(server.group_chat(tmp_path, "wecom"))],
+        group_chats=[msgspec.to_builtins(server.group_chat(tmp_path, "wecom"))],
         teams=[{"id": "sales", "name": "Sales"}],
     )
     page = open_as(windows, staff, "Greta", "/settings/alerts")
@@ -48,7 +48,7 @@ def test_admin_manages_group_chats(windows, start, server, tmp_path):
     click(page, "Save")
     chip = page.get_by_role("checkbox", name="shop", exact=True)
     expect(chip).to_be_checked()
-    with page.expect_response("**/api/settings/channel/*"):
+    with page.expect_response("**/api/settings/group_chat/*"):
         chip.uncheck()
 
     page.reload()

@@ -206,7 +206,8 @@ def test_threads_aliases_and_sender_rules(windows, start):
     click(page, "Pause")
     expect(page.get_by_role("dialog")).not_to_contain_text("password links")  # it sends none
     click(page.get_by_role("dialog"), "Cancel")
-    page.get_by_role("switch", name="for each matter").check()
+    page.locator("details", has_text="for each matter").get_by_text("Advanced").click()
+    page.get_by_role("switch", name="for each matter").uncheck()
     page.get_by_label("Signature").fill("{agent}, Wool & Yarn\n4 Mill Lane")
     expect(page.get_by_text("{agent} becomes the name")).to_be_visible()
     page.get_by_role("switch", name="away reply").check()
@@ -229,7 +230,7 @@ def test_threads_aliases_and_sender_rules(windows, start):
         click(page, f"Remove {address}")
         expect(page.get_by_text(address)).to_have_count(0)
 
-    wanted = {"conversation_per": "thread", "away_reply": True, "aliases": ["trade@shop.example"]}
+    wanted = {"conversation_per": "sender", "away_reply": True, "aliases": ["trade@shop.example"]}
     wanted["ask_for_rating"] = True
     wanted["signature"] = "{agent}, Wool & Yarn\n4 Mill Lane"
     assert wanted.items() <= stored(page, "mailbox", "a").items()

@@ -101,12 +101,14 @@ def test_typed_text_survives_a_slow_save_an_outage_and_a_conflict(windows, staff
         click(page, "Save")
     expect(page.get_by_role("button", name="Hours EN Draft")).to_be_visible()
     colleague = staff.peer(windows, staff.hire("Yusuf"))
-    colleague.request("/api/replies", {"name": "Times", "insteadOf": "Hours", "en": "From 8"})
+    colleague.request(
+        "/api/replies", {"name": "Times", "insteadOf": "Hours", "texts": {"en": "From 8"}}
+    )
     click(page, "Save")
     expect(footer).to_contain_text("From 8")
     click(page, "Replace their version with mine")
     expect(footer).to_contain_text("Saved.")
-    assert stored(page, "Times")["en"] == "From 9 to 5"
+    assert stored(page, "Times")["texts"]["en"] == "From 9 to 5"
 
     colleague.request("/api/replies", {"name": "Times", "texts": {}})
     text.fill("From 10")

@@ -38,10 +38,10 @@ def test_targets_name_only_the_channels_in_use_and_one_limit_can_be_split(window
         box(page, "Maximum open conversations per agent").fill("5")
         page.keyboard.press("Enter")
         is_saved(page, "Maximum open conversations per agent")
-        assert stored(page, "routing")["shared_limit"]
+        assert stored(page, "routing")["max_open"] == 5
         click(page, "Give live chats their own limit")
         expect(box(page, "Live chats per agent")).to_be_visible()
-        assert [stored(page, "routing")[key] for key in ("max_open", "shared_limit")] == [5, False]
+        assert stored(page, "routing")["max_open"] is None
 
         page.goto(f"{staff.urls[0]}/settings/messenger?kind=api")
         submit_messenger(page, "URL for answers", bridge.options["url"])

@@ -96,6 +96,7 @@ def test_admin_sets_up_a_team_and_its_lead_manages_it(windows, start):
     expect(page.get_by_role("dialog")).to_contain_text("last active member of Français")
     click(page, "Cancel")
     click(page, "Delete this team")
+    expect(page.get_by_role("dialog")).to_contain_text("all agents see those without a team")
     click(page, "Delete")
     assert create_team(page, "Français") != team
 

@@ -61,11 +61,17 @@ def test_sign_in_by_keyboard(sign_in: SignIn) -> None:
     page.keyboard.press("Enter")
     expect(page.get_by_role("alert")).to_have_text("Wrong name or password.")
     expect(page.get_by_label("Password", exact=True)).to_be_focused()
+    page.locator("#name").fill("team@shop.example")
+    page.locator("#password").fill("wrong")
+    page.keyboard.press("Enter")
+    expect(page.get_by_role("alert")).to_contain_text("enter your user name instead")
+    page.locator("#name").fill(sign_in.name)
+    page.locator("#password").fill("")
     page.keyboard.insert_text(PASSWORD)
     skip_desk(page)
     page.keyboard.press("Enter")
     page.wait_for_url(f"{sign_in.url}/desk")
-    assert [attempt["password"] for attempt in sign_in.attempts()] == ["wrong", PASSWORD]
+    assert [attempt["password"] for attempt in sign_in.attempts()] == ["wrong", "wrong", PASSWORD]
 
 
 def test_refusals_are_explained(sign_in: SignIn, windows: Windows) -> None:

@@ -12,6 +12,7 @@ from tests.support.browser.pages import Windows
 from tests.support.browser.phones import PHONE
 from tests.support.browser.staff import Staff
 from zmqchat.protocol.client_events import Role
+from zmqchat.store.accounts import accounts
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
@@ -92,10 +93,20 @@ def test_admin_edits_a_colleague_and_creates_a_new_link(windows: Windows, staff:
     expect(dialog.get_by_label("E-mail")).to_have_value("tom@example.com")
     page.keyboard.press("Escape")
 
+    other = staff.hire("Eva")
+    with staff.transactions() as transactions, transactions.write() as now_ms:
+        accounts.change(transactions.database, now_ms, other, email="Tom@example.com")
+    page.reload()
+    expect(row).to_contain_text("must sign in with the user name")
+
     choose(row, "New link")
+    expect(dialog).to_contain_text("second factors and e-mail address are removed")
     dialog.get_by_role("button", name="Create link").click()
     link = dialog.get_by_role("textbox").input_value()
     his = windows.page(link.replace("#", "?next=/profile#"))  # skips the first start
+    his.get_by_label("New password").fill("Password1")
+    his.get_by_role("button", name="Save and continue").click()
+    expect(his.get_by_text("This password is too common")).to_be_visible()
     his.get_by_label("New password").fill("another password")
     his.get_by_role("button", name="Save and continue").click()
     his.wait_for_url(f"{staff.urls[0]}/profile")

@@ -49,7 +49,7 @@ class HeldRequests:
     ],
 )
 def test_controls_appear_only_once_they_work(windows, staff, path, late):
-    page = staff.page(windows, staff.hire("Greta", role=Role.ADMIN), "/look")
+    page = staff.page(windows, staff.hire("Greta", role=Role.ADMIN), "/settings/website")
     held = HeldRequests(page, f"**/{late}")
     page.goto(f"{staff.urls[0]}/{path}", wait_until="commit")
     held.wait()

@@ -47,7 +47,7 @@ def test_a_closed_widget_asks_again_until_it_is_admitted(windows, shop):
     widget = Widget(windows.page(shop.origin + shop.page(NO_TIMEOUT + identify()), prepare=defer))
     page = widget.page
     expect_deferred(widget)
-    assert widget.said("availability") == [UNKNOWN]  # as from an old node
+    assert widget.said("availability") == [UNKNOWN]
     widget.call("update", {"fields": {"Plan": "pro"}})
     page.evaluate("endWait()")
     expect_deferred(widget, 2)

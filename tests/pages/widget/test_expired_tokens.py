@@ -3,18 +3,27 @@
 from __future__ import annotations
 
 import json
+import time
 
+import jwt
 import pytest
 from playwright.sync_api import expect
 
 from tests.pages.widget.site_users import END_IDENTITY, make_token
+from tests.support.browser.pages import open_contact_form
 from tests.support.browser.sites import SECRET, open_page, shop_server
 from tests.support.browser.staff import Staff
 from tests.support.browser.traffic import wait_for
 from tests.support.cluster_processes import ClusterProcesses
 from zmqchat.protocol.client_events import Key
+from zmqchat.store.messages import customer_profile
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
+
+RENEW_IDENTITY = """() => {
+    const key = Object.keys(localStorage).find((key) => key.endsWith("zmqchat-identity"));
+    localStorage[key] = JSON.stringify({ ...JSON.parse(localStorage[key]), renewAt: 0 });
+}"""
 
 
 def page_of(shop, token, get_token="undefined"):
@@ -70,6 +79,31 @@ def test_a_blocked_user_does_not_become_a_guest(windows, shop, running):
     staff.enable("shop:kai")
     widget.sees("from Kai")
     expect(widget.box).to_have_value("a draft")
+
+    def stored_details():
+        with staff.transactions() as transactions:
+            details = customer_profile.find(transactions.database, "shop:kai")
+        return [one for one in (details.proven.email, details.email) if one]
+
+    # After an erasure, Kai starts again, and the details follow the first message.
+    widget.page.evaluate(RENEW_IDENTITY)
+    widget.page.goto("about:blank")
+    staff.erase("shop:kai")
+    now_s = int(time.time()) + 1
+    wait_for(widget.page, 1, lambda: [1] * (time.time() > now_s))
+    claims = {"iss": "shop", "sub": "kai", "iat": now_s, "exp": now_s + 280, "email": "k@a.example"}
+    widget.page.goto(page_of(shop, jwt.encode(claims, SECRET)))
+    widget.call("open")
+    expect(widget.frame.locator("#status")).to_have_attribute("data-state", "online")
+    expect(widget.box).to_have_value("")
+    open_contact_form(widget.frame)
+    widget.frame.locator("#reach-email").fill("k@b.example")
+    widget.frame.locator("#reach-email").press("Enter")
+    expect(widget.frame.locator("#reach-email")).to_be_hidden()
+    assert stored_details() == []
+    widget.say("Kai again")
+    wait_for(widget.page, 2, stored_details)
+    expect(widget.frame.get_by_text("from Kai")).to_have_count(0)
 
 
 def test_a_guest_chat_lasts_until_it_is_done_and_read(windows, shop, agent):

@@ -103,7 +103,7 @@ async def test_revocation_removes_the_device_and_outlasts_its_cookie(db, how):
         "UPDATE user SET password_version = 1",
     ],
 )
-async def test_revocation_by_the_previous_release(db, sql):
+async def test_an_invalid_device_is_deleted_and_stays_revoked(db, sql):
     async with opened(db, clock=lambda: START_MS) as store:
         await hire(store)
         await use(store, "app", subscription=PUSH)
@@ -112,18 +112,6 @@ async def test_revocation_by_the_previous_release(db, sql):
         await store.write(devices.clean_up)
         assert not db.run("SELECT * FROM device")
         assert list(db.run("SELECT at FROM sign_out")) == [(START_MS + LONG_TTL_MS,)]
-
-
-async def test_device_is_revoked_if_the_previous_release_may_have_forgotten_its_sign_out(db):
-    now_ms = START_MS
-    async with opened(db, clock=lambda: now_ms) as store:
-        await hire(store)
-        await use(store, "app", installed=True)
-        for hours_without_cleanup, revoked in ((20, []), (20, []), (25, ["app"])):
-            now_ms += hours_without_cleanup * 3_600_000
-            db.run(f"INSERT INTO sign_out (sign_in, at) VALUES ('other{now_ms}', {now_ms})")
-            await store.write(devices.clean_up)
-            assert await ended(store, "app") == revoked
 
 
 async def test_export_and_erasure(db):

@@ -63,6 +63,14 @@ def test_invalid_password_is_refused_without_echoing_it(password: str, problem: 
     assert password not in refused.value.text
 
 
+@pytest.mark.parametrize("password", ["password", "12345678", "Password1", "QWERTYUIOP "])
+def test_common_password_is_refused_but_an_existing_one_works(password: str) -> None:
+    with pytest.raises(Refused, match="too common") as refused:
+        validate_new_password(password, "Ann")
+    assert refused.value.reason == "common_password"
+    assert verify_password(hash_password(password), password)
+
+
 def test_valid_password_is_accepted() -> None:
-    for password in ("correct horse", "12345679", "密码密码密码密马", "x" * 1023 + "y"):
+    for password in ("correct horse", "73019462", "密码密码密码密马", "x" * 1023 + "y"):
         assert validate_new_password(password, "Ann") == password

@@ -56,7 +56,8 @@ def test_resets_are_limited_and_only_for_active_accounts(db, transactions):
     db.run("UPDATE audit SET at = at - 3600000")
     assert profiles.record_reset_request(transactions, entry)
 
-    accounts.add_user(transactions, "invited", role=Role.AGENT, password=None, email=EMAIL)
+    accounts.add_user(transactions, "invited", role=Role.AGENT, password=None)
+    db.run(f"UPDATE user SET email = '{EMAIL}'")  # stored data may have shared addresses
     database = transactions.database
     assert [one.name for one in profiles.find_for_reset(database, EMAIL)] == ["anna", "invited"]
     assert profiles.find_by_name_or_email(database, EMAIL).name == "anna"

@@ -1,15 +1,15 @@
-"""Topics and labels, also next to nodes that know neither."""
+"""Topics and labels."""
 
 import contextlib
 
 import pytest
 
+from tests.store.db.old_rows import run_migration
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
 from zmqchat.errors import Refused
 from zmqchat.features.installed import DATA
 from zmqchat.features.labels import queries as labels
-from zmqchat.features.labels.topic_backfill import CHECK_INTERVAL_MS, topic_backfill_job
 from zmqchat.features.privacy import privacy, purge
 from zmqchat.features.statistics.sources import ReportScope
 from zmqchat.features.statistics.topics import count_topics
@@ -17,6 +17,7 @@ from zmqchat.protocol.cases import CaseAction, Rating
 from zmqchat.store.cases import case_entries, cases, topics
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.cases.topic_rules import StatusEntry, TopicSpan, split_topics
+from zmqchat.store.jobs.conversion import convert_old_data
 from zmqchat.store.messages import conversation_lists
 
 ANNA = Author("anna", "Anna")
@@ -89,17 +90,14 @@ async def test_topic_boundaries(db, is_history):
         desk.tick_ms = int(is_history)  # only entries without a seq depend on the time
         for name, (steps, _) in STORIES.items():
             await desk.play(*steps, customer=name)
-        job = topic_backfill_job(desk.store, lambda: desk.now_ms)
-        assert not await job.is_due()
         if is_history:
             db.run("DELETE FROM topic")
             db.run("UPDATE case_entry SET seq = NULL")
+            run_migration(db.url, "0068_first_cases")
         for name, (_, expected) in STORIES.items():
             found = await desk.topics(name)
             assert [(one.first_seq, bool(one.ended_at)) for one in found] == expected, name
-        desk.now_ms += CHECK_INTERVAL_MS
-        while await job.is_due():
-            await job.step()
+        await desk.store.write(convert_old_data, DATA)
         assert await desk.count() == (10, 10, [])
 
 
@@ -138,19 +136,10 @@ async def test_labels_and_ratings_stay_with_their_topic(db):
         assert (await desk.topics())[1].labels == []
 
 
-async def test_closing_on_an_older_node_ends_the_topic(db):
+async def test_topics_are_deleted_with_their_conversation(db):
     async with open_desk(db) as desk:
-        desk.tick_ms = 1
         await desk.play(ASK, *await desk.create("Delivery"), CaseAction.DONE, ASK)
-        db.run("UPDATE topic SET ended_at = NULL, entry_id = NULL")
-        db.run("UPDATE case_entry SET seq = NULL")
-        db.run("UPDATE conversation SET is_topic_ended = 0")
-        before = await desk.case()
-        await topic_backfill_job(desk.store, lambda: desk.now_ms).step()
-        after = await desk.case()
-        assert (len(before.labels), after.labels) == (1, ())
-        assert after.version > before.version
-        for table in ("case_entry", "ended_wait", "message", "conversation"):  # as that node erases
+        for table in ("case_entry", "ended_wait", "message", "conversation"):
             await desk.store.write(
                 lambda t, sql: t.database.execute_sql(sql).close(), f"DELETE FROM {table}"
             )

@@ -76,8 +76,8 @@ async def play(store, clock, story, customer=IDA):
             await store.write(cases.act, customer, action(CaseAction(step), ANNA))
 
 
-async def read_first(store, clock, *, adjusted=True):
-    context = reader.QueueContext(store.deadline_rules, {}, frozenset(), clock(), adjusted)
+async def read_first(store, clock):
+    context = reader.QueueContext(store.deadline_rules, {}, frozenset(), clock())
     (entry,) = await store.read(lambda database: reader.read_queue(database, context, limit=1))
     return entry
 
@@ -92,11 +92,7 @@ async def test_one_deadline(db, story):
         assert (entry.deadline / HOUR, escalates_at(entry) / HOUR) == (deadline, escalation)
         case = await store.read(case_entries.read_case, IDA)
         sent = msgspec.to_builtins((await with_deadlines(store, {IDA: case}))[IDA])
-        plain = entry.since + TARGET * HOUR
-        assert (await read_first(store, clock, adjusted=False)).deadline == plain
-        assert sent["deadline"] == iso_time(plain)
-        assert ("adjustedDeadline" in sent) == (entry.deadline != plain)
-        assert sent.get("adjustedDeadline", sent["deadline"]) == iso_time(entry.deadline)
+        assert sent["deadline"] == iso_time(entry.deadline)
 
         await play(store, clock, "answer:100 due:101")
         query = EndedWaitTable.select(EndedWaitTable.since, EndedWaitTable.ended_at)
@@ -125,7 +121,6 @@ async def test_a_mail_that_was_read_late_leads_a_long_queue(db, monkeypatch):
             await play(store, clock, f"ask:{hour}", f"v-email-{hour:016}")
         await play(store, clock, "ask:30 arrived:10")
         assert (await read_first(store, clock)).conversation == IDA
-        assert (await read_first(store, clock, adjusted=False)).since == 20 * HOUR
 
 
 async def test_the_archive_has_the_measured_start(db):

@@ -6,6 +6,7 @@ import threading
 import types
 
 import peewee
+import pymysql
 import pytest
 
 from tests.store.snapshots import load_snapshot, read_epoch, take_snapshot
@@ -19,6 +20,7 @@ from zmqchat.errors import ErrorCode, Refused, StoreUnavailable
 from zmqchat.store.db import epochs, key_values
 from zmqchat.store.db.dialects import dialect_from_url
 from zmqchat.store.db.dialects.mysql_connections import ServerDatabase
+from zmqchat.store.db.following import DatabaseFollower
 from zmqchat.store.db.migrate import migrate
 from zmqchat.store.outbound.event_queue import claim_all_answers
 
@@ -294,6 +296,36 @@ async def test_lost_probe_is_repeated_on_a_new_connection(db, monkeypatch):
             link.choose_fault = lose_first
             await store.check_server()
             assert len(logins) == 2
+
+
+@pytest.mark.parametrize("is_probe_due", [False, True])
+async def test_next_check_clears_a_probe_that_failed_in_a_hiccup(db, monkeypatch, is_probe_due):
+    """Otherwise a later hiccup would count as the same failure."""
+    monkeypatch.setattr("zmqchat.store.database.WITNESS_TIMEOUT_S", PATIENCE_S)
+    async with following(db) as store:
+        witness = DatabaseFollower.witness
+        failures = 1 if is_probe_due else 2  # all attempts of the check but its last
+
+        def witness_after_lock(follower, database):
+            nonlocal failures
+            if failures:
+                failures -= 1
+                raise pymysql.OperationalError(1205, "Lock wait timeout exceeded")
+            witness(follower, database)
+
+        def read_note():
+            with monkeypatch.context() as patch:
+                patch.setattr("zmqchat.store.db.probe_findings.REPEAT_AFTER_S", 0)
+                return store.findings.note
+
+        monkeypatch.setattr(DatabaseFollower, "witness", witness_after_lock)
+        monkeypatch.setattr("zmqchat.store.db.probe_findings.REPEAT_AFTER_S", 10 * PATIENCE_S)
+        monkeypatch.setattr(RARE_PROBES, 0 if is_probe_due else 10 * PATIENCE_S)
+        await store.check_server()
+        assert "Lock wait" in read_note()
+        monkeypatch.setattr(RARE_PROBES, 10 * PATIENCE_S)
+        await store.check_server()
+        assert not read_note()
 
 
 async def test_checks_and_transactions_open_no_connection(db, monkeypatch):

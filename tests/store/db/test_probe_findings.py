@@ -7,13 +7,15 @@ from zmqchat.store.db.probe_findings import Failure, ProbeFindings
 READ_ONLY = Failure("read-only")
 DENIED = Failure("denied")
 LIMIT = Failure("limit", is_contention=True)
-# What a new connection finds, and what an open one finds.
+LOCKED = Failure("locked", is_contention=True)
+# What a new connection finds, and what an open one finds in the end.
 STATES = {
     ".": (None, None),
     "r": (READ_ONLY, READ_ONLY),
     "d": (DENIED, None),
     "l": (LIMIT, None),
     "L": (LIMIT, LIMIT),
+    "h": (LOCKED, None),  # a hiccup: only the last attempt of the check succeeds
 }
 SHOWN = {
     ("", ""): ".",
@@ -30,11 +32,13 @@ SHOWN = {
     [
         pytest.param(".rrrr..", "...RR..", id="read-only"),
         pytest.param("rr.rr.rr.", ".........", id="failovers"),
-        pytest.param("ddddd..", "..DDDD.", id="changed password"),
+        pytest.param("ddddd..", "...DD..", id="changed password"),
         pytest.param("dd.....", ".......", id="one refused login"),
-        pytest.param(".ddddddddd", "........DD", id="between two probes"),
-        pytest.param("llll..", "..nn..", id="limit"),
-        pytest.param("lllLLLl", "..nnnLn", id="limit without an open connection"),
+        pytest.param(".h.r.", ".....", id="two hiccups"),
+        pytest.param("h.r.", "....", id="hiccup during a regular probe"),
+        pytest.param(".dddddddddd", ".........DD", id="between two probes"),
+        pytest.param("lllll..", "...nn..", id="limit"),
+        pytest.param("llllLLLl", "...nnnLn", id="limit without an open connection"),
         pytest.param("rrrdd", "..RDD", id="changed cause"),
     ],
 )
@@ -44,8 +48,9 @@ def test_problems_and_notes(timeline, expected):
     for step, state in enumerate(timeline):
         now = 10 * step
         on_new, on_open = STATES[state]
-        if on_open or now % 60 == 0 or findings.is_repeat_due(now):
-            findings.record_probe(now, on_new)
+        has_written = not (on_open or state == "h" or now % 60 == 0)
+        if not has_written or findings.is_repeat_due(now):
+            findings.record_probe(now, on_new, has_written=has_written)
         findings.record_write(now, on_open)
         shown += SHOWN[findings.problem, findings.note]
     assert shown == expected

@@ -40,8 +40,7 @@ def expected_with_restriction(name, staff, existing):
     account = staff[name]
     if account.auditor or account.role is not Role.AGENT:
         return set(CASES)
-    staffed = {team for other in staff.values() if other.active for team in other.teams}
-    hidden = staffed.intersection(existing) - account.teams
+    hidden = set(TEAMS) - account.teams.intersection(existing)
     return {key for key, (team, owner) in CASES.items() if team not in hidden or owner == name}
 
 

@@ -111,13 +111,19 @@ def shop_and_cluster(
     port_group: str | None = None,
     own_argv: OwnArgv | None = None,
     role: Role = Role.AGENT,
+    **settings: object,
 ) -> Iterator[tuple[Website, ClusterProcesses]]:
     """Run a site's server and two nodes in accounts mode, with an agent."""
     (folder / "shop.secret").write_text(SECRET)
     with (
         shop_server(folder, port_group) as shop,
         ClusterProcesses(
-            folder, nodes=2, port_group=port_group, own_argv=own_argv, auth=shop.settings()
+            folder,
+            nodes=2,
+            port_group=port_group,
+            own_argv=own_argv,
+            auth=shop.settings(),
+            **settings,
         ) as cluster,
     ):
         with cheap_hashes(), open_database(f"sqlite:///{cluster.database}") as transactions:

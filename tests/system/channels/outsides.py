@@ -63,7 +63,9 @@ class MailSide:
         self._mailbox = servers.account("support")
         self._account = functools.cache(lambda customer: servers.account(f"customer{customer}"))
         self._count = 0
-        self.settings: dict[str, Any] = {"mailboxes": [self._mailbox.settings(since="2020-01-01")]}
+        # As with a messenger, each customer has one conversation.
+        mailbox = self._mailbox.settings(since="2020-01-01", conversation_per="sender")
+        self.settings: dict[str, Any] = {"mailboxes": [mailbox]}
         self.secrets = [self._mailbox.password_file.read_text().strip()]
 
     @property

@@ -72,7 +72,7 @@ def for_cluster(commands):
 
 def one_command():
     start, back_up, restore = read_commands("One command")
-    _, run_container, _ = start.splitlines()
+    build, run_container, _ = start.splitlines()
     visitor = ReturningVisitor()
     try:
         run("cd new\n" + start.replace(" --follow", ""))
@@ -98,9 +98,13 @@ def one_command():
         assert "uid 10001" in refused.stdout
         declared = run("docker inspect -f '{{.Config.Volumes}} {{.Config.ExposedPorts}}' zmqchat")
         assert re.search("/var/lib/zmqchat.*8000/tcp", declared)
-        assert "(compiled)" in run("docker run --rm zmqchat --version")
+        assert "(compiled)" not in run("docker run --rm zmqchat --version")
+        build = build.replace("--tag zmqchat", "--tag zmqchat:compiled --build-arg COMPILE=1")
+        run(f"cd new\n{build}")
+        assert "(compiled)" in run("docker run --rm zmqchat:compiled --version")
     finally:
         attempt("docker rm --force chat; docker volume rm data")
+        attempt("docker rmi --no-prune zmqchat:compiled")
 
 
 def one_node():

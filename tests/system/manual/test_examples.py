@@ -119,7 +119,7 @@ async def test_warehouse_learns_of_messages_withdrawals_and_erasures(tmp_path):
         assert count("My tent") == 1
         assert (await shop.cases())[ann]["waitingSince"]
         path = f"/api/customers/{ann}/erasure"
-        await eventually(lambda: shop.call(path, {"confirm": "erase"}), {"done": True})
+        await eventually(lambda: shop.call(path, {"confirm": "erase"}), lambda one: one["done"])
         await shop.run("prune")
         assert (count(), count("My tent")) == (101, 0)
 

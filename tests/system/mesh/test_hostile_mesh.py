@@ -18,9 +18,11 @@ import zmq
 from tests.support.client import DESK, V1Client
 from tests.support.cluster_processes import ClusterProcesses
 from tests.support.processes import PATIENCE_S, wait_until
+from zmqchat.mesh.seal import Seal
 from zmqchat.mesh.socket_options import bind
 from zmqchat.protocol.mesh_codec import DROP_REASONS, MAX_FRAME_BYTES, Codec
 from zmqchat.protocol.mesh_frames import Audience, ChatFrame, ChatKind, Heartbeat, NodeState
+from zmqchat.store.db.key_values import CLUSTER_SECRET
 
 pytestmark = pytest.mark.cluster
 
@@ -46,6 +48,13 @@ def _hostile_frames() -> dict[str, bytes]:
         "malformed": beat[:-3],
         "type": beat[:3] + b"\x63" + beat[4:],
     }
+
+
+def _faulty_nodes_seal(cluster: ClusterProcesses) -> Seal:
+    with contextlib.closing(sqlite3.connect(cluster.database)) as connection:
+        query = "SELECT value FROM setting WHERE key = ?"
+        (secret,) = connection.execute(query, (CLUSTER_SECRET,)).fetchone()
+    return Seal(Codec("test", 900, 1), bytes.fromhex(secret))
 
 
 def _metric(url: str, name: str) -> float:
@@ -88,13 +97,14 @@ async def test_hostile_frames_through_a_forwarder_are_counted_and_dropped(tmp_pa
     ):
         xsub = cluster.endpoints("f1")[0]
         socket.connect(xsub)
+        seal = _faulty_nodes_seal(cluster)
 
         def dropped(reason: str) -> list[float]:
             name = f'zmqchat_mesh_dropped_total{{reason="{reason}"}}'
             return [_metric(url, name) for url in cluster.urls]
 
         def sent_and_counted(reason: str, frame: bytes) -> bool:
-            socket.send(frame)
+            socket.send(seal.seal(frame))
             return all(dropped(reason))
 
         for reason, frame in frames.items():

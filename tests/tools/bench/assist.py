@@ -122,7 +122,11 @@ async def _set_up(servers: Servers, agents: int, counts: Counter[str]) -> list[A
     admin = await _sign_in(servers, "greta", Role.ADMIN)
     data_of(await ask(f"{urls[0]}/api/assist/test", admin, {}))
     for number, text in enumerate(texts(REPLIES)):
-        data_of(await ask(f"{urls[0]}/api/replies", admin, {"name": f"r{number}", "en": text}))
+        data_of(
+            await ask(
+                f"{urls[0]}/api/replies", admin, {"name": f"r{number}", "texts": {"en": text}}
+            )
+        )
     for user in users(PACED_CUSTOMERS, 0):
         data_of(await ask(f"{urls[0]}/api/customers/{user}", admin, ADDRESS))
     people = [await _sign_in(servers, f"agent{number}", Role.AGENT) for number in range(agents)]

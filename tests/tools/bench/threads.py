@@ -44,7 +44,7 @@ SAMPLES = 21  # the threads up to the measured one, whose median counts
 INSTRUCTIONS_PER_CALL = 100
 DESK_READS = (
     "/chatMsg/getHistoryChat/{}",
-    "/api/customers/{}?record=1&allAccounts=1",
+    "/api/customers/{}?record=1",
     *(f"/api/conversations/{{}}/{part}" for part in ("entries", "delivery", "mails", "person")),
 )
 

@@ -31,6 +31,7 @@ from tests.tools.faults.report import as_data, show
 from tests.tools.faults.run import Plan, Run
 from tests.tools.faults.silent_host import SILENT_HOST
 from tests.tools.faults.site import Site
+from zmqchat.config import new_key
 
 SEEDS = 1_000_000
 SHOWN_VIOLATIONS = 30
@@ -107,8 +108,19 @@ def run(
 ) -> dict[str, Any]:
     stepped = make_clocks(database, folder, nodes) if steps_clocks else None
     argv = make_argv(folder, plan, stepped, old_node)
+    keys_file = None
+    if old_node:  # without keys, it does not hear the others
+        keys_file = folder / "mesh.keys"
+        keys_file.touch(0o600)
+        keys_file.write_text(new_key())
     with Site(
-        folder, database, nodes=nodes, forwarders=forwarders, wires=True, own_argv=argv
+        folder,
+        database,
+        nodes=nodes,
+        forwarders=forwarders,
+        wires=True,
+        own_argv=argv,
+        keys_file=keys_file,
     ) as site:
         for name, reason in site.missing.items():
             console.print(f"skipped: {name}, {reason}")

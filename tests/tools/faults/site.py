@@ -33,7 +33,8 @@ class Taken(Exception):  # noqa: N818 - a state of the site
 class Site(Resource):
     """A running cluster with forwarders.
 
-    ``lossy`` links can drop single frames, but are slower. A ``shared`` site serves several tests.
+    ``lossy`` links can drop single frames, but are slower. They choose a frame by its content, so
+    the mesh is then insecure. A ``shared`` site serves several tests.
     With ``wires`` each node runs in a network namespace, if the machine allows it.
     """
 
@@ -150,6 +151,8 @@ class Site(Resource):
     def _own_config(self, node: str, config: dict[str, Any]) -> dict[str, Any]:
         """Route a node through separate links, at our end of its wire if it has one."""
         host = HOST
+        if self._lossy:
+            config["mesh"]["insecure"] = True
         if (wire := self.wires.get(node)) is not None:
             host = wire.near
             config["mesh"]["insecure"] = True

@@ -192,7 +192,12 @@ class _Day:
     async def _create_parameters(self, thread: str) -> dict[str, dict[str, object]]:
         """Return values for the parameters of paths, by the start of the path. Later ones win."""
         call = self._shop.call
-        article = {"name": "sizes", "en": "S to XL.", "public": True, "titles": {"en": "Sizes"}}
+        article = {
+            "name": "sizes",
+            "texts": {"en": "S to XL."},
+            "public": True,
+            "titles": {"en": "Sizes"},
+        }
         await call("/api/replies", article)
         draft = "d" * 32
         await call(f"/api/drafts/{draft}", {"version": "a.1", "content": {"kind": "new"}})

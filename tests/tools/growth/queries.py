@@ -25,7 +25,7 @@ from zmqchat.store.db.dialects import dialect_from_url
 
 AGENT = "ben"  # sees only one team
 FAILED = "failed"
-PATH = "/api/conversation-search?matching=wide"
+PATH = "/api/conversation-search"
 PALETTE = {"limit": 8, "rows": 8}
 _TABLES = (
     *("setting", "user", "team_member", "label", "customer_details", "channel_address"),

@@ -165,6 +165,17 @@ async def test_health_and_metrics(tmp_path: Path) -> None:
         assert 'zmqchat_ready{check="database"} 1.0' in text
 
 
+@pytest.mark.parametrize(("operators", "status"), [(None, 403), (["127.0.0.1"], 200)])
+async def test_loopback_is_no_operator_by_default_if_a_proxy_ends_tls(tmp_path, operators, status):
+    """A request from this machine looks like one through a local proxy that adds no header."""
+    async with one_node(tmp_path, url="https://chat.example", operators=operators) as node:
+        for path in ("/metrics", "/api/node", "/api/cluster"):
+            assert (await fetch(f"http://{node.record.http}{path}")).code == status
+        command = node.services.tokens.command_header(node.services.store.time.now_ms())
+        response = await fetch(f"http://{node.record.http}/api/cluster", Authorization=command)
+        assert response.code == 200
+
+
 @pytest.mark.parametrize(
     ("operators", "headers"),
     [([], {}), (["192.0.2.1"], {}), (["127.0.0.1"], {"X-Forwarded-For": "192.0.2.1"})],

@@ -154,11 +154,6 @@ async def test_bots_and_tokens_need_what_block_needs(tmp_path):
             assert (await request(here, "faq", path, body)).code == plain.code
 
 
-async def test_released_pages_learn_that_spam_is_available(tmp_path):
-    async with two_teams(tmp_path) as here:
-        assert json.loads((await request(here, "anna", "/api/team")).body)["canBlockSpam"] is True
-
-
 async def test_only_chats_take_the_field(tmp_path):
     async with open_shop(tmp_path) as shop:
         await shop.receive()

@@ -192,12 +192,13 @@ async def test_refused_edits_change_nothing(tmp_path: Path) -> None:
         assert "customer_edited" not in await noted(here)
 
 
-async def test_requests_without_edit_keep_their_released_meaning(tmp_path: Path) -> None:
+async def test_without_edit_an_address_is_her_own_and_a_name_is_refused(tmp_path: Path) -> None:
     async with world(tmp_path) as here:
         ann = here["ann"]
         url = f"{here.url}/api/customers/{ann.user}"
-        data_of(await ask(url, here["faq"], {"email": "crm@example.com", "displayName": "P"}))
+        data_of(await ask(url, here["faq"], {"email": "crm@example.com"}))
         assert data_of(await ask(url, ann, {})) == {"email": "crm@example.com"}
-        body = {"email": "ann@example.com", "displayName": "P"}
+        body = {"email": "ann@example.com"}
+        assert (await ask(url, ann, body | {"displayName": "P"})).code == 400
         assert data_of(await ask(url, ann, body)) == {"email": "ann@example.com"}
         assert data_of(await ask(f"{here.url}/api/identity", ann, {}))["displayName"] != "P"

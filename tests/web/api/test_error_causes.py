@@ -8,7 +8,6 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
-import pytest
 from tornado.httpclient import AsyncHTTPClient
 
 import zmqchat
@@ -20,9 +19,7 @@ from zmqchat.store.db import health
 from zmqchat.store.db.health_causes import (
     CauseCode,
     CodedCause,
-    read_legacy_code,
 )
-from zmqchat.store.models import ServiceHealthTable
 from zmqchat.web.monitoring.health_report import assess
 
 NAMES_FIELD = re.compile(r"\S+: expected")  # one word: "request body" is no field
@@ -51,33 +48,8 @@ async def test_a_bad_argument_has_a_field_or_a_reason(tmp_path: Path) -> None:
         assert await act(act="snooze") == ["bad_argument", None, "case_done"]
 
 
-@pytest.mark.parametrize(
-    ("kind", "stored", "code"),
-    [
-        ("mailbox", "the sign-in was refused: NO", "sign_in_refused"),
-        ("mail", "535 5.7.8 Wrong password", "sign_in_refused"),
-        ("mail", "550 No relaying", "refused"),
-        ("mail", "cannot connect to mail.example on port 535: timeout", ""),
-        ("webhook", "530", ""),
-        ("mailbox", "the disk is nearly full; e-mail and files wait", "disk_full"),
-        ("mailbox", "skipped 2, far above limits.sender_bytes_per_week; read", "sender_quota"),
-        ("messenger_out", "[token] Unauthorized", "token"),
-        ("messenger", "timeout", ""),
-    ],
-)
-def test_causes_stored_by_0_5_have_codes(kind: str, stored: str, code: str) -> None:
-    assert read_legacy_code(kind, stored) == code
-
-
-async def test_a_stored_code_counts_until_0_5_replaces_its_cause(tmp_path: Path) -> None:
+async def test_the_code_does_not_depend_on_the_cause(tmp_path: Path) -> None:
     mail = health.ServiceId("mail")
-
-    def fail_like_0_5(transactions):
-        table = ServiceHealthTable
-        with transactions.write():
-            query = table.update(cause="550 No relaying", failed_at=table.failed_at + 1)
-            query.execute(transactions.database)
-
     async with one_node(tmp_path) as node:
         store = node.services.store
 
@@ -93,8 +65,6 @@ async def test_a_stored_code_counts_until_0_5_replaces_its_cause(tmp_path: Path)
             store.health.begin(*mail).failed(cause)
             await store.health.flush()
             assert await published_code() == code
-        await store.write(fail_like_0_5)
-        assert await published_code() == "refused"
 
 
 def find_lost_fields(source: str) -> Iterator[int]:

@@ -8,7 +8,9 @@ from tests.settings.admin import admin_node
 from tests.support.accounts import ask, data_of, error_of
 from tests.support.client import until
 from zmqchat.config import Mail
-from zmqchat.store.accounts import accounts, profiles, sso_sessions, teams
+from zmqchat.outbound.mail import smtp
+from zmqchat.protocol.scopes import Scope
+from zmqchat.store.accounts import accounts, api_tokens, profiles, sso_sessions, teams
 from zmqchat.store.jobs import restore_hold
 
 BEN = {"user": "ben", "displayName": "Ben", "email": "ben@shop.example"}
@@ -56,10 +58,11 @@ async def test_the_invitation_is_mailed_and_alerts_wait_for_it(tmp_path, monkeyp
         await admin.store.write(accounts.create_link, "ben")
         assert await alert_address(admin) == BEN["email"]
 
-        assert not (await invite(admin, user="program"))["emailedTo"]
+        assert not (await invite(admin, user="program", email="p@shop.example"))["emailedTo"]
         assert not (await invite(admin, user="no address", email="", sendEmail=True))["emailedTo"]
         await admin.store.write(restore_hold.begin)
-        assert not (await invite(admin, user="on hold", sendEmail=True))["emailedTo"]
+        held = await invite(admin, user="on hold", email="h@shop.example", sendEmail=True)
+        assert not held["emailedTo"]
 
 
 async def test_a_reset_link_sets_the_first_password_and_survives_changes(tmp_path, monkeypatch):
@@ -75,3 +78,32 @@ async def test_a_reset_link_sets_the_first_password_and_survives_changes(tmp_pat
         await admin.store.write(accounts.enable_user, "ben")
         assert data_of(await ask(f"{url}/complete", body=body))["hasPassword"]
         assert await alert_address(admin) == BEN["email"]
+
+
+async def test_no_link_is_left_in_the_sent_folder_of_a_shared_mailbox(tmp_path, monkeypatch):
+    async def can_reset():
+        return data_of(await ask(f"{admin.url}/api/password-reset"))["available"]
+
+    with smtp_server.SmtpServer(tmp_path) as server:
+        monkeypatch.setenv("SSL_CERT_FILE", str(server.certificate))
+        async with admin_node(tmp_path, mail=Mail(internal=True)) as admin:
+            mailbox = {"address": "help@shop.example", "smtp_server": server.address}
+            await admin.change("mailbox/help", mailbox)
+            assert await can_reset()
+            host = server.address.rpartition(":")[0]
+            monkeypatch.setattr(smtp, "FILING_HOSTS", {host}, raising=False)
+            assert not (await invite(admin, sendEmail=True))["emailedTo"]
+            assert not await can_reset()
+            for account in await admin.store.read(accounts.list_agents):
+                if account.name != admin.person.user:
+                    await admin.store.write(accounts.disable_user, account.name)
+            assert await can_reset()  # no colleague could read it
+
+
+async def test_a_new_link_ends_the_tokens_of_who_used_the_last_one_and_signed_out(tmp_path):
+    async with admin_node(tmp_path) as admin:
+        await invite(admin)
+        token = api_tokens.NewApiToken("kept", (Scope.READ,), user="ben")
+        await admin.store.write(api_tokens.create, token)
+        data_of(await ask(f"{admin.url}/api/team/accounts/ben/link", admin.person, {}))
+        assert await admin.store.read(api_tokens.list_all) == []

@@ -3,7 +3,7 @@
 from tests.support.accounts import PASSWORD, ask, data_of, error_of, sign_in
 from tests.support.client import DESK
 from tests.web.world import world
-from zmqchat.store.accounts import accounts, profiles
+from zmqchat.store.accounts import accounts
 from zmqchat.web.auth.qr_code import make_qr_code
 
 PATH = "/api/me/phone-link?origin="
@@ -22,11 +22,15 @@ async def test_code_names_the_caller_and_holds_no_secret(tmp_path):
 
 
 async def test_owner_signs_in_by_address_even_if_a_colleague_shares_it(tmp_path):
+    def share_address(transactions):
+        with transactions.write() as now_ms:
+            for name in (DESK, "anna"):
+                accounts.change(transactions.database, now_ms, name, email=EMAIL)
+
     async with world(tmp_path) as here:
         store = here.node.services.store
         await store.write(accounts.set_password, DESK, PASSWORD)
-        for name in (DESK, "anna"):
-            await store.write(profiles.update, name, by=name, email=EMAIL)
+        await store.write(share_address)
         owner = await sign_in(here.url, EMAIL, PASSWORD)
         assert data_of(await ask(f"{here.url}/api/me", owner))["user"] == DESK
         link = data_of(await ask(here.url + PATH + ORIGIN, owner))

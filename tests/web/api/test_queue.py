@@ -46,22 +46,22 @@ async def test_a_closing_window_is_the_deadline_everywhere(tmp_path):
         await desk.close()
 
 
-async def test_an_adjusted_deadline_counts_only_on_request(tmp_path):
+async def test_a_mail_that_was_read_late_has_one_deadline_everywhere(tmp_path):
     async with admin_node(tmp_path) as shop:
         late = f"v-email-{'f' * 16}"
         now = shop.services.clock.now_ms()
         (first,) = await store_mails(shop, 1, StoredWait(late, now, now))
+        overdue = (await shop.call("/api/numbers/now"))["overdue"]
         arrival = (late, now, now - 300 * DAY)
         await shop.store.write(lambda one: wait_marks.add_arrival(one.database, *arrival))
-        assert names(await shop.call(QUEUE)) == [first, late]
-        assert names(await shop.call(f"{QUEUE}&deadlines=adjusted")) == [late, first]
-        overdue = (await shop.call("/api/numbers/now"))["overdue"]
-        assert (await shop.call("/api/numbers/now?counting=team"))["overdue"] == overdue + 1
+        rows = await shop.call(QUEUE)
+        assert names(rows) == [late, first]
+        assert (await shop.call("/api/numbers/now"))["overdue"] == overdue + 1
         desk = await connected(shop.url, shop.person)
         taken = await shop.call(f"/api/conversations/{late}/case", {"act": "take"})
         (event,) = await desk.wait_for(Key.CASE)
-        for case in (taken["case"], event["data"]["case"]):
-            assert case["adjustedDeadline"] < case["waitingSince"] < case["deadline"]
+        for case in (rows[0]["case"], taken["case"], event["data"]["case"]):
+            assert case["deadline"] < case["waitingSince"]
         await desk.close()
 
 
@@ -81,7 +81,6 @@ async def test_invalid_arguments(tmp_path):
         for path in (
             "/api/conversations?list=all&order=queue",
             f"{QUEUE}&before=1-1",
-            f"{QUEUE}&deadlines=soon",
             f"{QUEUE}&team={'x' * 65}",
             f"{WAITING}&order=size",
             QUEUE + "&conversation=x" * 51,

@@ -47,12 +47,14 @@ async def test_retention_starts_once_the_restore_is_confirmed(tmp_path: Path) ->
     async with opened(db, clock=lambda: DAY_MS) as store:
         await store_draft(store, draft("u1", "old"))
         await store.write(restore_hold.begin)
+        await store.write(restore_hold.require_repeat, 5000)
     add_people(db.url)
     async with one_node(tmp_path, database=db.url, auth=Auth()) as node:
         api, admin = f"{node.record.url}/api", await as_admin(node.record.url)
         month = {"changes": {"conversations_days": 30}}
         data_of(await ask(f"{api}/settings/retention/-", admin, month))
-        assert data_of(await ask(f"{api}/setup", admin))["restoreHold"]
+        status = data_of(await ask(f"{api}/setup", admin))
+        assert (status["restoreHold"], status["repeatErasuresSince"]) == (True, 5000)
         assert data_of(await ask(f"{api}/cluster", admin))["troubles"][0]["kind"] == "restore"
         preview = f"{api}/retention/preview"
         counts = data_of(await ask(preview, admin, {"conversationsDays": 30, "auditDays": 2**62}))

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 
+from tests.store.db.old_rows import run_migration
 from tests.support.accounts import Person, ask, cookie_of, data_of, error_of, sign_in
 from tests.support.client import DESK
 from tests.web.admin_requests import ACCOUNTS, post
@@ -72,6 +73,7 @@ async def test_account_lifecycle(tmp_path: Path) -> None:
         assert by_root == {
             "user_added",
             "link_made",
+            "profile_changed",  # the new link has removed the address
             "user_renamed",
             "role_set",
             "user_disabled",
@@ -97,6 +99,7 @@ async def test_enabling_revives_no_sign_in_that_an_older_release_left(tmp_path):
 
     async with world(tmp_path) as here:
         await here.node.services.store.write(disable_as_release_0_6)
+        run_migration(here.node.services.config.database, "0070_old_sign_ins")
         data_of(await post(here, here["root"], f"{ACCOUNTS}/anna", {"disabled": False}))
         assert error_of(await ask(f"{here.url}/api/me", here["anna"])) == (401, "unauthenticated")
 

@@ -32,6 +32,7 @@ SEARCHES = {"postSearch", "postSetAside", "postConversationSearch", "postLinkCan
 RANDOM_RESPONSES = {"postPasskeyChallenge"}
 MISSING_ARGUMENT = {"getSearch None", "getSearch?limit=1 None", "getPhoneLink None"}
 MISSING_ARGUMENT |= {"getLetterDefaults None", "getNumbers?counting=team None"}
+MISSING_ARGUMENT |= {f"getNumbers?separator={one} None" for one in ("%2C", "%3B", "tab")}
 MISSING_ARGUMENT |= {
     "getListing?incoming=1 None",
     "getGroups?incoming=1 None",
@@ -180,7 +181,7 @@ async def test_access_follows_team_and_assignee(tmp_path):
         await call(here, "sam", case, transfer)
         assert await readers() == {"anna", "lea", *always}
         await call(here, "root", "/api/settings/team/sales/delete", {})
-        assert await readers() == {"anna", "lea", "sam", *always}
+        assert await readers() == always
 
 
 async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
@@ -191,7 +192,7 @@ async def test_auditor_reads_everything_and_changes_nothing(tmp_path):
         ann = await shop.chat(is_verified=True)
         await shop.reply(await shop.sent_key(ann), "By e-mail")
         await shop.receive(Auto_Submitted="auto-replied")
-        reply = await call(here, "root", "/api/replies", {"name": "hi", "en": "Hi."})
+        reply = await call(here, "root", "/api/replies", {"name": "hi", "texts": {"en": "Hi."}})
         await call(here, "audrey", "/api/push/key")  # the cluster creates its key on first use
         before = await asyncio.to_thread(rows_of, here)
         async for operation, label, response in sweep(here, "audrey", ann, file, reply["key"]):

@@ -55,7 +55,6 @@ async def test_sign_in_and_out(tmp_path: Path) -> None:
             "displayName": "anna",
             "hasPassword": True,
             "sso": False,
-            "upgraded": True,
             "auditor": False,
             "teams": [],
             "leads": [],

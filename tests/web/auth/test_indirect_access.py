@@ -89,3 +89,22 @@ async def test_a_record_is_hidden_from_its_customer_and_from_other_teams(tmp_pat
             assert (await request(here, who, f"{path}?record=1")).code == status
             assert (await request(here, who, f"{path}/note", {"text": ""})).code == status
         assert "Pays late" in str(await call(here, "anna", f"{path}?record=1"))
+
+
+async def test_single_sign_on_creates_accounts_only_for_listed_groups(tmp_path):
+    config = Config(nodes=[], sso=SsoConfig(create_accounts=True, admin_groups=["boss"]))
+
+    async def sign_in(name, *groups):
+        email = "office@shop.example"
+        user = sso_accounts.ProviderUser("issuer", name, name, name, email, frozenset(groups))
+        return await here.node.services.store.write(
+            sso_accounts.sign_in, config, user, NewSsoSession(f"{name} {groups}", "", ""), None
+        )
+
+    async with world(tmp_path) as here:
+        for groups in ([], ["canteen"]):
+            with pytest.raises(Refused, match="no allowed group"):
+                await sign_in("cook", *groups)
+        assert (await sign_in("mia", "boss")).email == "office@shop.example"
+        assert (await sign_in("max", "boss")).email == ""  # it is in use
+        assert (await sign_in("max")).role is Role.AGENT  # an existing account needs no group

@@ -125,7 +125,7 @@ async def test_the_next_request_is_refused_on_every_node(
         await sign_in_anna(first)
         user = await receive_mail(first, await create_mail_token(first), "ann@home.example")
         (mail,) = await first.call(f"/api/conversations/{user}/mails")
-        await second.settings.reload(is_staff_stale=True)  # a team without members hides nothing
+        await second.settings.reload(is_staff_stale=True)  # it must know the memberships
         repeated_jobs.clear()
         monkeypatch.setattr(Codec, "decode", lambda *_: None)
 

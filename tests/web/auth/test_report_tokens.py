@@ -123,7 +123,10 @@ def list_queries(operation):
     pairs = itertools.product([{}, *forms], [{}, *options])
     queries = (form | option for form, option in pairs)
     return {
-        urlencode(one) for one in queries if "incoming" not in one or one.get("counting") == "team"
+        urlencode(one)
+        for one in queries
+        if "incoming" not in one or one.get("counting") == "team"
+        if "format" in one or not one.keys() & {"separator", "language"}
     }
 
 

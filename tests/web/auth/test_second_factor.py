@@ -1,11 +1,13 @@
 """Second factors on every sign-in path."""
 
 import base64
+import functools
 import json
 import time
 
 import pytest
 
+from tests.store.accounts.staff import APP
 from tests.support.accounts import (
     ANONYMOUS,
     PASSWORD,
@@ -27,8 +29,10 @@ from zmqchat.client import Account, Client
 from zmqchat.config import Auth
 from zmqchat.errors import Refused
 from zmqchat.protocol.client_events import Role
+from zmqchat.protocol.scopes import Scope
 from zmqchat.protocol.tokens import Purpose
-from zmqchat.store.accounts import accounts, devices, factors, sign_in_rules
+from zmqchat.store.accounts import accounts, api_tokens, devices, factors, profiles, sign_in_rules
+from zmqchat.store.db.transactions import open_database
 from zmqchat.web.auth.second_factor import totp
 
 FACTORS, SECOND, ENROL = "me/factors", "sign-in/second-factor", "sign-in/enrol"
@@ -300,3 +304,43 @@ async def test_app_survives_moving_the_cluster_secret_to_the_environment(tmp_pat
     async with one_node(tmp_path, auth=Auth(), database=here.database, **SETTINGS) as node:
         challenge = await first_step(node.record)
         data_of(await answer(node.record, SECOND, challenge, code=app_code(setup, 100)))
+
+
+@pytest.mark.parametrize("has_password", [True, False])
+@pytest.mark.parametrize("remedy", ["passwd", "new link"])
+async def test_recovery_ends_all_that_a_thief_could_keep(tmp_path, remedy, has_password):
+    async with world(tmp_path, SETTINGS) as here:
+        store, thief = here.node.services.store, here["anna"]
+        key = await add_passkey(here)
+        address = {"email": "thief@evil.example", "currentPassword": PASSWORD}
+        data_of(await post(here, "profile", address, thief))
+        if not has_password:
+            with open_database(here.database) as transactions, transactions.write() as now_ms:
+                accounts.change(transactions.database, now_ms, "anna", password_hash=None)
+        version = (await store.read(accounts.get, "anna")).password_version
+
+        if remedy == "passwd":
+            await store.write(accounts.set_password, "anna", "a new password")
+        else:
+            data_of(await post(here, "team/accounts/anna/link", {}, here["root"]))
+
+        challenge = data_of(await post(here, "sign-in/passkey/challenge", {}))
+        signature = key.get(challenge["passkey"])
+        assert (
+            error_of(await answer(here, "sign-in/passkey", challenge, passkey=signature)) == FAILED
+        )
+        assert error_of(await post(here, "me", None, thief)) == INVALID
+        assert await store.read(factors.count_recovery_codes, "anna") == 0
+        assert await store.read(profiles.find_for_reset, address["email"]) == []
+
+        # Requests that were authenticated just before must not bring anything back.
+        token = api_tokens.NewApiToken("mine", [Scope.READ], user="anna")
+        for write in (
+            functools.partial(profiles.update, name="anna", by="anna", email=address["email"]),
+            functools.partial(
+                factors.add, factor=APP._replace(user="anna"), challenge="c", sign_in="s"
+            ),
+            functools.partial(api_tokens.create, new=token, by="anna"),
+        ):
+            with pytest.raises(Refused, match="sign in again"):
+                await store.write(write, password_version=version)

@@ -57,7 +57,7 @@ async def test_names_are_stored_in_one_form(tmp_path: Path) -> None:
         wanted = {"user": pasted, "displayName": pasted}
         made = await ask(f"{here.url}/api/team/accounts", root, wanted, **headers)
         assert data_of(made)["user"] == "Zoë Müller"
-        reply = {"name": pasted, "en": "Hello", "zh": ""}
+        reply = {"name": pasted, "texts": {"en": "Hello"}}
         saved = await ask(f"{here.url}/api/replies", root, reply, **headers)
         assert data_of(saved)["name"] == "Zoë Müller"
 
@@ -72,8 +72,9 @@ async def test_sign_in_by_email_address(tmp_path: Path, monkeypatch: pytest.Monk
             return error_of(answer) == (401, "sign_in_failed")
 
         with open_database(here.database, masking=Masking()) as transactions:
-            for name in ("anna", "root"):
-                profiles.update(transactions, name, by=name, email="all@shop.example")
+            with transactions.write() as now_ms:  # stored data may have shared addresses
+                for name in ("anna", "root"):
+                    accounts.change(transactions.database, now_ms, name, email="all@shop.example")
             assert await is_rejected("all@shop.example")
             profiles.update(transactions, "anna", by="anna", email="a@shop.example")
             accounts.save_customer(transactions, "A@shop.example", "A site user")

@@ -64,6 +64,43 @@ async def test_ticket_opens_one_connection(tmp_path: Path) -> None:
         assert "ticket_refused" in await noted(here)
 
 
+async def connect_for_proof(here: World, name: str) -> tuple[str, str]:
+    """Return a used address, and the proof from its WELCOME."""
+    address = await address_for(here.url, here[name])
+    client = V1Client(here[name].user)
+    await client.open(address, "zmqchat.v1")
+    await client.wait_for(0)
+    await client.close()
+    return address, client.of(0)[0]["data"]["continue"]
+
+
+async def is_refusal_audited(here: World, address: str, proof: str | None) -> bool:
+    client = V1Client("refused")
+    await client.open(address, "zmqchat.v1", *([f"c.{proof}"] if proof else []))
+    await client.ended()
+    assert (client.close_code, client.events) == (4500, [])
+    return "ticket_refused" in await noted(here)
+
+
+@pytest.mark.parametrize("name", ["ann", "anna", "faq"])
+async def test_repeated_handshake_is_refused_but_not_audited(tmp_path: Path, name: str) -> None:
+    """Only the bot is limited to one session."""
+    async with world(tmp_path) as here:
+        address, proof = await connect_for_proof(here, name)
+        assert not await is_refusal_audited(here, address, proof)
+        assert await is_refusal_audited(here, address, None)
+
+
+@pytest.mark.parametrize(("owner", "ticket_suffix"), [("ben", ""), ("faq", ""), ("ann", "x")])
+async def test_proof_excuses_no_other_refusal(
+    tmp_path: Path, owner: str, ticket_suffix: str
+) -> None:
+    async with world(tmp_path) as here:
+        address, _ = await connect_for_proof(here, "ann")
+        _, proof = await connect_for_proof(here, owner)
+        assert await is_refusal_audited(here, address + ticket_suffix, proof)
+
+
 def as_dict(ticket: Ticket) -> dict[str, Any]:
     """The fields of a ticket."""
     return {name: getattr(ticket, name) for name in ticket.__struct_fields__}

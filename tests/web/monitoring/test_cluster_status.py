@@ -35,7 +35,7 @@ def test_restart_is_advised_while_times_are_ahead() -> None:
 def test_problem_that_every_node_reads_is_listed_once() -> None:
     mail = ServiceHealth("mail", "-", "mail", "failing", True, 240, cause="535 no")
     recent = ServiceHealth("sso", "-", "single sign-on", "failing", False, 5)
-    node = msgspec.structs.replace(HEALTHY, services=[mail, recent], failing={"mail": 240})
+    node = msgspec.structs.replace(HEALTHY, services=[mail, recent])
     problems = find_problems({"n1": node, "n2": node})
     assert [one.text for one in problems] == ["mail: failing for 4 min: 535 no"]
 

@@ -44,7 +44,6 @@ def test_it_is_a_problem_from_after_a_restart_until_it_returns(cluster):
     stopped_at_ms = machines.find_missing(cluster.database)["chat2"]
     assert list_problems(cluster, stopped_at_ms + RESTART_GRACE_MS - 1) == []
     assert list_problems(cluster) == ["machine chat2"]
-    assert nodes.list_outdated(cluster.database, nodes.FEATURE_LEVEL + 1) == []
     join(cluster, "chat2")
     assert list_problems(cluster) == []
 
@@ -58,7 +57,7 @@ def test_it_outlasts_its_row_until_it_is_forgotten(cluster, run, monkeypatch):
     assert list_problems(cluster) == []
 
 
-@pytest.mark.parametrize("section", ["{enabled: true, forget_after_s: 60}", "{enabled: false}"])
+@pytest.mark.parametrize("section", ["{enabled: true, forget_machines: true}", "{enabled: false}"])
 def test_other_configurations_do_not_report_it(cluster, section):
     FILE.write_text(f"{NODES}join: {section}")
     assert list_problems(cluster) == []

@@ -141,7 +141,7 @@ async def test_failed_test_is_reported_until_a_test_succeeds(tmp_path):
         await desk.close()
 
 
-async def test_failing_deliveries_are_in_the_metrics_of_earlier_releases(tmp_path):
+async def test_failing_deliveries_are_in_the_status_and_the_metrics(tmp_path):
     keep_running(SENDERS)
     hook = Hook(tmp_path)
     hook.answer = lambda _: 500
@@ -151,9 +151,9 @@ async def test_failing_deliveries_are_in_the_metrics_of_earlier_releases(tmp_pat
         await until("a retry", lambda: len(hook.posts) > 1, lambda: hook.posts)
         (name,) = await reported(admin)
         status = await get(admin, "/api/node")
-        assert status["failing"].keys() == status["answers"].keys() == {name}
+        assert [one["name"] for one in status["services"] if one["isProblem"]] == [name]
         value = admin.node.services.registry.get_sample_value
-        assert value("zmqchat_events_failing_seconds", {"receiver": name}) > 0
+        assert value("zmqchat_service_failing_seconds", {"kind": "webhook", "service": name}) > 0
         assert value("zmqchat_service_queue_age_seconds", {"kind": "webhook", "service": name}) > 0
         assert (value("zmqchat_waiting_customers"), value("zmqchat_desk_open")) == (1, 1)
         assert value("zmqchat_longest_wait_seconds") > 0

@@ -78,7 +78,7 @@ def test_handlers_name_only_declared_parameters():
             names = set(find_read_parameters(route.handler, declared.method.lower(), set()))
             assert names <= declared.query.keys(), f"add them to the query of {declared.id}"
             found |= names
-    assert {"limit", "lag", "matching"} <= found
+    assert {"limit", "lag", "reserved"} <= found
 
 
 async def test_handlers_read_through_the_declaration(tmp_path, monkeypatch, caplog):

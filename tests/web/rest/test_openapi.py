@@ -88,7 +88,7 @@ async def test_csv_and_redirects_are_declared(tmp_path):
 
 
 def test_schema_names_are_unique():
-    """Two classes with one name both get their module as a prefix, which renames a released one."""
+    """Two classes with one name both get their module as a prefix, in generated clients too."""
     names = json.loads(openapi.FILE.read_text())["components"]["schemas"]
     assert not [name for name in names if "." in name]
 

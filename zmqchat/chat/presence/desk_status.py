@@ -111,7 +111,8 @@ class DeskStatus:
         sites = ("", *(site.name for site in config.auth.sites))
         viewers = tuple(map(teams.viewer_for, sorted(self._availability.present_agents)))
         is_uniform = not viewers or all(
-            any(may_see(viewer, team, None) for viewer in viewers) for team in teams.by_id
+            any(may_see(viewer, team, None) for viewer in viewers)
+            for team in (*teams.by_id, *teams.deleted)
         )
         open_sites = frozenset(site for site in sites if is_open(config, site, now_ms))
         return _Coverage(open_sites, bool(viewers), None if is_uniform else viewers)

@@ -17,6 +17,8 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, Send, Typing
 from zmqchat.protocol.names import MAX_NAME_CHARS, check_name
 from zmqchat.protocol.scopes import Scope
+from zmqchat.protocol.tokens import LinkAccess
+from zmqchat.store.db.records import Returning
 
 
 class Identity(NamedTuple):
@@ -38,6 +40,13 @@ class Identity(NamedTuple):
     scopes: frozenset[Scope] | None = None  # None unless the caller has a scoped token
     token_name: str = ""  # of that token
     is_admin_by_scope: bool = False  # for this request only; see `ADMIN_SCOPES`
+    link: LinkAccess | None = None  # set if the identity came from the link in an e-mail
+    issued_at_ms: int = 0  # of its token; an erasure ends the earlier ones
+    is_returning: bool = False  # an erased site user who has not written since; see `returns`
+
+    @property
+    def returning(self) -> Returning | None:
+        return Returning(self.display_name, self.issued_at_ms) if self.is_returning else None
 
     def has_scope(self, scope: Scope) -> bool:
         return self.scopes is None or scope in self.scopes

@@ -86,22 +86,24 @@ class SingleSession:
         self._cluster = cluster
         self._peers = cluster.peers
         self._single_session_roles = frozenset(filter(config.has_single_session, Role))
-        self._proofs = Proofs(secret)
+        self.proofs = Proofs(secret)
         self._sessions = ExclusiveSessions()
         self._tasks = Tasks()
 
     async def log_in(self, session: Session, proof: str | None) -> str | None:
         """Log a session in; return a proof that lets its page continue after reconnecting.
 
-        Return None if the user is allowed multiple sessions, or for a standby session. If ``proof``
-        refers to a login that has been superseded, close the session and return None. Raise
-        `Refused` if the account is disabled or erased, and `StoreUnavailable` on a database error.
+        There is no login if the user is allowed multiple sessions, for a standby session, or for a
+        returning identity, whose name must not be stored yet. If ``proof`` refers to a superseded
+        login, close the session and return None. Raise `Refused` if the account is disabled or
+        erased, and `StoreUnavailable` on a database error.
         """
-        if session.is_standby or session.identity.role not in self._single_session_roles:
-            return None
+        is_limited = session.identity.role in self._single_session_roles
+        if not is_limited or session.is_standby or session.identity.is_returning:
+            return self.proofs.make_without_login(session.user)
         if self._cluster.is_thawing:
             await self._refuse_if_elsewhere(session.user)
-        continued_login = None if proof is None else self._proofs.check(session.user, proof)
+        continued_login = None if proof is None else self.proofs.check(session.user, proof)
         this_node = self._peers.own
         login_name = continued_login or this_node.session_name(session.number)
         login = await self._store.log_in(
@@ -118,7 +120,7 @@ class SingleSession:
         self._close_sessions(self._sessions.add(session, login), login)
         if login.epoch > 1:
             self._tasks.spawn(self._publish(login))
-        return self._proofs.make(session.user, login_name)
+        return self.proofs.make(session.user, login_name)
 
     async def _refuse_if_elsewhere(self, user: str) -> None:
         """Raise `Limited` instead of replacing a login that may be newer than this handshake.

@@ -7,6 +7,7 @@ limits, and mounts their files.
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 from typing import NamedTuple
 
@@ -81,6 +82,18 @@ CORRECT_DATABASE_LOGIN = Advice(
     "correct the password in ZMQCHAT_DB_PASSWORD, or the user in nodes.yaml",
     "correct the password in ZMQCHAT_DB_PASSWORD, or the user in ZMQCHAT_DATABASE or nodes.yaml",
 )
+GRANT_DATABASE = Advice(
+    "grant the account access to this database (docs/operators/databases.md), or correct the"
+    " database's name in nodes.yaml",
+    "grant the account access to this database (docs/operators/databases.md), or correct the"
+    " database's name in ZMQCHAT_DATABASE or nodes.yaml",
+)
+CORRECT_TLS_FILES = Advice(
+    "correct the path in ssl_ca, ssl_cert or ssl_key; each must be a PEM file that this user can"
+    " read",
+    "mount the file, or correct the path in ssl_ca, ssl_cert or ssl_key; each must be a PEM file"
+    " that the container's user can read",
+)
 ADD_OFFSITE_TARGET = Advice(
     f"run zmqchat server backup offsite TARGET; for daily-backup, set {OFFSITE_VARIABLE},"
     " and make a first backup with zmqchat daily-backup --once",
@@ -89,20 +102,37 @@ ADD_OFFSITE_TARGET = Advice(
 READ_OFFSITE_TARGET = Advice("run zmqchat doctor as root", "run it in the backup container")
 
 
-# By a part of the error's text; the first match applies.
+_GRANT_PRIVILEGES = "grant the account the privileges in docs/operators/databases.md"
+# By a pattern in the error's text, which includes the code; the first match applies.
 _BY_DATABASE_ERROR: dict[str, str | Advice] = {
+    "cannot load the TLS files": CORRECT_TLS_FILES,
     "Unknown database": NAME_DATABASE,
-    "(1045)": CORRECT_DATABASE_LOGIN,  # access denied
+    r"\((1045|1698)\)": CORRECT_DATABASE_LOGIN,  # access denied
+    r"\(1044\)": GRANT_DATABASE,
+    r"\(114[23]\)": _GRANT_PRIVILEGES,
+    r"\(1130\)": "create the account for this machine's address on the server",
+    r"\(1129\)": "unblock this machine on the server: mysqladmin flush-hosts",
+    r"\((1820|1862)\)": "the password has expired: set a new one on the server with ALTER USER,"
+    " and in ZMQCHAT_DB_PASSWORD",
+    r"\((1040|1203|1226)\)": "raise the limit of the server or the account, or stop other programs"
+    " that use it up",
     "ccount is locked": "unlock the account on the server: ALTER USER ... ACCOUNT UNLOCK",
     "ssl_verify_identity": "in the database's address, use a host that the certificate names; if"
     " it names none, keep ssl_ca and add ssl_verify_identity=false",
     "certificate verify failed": "set ssl_ca to the current certificate of the server's CA, and"
     " check that the server's own has not expired",
+    r"SSL is required|\(3159\)": "enable TLS on the server, and set ssl_ca to its CA's certificate",
+    r"\[SSL[:\]]": "check the server's TLS settings, and ssl_cert and ssl_key if it requires them",
+    r"\[Errno 2\]": "start the server, or correct the path in the address's socket option",
+    r"\(2\d{3}\)|connection was closed": REACH_DATABASE,  # the driver's own codes
 }
-# Likewise for the database problem that a running node reports. {} is the node's name.
+# By a part of the database problem that a running node reports. {} is the node's name.
 _BY_NODE_DATABASE_ERROR = {
     "read-only": "the server is read-only: free up its disk, or give {} the primary's address",
     "(1045)": "if the password has changed, restart {} with the new one now",
+    "(1044)": _GRANT_PRIVILEGES,
+    "(1142)": _GRANT_PRIVILEGES,
+    "cannot load the TLS files": "make the TLS files that the error names readable for {}",
     CONNECTIONS_FAIL: "before the open connections end, run zmqchat db status on the machine of {}",
 }
 
@@ -112,8 +142,17 @@ def for_node_database(error: str) -> str:
 
 
 def for_database_server(error: str) -> str:
-    matches = (advice for part, advice in _BY_DATABASE_ERROR.items() if part in error)
-    return next(matches, REACH_DATABASE).format()
+    matches = (advice for part, advice in _BY_DATABASE_ERROR.items() if re.search(part, error))
+    return next(matches, "correct the cause that the error names; see the server's log").format()
+
+
+def for_sqlite_file(error: str) -> str:
+    if re.search("is not a database|is malformed", error):
+        return (
+            "if the path is right, the file is damaged: restore a backup; see"
+            " docs/operators/restore-problems.md"
+        )
+    return OPEN_SQLITE_FILE.format()
 
 
 def for_silent_node(config: Config, name: str, remedy: Advice) -> str:

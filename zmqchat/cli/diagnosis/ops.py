@@ -82,13 +82,14 @@ def _collect_status(cfg: config.Config) -> ClusterStatus:
     from zmqchat.web.monitoring.node_client import RequestFailure
 
     nodes, auth_header, problem = targets = find_targets(cfg)
-    has_hold = not problem and _has_restore_hold(cfg)
+    has_hold, repeat_since_ms = (False, None) if problem else _read_restore_hold(cfg)
     cluster = asyncio.run(
         collect_status(
             cfg,
             nodes,
             auth_header,
             restore_hold=has_hold,
+            repeat_since_ms=repeat_since_ms,
             read_services=lambda: [] if problem else read_health(cfg),
         )
     )
@@ -106,15 +107,16 @@ def _collect_status(cfg: config.Config) -> ClusterStatus:
     return msgspec.structs.replace(cluster, problems=[database_problem, *cluster.problems])
 
 
-def _has_restore_hold(cfg: config.Config) -> bool:
-    """Whether outgoing mail and webhooks are on hold until a database restore is confirmed."""
+def _read_restore_hold(cfg: config.Config) -> tuple[bool, int | None]:
+    """Return whether a restore is unconfirmed, and from which time erasures must be repeated."""
     from zmqchat.store.jobs import restore_hold
 
     try:
         with open_database(cfg) as transactions:
-            return restore_hold.is_held(transactions.database)
+            database = transactions.database
+            return restore_hold.is_held(database), restore_hold.find_repeat_since(database)
     except StartError:  # the database has just failed; the nodes will report that
-        return False
+        return False, None
 
 
 def _print_status(cluster: ClusterStatus) -> None:

@@ -78,7 +78,7 @@ class ServerUpgrade:
             yield from plan_ownership(self._layout)
         for service in services:
             yield ServerChange(f"restart {service}", functools.partial(self._restart, service))
-        # Release 0.5 did not record the machines that joined.
+        # Records this machine, so that the cluster reports it if it goes missing.
         yield from plan_monitoring(self._layout, services)
         if services and self._layout.has_backup_timer():
             yield ServerChange(

@@ -5,7 +5,6 @@ from __future__ import annotations
 import dataclasses
 import enum
 import re
-from collections.abc import Container
 from typing import Annotated
 from urllib.parse import urlsplit
 
@@ -14,24 +13,9 @@ from msgspec import Meta
 
 from zmqchat.config.formats import FILE, HTTP_URL, SLUG, TITLE
 from zmqchat.config.key_specs import EDITABLE
-from zmqchat.errors import ConfigError
 
 KEY = "group_chats"
-# The key's name in 0.3. Files may use it permanently. Exports, printed configurations and the
-# hashes that nodes compare always use it, since programs and older nodes read them.
-OLD_KEY = "channels"
-
-
-def find_key(document: Container[str]) -> str:
-    """Return the name that a file uses for this section; raise `ConfigError` if it uses both."""
-    if OLD_KEY not in document:
-        return KEY
-    if KEY in document:
-        raise ConfigError(
-            f"{KEY}: cannot be combined with {OLD_KEY}, which is its old name;"
-            " list all group chats under one of the two"
-        )
-    return OLD_KEY
+KEY_IN_OLD_EXPORTS = "channels"  # only zmqchat settings import reads it
 
 
 class GroupChatConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -86,16 +86,11 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         " `file_bytes` if you have set that.",
     ] = None
     file_bytes_per_conversation: Annotated[
-        _Quota,
+        _Quota | None,
         "Maximum total size in bytes of all files in a conversation. Each file counts"
         " as at least 4 KiB. Further files are rejected until some are purged or erased."
-        " Unless you set it, e-mail and messengers have only weekly limits.",
-    ] = DEFAULT_CONVERSATION_BYTES
-    file_limit_in_channels: Annotated[
-        bool,
-        "Apply the default of `file_bytes_per_conversation` to e-mail and messengers too."
-        " Setting that key implies this.",
-    ] = False
+        " If unset, 100 MiB for a chat, and only weekly limits for e-mail and messengers.",
+    ] = None
     sender_bytes_per_week: Annotated[
         _Quota | None,
         "Bytes that one sender may store by e-mail or messenger within 7 days. Further files are"
@@ -195,21 +190,13 @@ class Limits(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = 120
 
 
-def get_chosen_file_limit(limits: Limits) -> int | None:
-    """Return the limit per conversation if an operator has set it."""
-    limit = limits.file_bytes_per_conversation
-    return limit if limits.file_limit_in_channels or limit != DEFAULT_CONVERSATION_BYTES else None
-
-
 def get_mail_file_limit(limits: Limits) -> int:
     """Return the maximum size of a file from e-mail, an agent or an import."""
     is_chosen = limits.file_bytes != DEFAULT_FILE_BYTES
     return limits.mail_file_bytes or (limits.file_bytes if is_chosen else DEFAULT_MAIL_FILE_BYTES)
 
 
-def with_implied_file_limit(limits: dict[str, Any]) -> dict[str, Any]:
-    """Record that an operator has chosen the default, which the value cannot show."""
-    if limits.get("file_bytes") == DEFAULT_FILE_BYTES:
-        limits = {"mail_file_bytes": DEFAULT_FILE_BYTES} | limits
-    is_chosen = limits.get("file_bytes_per_conversation") == DEFAULT_CONVERSATION_BYTES
-    return {"file_limit_in_channels": True} | limits if is_chosen else limits
+def with_implied_mail_file_limit(limits: dict[str, Any]) -> dict[str, Any]:
+    """Record that an operator has chosen the default of file_bytes, which the value cannot show."""
+    is_chosen = limits.get("file_bytes") == DEFAULT_FILE_BYTES
+    return {"mail_file_bytes": DEFAULT_FILE_BYTES} | limits if is_chosen else limits

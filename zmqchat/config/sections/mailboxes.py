@@ -151,7 +151,7 @@ class MailboxConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         EDITABLE,
         "'thread' gives each matter its own conversation. With 'sender', all mail of an address"
         " shares one. A change splits no stored conversation.",
-    ] = "sender"
+    ] = "thread"
     aliases: Annotated[
         list[Annotated[str, _ADDRESS]],
         EDITABLE,

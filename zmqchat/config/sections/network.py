@@ -35,10 +35,10 @@ class Mesh(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     ] = False
     keys: Annotated[
         list[Annotated[str, MESH_KEY]],
-        "Secrets shared by all nodes and forwarders; zmqchat keygen creates them. Frames are then"
+        "Secrets shared by all nodes and forwarders; zmqchat keygen creates them. Links are then"
         " encrypted, and peers without one of the keys are rejected. The first key is in use; a"
         " second one is accepted during key rotation. The variable ZMQCHAT_MESH_KEYS overrides"
-        " keys and keys_file.",
+        " keys and keys_file. Without keys, frames are encrypted with the cluster secret.",
     ] = []
     keys_file: Annotated[
         str | None,
@@ -82,13 +82,8 @@ class Join(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     forget_machines: Annotated[
         bool,
         "Also forget machines that were added with server join, instead of reporting them"
-        " until they are removed. Setting forget_after_s implies this.",
+        " until they are removed.",
     ] = False
-
-
-def with_implied_forget_machines(join: dict[str, object]) -> dict[str, object]:
-    """Record that an operator has set forget_after_s, which its default value cannot show."""
-    return {"forget_machines": True, **join} if "forget_after_s" in join else join
 
 
 class Tls(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

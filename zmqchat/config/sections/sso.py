@@ -26,7 +26,9 @@ class SsoConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     scopes: Annotated[str, TEXT, EDITABLE, "Scopes to request, separated by spaces."] = (
         "openid profile email offline_access"
     )
-    create_accounts: Annotated[bool, EDITABLE, "Create accounts at the first sign-in."] = False
+    create_accounts: Annotated[
+        bool, EDITABLE, "Create accounts at the first sign-in, for members of a listed group."
+    ] = False
     groups_claim: Annotated[
         str, TEXT, EDITABLE, "Claim that lists a user's groups. Use dots for a nested claim."
     ] = "groups"
@@ -43,7 +45,7 @@ class SsoConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     agent_groups: Annotated[
         list[Annotated[str, TEXT]],
         EDITABLE,
-        "Other groups whose members may sign in. If empty, no group is required.",
+        "Other groups whose members may sign in. If empty, linked accounts need no group.",
     ] = []
     passwords: Annotated[
         bool, EDITABLE, "Let team members without a linked account use passwords and passkeys."
@@ -88,10 +90,9 @@ class SsoConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def warnings(self) -> Iterator[str]:
         """Yield a message for each valid setting that is probably a mistake."""
         if self.active_issuer and not self.agent_groups:
-            effect = "can sign in as an agent" if self.create_accounts else "keeps a linked account"
             yield (
-                f"sso.agent_groups is empty: every user that the provider accepts {effect}."
-                " Most providers accept the whole company by default; list the agents' groups"
+                "sso.agent_groups is empty: every user that the provider accepts keeps a linked"
+                " account. Most providers accept the whole company; list the agents' groups"
             )
 
     def violations(self) -> Iterator[tuple[str, str, str]]:

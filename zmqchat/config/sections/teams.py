@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 
 import msgspec
 from msgspec import Meta
@@ -19,8 +19,6 @@ from zmqchat.config.formats import (
     WORD,
 )
 from zmqchat.config.key_specs import EDITABLE
-
-DEFAULT_MAX_OPEN = 5
 
 
 class TeamConfig(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -99,18 +97,11 @@ class Routing(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         "Limit of automatic assignment per agent, for all other waiting conversations.",
     ] = 5
     max_open: Annotated[
-        int,
-        Meta(ge=1, le=1000),
+        Annotated[int, Meta(ge=1, le=1000)] | None,
         EDITABLE,
         "Automatic assignment skips agents who have this many open conversations of any kind."
         " If you set it, it replaces max_chats and max_others.",
-    ] = DEFAULT_MAX_OPEN
-    shared_limit: Annotated[
-        bool,
-        EDITABLE,
-        "Apply max_open even if it has its default value. Setting max_open to that value implies"
-        " this.",
-    ] = False
+    ] = None
     reaction_s: Annotated[
         int,
         Meta(ge=1, le=86_400),
@@ -123,16 +114,6 @@ class Routing(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     show_queue_position: Annotated[
         bool, EDITABLE, "Show waiting customers how many people are ahead of them."
     ] = False
-
-    @property
-    def uses_max_open(self) -> bool:
-        return self.shared_limit or self.max_open != DEFAULT_MAX_OPEN
-
-
-def with_implied_shared_limit(routing: dict[str, Any]) -> dict[str, Any]:
-    """Record that an operator has chosen the default of max_open, which the value cannot show."""
-    is_chosen = routing.get("max_open") in (DEFAULT_MAX_OPEN, str(DEFAULT_MAX_OPEN))
-    return {"shared_limit": True} | routing if is_chosen else routing
 
 
 class ReadLog(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

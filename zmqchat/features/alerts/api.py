@@ -103,18 +103,3 @@ class GroupChatTestHandler(ApiHandler):
         """Returns the start of the response, or the `reason` why the service was not contacted."""
         await self.services.settings.reload()  # another node may have just saved the group chat
         self.respond(await self.services.component(AlertDelivery).send_test_group_chat(card_id))
-
-
-class ChannelTestHandler(GroupChatTestHandler):
-    """Keeps the path and the operation id of 0.3."""
-
-    @operation(
-        "/api/channels/{item}/test",
-        Right.ADMIN,
-        "Send a test message to a group chat (old path)",
-        response=SendResult,
-        accounts_only=True,
-    )
-    async def post(self, card_id: str) -> None:
-        """The same as `/api/group-chats/{item}/test`, under its earlier path."""
-        await super().post(card_id)

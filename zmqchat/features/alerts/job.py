@@ -190,6 +190,7 @@ class Alerter:
             reachable=reachable,
             members={team: teams.members(team) for team in teams.by_id},
             has_bots=self._has_bots(database),
+            substitutes=teams.substitutes,
         )
 
     def _has_bots(self, database: Database) -> bool:

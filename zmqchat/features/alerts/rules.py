@@ -40,9 +40,11 @@ class Roster(NamedTuple):
     reachable: Set[Destination]
     members: Mapping[str | None, Set[str]]  # by team
     has_bots: bool = False
+    substitutes: Set[str] | None = None  # who handles a team without members; None for all agents
 
     def agents_on_duty(self, team: str | None) -> Set[str]:
-        return (self.members.get(team) or self.agents) - self.paused
+        responsible = self._responsible_for(team)
+        return (self.agents if responsible is None else responsible) - self.paused
 
     def is_on_duty(self, agent: str | None) -> bool:
         return agent in self.agents and agent not in self.paused
@@ -53,8 +55,15 @@ class Roster(NamedTuple):
             return True
         if self.is_on_duty(case.assignee):
             return False
-        members = self.members.get(case.team)
-        return bool(members & self.viewing_desk if members else self.viewing_desk)
+        responsible = self._responsible_for(case.team)
+        return bool(self.viewing_desk if responsible is None else responsible & self.viewing_desk)
+
+    def may_use_mailbox(self, team: str | None) -> bool:
+        """Return False for a deleted restricted team, whose own address may have been private."""
+        return team is None or team in self.members or self.substitutes is None
+
+    def _responsible_for(self, team: str | None) -> Set[str] | None:
+        return None if team is None else self.members.get(team) or self.substitutes
 
 
 class _Audience(NamedTuple):
@@ -262,7 +271,8 @@ def _audiences(roster: Roster, case: UnattendedCase, step: EscalationStep) -> It
 def _destinations(roster: Roster, config: Config, audience: _Audience) -> Iterator[Destination]:
     step, team, assignee = audience
     agents = {assignee} if assignee else roster.agents_on_duty(team)
-    if step in (EscalationStep.TEAM, EscalationStep.MORNING) and not assignee:
+    is_for_team = step in (EscalationStep.TEAM, EscalationStep.MORNING) and not assignee
+    if is_for_team and roster.may_use_mailbox(team):
         target = next((entry.id for entry in config.teams if entry.id == team and entry.email), "")
         yield Destination(Medium.MAIL, target=target)
     if step is EscalationStep.TEAM:

@@ -19,6 +19,6 @@ class AgentLoad(NamedTuple):
 
     def room(self, routing: Routing, *, is_live: bool) -> int:
         """Return how many more live chats, or other conversations, the agent may get."""
-        if routing.uses_max_open:
+        if routing.max_open is not None:
             return routing.max_open - self.open
         return routing.max_chats - self.chats if is_live else routing.max_others - self.others

@@ -51,7 +51,8 @@ class QueuePositions:
         positions = {}
         unassigned = QueueFilter(assignee="", with_dormant=False)
         for entry in await self._queue.read_here(self._now_ms(), unassigned):
-            queue_key = entry.team if self._settings.teams.members(entry.team) else None
+            is_for_all = self._settings.teams.responsible_for(entry.team) is None
+            queue_key = None if is_for_all else entry.team
             for session in self._hub.sessions_by_user(entry.conversation):
                 if session.v1 and not session.is_agent:
                     positions[session] = queue_lengths[queue_key]

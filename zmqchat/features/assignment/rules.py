@@ -32,8 +32,8 @@ class Staffing(NamedTuple):
 
     # The load of each available agent. Ties go to the agent listed first.
     loads: Mapping[str, AgentLoad]
-    # Returns a team's members, or an empty set if any agent may get the team's cases.
-    members: Callable[[str | None], Set[str]]
+    # Returns the agents who may get a team's cases, or None if any agent may.
+    responsible_for: Callable[[str | None], Set[str] | None]
     away: Set[str]
     return_by_ms: Mapping[str, int]  # disconnected agents keep their waiting cases until then
 
@@ -132,8 +132,9 @@ def _common_agents(
 
 
 def _eligible_agents(case: WaitingCase, agents: Iterable[str], staffing: Staffing) -> list[str]:
-    members = staffing.members(case.team)
-    return [name for name in agents if name != case.assignee and (not members or name in members)]
+    responsible = staffing.responsible_for(case.team)
+    others = (name for name in agents if name != case.assignee)
+    return [name for name in others if responsible is None or name in responsible]
 
 
 def _reason_to_assign(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import Literal
 
 import msgspec
 
@@ -19,8 +18,6 @@ from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.cancelling import CancellingHandler
 from zmqchat.web.rest.operations import operation
-
-_SCOPE = {"scope": Literal["topic", "thread"]}
 
 
 class OutputLanguage(msgspec.Struct, forbid_unknown_fields=True):
@@ -50,25 +47,16 @@ class AnswerToTranslate(msgspec.Struct, forbid_unknown_fields=True, rename="came
 
 
 class _ActionHandler(CancellingHandler):
-    def _wants_thread(self) -> bool:
-        scope = self.get_query_argument("scope", "") or "topic"
-        if scope not in ("topic", "thread"):
-            raise InvalidField("scope", f"expected topic or thread, got {scope[:40]!r}")
-        return scope == "thread"
+    async def _read_thread(self, customer: str) -> context.CurrentTopic:
+        thread = await self.services.store.searches.read(context.read_thread, customer, self.viewer)
+        await self._log_opened(thread)
+        if not thread.turns:
+            raise Refused(ErrorCode.NOT_FOUND, f"there are no current messages with {customer!r}")
+        return thread
 
-    async def _read_topic(
-        self, customer: str, *, as_thread: bool = False, may_be_empty: bool = False
-    ) -> context.CurrentTopic:
-        searches = self.services.store.searches
-        if as_thread:
-            topic = await searches.read(context.read_thread, customer, self.viewer)
-        else:
-            topic = await searches.read(context.read_topic, customer)
+    async def _log_opened(self, topic: context.CurrentTopic) -> None:
         for name in topic.conversations:
             await self.log_read(ReadKind.OPENED, name)
-        if not topic.turns and not may_be_empty:
-            raise Refused(ErrorCode.NOT_FOUND, f"there are no current messages with {customer!r}")
-        return topic
 
     async def _parse_text(self, text: str) -> str:
         check_length(text)
@@ -131,7 +119,8 @@ class AnswerTranslationHandler(_ActionHandler):
         text = await self._parse_text(body.text)
 
         async def translate(model: ModelSession) -> actions.TranslatedAnswer:
-            topic = await self._read_topic(customer, may_be_empty=True)
+            topic = await self.services.store.searches.read(context.read_topic, customer)
+            await self._log_opened(topic)
             return await actions.translate_answer(model, topic, text, language, own)
 
         await self._run(translate)
@@ -143,24 +132,22 @@ class AnswerDraftHandler(_ActionHandler):
     @operation(
         "/api/conversations/{user}/assist/draft",
         Right.AGENT,
-        "Draft an answer from the current topic, saved replies and articles",
-        query=_SCOPE,
+        "Draft an answer from the conversation, saved replies and articles",
         request=OutputLanguage,
         response=actions.GeneratedDraft,
     )
     async def post(self, user: str) -> None:
         """Links and addresses that only the customer has written are `unsupported`.
 
-        `scope=thread` reads all topics of an e-mail conversation, and up to 10 duplicates from the
-        same address that the caller may see. `partial` then also reports any other duplicate, and
-        the earlier topics of a chat.
+        The model reads all topics of an e-mail conversation, and up to 10 duplicates from the same
+        address that the caller may see. Of a chat, it reads only the current topic. `partial` also
+        reports any other duplicate, and the earlier topics of a chat.
         """
         customer = await self.checked_conversation(user)
         language = _parse_tag(self.parse_body(OutputLanguage).language)
-        as_thread = self._wants_thread()
 
         async def draft(model: ModelSession) -> actions.GeneratedDraft:
-            topic = await self._read_topic(customer, as_thread=as_thread)
+            topic = await self._read_thread(customer)
             site = get_customer_site(customer)
             replies = await sources.find(self.services, model, self.viewer, site, topic.questions)
             return await actions.draft(model, topic, replies, language)
@@ -169,24 +156,22 @@ class AnswerDraftHandler(_ActionHandler):
 
 
 class TopicSummaryHandler(_ActionHandler):
-    """The summary of the current topic."""
+    """The summary of a conversation."""
 
     @operation(
         "/api/conversations/{user}/assist/summary",
         Right.AGENT,
-        "Summarise the current topic, without storing the summary",
-        query=_SCOPE,
+        "Summarise the conversation, without storing the summary",
         request=OutputLanguage,
         response=actions.GeneratedSummary,
     )
     async def post(self, user: str) -> None:
-        """`scope` works as for a draft."""
+        """The model reads the same messages as for a draft."""
         customer = await self.checked_conversation(user)
         language = _parse_tag(self.parse_body(OutputLanguage).language)
-        as_thread = self._wants_thread()
 
         async def summarise(model: ModelSession) -> actions.GeneratedSummary:
-            topic = await self._read_topic(customer, as_thread=as_thread)
+            topic = await self._read_thread(customer)
             return await actions.summarise(model, topic, language)
 
         await self._run(summarise)

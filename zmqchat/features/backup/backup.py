@@ -55,6 +55,7 @@ from zmqchat.store.db.transactions import (
 )
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs import restore_hold
+from zmqchat.store.jobs.conversion import convert_old_data
 from zmqchat.store.models import (
     NodeTable,
     SettingTable,
@@ -176,6 +177,7 @@ def restore(
                 _open_carry_over(dialect, target) as read,
                 open_database(f"sqlite:///{staged.path}") as transactions,
             ):
+                convert_old_data(transactions, data)  # or one buyer's erasure would cover all
                 _renew_epoch(transactions)
                 restore_hold.begin(transactions)
                 refill_state.clear(transactions)  # the backup may have been made during one

@@ -15,16 +15,25 @@ import peewee
 from zmqchat.features.backup import (
     access,
     channels,
+    connections,
+    customers,
     history,
     imports,
     letters,
     moved_files,
+    receivers,
     revocations,
+    sealed_rows,
+    staff,
+    stored_secrets,
+    texts,
 )
+from zmqchat.features.backup.changes import RepeatedChanges
 from zmqchat.features.backup.damage import ERASURES_UNREADABLE, find_damage, stop_if_damaged
 from zmqchat.features.backup.gaps import GAPS_KIND, CarryOverGap, read_gaps
 from zmqchat.features.backup.manifest import Manifest
 from zmqchat.features.backup.salvage import require_readable
+from zmqchat.features.backup.sealed_rows import BackupPeople
 from zmqchat.features.backup.table_copy import (
     BATCH_ROWS,
     Row,
@@ -32,10 +41,13 @@ from zmqchat.features.backup.table_copy import (
     read_used_ids,
     reserve_ids,
 )
+from zmqchat.protocol.customer_profile import Details, Edits
+from zmqchat.store.accounts import bots
 from zmqchat.store.db import backup_health, health
 from zmqchat.store.db.dialects.base import Database, Dialect, as_start_error
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData
+from zmqchat.store.jobs import restore_hold
 from zmqchat.store.models import ConversationTable, fetch_rows
 from zmqchat.store.models.health import ServiceHealthTable
 
@@ -48,6 +60,7 @@ _CREATE_TABLE = """
     ) ENGINE=InnoDB
 """
 _INSERT = "INSERT INTO restore_carryover VALUES (%s, %s, %s)"
+_NAMES_KIND = "names"  # see `sealed_rows`
 _SELECT = "SELECT content FROM restore_carryover WHERE kind = %s AND number = %s"
 
 
@@ -55,8 +68,9 @@ class CarriedOver(NamedTuple):
     """What a restore reports of its carry-over."""
 
     erasures: int
-    access: access.CarriedAccess
+    changes: RepeatedChanges
     gaps: list[CarryOverGap]
+    repeat_since_ms: int | None  # see `restore_hold.find_repeat_since`
 
 
 def _read_monitored_backups(replaced: Database) -> Iterable[Row]:
@@ -90,10 +104,27 @@ _OPTIONAL: dict[str, dict[CarryOverGap, _Reader]] = {
     "objects": {CarryOverGap.OBJECTS: moved_files.read_known_objects},
     "audit_entries": {CarryOverGap.AUDIT_LOG: history.read_entries},
     "backups": {CarryOverGap.AUDIT_LOG: history.read_backups},
+    "repeat_since": {CarryOverGap.RESTORE_HOLD: history.read_repeat_since},
     "disabled": {CarryOverGap.ACCOUNTS: access.read_disabled},
     "password_versions": {CarryOverGap.ACCOUNTS: access.read_password_versions},
     "bot_versions": {CarryOverGap.ACCOUNTS: access.read_bot_versions},
-    "revoked_mail_links": {CarryOverGap.MAIL_LINKS: access.read_revoked_mail_links},
+    "accounts": {CarryOverGap.ACCOUNTS: staff.read_accounts},
+    "factors": {CarryOverGap.FACTORS: staff.read_factors},
+    "memberships": {CarryOverGap.MEMBERSHIPS: staff.read_memberships},
+    "alert_mails": {CarryOverGap.CONSENTS: staff.read_alert_mails},
+    "addresses": {CarryOverGap.MAIL_LINKS: customers.read_addresses},
+    "link_access": {CarryOverGap.MAIL_LINKS: customers.read_ended_link_access},
+    "unsubscribed": {CarryOverGap.CONSENTS: customers.read_unsubscribed},
+    "shop_blocks": {CarryOverGap.CONSENTS: customers.read_shop_blocks},
+    "separations": {CarryOverGap.PERSON_LINKS: customers.read_separations},
+    "edited_messages": {CarryOverGap.EDITS: texts.read_edited},
+    "secrets": {CarryOverGap.SECRETS: stored_secrets.read_changed},
+    "receivers": {CarryOverGap.RECEIVERS: receivers.read_states},
+    "connections": {CarryOverGap.RECEIVERS: connections.read_parts},
+    _NAMES_KIND: {
+        CarryOverGap.ACCOUNTS: sealed_rows.read_names,
+        CarryOverGap.MAIL_LINKS: sealed_rows.read_names_with_revoked_links,
+    },
     "valid_tokens": {
         CarryOverGap.SCOPED_TOKENS: access.read_scoped_tokens,
         CarryOverGap.SETTING_TOKENS: access.read_setting_tokens,
@@ -142,9 +173,24 @@ def save(dialect: Dialect, server: Database) -> None:
     server.execute_sql(_CREATE_TABLE)
     replaced = ReplacedDatabase(dialect, server)
     for kind in (*_REQUIRED, *_OPTIONAL, GAPS_KIND):
-        for number, rows in enumerate(peewee.chunked(replaced.read_current(kind), BATCH_ROWS)):
-            with server.atomic():
-                server.execute_sql(_INSERT, (kind, number, msgspec.json.encode(rows)))
+        if kind != _NAMES_KIND:
+            _save_rows(server, kind, replaced.read_current(kind))
+
+
+def save_names(dialect: Dialect, server: Database) -> None:
+    """Call this in the transaction that marks the database as half restored."""
+    _save_rows(server, _NAMES_KIND, ReplacedDatabase(dialect, server).read_current(_NAMES_KIND))
+
+
+def delete_names(server: Database) -> None:
+    """Call this in the transaction that removes that mark."""
+    server.execute_sql("DELETE FROM restore_carryover WHERE kind = %s", (_NAMES_KIND,))
+
+
+def _save_rows(server: Database, kind: str, rows: Iterable[Row]) -> None:
+    for number, batch in enumerate(peewee.chunked(rows, BATCH_ROWS)):
+        with server.atomic():
+            server.execute_sql(_INSERT, (kind, number, msgspec.json.encode(batch)))
 
 
 def delete_saved(server: Database) -> None:
@@ -157,6 +203,9 @@ def apply(
 ) -> CarriedOver:
     """Change the working copy of a backup."""
     doubt = history.find_doubt(transactions.database, manifest, read)
+    since_ms = history.find_repeat_since(transactions.database, manifest, read, doubt)
+    if since_ms is not None:
+        restore_hold.require_repeat(transactions, since_ms)
     _reset_backup_health(transactions, read("monitored_backups"))
     _reserve_used_ids(transactions, dict(read("used_ids")))
     ((erase_key,),) = read("erase_key")
@@ -166,8 +215,61 @@ def apply(
     imports.add_erased_addresses(transactions, read("erased_addresses"))
     letters.end_drafts(transactions, read("ended_drafts"))
     moved_files.add_known_objects(transactions, read("objects"))
-    carried = access.CarriedAccess(doubt) if doubt else access.reapply(transactions, read)
-    return CarriedOver(erased, carried, read_gaps(read))
+    changes = RepeatedChanges(doubt)
+    if doubt is None:
+        names = sorted({name for (name,) in read(_NAMES_KIND)})
+        people = BackupPeople(transactions, sealed_rows.readmit(transactions, names))
+        _repeat_account_changes(transactions, read, people, changes)
+        _repeat_customer_changes(transactions, read, people, changes)
+    return CarriedOver(erased, changes, read_gaps(read), since_ms)
+
+
+def _repeat_account_changes(
+    transactions: Transactions, read: RowReader, people: BackupPeople, result: RepeatedChanges
+) -> None:
+    valid = {key for (key,) in read("valid_tokens")}
+    later = dict(people.unseal(read("accounts"), staff.LaterAccount))
+    factors = list(people.unseal(read("factors"), staff.LaterFactor))
+    secrets, states = list(read("secrets")), list(read("receivers"))
+    parts = list(read("connections"))
+    versions, gaps = people.resolve(read("password_versions")), read_gaps(read)
+    access.revoke_tokens(transactions, valid, gaps, result)
+    with transactions.write() as now_ms:
+        bots.skip_versions(transactions.database, dict(read("bot_versions")))
+        stored_secrets.replace(transactions, now_ms, secrets, result)
+        with_secret = {name for name, *_ in secrets}
+        is_complete = CarryOverGap.RECEIVERS not in gaps
+        receivers.switch_off(
+            transactions, now_ms, states, with_secret, result, is_complete=is_complete
+        )
+        if is_complete:
+            connections.disconnect(transactions, now_ms, parts, result)
+        sign_ins = access.AccessChanges(transactions, now_ms, result)
+        team = staff.StaffChanges(transactions, now_ms, result)
+        sign_ins.raise_versions(versions)
+        team.replace_credentials(later)
+        if CarryOverGap.FACTORS not in gaps:
+            team.replace_factors(later, factors)
+        # In this order, the last admin is one who is still on the team, if there is any.
+        sign_ins.disable(people.resolve(read("disabled")), versions)
+        team.lower_roles(later)
+        team.lower_memberships(people.unseal(read("memberships"), tuple[str, staff.Membership]))
+        team.update_profiles(later)
+        team.stop_alert_mails(people.unseal(read("alert_mails"), bool))
+
+
+def _repeat_customer_changes(
+    transactions: Transactions, read: RowReader, people: BackupPeople, result: RepeatedChanges
+) -> None:
+    with transactions.write() as now_ms:
+        changes = customers.CustomerChanges(transactions, now_ms, result)
+        changes.correct_addresses(people.unseal(read("addresses"), tuple[Details, Edits]))
+        changes.end_link_access(people.unseal(read("link_access"), tuple[int, str]))
+        changes.unsubscribe(read("unsubscribed"))
+        changes.block_shop(people.unseal(read("shop_blocks"), int))
+        changes.separate(people.unseal(read("separations"), str))
+        edited = people.unseal(read("edited_messages"), texts.LaterText)
+        texts.repeat_edits(transactions, now_ms, edited, result)
 
 
 def _reset_backup_health(transactions: Transactions, monitored: Iterable[Row]) -> None:

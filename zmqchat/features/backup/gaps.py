@@ -14,16 +14,28 @@ class CarryOverGap(enum.Enum):
 
     AUDIT_LOG = "the audit log, which must prove that revocations are newer than the backup"
     ACCOUNTS = (
-        "the accounts; disabled ones, ended sign-ins and bots' revoked tokens may work again:"
-        " check zmqchat user list, zmqchat token list --all and the blocked customers"
+        "the accounts; disabled ones, old passwords and roles, ended sign-ins and bots' revoked"
+        " tokens may work again: check zmqchat user list, zmqchat token list --all and the blocked"
+        " customers"
     )
+    FACTORS = "the second factors; those of the backup work again: reset the ones that were lost"
+    MEMBERSHIPS = "the changes of teams; removed members and leads may be back: check the teams"
+    SECRETS = "the changes of stored secrets; replaced ones may be back: replace them again"  # nosec B105
+    RECEIVERS = (
+        "the webhooks, group chats, mailboxes, messengers, Assist and order lookups; deleted or"
+        " switched-off ones may be on: check them"
+    )
+    CONSENTS = "the unsubscriptions; people may get messages that they have turned off"
+    PERSON_LINKS = "the links between conversations; unlinked ones may be linked again"
+    EDITS = "the edited messages; withdrawn and edited ones may show their earlier text"
     ONE_TIME_LINKS = "the one-time links; used or replaced ones may work again until they expire"
     SCOPED_TOKENS = "the API tokens; revoked ones may work again: check zmqchat token list --all"
     SETTING_TOKENS = (
         "the tokens for reports and mailboxes; revoked ones may work again:"
         " check zmqchat token list --all and the mailboxes' tokens"
     )
-    MAIL_LINKS = "the customer details; revoked e-mailed links may work again until they expire"
+    MAIL_LINKS = "the customer details; corrected addresses and revoked e-mailed links may be back"
+    RESTORE_HOLD = "the state of an earlier restore; if that asked you to repeat erasures, do so"
     DELETED_MESSAGES = (
         "the list of received messages; deleted ones may arrive again, and revoked e-mailed links"
         " may work again: delete erased people's recent e-mails in the mailbox"

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 
+from zmqchat.errors import ErrorCode, Refused
 from zmqchat.features.backup.salvage import read_checked_rows, read_rows
 from zmqchat.features.backup.table_copy import Row
-from zmqchat.features.email.corrections import merged_senders
+from zmqchat.features.email.intake.lookup import list_owned, to_address_name
 from zmqchat.features.privacy import ownership, privacy
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
@@ -48,41 +49,62 @@ def reapply_erasures(
 ) -> int:
     """Reapply the erasures that are newer than the backup, and count the erased people."""
     database = transactions.database
+    known = _index_latest(read_erasures(database))
     missing = {
         name_hash: at_ms
         for name_hash, at_ms in erasures
-        if not ErasureTable.select()
-        .where(ErasureTable.name_hash == name_hash, ErasureTable.erased_at >= at_ms)
-        .exists(database)
+        if at_ms > known.get(to_silent(name_hash), -1)
     }
     if not missing:
         return 0
-    merged_senders.repair_all(transactions)  # or one buyer's erasure would cover all
-    names = ErasedNames(bytes.fromhex(key))
-    to_erase = {name for name in _read_names(database) if names.hash_name(name) in missing}
-    for name in sorted(to_erase):
-        privacy.erase(transactions, data, name, desk=desk)
-    count = len(to_erase)
-    if count < len(missing):
-        count += _erase_addresses(transactions, data, names, missing)
+    names, latest = ErasedNames(bytes.fromhex(key)), _index_latest(missing.items())
+
+    def find_time(name: str) -> int | None:
+        return latest.get(to_silent(names.hash_name(name)))
+
+    accounts = {name: at for name in _read_names(database) if (at := find_time(name)) is not None}
+    count, counted = _erase_accounts(transactions, data, accounts, desk)
+    if len(accounts) < len(missing):
+        for address in set(ownership.scan_addresses(database)):
+            if (at_ms := find_time(to_address_name(address))) is not None:
+                rows = privacy.erase_address(transactions, data, address, at_ms=at_ms)
+                count += any(rows.values()) and address not in counted
     # Also copy the erasures of people who are not in the backup, provided the hash keys match.
     if key == key_values.get(database, key_values.ERASE_KEY):
         with transactions.write():
             for name_hash, at_ms in missing.items():
-                row = ErasureTable.insert(name_hash=name_hash, erased_at=at_ms)
-                row.on_conflict_ignore().execute(database)
+                privacy.put_tombstone(database, name_hash, at_ms)
     return count
 
 
-def _erase_addresses(
-    transactions: Transactions, data: FeatureData, names: ErasedNames, hashes: Collection[str]
-) -> int:
-    def is_erased(address: str) -> bool:
-        name_hash = names.hash_name(privacy.to_erased_name(address))
-        return name_hash in hashes or to_silent(name_hash) in hashes
+def _index_latest(erasures: Iterable[Row]) -> dict[str, int]:
+    """Return the latest times by silent hash, since an address can have both kinds of tombstone."""
+    by_time = sorted(erasures, key=lambda row: row[1])
+    return {to_silent(name_hash): at_ms for name_hash, at_ms in by_time}
 
-    erased = set(filter(is_erased, ownership.scan_addresses(transactions.database)))
-    return sum(any(privacy.erase_address(transactions, data, one).values()) for one in erased)
+
+def _erase_accounts(
+    transactions: Transactions, data: FeatureData, times: Mapping[str, int], desk: str
+) -> tuple[int, set[str]]:
+    """Return the number of people and their addresses. An address's accounts are one person."""
+    database, count = transactions.database, 0
+    owned = {name: list_owned(database, name) for name in times}
+    counted: set[str] = set()
+    included: set[str] = set()
+    # Contacts come first, since their erasure includes conversations without an address.
+    for name in sorted(times, key=lambda one: (-len(owned[one]), times[one], one)):
+        if name in included:
+            continue
+        included.update(privacy.list_erased_with(database, name))
+        try:
+            privacy.erase(transactions, data, name, desk=desk, at_ms=times[name])
+        except Refused as refused:
+            if refused.code not in (ErrorCode.NOT_FOUND, ErrorCode.ERASED):
+                raise
+            continue  # the name was only in rows that an earlier erasure has deleted
+        count += counted.isdisjoint(owned[name])
+        counted.update(owned[name])
+    return count, counted
 
 
 def _read_names(database: Database) -> Iterator[str]:

@@ -106,6 +106,7 @@ class ServerRestore:
 
     def _mark(self) -> None:
         with self._target.atomic():
+            carryover.save_names(self._dialect, self._target)
             migrate.mark_half_restored(self._target)
             # A node may still run: cut off, or on another member. This ends its writes.
             key_values.put(self._target, key_values.DATABASE_EPOCH, secrets.token_hex(8))
@@ -118,6 +119,7 @@ class ServerRestore:
         try:
             table_copy.replace_rows(self._source, target, self._report, target.atomic, step_bytes)
             with target.atomic():
+                carryover.delete_names(target)
                 migrate.mark_restored(target)
         except errors as error:
             if damage := find_damage(error):

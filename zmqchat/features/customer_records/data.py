@@ -31,7 +31,7 @@ from zmqchat.store.person import Person, eraser_by_name
 
 
 def _export(database: Database, name: str, key: RecordKey) -> Iterator[Record]:
-    """The note has the form of a case's note, which shops filter out of a customer's copy."""
+    """The note has the form of a case's note, so that a reviewer finds all notes by one kind."""
     record = queries.read(database, key)
     if not record.is_empty:
         yield {"fields": record.fields}

@@ -25,18 +25,15 @@ from zmqchat.store.models.customer_records import CustomerRecordTable
 
 
 def read(
-    database: Database, customer: str, viewer: Viewer, config: Config, all_accounts: bool = False
+    database: Database, customer: str, viewer: Viewer, config: Config
 ) -> tuple[dict[str, str], RecordOverview]:
-    """Return the customer's own fields, and the rest.
-
-    With ``all_accounts``, the other records include those of accounts without a conversation.
-    """
+    """Return the customer's own fields, and the rest."""
     editable = not (viewer.auditor or queries.is_read_only(database, customer))
     if not _select_any(database):
         return {}, RecordOverview(None, [], editable, unverified=False)
     key = queries.find_key(database, customer)
     own = queries.read(database, key)
-    others = list(_read_others(database, customer, viewer, all_accounts=all_accounts))
+    others = list(_read_others(database, customer, viewer))
     unverified = False
     if key.address and (others or not own.is_empty):
         lookup = choose_lookup(read_facts(database, customer, config))
@@ -51,16 +48,11 @@ def _select_any() -> Any:
 
 def list_showing(database: Database, customer: str) -> set[str]:
     """List the recent conversations that show this customer's record."""
-    same_person = [
-        customer,
-        *_list_same_person(database, customer, UNRESTRICTED, all_accounts=True),
-    ]
+    same_person = [customer, *_list_same_person(database, customer, UNRESTRICTED)]
     return {name for owner in same_person for name in contacts.list_recent(database, owner)}
 
 
-def _list_same_person(
-    database: Database, customer: str, viewer: Viewer, *, all_accounts: bool
-) -> list[str]:
+def _list_same_person(database: Database, customer: str, viewer: Viewer) -> list[str]:
     """List the others who own one of the customer's addresses, unless an agent has unlinked them.
 
     Links are not followed: they prove nothing.
@@ -72,9 +64,8 @@ def _list_same_person(
     candidates = profiles.find_candidates(database, owned, without)
     listed = profiles.read_members(database, candidates, viewer)
     names = [one.customer for one in listed if not owned.isdisjoint(one.addresses)]
-    if all_accounts:
-        unlisted = candidates - {one.member for one in listed}
-        names += _list_without_conversation(database, unlisted, viewer)
+    unlisted = candidates - {one.member for one in listed}
+    names += _list_without_conversation(database, unlisted, viewer)
     return [name for name in names if owned.intersection(list_owned(database, name))]
 
 
@@ -87,10 +78,8 @@ def _list_without_conversation(database: Database, unlisted: set[str], viewer: V
     return [name for name in names if name not in existing or may_see(viewer, *existing[name])]
 
 
-def _read_others(
-    database: Database, customer: str, viewer: Viewer, *, all_accounts: bool
-) -> Iterator[SharedRecord]:
-    names = _list_same_person(database, customer, viewer, all_accounts=all_accounts)
+def _read_others(database: Database, customer: str, viewer: Viewer) -> Iterator[SharedRecord]:
+    names = _list_same_person(database, customer, viewer)
     by_key = {queries.find_key(database, name): name for name in names}
     by_key.pop(queries.find_key(database, customer), None)
     for key, name in by_key.items():

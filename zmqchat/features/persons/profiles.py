@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import peewee
 
 from zmqchat.features.persons import graph
-from zmqchat.features.search.customers import extract_words
+from zmqchat.features.search.customers import to_address_word
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
@@ -107,7 +107,7 @@ def find_candidates(database: Database, addresses: Collection[str], without: set
     """
     names = set[str]()
     for address in addresses:
-        word = max(sorted(extract_words(address)), key=len, default="")
+        word = to_address_word(address)
         names.update(name for (name,) in _select_by_word(database, word))
         names.update(contacts.list_anchors(database, address))
     members = {graph.to_member(database, name) for name in names - without}

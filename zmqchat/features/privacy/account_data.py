@@ -10,6 +10,7 @@ import msgspec
 from peewee import fn
 
 from zmqchat.protocol.client_events import Role, iso_time
+from zmqchat.protocol.tokens import VISITOR_TTL_S
 from zmqchat.store.accounts import accounts, devices, factors, pictures, scoped_tokens, sso_sessions
 from zmqchat.store.cases import abandoned
 from zmqchat.store.db.dialects.base import Database
@@ -100,21 +101,28 @@ def _is_idle(cutoff_ms: int) -> Any:
     return is_old & ~_is_active(UserTable.name, cutoff_ms)
 
 
+def _denies_access(cutoff_ms: int) -> Any:
+    """Match a disabled account, or one whose ended identities may not have expired yet."""
+    ended_at = fn.COALESCE(UserTable.link_access_ended_at, 0)
+    expired_before_ms = max(0, cutoff_ms - VISITOR_TTL_S * 1000)
+    return UserTable.disabled_at.is_null(False) | (ended_at > expired_before_ms)
+
+
 def _is_idle_customer(cutoff_ms: int) -> Any:
     """Match accounts that a returning customer's token creates again, or that were never used.
 
-    Disabled accounts are kept, so that they stay disabled.
+    Accounts that deny access are kept, so that they continue to do so.
     """
     conversation = ConversationTable.select(ConversationTable.id).where(
         ConversationTable.customer == UserTable.name
     )
     is_disposable = (UserTable.password_version == 0) | ~fn.EXISTS(conversation)
-    return _is_idle(cutoff_ms) & UserTable.disabled_at.is_null() & is_disposable
+    return _is_idle(cutoff_ms) & ~_denies_access(cutoff_ms) & is_disposable
 
 
 def _is_idle_blocked_customer(cutoff_ms: int) -> Any:
     has_name = UserTable.display_name != UserTable.name
-    return _is_idle(cutoff_ms) & UserTable.disabled_at.is_null(False) & has_name
+    return _is_idle(cutoff_ms) & _denies_access(cutoff_ms) & has_name
 
 
 def _delete_display_names(expired: ExpiredRows) -> int:

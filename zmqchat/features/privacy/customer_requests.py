@@ -12,13 +12,13 @@ import contextvars
 import logging
 from collections.abc import AsyncGenerator, Collection, Generator, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
 from zmqchat.errors import ErrorCode, Refused, StartError, StoreUnavailable
-from zmqchat.features.email.corrections import merged_senders
-from zmqchat.features.privacy import ownership, privacy
+from zmqchat.features.privacy import ownership, person_export, privacy
+from zmqchat.features.privacy.ownership import Ownership
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
 from zmqchat.store.db.transactions import Transactions, open_database
@@ -32,29 +32,34 @@ log = logging.getLogger(__name__)
 
 CHUNK_BYTES = 256 * 1024
 ERASURE_WAIT_S = scaled(2.0)  # shorter than the time after which pages try another node
-RESULT_LIFETIME_S = 3600  # a later request is no repeat, and must erase the address again
+RESULT_LIFETIME_S = 3600  # a later request is no repeat, and must erase again
 
 
 class ErasurePreview(msgspec.Struct, rename="camel"):
-    """The size of a customer's conversations; an e-mail contact can have many."""
+    """What an export or erasure includes; one person can have many conversations."""
 
     messages: int
     files: int
-    conversations: int | msgspec.UnsetType = msgspec.UNSET  # without `email`, omitted if it is 1
-    # With `email`: the other conversations that are included, and those that are not.
-    proven: list[str] | msgspec.UnsetType = msgspec.UNSET
-    unproven: list[str] | msgspec.UnsetType = msgspec.UNSET
-    # With `email`: why no customer can have this name, or null.
-    user_problem: str | msgspec.UnsetType | None = msgspec.UNSET
+    conversations: int
+    proven: list[str]  # the other conversations that are included
+    unproven: list[str]  # those that are not
+    addresses: list[str]  # those whose e-mail conversations are included
+    user_problem: str | None  # why no customer can have this name
 
 
 class ErasureProgress(msgspec.Struct, rename="camel"):
-    """Whether an erasure is complete."""
+    """Whether an erasure is complete, and what it includes; see `ErasurePreview`."""
 
     done: bool
-    unproven: list[str] | msgspec.UnsetType = msgspec.UNSET  # with `email`; they are not erased
-    # With `email`: why no customer can have this name, or null.
-    user_problem: str | msgspec.UnsetType | None = msgspec.UNSET
+    proven: list[str]
+    unproven: list[str]
+    addresses: list[str]
+    user_problem: str | None
+
+
+class _RunningErasure(NamedTuple):
+    task: asyncio.Task[None]
+    found: Ownership  # it cannot be found again once the erasure has begun
 
 
 def check_is_customer(database: Database, name: str) -> None:
@@ -67,17 +72,15 @@ def preview(
     database: Database, name: str, address: str = "", sites: Collection[str] | None = None
 ) -> ErasurePreview:
     check_is_customer(database, name)
-    if not address:
-        size = _measure(database, [name])
-        return ErasurePreview(size.messages, size.files) if size.conversations == 1 else size
-    proven, unproven, _ = ownership.find(database, [name], address)
+    found = ownership.find(database, [name], address)
     has_chat = ConversationTable.select().where(ConversationTable.customer == name).exists(database)
-    size = _measure(database, [name, *proven] if has_chat else proven)
+    size = _measure(database, [name, *found.proven] if has_chat or not address else found.proven)
     problem = ownership.find_name_problem(database, name, sites)
-    return msgspec.structs.replace(size, proven=proven, unproven=unproven, user_problem=problem)
+    return ErasurePreview(*size, found.proven, found.unproven, found.addresses, problem)
 
 
-def _measure(database: Database, customers: list[str]) -> ErasurePreview:
+def _measure(database: Database, customers: list[str]) -> tuple[int, int, int]:
+    """Count the messages, files and conversations."""
     messages = MessageTable.select().join(ConversationTable)
     files = FileTable.select().where(FileTable.message.is_null(False))
     names = set(customers).union(*(privacy.list_erased_with(database, one) for one in customers))
@@ -85,11 +88,8 @@ def _measure(database: Database, customers: list[str]) -> ErasurePreview:
     def count(query: Any, column: Any) -> int:
         return sum(query.where(column.in_(one)).bind(database).count() for one in batched(names))
 
-    return ErasurePreview(
-        count(messages, ConversationTable.customer),
-        count(files, FileTable.conversation),
-        len(names),
-    )
+    message_count = count(messages, ConversationTable.customer)
+    return message_count, count(files, FileTable.conversation), len(names)
 
 
 class CustomerRequests:
@@ -97,15 +97,15 @@ class CustomerRequests:
 
     def __init__(self, services: Services) -> None:
         self._services = services
-        self._erasures: dict[tuple[str, str], asyncio.Task[None]] = {}  # by name and address
+        self._erasures: dict[tuple[str, str], _RunningErasure] = {}  # by name and address
         self._one_erasure = asyncio.Lock()
         # An export writes, and holds a connection between its chunks, so `SlowWorker` does not fit.
         self._one_export = asyncio.Lock()
 
-    async def export(self, name: str, admin: str) -> AsyncGenerator[bytes]:
-        """Yield the customer's data as JSON Lines."""
+    async def export(self, names: list[str], address: str, admin: str) -> AsyncGenerator[bytes]:
+        """Yield the data of a customer, who is named first, as JSON Lines."""
         fetch = self._services.store.moved_chunks.make_thread_fetch()
-        loop, chunks = asyncio.get_running_loop(), self._read_chunks(name, admin, fetch)
+        loop, chunks = asyncio.get_running_loop(), self._read_chunks(names, address, admin, fetch)
         thread = ThreadPoolExecutor(1, "export")  # a connection belongs to one thread
         context = contextvars.copy_context()  # for `audit_log.acting_token`
         await self._one_export.acquire()
@@ -120,66 +120,65 @@ class CustomerRequests:
             closed.add_done_callback(lambda _: self._one_export.release())
             thread.shutdown(wait=False)
 
-    def _read_chunks(self, name: str, admin: str, fetch: FetchChunk) -> Generator[bytes]:
+    def _read_chunks(
+        self, names: list[str], address: str, admin: str, fetch: FetchChunk
+    ) -> Generator[bytes]:
         data, chunk = self._services.component(FeatureData), bytearray()
-        with self._open(name) as transactions:
-            for record in privacy.export(transactions, data, name, by=admin, fetch=fetch):
+        with self._open(names[0]) as transactions:
+            records = person_export.export(
+                transactions, data, names, address, by=admin, fetch=fetch
+            )
+            for record in records:
                 chunk += msgspec.json.encode(record) + b"\n"
                 if len(chunk) >= CHUNK_BYTES:
                     yield bytes(chunk)
                     chunk.clear()
         yield bytes(chunk)
 
-    async def erase_person(self, name: str, address: str, admin: str) -> ErasureProgress:
-        """Erase an account, if it exists, and all that an address owns."""
-        store = self._services.store
+    async def erase(self, name: str, address: str, admin: str) -> ErasureProgress:
+        """Start erasing a person unless that is running, and wait a moment for its end."""
+        store, key = self._services.store, (name, address)
+        await store.read(check_is_customer, name)
         problem = await store.read(ownership.find_name_problem, name, store.site_names)
-        await merged_senders.repair_on_node(store)  # or a buyer would own a shared address
-        found = await store.exports.read(ownership.find, [name], address)
-        is_done = await self.erase(name, admin, address, found.proven)
-        if is_done:  # data may have been added since the erasure began
-            is_done = not await store.exports.read(ownership.needs_erasure, name, address)
-        return ErasureProgress(is_done, found.unproven, problem)
-
-    async def erase(
-        self, name: str, admin: str, address: str = "", proven: Sequence[str] = ()
-    ) -> bool:
-        """Start an erasure unless it is running, and return whether it ends within a moment."""
-        key = (name, address)
-        if (task := self._erasures.get(key)) is None:
-            task = self._erasures[key] = asyncio.create_task(
-                self._erase_in_turn(key, proven, admin)
-            )
-            task.add_done_callback(_log_failure)
+        task, found = self._erasures.get(key) or await self._start(key, admin)
         await asyncio.wait([task], timeout=ERASURE_WAIT_S)
-        if not task.done():
-            return False
-        self._forget(key, task)  # a failure is kept until a request has reported it
-        task.result()
-        return True
+        if is_done := task.done():
+            self._forget(key, task)  # a result or failure is kept until a request has reported it
+            task.result()
+            # Data may have been added since the erasure began.
+            is_done = not await store.exports.read(ownership.needs_erasure, name, address)
+        return ErasureProgress(is_done, found.proven, found.unproven, found.addresses, problem)
+
+    async def _start(self, key: tuple[str, str], admin: str) -> _RunningErasure:
+        name, address = key
+        found = await self._services.store.exports.read(ownership.find, [name], address)
+        if key not in self._erasures:  # another request may have started it meanwhile
+            task = asyncio.create_task(self._erase_in_turn(key, found.proven, admin))
+            task.add_done_callback(_log_failure)
+            self._erasures[key] = _RunningErasure(task, found)
+        return self._erasures[key]
 
     def _forget(self, key: tuple[str, str], task: asyncio.Task[None]) -> None:
-        if self._erasures.get(key) is task:
+        if key in self._erasures and self._erasures[key].task is task:
             del self._erasures[key]
 
     async def _erase_in_turn(self, key: tuple[str, str], proven: Sequence[str], admin: str) -> None:
         name, address = key
         async with self._one_erasure:
             await asyncio.to_thread(self._erase, name, address, proven, admin)
-        if address:  # every run scans tables, so a repeat that ran again might never be done
-            loop = asyncio.get_running_loop()
-            loop.call_later(RESULT_LIFETIME_S, self._forget, key, self._erasures[key])
-        else:
-            del self._erasures[key]
+        loop = asyncio.get_running_loop()
+        loop.call_later(RESULT_LIFETIME_S, self._forget, key, self._erasures[key].task)
 
     def _erase(self, name: str, address: str, proven: Sequence[str], admin: str) -> None:
         data, desk = self._services.component(FeatureData), self._services.config.support.account
         with self._open(name) as transactions:
-            for other in proven:
+            database = transactions.database
+            for other in reversed(proven):  # after an interruption, the rest is still proven
                 with contextlib.suppress(Refused):  # another request has erased it meanwhile
                     privacy.erase(transactions, data, other, desk=desk, by=admin)
             try:
-                if not transactions.erased_names.is_erased(transactions.database, name):
+                is_erased = transactions.erased_names.is_erased(database, name)
+                if not is_erased or ownership.needs_erasure(database, name):
                     privacy.erase(transactions, data, name, desk=desk, by=admin)
             except Refused as refused:
                 if not address or refused.code is not ErrorCode.NOT_FOUND:
@@ -193,7 +192,6 @@ class CustomerRequests:
             with open_database(self._services.config.database) as transactions:
                 transactions.node = self._services.store.transactions.node
                 check_is_customer(transactions.database, name)
-                merged_senders.repair_all(transactions)  # its job may not have run yet
                 yield transactions
         except StartError as error:
             raise StoreUnavailable(str(error)) from error

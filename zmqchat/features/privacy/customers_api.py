@@ -7,7 +7,6 @@ from typing import Literal
 
 import msgspec
 
-from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.privacy import customer_requests, ownership
 from zmqchat.features.privacy.customer_requests import (
     CustomerRequests,
@@ -33,6 +32,10 @@ class ErasureRequest(msgspec.Struct):
     email: str | None = None  # an address that the caller knows to be this person's
 
 
+def _parse_email(email: str | None) -> str:
+    return "" if email is None else ownership.parse_address(email)
+
+
 class CustomerExportHandler(AttachmentHandler, CancellingHandler):
     """All data about a customer, as a file."""
 
@@ -40,22 +43,31 @@ class CustomerExportHandler(AttachmentHandler, CancellingHandler):
         "/api/customers/{user}/export",
         Right.ADMIN,
         "Download all data about a customer",
+        query={"email": str},
         response=bytes,
         accounts_only=True,
         scope=Scope.ADMIN,
     )
     async def get(self, user: str) -> None:
-        """The JSON Lines of `zmqchat export --user`. The audit log records the export."""
+        """The JSON Lines of `zmqchat export --user`. The audit log records the export.
+
+        It includes the same data as an erasure with this `email`, whose preview lists it.
+        Other people's e-mails and files are only counted, in a last line of the kind `left out`.
+        """
         name = await self.checked_conversation(user)
+        address, store = _parse_email(self.get_query_argument("email", None)), self.services.store
+        await store.read(customer_requests.check_is_customer, name)
         if self.request.method == "HEAD":
-            await self.services.store.read(customer_requests.check_is_customer, name)
             self.set_attachment(FILE_NAME, "application/jsonl")
             return
         requests = self.services.component(CustomerRequests)
-        async with contextlib.aclosing(requests.export(name, self.caller.user)) as chunks:
+        found = await self.while_connected(store.exports.read(ownership.find, [name], address))
+        names = [name, *found.proven]
+        async with contextlib.aclosing(requests.export(names, address, self.caller.user)) as chunks:
             first = await self.while_connected(anext(chunks))  # a refusal must precede the headers
-            for one in await self.services.store.read(contacts.list_all, name):
-                await self.log_read(ReadKind.EXPORTED, one, FILE_NAME)
+            for member in names:
+                for one in await store.read(contacts.list_all, member):
+                    await self.log_read(ReadKind.EXPORTED, one, FILE_NAME)
             self.set_attachment(FILE_NAME, "application/jsonl")
             with self.streaming():
                 await self.send(first)
@@ -78,16 +90,13 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
         scope=Scope.ERASE,
     )
     async def get(self, user: str) -> None:
-        """Without `email`, `conversations` is omitted if it is 1.
+        """The lists are those that the erasure returns.
 
         Only conversations are counted. An address can own other data, such as a scheduled e-mail.
         """
         name = await self.checked_conversation(user)
-        email = self.get_query_argument("email", None)
-        address = "" if email is None else ownership.parse_address(email)
+        address = _parse_email(self.get_query_argument("email", None))
         store = self.services.store
-        if address:
-            await merged_senders.repair_on_node(store)  # its job may not have run yet
         preview = store.exports.read(customer_requests.preview, name, address, store.site_names)
         self.respond(await self.while_connected(preview))
 
@@ -105,25 +114,24 @@ class CustomerErasureHandler(RelayHandler, CancellingHandler):
 
         `confirm` must be `"erase"`.
 
-        If an e-mail address has threads, all its conversations are erased, in every mailbox.
+        The erasure includes the e-mails of the customer's verified addresses, in every mailbox,
+        unless another account has verified the address too.
 
-        With `email`, so are that address's e-mails, and the chats that have verified it. `user`
-        then need not exist. `unproven` lists the conversations that stay, because they are only
-        linked, or have the address without proof or with a `+tag`. They may be other people's.
+        With `email`, it includes that address's e-mails, and all chats that have verified it.
+        `user` then need not exist. The address's scheduled e-mails, drafts and set-aside mail are
+        erased even if it has no conversation.
 
-        The address's scheduled e-mails, drafts and set-aside mail are erased even if it has no
-        conversation. `userProblem` is null, or says why `user` cannot be a customer's name.
+        `proven` lists the further conversations that are erased, and `addresses` the addresses
+        whose e-mail conversations are. `unproven` lists the conversations that stay, because they
+        are only linked, or their address is shared, not verified or has a `+tag`. They may be other
+        people's. One thread stands for all threads of its address. `userProblem` is null, or says
+        why `user` cannot be a customer's name.
 
         If `done` is false, the erasure continues in the background. Repeat the request within an
         hour, until it is true; that also restarts an erasure that was interrupted.
         """
         name = await self.checked_conversation(user)
-        email = self.parse_body(ErasureRequest).email
-        address = "" if email is None else ownership.parse_address(email)
+        address = _parse_email(self.parse_body(ErasureRequest).email)
         await self.relay_or_take_over()
         requests = self.services.component(CustomerRequests)
-        admin = self.caller.user
-        if address:
-            self.respond(await requests.erase_person(name, address, admin))
-        else:
-            self.respond(ErasureProgress(await requests.erase(name, admin)))
+        self.respond(await requests.erase(name, address, self.caller.user))

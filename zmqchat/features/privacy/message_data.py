@@ -138,7 +138,7 @@ OLD_SCHEDULED_MESSAGES = PurgeRule(
 # -- files ------------------------------------------------------------------------------------
 
 
-_FILE_PART = "file part"  # such a record needs `complete_file_part`
+FILE_PART = "file part"  # such a record needs `complete_file_part`
 
 
 def _export_files(database: Database, name: str) -> Iterator[Record]:
@@ -163,14 +163,14 @@ def _export_files(database: Database, name: str) -> Iterator[Record]:
             continue  # it is about another customer, or an agent has not sent it
         stored, number = StoredFile(row.id, row.to_file()), 0
         while chunk := files.read_chunk(database, stored, number):
-            part = {"kind": _FILE_PART, "file": row.key, "number": number, "base64": chunk}
+            part = {"kind": FILE_PART, "file": row.key, "number": number, "base64": chunk}
             yield foreign_mail.mark(part, is_third_party=is_third_party)
             number += 1
 
 
 def complete_file_part(record: Record, fetch: files.FetchChunk) -> Record:
     """Fetch and encode the content of a file's part. Other records stay as they are."""
-    if record["kind"] != _FILE_PART:
+    if record["kind"] != FILE_PART:
         return record
     chunk = record["base64"]
     data = fetch(chunk) if isinstance(chunk, files.MovedChunk) else chunk

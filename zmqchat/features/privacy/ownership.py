@@ -1,4 +1,7 @@
-"""Finds the conversations of the person who owns an e-mail address."""
+"""Decides which addresses and conversations are proven to be one person's.
+
+Every route of export and erasure asks `find`, so that they all cover the same data.
+"""
 
 from __future__ import annotations
 
@@ -9,21 +12,23 @@ from typing import NamedTuple
 from peewee import fn
 
 from zmqchat.errors import InvalidField
-from zmqchat.features.email.intake.lookup import list_owned
+from zmqchat.features.email.intake.lookup import list_owned, to_address_name
 from zmqchat.features.email.letters.records import decode
 from zmqchat.features.email.reading.headers import normalize_address
 from zmqchat.features.persons import graph
+from zmqchat.features.privacy.entered_addresses import find_customers
 from zmqchat.protocol.client_events import Role
-from zmqchat.protocol.customer_profile import list_addresses
+from zmqchat.protocol.delivery import EMAIL_CHANNEL
+from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.accounts import accounts
-from zmqchat.store.channels import contacts, notices
+from zmqchat.store.channels import addresses, contacts, notices
 from zmqchat.store.channels.address_tags import adds_tag
 from zmqchat.store.db.bulk import scan
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.erased_names import PSEUDONYM_PREFIX, ErasedNames
-from zmqchat.store.messages import conversations, customer_profile
+from zmqchat.store.db.erased_names import PSEUDONYM_PREFIX, ErasedNames, to_silent
+from zmqchat.store.messages import conversations
 from zmqchat.store.models import (
-    CustomerDetailsTable,
+    ErasureTable,
     ReadLogTable,
     ScheduledMessageTable,
     fetch_rows,
@@ -40,9 +45,10 @@ _SEPARATORS = re.compile(r'\\.|[\s"<>,;:()]')  # also an escape in JSON
 class Ownership(NamedTuple):
     """A person's further conversations. One thread stands for all threads of its address."""
 
-    proven: list[str]
-    unproven: list[str]  # they are only linked, or have the address without proof or with a tag
-    tagged: list[str]  # those of `unproven` that have it with a tag
+    proven: list[str]  # each follows the conversation through which it was found
+    unproven: list[str]  # only linked, or with a shared, unverified or tagged address
+    tagged: list[str]  # those of `unproven` that have an address with a tag
+    addresses: list[str]  # those whose e-mail conversations are all included
 
 
 def parse_address(email: str) -> str:
@@ -51,34 +57,105 @@ def parse_address(email: str) -> str:
     return address
 
 
-def find(database: Database, names: list[str], address: str) -> Ownership:
-    """The caller vouches that the accounts ``names`` and the address are one person's."""
+def find(database: Database, names: list[str], address: str = "") -> Ownership:
+    """The caller vouches that the accounts ``names`` and ``address``, if any, are one person's.
+
+    Their own addresses, and those of the accounts found, are followed as far as they are proven.
+    """
     included = {one for name in names for one in contacts.list_all(database, name)}
-    proven: list[str] = []
-    unproven: set[str] = set()
-    for name in (*contacts.list_anchors(database, address), *_find_entered(database, address)):
-        if name in included or not is_customer(database, name):
-            continue
-        if address in list_owned(database, name):
-            proven.append(name)
-            included.update(contacts.list_all(database, name))
-        else:
-            unproven.add(name)
-    for name in (*names, *proven):
-        unproven.update(graph.find_members(database, name))
+    found = Ownership([], [], [], [])
+    candidates: set[str] = set()
+    owned = [one for name in names for one in _list_owned(database, name)]
+    queue = list(dict.fromkeys(filter(None, (address, *owned))))
+    for current in queue:  # it grows with each proven account
+        mails = contacts.list_anchors(database, current)
+        chats = _list_chats(database, current)
+        candidates.update(mails, (one for one in chats if is_customer(database, one)))
+        owners = [one for one in chats if current in _list_owned(database, one)]
+        if current != address:
+            mails, owners = _keep_proven(database, current, mails, owners, included)
+        if mails or current == address:
+            found.addresses.append(current)
+        for name in (*mails, *owners):
+            if name not in included and is_customer(database, name):
+                found.proven.append(name)
+                included.update(contacts.list_all(database, name))
+                queue.extend(one for one in _list_owned(database, name) if one not in queue)
+    unproven = graph.find_members(database, *names, *found.proven)
+    unproven.update(graph.to_member(database, name) for name in candidates)
     tagged = {
         next((name for name in threads if name in unproven), threads[0])
-        for threads in _list_tagged(database, address)
+        for current in queue
+        for threads in _list_tagged(database, current)
     }
-    return Ownership(proven, sorted((unproven | tagged) - included), sorted(tagged - included))
+    return found._replace(
+        unproven=sorted((unproven | tagged) - included), tagged=sorted(tagged - included)
+    )
 
 
-def find_tagged(database: Database, names: list[str]) -> list[str]:
-    """Return `Ownership.tagged` for the addresses that these accounts own."""
-    included = {one for name in names for one in contacts.list_all(database, name)}
-    owned = {address for name in names for address in list_owned(database, name)}
-    tagged = {threads[0] for address in owned for threads in _list_tagged(database, address)}
-    return sorted(tagged - included)
+def _keep_proven(
+    database: Database, address: str, mails: list[str], owners: list[str], included: set[str]
+) -> tuple[list[str], list[str]]:
+    """Filter an address's e-mail conversations, and the accounts that have verified it.
+
+    An address that several accounts have verified, such as an office's, proves nothing, even
+    after their erasure. Neither does one whose e-mails an agent has unlinked from the account.
+    """
+    separate = graph.find_neighbours(database, owners, graph.PairState.SEPARATE)
+    is_unlinked = any(graph.to_member(database, name) in separate for name in mails)
+    if included.isdisjoint(mails):
+        was_shared = _has_tombstone(database, to_shared_name(address))
+        is_own = included.issuperset(owners) and not (is_unlinked or was_shared)
+        return (mails if is_own else []), []
+    is_one_person = len(owners) == 1 and not is_unlinked and _proves_account(database, address)
+    return mails, owners if is_one_person else []
+
+
+def _proves_account(database: Database, address: str) -> bool:
+    """Whether the sender is verified, and no erased account may have shared the address."""
+    if _has_tombstone(database, to_address_name(address)):
+        return False
+    names = contacts.list_samples(database, address)
+    senders = (addresses.find_by_customer(database, name) for name in names)
+    return any(sender and sender.is_verified for sender in senders)
+
+
+def _has_tombstone(database: Database, name: str) -> bool:
+    name_hash = ErasedNames.read(database).hash_name(name)
+    is_tombstone = ErasureTable.name_hash.in_([name_hash, to_silent(name_hash)])
+    return bool(ErasureTable.select().where(is_tombstone).exists(database))
+
+
+def to_shared_name(address: str) -> str:
+    """Return the name in the tombstone that says an erased account has shared an address.
+
+    The address's own tombstone does not say so: an interrupted erasure also leaves one.
+    """
+    return f"shared\n{address}"
+
+
+def list_shared(database: Database, name: str) -> list[str]:
+    """List a chat's verified addresses that another chat has verified too."""
+    return [
+        address
+        for address in ([] if _is_mail(name) else _list_owned(database, name))
+        if any(
+            other != name and address in _list_owned(database, other)
+            for other in _list_chats(database, address)
+        )
+    ]
+
+
+def _list_chats(database: Database, address: str) -> list[str]:
+    return [one for one in find_customers(database, address) if not _is_mail(one)]
+
+
+def _is_mail(name: str) -> bool:
+    return get_customer_channel(name) == EMAIL_CHANNEL
+
+
+def _list_owned(database: Database, name: str) -> list[str]:
+    return [one for one in list_owned(database, name) if one and is_customer(database, name)]
 
 
 def _list_tagged(database: Database, address: str) -> list[list[str]]:
@@ -113,10 +190,12 @@ def find_name_problem(database: Database, name: str, sites: Collection[str] | No
     return None
 
 
-def needs_erasure(database: Database, name: str, address: str) -> bool:
+def needs_erasure(database: Database, name: str, address: str = "") -> bool:
     """Whether a person has an account, a conversation or a scheduled e-mail."""
     if accounts.find(database, name) or conversations.last_seq(database, name):
         return True
+    if not address:
+        return False
     column = ScheduledMessageTable.letter
     letters = (decode(text) for _, text in scan(database, [column], column.is_null(False)))
     if any(letter.kind != "answer" and letter.to == address for letter in letters):
@@ -142,17 +221,3 @@ def scan_addresses(database: Database) -> Iterator[str]:
             for word in _SEPARATORS.split(" ".join(filter(None, texts))):
                 if "@" in word and (address := normalize_address(word.rstrip("."))):
                     yield address
-
-
-def _find_entered(database: Database, address: str) -> Iterator[str]:
-    """Scan all details for an address: the search index lags, and limits its matches."""
-    table = CustomerDetailsTable
-    local_part = address.rpartition("@")[0].lower()
-    for _, name, details, edits in scan(
-        database, (table.customer, table.details_json, table.edits)
-    ):
-        if local_part not in details.lower():
-            continue
-        entered = list_addresses(*customer_profile.decode(details, edits))
-        if any(normalize_address(one.address) == address for one in entered):
-            yield name

@@ -20,7 +20,8 @@ from collections.abc import Iterator, Sequence
 from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
-from zmqchat.features.privacy import channel_data
+from zmqchat.features.email.intake.lookup import list_owned, to_address_name
+from zmqchat.features.privacy import channel_data, ownership
 from zmqchat.features.privacy.core_data import PERSONAL_DATA, REFERENCES
 from zmqchat.features.privacy.log_data import AUDIT, READ_LOG_ENTRY
 from zmqchat.features.privacy.message_data import MESSAGE, complete_file_part
@@ -89,12 +90,19 @@ def identify(transactions: Transactions, name: str) -> Person:
 
 
 def erase(
-    transactions: Transactions, data: FeatureData, name: str, *, desk: str, by: str = OPERATOR
+    transactions: Transactions,
+    data: FeatureData,
+    name: str,
+    *,
+    desk: str,
+    by: str = OPERATOR,
+    at_ms: int = 0,
 ) -> dict[str, int]:
     """Erase a person; return the number of rows by kind.
 
     Raise `Refused` if no data is stored about the person, or if ``name`` equals ``desk``, the name
-    of the shared account that agents send messages as.
+    of the shared account that agents send messages as. ``at_ms`` is the original time of an erasure
+    that a restore repeats.
     """
     if name == desk:
         raise Refused(ErrorCode.FORBIDDEN, f"{name!r} is the desk's account and cannot be erased")
@@ -112,34 +120,36 @@ def erase(
             is_searched = other not in display_names or display_names[other] in searched
             searched.add(display_names.get(other, ""))
             thread = identify(transactions, other)
-            rows.update(_erase_one(transactions, thread_kinds, thread, by, is_searched=is_searched))
-    rows.update(_erase_one(transactions, kinds, person, by, is_searched=False))
+            rows.update(
+                _erase_one(transactions, thread_kinds, thread, by, at_ms, is_searched=is_searched)
+            )
+    rows.update(_erase_one(transactions, kinds, person, by, at_ms, is_searched=False))
     files.delete_discarded(transactions)  # those that were uploaded meanwhile
     return dict(rows)
 
 
-def to_erased_name(address: str) -> str:
-    """Return the name in an address's tombstone. No account can have it, so it blocks none."""
-    return f"address\n{address}"
-
-
 def identify_address(transactions: Transactions, address: str) -> Person:
-    name = to_erased_name(address)
+    name = to_address_name(address)
     identifiers = Identifiers(transactions.database, name, address)
     return Person(name, transactions.erased_names.pseudonym(name), identifiers, address=address)
 
 
 def erase_address(
-    transactions: Transactions, data: FeatureData, address: str, *, by: str = OPERATOR
+    transactions: Transactions,
+    data: FeatureData,
+    address: str,
+    *,
+    by: str = OPERATOR,
+    at_ms: int = 0,
 ) -> dict[str, int]:
     """Erase what an e-mail address owns outside its conversations, after those were erased.
 
-    Return the number of rows by kind.
+    Return the number of rows by kind. For ``at_ms``, see `erase`.
     """
     person = identify_address(transactions, address)
     declared = in_order(PERSONAL_DATA, data.personal_data).values()
     kinds = [kind for kind in declared if kind is not MESSAGE]  # a long scan for the name
-    return _erase_one(transactions, kinds, person, by, is_searched=False)
+    return _erase_one(transactions, kinds, person, by, at_ms, is_searched=False)
 
 
 def list_erased_with(database: Database, name: str) -> list[str]:
@@ -152,6 +162,7 @@ def _erase_one(
     kinds: Sequence[PersonalData],
     person: Person,
     by: str,
+    at_ms: int,
     *,
     is_searched: bool,
 ) -> dict[str, int]:
@@ -166,29 +177,47 @@ def _erase_one(
         changes = kind.rows(database, recent if skips_scan else person)
         rows[kind.name] += sum(change.apply_gradually(transactions) for change in changes)
     files.delete_discarded(transactions)  # while an interrupted erasure can still be repeated
+    shared = [] if person.address else ownership.list_shared(database, person.name)
     with transactions.exclusive() as now_ms:
+        at_ms = at_ms or now_ms
+        for address in shared:
+            name_hash = transactions.erased_names.hash_name(ownership.to_shared_name(address))
+            put_tombstone(database, to_silent(name_hash), at_ms)
         if not person.address:
-            _add_tombstone(transactions, now_ms, person)
+            _add_tombstone(transactions, at_ms, person.name)
+            # A backup may have data of these addresses, but not yet this account.
+            for address in list_owned(database, person.name):
+                _add_address_tombstone(transactions, at_ms, address, is_silent=True)
         for kind in kinds:
             rows[kind.name] += sum(change.apply(database) for change in kind.rows(database, recent))
             rows[kind.name] += kind.erase(database, recent)
         if person.address:
-            _add_tombstone(transactions, now_ms, person, is_silent=not any(rows.values()))
+            _add_address_tombstone(
+                transactions, at_ms, person.address, is_silent=not any(rows.values())
+            )
         if not person.address or any(rows.values()):
             audit_log.add(transactions, now_ms, AuditEntry("erase", by, subject=person.pseudonym))
     return rows
 
 
-def _add_tombstone(
-    transactions: Transactions, now_ms: int, person: Person, *, is_silent: bool = False
+def _add_tombstone(transactions: Transactions, at_ms: int, name: str) -> None:
+    row = ErasureTable.insert(name_hash=transactions.erased_names.hash_name(name), erased_at=at_ms)
+    row.on_conflict_ignore().execute(transactions.database)
+
+
+def _add_address_tombstone(
+    transactions: Transactions, at_ms: int, address: str, *, is_silent: bool
 ) -> None:
-    database, table = transactions.database, ErasureTable
-    name_hash = transactions.erased_names.hash_name(person.name)
-    if is_silent:
-        name_hash = to_silent(name_hash)
-    table.insert(name_hash=name_hash, erased_at=now_ms).on_conflict_ignore().execute(database)
-    if person.address:  # it can return, and a restore must repeat its latest erasure
-        table.update(erased_at=now_ms).where(table.name_hash == name_hash).execute(database)
+    name_hash = transactions.erased_names.hash_name(to_address_name(address))
+    put_tombstone(transactions.database, to_silent(name_hash) if is_silent else name_hash, at_ms)
+
+
+def put_tombstone(database: Database, name_hash: str, at_ms: int) -> None:
+    """Keep the later time: an address can return, and a restore must repeat its latest erasure."""
+    table = ErasureTable
+    table.insert(name_hash=name_hash, erased_at=at_ms).on_conflict_ignore().execute(database)
+    is_older = (table.name_hash == name_hash) & (table.erased_at < at_ms)
+    table.update(erased_at=at_ms).where(is_older).execute(database)
 
 
 def count_remaining(

@@ -30,8 +30,6 @@ from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 class ReplyChange(ReplyFields, kw_only=True):
     """A new or changed saved reply."""
 
-    en: str | msgspec.UnsetType | None = msgspec.UNSET
-    zh: str | msgspec.UnsetType = msgspec.UNSET
     previous_name: str | None = msgspec.field(default=None, name="insteadOf")
     texts: Annotated[Texts, msgspec.Meta(max_length=MAX_LANGUAGES)] | None = None
     if_version: int | None = msgspec.field(default=None, name="ifVersion")
@@ -42,15 +40,11 @@ class ReplyChange(ReplyFields, kw_only=True):
 
 def _reply_texts(body: ReplyChange) -> Texts | None:
     """Return the new texts, or None if the request changes only other fields."""
-    # `en` and `zh` take precedence, because older clients send `texts` back unchanged.
-    columns = {
-        tag: text for tag, text in (("en", body.en), ("zh", body.zh)) if isinstance(text, str)
-    }
     if body.texts is not None:
-        return rules.parse_languages("texts", body.texts) | columns
-    if not columns and any(getattr(body, name) is not None for name in DETAILS):
-        return None
-    return {"en": "", "zh": ""} | columns
+        return rules.parse_languages("texts", body.texts)
+    if body.previous_name is None and all(getattr(body, name) is None for name in DETAILS):
+        raise Refused(ErrorCode.BAD_ARGUMENT, "expected texts; to delete a reply, send texts: {}")
+    return None
 
 
 def get_author(handler: ApiHandler) -> ReplyAuthor:
@@ -61,6 +55,8 @@ def get_author(handler: ApiHandler) -> ReplyAuthor:
 
 class RepliesHandler(ApiHandler):
     """Saved replies."""
+
+    returned_type = Reply
 
     @operation(
         "/api/replies",
@@ -82,13 +78,12 @@ class RepliesHandler(ApiHandler):
         max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
-        """To rename a reply, send its old name as `insteadOf`. To delete it, send no text.
+        """To rename a reply, send its old name as `insteadOf`. To delete it, send `texts: {}`.
 
-        `texts` maps language tags to texts, and replaces all languages. A request with `en` or `zh`
-        sets these two and keeps the others.
+        `texts` maps language tags to texts, and replaces all languages.
 
-        `titles`, `public`, `slug`, `section`, `sites` and `questions` are unchanged if omitted. A
-        request with one of them and without `texts`, `en` and `zh` leaves the texts unchanged.
+        `texts`, `titles`, `public`, `slug`, `section`, `sites` and `questions` are unchanged if
+        omitted. A request with none of them and without `insteadOf` fails with `bad_argument`.
         If `ifVersion` is not the stored `version`, the request fails with `setting_conflict`.
         `key`, `version`, `uses`, `formerSlugs` and `updated` are ignored.
 
@@ -98,9 +93,6 @@ class RepliesHandler(ApiHandler):
 
         A `public` reply is an article. Only team leads and admins can publish, change or delete
         one, and it cannot contain placeholders or blanks. A `slug` that is in use gets a number.
-
-        During an upgrade, send `en: null` along with `texts`. Current nodes ignore the null. Nodes
-        too old to support `texts` reject the request with `bad_json` instead of losing the texts.
         """
         body = self.parse_body(ReplyChange)
         if body.sites:
@@ -110,7 +102,6 @@ class RepliesHandler(ApiHandler):
             parse_name(body.name),
             _reply_texts(body),
             replaces=body.previous_name,
-            keep_other_languages=body.texts is None,
             key=body.for_key,
             version=body.if_version,
             author=get_author(self),

@@ -15,14 +15,9 @@ Texts = dict[str, str]  # language tag -> text
 
 
 class Reply(msgspec.Struct, frozen=True, rename="camel"):
-    """A saved reply; if it is ``public``, an article.
-
-    ``en`` and ``zh`` mirror those entries in ``texts``, or are empty.
-    """
+    """A saved reply; if it is ``public``, an article."""
 
     name: str
-    en: str
-    zh: str
     texts: Texts
     key: str = ""  # does not change with the name
     titles: Texts = {}
@@ -39,12 +34,11 @@ class Reply(msgspec.Struct, frozen=True, rename="camel"):
     @classmethod
     def from_texts(cls, name: str, texts: Texts, **details: Any) -> Reply:
         details.setdefault("key", digest(name))
-        return cls(name, "", "", {}, **details).with_texts(texts)
+        return cls(name, {}, **details).with_texts(texts)
 
     def with_texts(self, texts: Texts) -> Reply:
         texts = {language: text for language, text in texts.items() if text}
-        en, zh = texts.get("en", ""), texts.get("zh", "")
-        return msgspec.structs.replace(self, en=en, zh=zh, texts=texts)
+        return msgspec.structs.replace(self, texts=texts)
 
     def title(self, language: str) -> str:
         return self.titles.get(language) or self.name

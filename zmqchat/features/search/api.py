@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Literal
+from typing import Annotated
 
 import msgspec
 
-from zmqchat.errors import InvalidField
 from zmqchat.features.search import customers, named_messages
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import FoundCustomer, FoundNote, Hit, MatchPage
@@ -66,7 +65,6 @@ class ConversationSearchHandler(CancellingHandler):
         "/api/conversation-search",
         Right.AGENT,
         "Find conversations by words, address, dates and filters",
-        query={"matching": Literal["wide"]},
         request=ConversationQuery,
         response=FoundConversations,
         scope=Scope.READ,
@@ -76,9 +74,17 @@ class ConversationSearchHandler(CancellingHandler):
         """Return up to 500 `matches`, newest first, and the `rows` of up to 50. It changes nothing.
 
         In `q`, the first `ann@acme.example` or `@acme.example` outside quotation marks is the
-        customer's exact address or domain. `unverified` marks customers who have not proved it. The
-        other words must all be in one message, one note, the subject, or the customer's name and
-        address. Up to three words at either end can instead name the customer: `miller refund`.
+        customer's exact address or domain. `unverified` marks customers who have not proved it. An
+        address also finds the threads that came from it with a `+tag` in `Reply-To`. An address
+        without a visible conversation is searched as text.
+
+        Each other word can be in the subject, in the customer's name or address, or in one message
+        or note that has all the remaining words. Quoted words must match exactly, apart from case
+        and accents. A phone number's prefix and a leading `Re:` or `Fwd:` are ignored.
+
+        The first page begins with up to four customers whom `q` names, marked `byName`. Names also
+        match in their usual spellings, such as `mueller` and `obrien`. If `q` is the whole value of
+        a customer's field, of at least four characters, the match has that `field`.
 
         With dates, the matching message or note must have been written from `since` to just before
         `until`. For other matches, any message or note counts. `filters` takes the values of
@@ -86,32 +92,19 @@ class ConversationSearchHandler(CancellingHandler):
 
         There are no further matches only if `next` is null, even if the page is short or empty.
         Otherwise pass it as `before`. A page has each conversation once, but a later page can
-        repeat it for an older match. `complete: false` means that messages are still being indexed.
+        repeat it for an older match. `complete: false` means that messages or fields are still
+        being indexed.
 
         With `conversation`, the response has each of its matching messages and notes.
-
-        `?matching=wide` searches as the desk does. Each word can be in the subject, in the
-        customer's name or address, or in one message or note that has all the remaining words.
-        Quoted words must match exactly, apart from case and accents. A phone number's prefix and
-        a leading `Re:` or `Fwd:` are ignored. An address without a visible conversation is searched
-        as text. The first page begins with up to four customers whom `q` names, marked `byName`.
-        Names also match in their usual spellings, such as `mueller` and `obrien`. If `q` is the
-        whole value of a customer's field, of at least four characters, the match has that `field`.
-        An address also finds the threads that came from it with a `+tag` in `Reply-To`.
-        `complete` is also false while the stored fields are being indexed.
         """
-        # It is in the URL, because nodes that don't know it refuse unknown fields of the body.
-        matching = self.get_query_argument("matching", "")
-        if matching not in ("", "wide"):
-            raise InvalidField("matching", f"expected wide, got {matching[:40]!r}")
         query = self.parse_body(ConversationQuery)
-        await self.while_connected(self._search(query, is_wide=bool(matching)))
+        await self.while_connected(self._search(query))
 
-    async def _search(self, query: ConversationQuery, *, is_wide: bool) -> None:
+    async def _search(self, query: ConversationQuery) -> None:
         services = self.services
         version = services.chat.presence.version_for(self.caller)  # not newer than the rows
         now_ms = services.clock.now_ms()
-        page = await services.component(Search).conversations(query, self.viewer, is_wide=is_wide)
+        page = await services.component(Search).conversations(query, self.viewer)
         if query.q:
             await self.log_read(ReadKind.SEARCHED, detail=query.q)
         first = list(dict.fromkeys(match.conversation for match in page.matches[: query.rows]))

@@ -12,12 +12,11 @@ from collections.abc import Iterable, Iterator
 from msgspec.structs import replace
 
 from zmqchat.features.search.matches import describe_matches, mark_named
-from zmqchat.features.search.matching import ANY_TEXT, DefaultMatching, QueryPlan
+from zmqchat.features.search.matching import ANY_TEXT, QueryPlan, QueryPlanner
 from zmqchat.features.search.query import ConversationQuery
 from zmqchat.features.search.records import MatchPage
 from zmqchat.features.search.scope import Scope
 from zmqchat.features.search.sources import MatchPosition, MatchSources, SourceRow
-from zmqchat.features.search.wide_matching import WideMatching
 from zmqchat.store.channels import contacts
 from zmqchat.store.db.dialects.base import Database, SearchStatements
 from zmqchat.store.db.visibility import Viewer, visible
@@ -42,37 +41,30 @@ class ConversationSearch:
         before = MatchPosition.parse(query.before)
         self._sources = MatchSources(database, statements, before, query.limit + 1)
 
-    def page(self, viewer: Viewer, *, is_wide: bool = False) -> MatchPage:
+    def page(self, viewer: Viewer) -> MatchPage:
         database, scope = self._database, Scope((visible(viewer), _IS_LISTED))
-        if not is_wide:
-            default = DefaultMatching(database, self._query, scope)
-            return self._run(default, default.list_plans(), viewer, default.address)
-        wide = WideMatching(database, self._statements, self._query, scope)
-        page = self._run(wide, wide.list_plans(), viewer, wide.address)
+        planner = QueryPlanner(database, self._statements, self._query, scope)
+        page = self._run(planner, planner.list_plans(), viewer, planner.address)
         if not page.matches and page.next is None:
-            plans = [plan for plan in wide.list_fallback_plans() if not plan.scope.is_empty]
-            page = self._run(wide, plans, viewer, address="") if plans else page
-        is_complete = page.complete and wide.fields.is_complete
-        return replace(page, matches=wide.fields.add_fields(page.matches), complete=is_complete)
+            plans = [plan for plan in planner.list_fallback_plans() if not plan.scope.is_empty]
+            page = self._run(planner, plans, viewer, address="") if plans else page
+        is_complete = page.complete and planner.fields.is_complete
+        return replace(page, matches=planner.fields.add_fields(page.matches), complete=is_complete)
 
     def _run(
-        self,
-        matching: WideMatching | DefaultMatching,
-        plans: Iterable[QueryPlan],
-        viewer: Viewer,
-        address: str,
+        self, planner: QueryPlanner, plans: Iterable[QueryPlan], viewer: Viewer, address: str
     ) -> MatchPage:
         database = self._database
         named, merged = self._merge(plans)
         first = self._choose_customers(named)
         rows, end = self._take_page(first, merged)
-        matches = describe_matches(database, rows, viewer, matching.terms, address)
+        matches = describe_matches(database, rows, viewer, planner.terms, address)
         return MatchPage(
             matches=mark_named(database, matches, first),
             next=None if end is None else end.cursor,
             complete=self._sources.is_complete,
             address=address,
-            words=matching.words,
+            words=planner.words,
         )
 
     def _merge(self, plans: Iterable[QueryPlan]) -> tuple[Iterator[SourceRow], Iterator[SourceRow]]:

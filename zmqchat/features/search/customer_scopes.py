@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from peewee import fn
 
 from zmqchat.features.search.customers import EMAIL_SOURCE, NAME_SOURCE, strip_separators
-from zmqchat.features.search.scope import Scope, all_of, any_of, has_row, read_ids_if_few
+from zmqchat.features.search.scope import Scope, any_of, has_row, read_ids_if_few
 from zmqchat.features.search.word_index import MAX_CHAR, WordSource
 from zmqchat.protocol.customer_profile import list_addresses
 from zmqchat.protocol.search_text import fold
@@ -59,10 +59,10 @@ def by_account_prefix(database: Database, scope: Scope, prefix: str) -> Scope:
     return scope.narrow(database, has_prefix & ~has_row(named), [candidates])
 
 
-def by_address(database: Database, scope: Scope, address: str, *, with_tags: bool) -> Scope:
+def by_address(database: Database, scope: Scope, address: str) -> Scope:
     """``address`` is in lower case, and may be ``@domain``. A thread has only its own address.
 
-    ``with_tags`` adds the threads that came from it with a ``+tag`` in ``Reply-To``.
+    An address also finds the threads that came from it with a ``+tag`` in ``Reply-To``.
     """
     is_contact = _is_address(ChannelAddressTable.address, address) & IS_EMAIL
     is_thread = has_row(OWN_CHANNEL.where(ChannelAddressTable.thread != ""))
@@ -72,16 +72,12 @@ def by_address(database: Database, scope: Scope, address: str, *, with_tags: boo
         _select_by_word(EMAIL_SOURCE, CustomerDetailsTable.customer, word, word + MAX_CHAR),
         select_by_channel(is_contact),
     ]
-    if with_tags and not address.startswith("@"):
+    if not address.startswith("@"):
         table = ChannelAddressTable
         is_tagged = adds_tag(table.address, address) & (table.via == address)
         candidates.append(select_by_channel(is_tagged))
         is_contact |= is_tagged
     return scope.narrow(database, has_row(OWN_CHANNEL.where(is_contact)) | in_details, candidates)
-
-
-def by_name(database: Database, scope: Scope, word: str, *, is_whole: bool = False) -> Scope:
-    return scope.narrow(database, *make_name_test(word, is_whole=is_whole))
 
 
 def make_name_test(word: str, *, is_whole: bool) -> NameTest:
@@ -136,13 +132,6 @@ def make_phone_test(digits: str) -> NameTest:
     return NameTest(condition | is_own, [*candidates, numbers])
 
 
-def by_subject(database: Database, scope: Scope, words: str) -> Scope:
-    """Subjects have no index, and their accents must match."""
-    has_words = all_of(map(_subject_has, words.split()))
-    condition = has_row(OWN_CHANNEL.where(has_words))
-    return scope.narrow(database, condition, [select_by_channel(has_words)])
-
-
 def by_exact_subject(database: Database, scope: Scope, subjects: list[str]) -> Scope:
     column = ChannelAddressTable.subject
     is_equal = fn.LENGTH(column).in_([fn.LENGTH(subject) for subject in subjects])  # faster
@@ -176,13 +165,6 @@ def _details_have(address: str) -> Any:
     values = [fn.JSON_EXTRACT(CustomerDetailsTable.details_json, path) for path in _EMAIL_PATHS]
     emails = [fn.LOWER(fn.REPLACE(value, '"', "")) for value in values]  # MySQL keeps the quotes
     return any_of([_is_address(email, address) for email in emails])
-
-
-def _subject_has(word: str) -> Any:
-    # SQLite's LOWER changes only ASCII letters.
-    forms = {word} if word.isascii() else {word, word.lower(), word.capitalize(), word.upper()}
-    subject = fn.LOWER(ChannelAddressTable.subject)
-    return any_of([fn.INSTR(subject, fn.LOWER(form)) > 0 for form in sorted(forms)])
 
 
 def _select_by_word(source: WordSource, customer: Any, start: str, end: str) -> Any:

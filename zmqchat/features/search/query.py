@@ -20,7 +20,6 @@ MAX_ROWS = 50
 
 _Time = Annotated[int, Meta(ge=-(2**53), le=2**53)]
 QUOTES = '"“”„«»'
-_QUOTED_OR_WORD = re.compile(f"[{QUOTES}][^{QUOTES}]*[{QUOTES}]?|[^\\s{QUOTES}]+")
 ADDRESS = re.compile(rf"<?([^@<>{QUOTES}]*@[\w-]+(?:\.[\w-]+)+)>?[,;.]?")
 _LABEL = re.compile("label:([0-9]{1,18})")
 CONTROL = re.compile(r"[\x00-\x1f]")
@@ -53,18 +52,3 @@ class ConversationQuery(msgspec.Struct, frozen=True, forbid_unknown_fields=True)
             else:
                 others.append(text)
         return [*parse_filters(others), *conditions]
-
-
-def split_address(text: str) -> tuple[str, str]:
-    """Return the first address or domain that is not quoted, and the other words.
-
-    >>> split_address('"tom@a.example" refund @ACME.example')
-    ('@acme.example', 'tom@a.example refund')
-    """
-    address, words = "", []
-    for part in _QUOTED_OR_WORD.findall(CONTROL.sub(" ", text)):
-        if not address and (found := ADDRESS.fullmatch(part)):
-            address = found[1].lower()
-        else:
-            words += part.strip(QUOTES).split()
-    return address, " ".join(words)

@@ -46,14 +46,10 @@ class Search:
             lambda database: MessageSearch(database, statements, scope).page(q, before, limit)
         )
 
-    async def conversations(
-        self, query: ConversationQuery, viewer: Viewer, *, is_wide: bool = False
-    ) -> MatchPage:
+    async def conversations(self, query: ConversationQuery, viewer: Viewer) -> MatchPage:
         statements = self._store.search_statements
         return await self._run(
-            lambda database: ConversationSearch(database, statements, query).page(
-                viewer, is_wide=is_wide
-            )
+            lambda database: ConversationSearch(database, statements, query).page(viewer)
         )
 
     async def notes(

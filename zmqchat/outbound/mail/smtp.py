@@ -13,6 +13,7 @@ import aiosmtplib
 from msgspec.structs import replace
 
 from zmqchat.config import Mail, parse_address
+from zmqchat.config.sections.mailboxes import GRAPH_HOST
 from zmqchat.outbound.addresses import CheckedResolver, NotPublicError
 from zmqchat.outbound.mail.graph import GraphSender
 from zmqchat.outbound.mail.oauth import AccessTokens
@@ -31,6 +32,15 @@ LOGIN_TIMEOUT_S = 60.0  # for the greeting, TLS and the login together
 REPLY_TIMEOUT_S = 300.0
 DATA_TIMEOUT_S = 600.0  # timeout for the message body, which the server may scan
 QUIT_TIMEOUT_S = 5.0
+
+# Google and Microsoft file every e-mail that they send in the mailbox's Sent folder.
+FILING_HOSTS = {
+    GRAPH_HOST,
+    "smtp-mail.outlook.com",
+    "smtp.gmail.com",
+    "smtp.googlemail.com",
+    "smtp.office365.com",
+}
 
 INCOMPLETE = SendResult.not_sent(NotSent.INCOMPLETE, "server, sender or password is missing")
 _ERRORS = (aiosmtplib.SMTPException, OSError, UnicodeError)
@@ -93,6 +103,12 @@ class MailServer(NamedTuple):
         settings = self.settings
         secret = self.account.secret if self.account else self.password
         return bool(settings.server and settings.sender and (secret or not settings.user))
+
+    @property
+    def files_copies(self) -> bool:
+        """Whether each e-mail stays in a mailbox that the team may share."""
+        host = (self.settings.server or "").rpartition(":")[0].lower()
+        return self.account is not None and host in FILING_HOSTS
 
     @property
     def sender(self) -> str:

@@ -33,6 +33,7 @@
  * @property {import("./quote.js").Quote | null} quote
  * @property {number} version incremented by each edit
  * @property {boolean} withdrawn
+ * @property {boolean} [isErased] whether it was withdrawn by the erasure of another customer
  * @property {boolean} hasHistory whether the user can open its earlier versions
  * @property {number} seq 0 until the message is stored, and for a message of another conversation
  * @property {Date} date when the message was stored or, if unsent, written
@@ -69,7 +70,7 @@ import { describeErrorCode } from "../net/failures.js";
 import { MARK } from "./formatting/parse.js";
 import { renderFormatted } from "./formatting/render.js";
 import { linkify } from "./links.js";
-import { authorName, getQuote, isAuthor, makeQuote, updateQuote } from "./quote.js";
+import { authorName, displayText, getQuote, isAuthor, isErased, makeQuote, updateQuote } from "./quote.js";
 import { UPLOAD_LOST } from "../client/unsent.js";
 import { dateFormatter, t, currentLanguage } from "../ui/i18n.js";
 
@@ -119,14 +120,15 @@ export function storedEntry(message, view) {
     picture: names.agentPicture(message.agent),
     isFromDesk: message.sender === desk,
     isOwn: message.sender === side,
-    text: withdrawn ? t("message.withdrawn") : text,
+    text: withdrawn ? displayText(message) : text,
     buttons: side === desk ? buttons : undefined,
     formatted: !withdrawn && Boolean(message.formatted),
     attachment: storedAttachment(message, files),
     quote: withdrawn ? null : getQuote(message.replyTo, view),
     version,
     withdrawn,
-    hasHistory: version > 0 && side === desk,
+    isErased: isErased(message),
+    hasHistory: version > 0 && side === desk && !isErased(message),
     seq: message.seq,
     date: new Date(message.createTime),
     state: "stored",

@@ -39,7 +39,7 @@ import { Outgoing } from "../compose/outgoing.js";
 import { scrollToRow, scrollToUnread } from "./positioning.js";
 import { ReadReporter } from "./read-reporter.js";
 import { ReplyBar } from "./reply-bar.js";
-import { announceRow } from "./spoken-rows.js";
+import { announceRows } from "./spoken-rows.js";
 import { Thread } from "./thread.js";
 import { interleave, buildRows, isBeforeLoaded } from "./timeline.js";
 import { AttachmentPreview } from "../compose/attachment-preview.js";
@@ -98,6 +98,7 @@ export class Chat {
    * @param {() => import("./timeline.js").ExtraRow[]} [options.extraRows] rows that are not
    *   messages
    * @param {import("./quote.js").Authorship["isOwn"]} [options.isOwn]
+   * @param {import("./spoken-rows.js").View["loadOwn"]} [options.loadOwn]
    * @param {typeof addReceipts} [options.addReceipts] labels the user's own messages
    */
   constructor(options) {
@@ -108,7 +109,7 @@ export class Chat {
       unsent: (/** @type {string} */ clientId) => this.#outgoing.getUpload(clientId),
     };
     const findQuoted = (/** @type {number} */ seq) => this.#current?.findQuoted(seq);
-    this.view = { agent, side, desk, names, files, findQuoted, isOwn: options.isOwn };
+    this.view = { agent, side, desk, names, files, findQuoted, isOwn: options.isOwn, loadOwn: options.loadOwn };
     this.#conversationOptions = {
       api,
       send,
@@ -502,10 +503,11 @@ export class Chat {
   #announceNews(name, extraRows) {
     // If the user has written while the history loaded, it may already have a bot's answer.
     this.#news ??= new News(this.#hasReplied ? [] : this.messages, extraRows);
-    const news = this.#news.take(this.messages, extraRows);
+    const news = this.#news;
+    const items = news.take(this.messages, extraRows);
     // For a hidden thread, the desk's alert rule speaks, or the page around the closed widget.
-    if (news.length === 0 || !isFrameShown() || byId("log", HTMLElement).clientHeight === 0) return;
-    for (const item of news) announceRow(item, name, this.view);
+    if (items.length === 0 || !isFrameShown() || byId("log", HTMLElement).clientHeight === 0) return;
+    announceRows(items, name, this.view, (item) => news === this.#news && news.isCurrent(item));
   }
 
   /** Return the newest message that can be marked as read, or null while loading. */

@@ -44,6 +44,11 @@ export class News {
     for (const { key } of rows) this.#versions.set(key, 0);
     return [...newMessages, ...newRows].sort((left, right) => getTime(left) - getTime(right));
   }
+
+  /** @param {Message | ExtraRow} item one that `take` has returned */
+  isCurrent(item) {
+    return !("seq" in item) || this.#versions.get(item.seq) === (item.version ?? 0);
+  }
 }
 
 /** @param {Message | ExtraRow} item */

@@ -16,6 +16,7 @@ import { t } from "../ui/i18n.js";
 import { plainText } from "./formatting/parse.js";
 
 const MAX_CHARS = 120;
+const ERASED_TEXT = "[erased]";
 
 /**
  * @param {number | undefined} seq
@@ -37,7 +38,13 @@ export function getQuote(seq, view) {
  * @param {boolean} [withTargets] whether each link is followed by its target
  */
 export function displayText(message, withTargets) {
-  return message.withdrawn ? t("message.withdrawn") : plainText(message, withTargets);
+  if (!message.withdrawn) return plainText(message, withTargets);
+  return t(isErased(message) ? "message.erased" : "message.withdrawn");
+}
+
+/** @param {Message} message whether it was removed with another customer's data */
+export function isErased({ withdrawn, msg }) {
+  return Boolean(withdrawn) && msg === ERASED_TEXT;
 }
 
 /**

@@ -1,7 +1,9 @@
 /**
  * Announces what others add to the open conversation: who, then what.
  *
- * @typedef {import("./quote.js").QuoteView & {agent: string | null}} View
+ * @typedef {import("./quote.js").QuoteView & {agent: string | null, loadOwn?: () => Promise<void>}} View
+ *   `loadOwn` brings `isOwn` up to date
+ * @typedef {import("../client/protocol.js").Message | import("./timeline.js").ExtraRow} Item
  */
 
 import { withoutButtonLabels } from "../client/buttons.js";
@@ -18,16 +20,20 @@ const MAX_CHARS = 1000; // the rest of a long e-mail is for reading back
 const summarize = countAbove(MAX_ROWS, (count) => t("chat.newer", { count }), MAX_ROWS);
 
 /**
- * @param {import("../client/protocol.js").Message | import("./timeline.js").ExtraRow} item
+ * @param {Item[]} items
  * @param {string} conversation
  * @param {View} view
+ * @param {(item: Item) => boolean} isCurrent false once it is edited, or its conversation is closed
  */
-export function announceRow(item, conversation, view) {
-  // The desk learns only later that an e-mail or another tab's answer is its own.
-  if (view.agent !== null && item.agent === view.agent) return;
-  if ("seq" in item ? isAuthor(item, view) : item.kind === "topic") return;
-  const text = "seq" in item ? describeMessage(item, view) : describeRow(item);
-  announce(text, { key: "seq" in item ? item.seq : item.key, conversation, summarize });
+export async function announceRows(items, conversation, view, isCurrent) {
+  // An answer with the agent's display name is from her other tab, or from a colleague of that name.
+  if (items.some((item) => "seq" in item && item.agent === view.agent && !isAuthor(item, view)))
+    await view.loadOwn?.();
+  for (const item of items.filter(isCurrent)) {
+    if ("seq" in item ? isAuthor(item, view) : item.isOwn || item.kind === "topic") continue;
+    const text = "seq" in item ? describeMessage(item, view) : describeRow(item);
+    announce(text, { key: "seq" in item ? item.seq : item.key, conversation, summarize });
+  }
 }
 
 /** @param {import("./timeline.js").ExtraRow} row */

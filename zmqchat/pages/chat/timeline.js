@@ -13,7 +13,7 @@
  * @property {string} key
  * @property {"act" | "note" | "greeting" | "topic"} kind The kind "act" is a status line, such as
  *   "Ann took this conversation". The kind "topic" is the divider before a customer's new question.
- * @property {string} [agent] display name of the agent who caused it, to whom it is not announced
+ * @property {boolean} [isOwn] whether this user caused it; it is then not announced
  * @property {string} [author] shown before the title
  * @property {string} title "" for none
  * @property {string} text

@@ -319,6 +319,7 @@ export class Client {
   #notify() {
     if (this.getState() === this.#notifiedState) return;
     this.#notifiedState = this.#state;
+    if (this.#state.messages.length > 0) this.#tokenDetails.sendDeferred();
     for (const listener of this.#listeners) {
       // One task each, so that a listener that throws does not affect the others.
       queueMicrotask(() => this.#listeners.has(listener) && listener(this.getState()));

@@ -1,13 +1,15 @@
 /**
  * Decides whether a refused identity is replaced. If nodes refuse the replacement too, a further one
- * would not help, and the page would create visitors in a loop.
+ * would not help at once, and the page would create visitors in a loop. So a tab pauses between two
+ * replacements, and a page never replaces an identity that it has created and that has not connected.
  */
 
-const REPLACED_KEY = "zmqchat-replaced"; // set from a replacement until the tab's next connection
+const REPLACED_KEY = "zmqchat-replaced"; // the time of a replacement, until the tab's next connection
+export const PAUSE_MS = 60_000;
 
 export class Replacements {
   #storage;
-  #isAllowed;
+  #isNew;
 
   /**
    * @param {Pick<import("../client/safe-storage.js").SafeStorage, "get" | "set">} storage of the tab
@@ -15,11 +17,11 @@ export class Replacements {
    */
   constructor(storage, isNew) {
     this.#storage = storage;
-    this.#isAllowed = !isNew && !storage.get(REPLACED_KEY);
+    this.#isNew = isNew;
   }
 
   connected() {
-    this.#isAllowed = true;
+    this.#isNew = false;
     this.#storage.set(REPLACED_KEY, "");
   }
 
@@ -28,8 +30,10 @@ export class Replacements {
    * @param {string} cause why the connection has ended
    */
   claim(cause) {
-    if (!this.#isAllowed && cause !== "erased") return false;
-    this.#storage.set(REPLACED_KEY, "yes");
+    // The device's clock may have been set back.
+    const isPaused = Math.abs(Date.now() - Number(this.#storage.get(REPLACED_KEY))) < PAUSE_MS;
+    if ((this.#isNew || isPaused) && cause !== "erased") return false;
+    this.#storage.set(REPLACED_KEY, String(Date.now()));
     return true;
   }
 }

@@ -9,7 +9,7 @@
 
 import { api, identityMode, usesAccounts } from "../chat/session.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
-import { clearLocalData } from "../compose/clear-local-data.js";
+import { clearErasedTexts, clearLocalData } from "../compose/clear-local-data.js";
 import { makeBlockChecks, rememberBlock, showBlock, wasBlocked } from "../customer/block.js";
 import { accountOf, SIGNED_IN_PREFIX } from "../customer/ownership.js";
 import { SITE_SEPARATOR } from "../customer/site-identity.js";
@@ -144,6 +144,7 @@ export class SiteSignIn {
 
   /** @param {Identity} identity @param {boolean} isOnScreen */
   async #store(identity, isOnScreen) {
+    clearErasedTexts(identity);
     rememberBlock(identity.user, false);
     if (!(await this.#leaveGuest(isOnScreen))) return false;
     storeIdentity(identity);

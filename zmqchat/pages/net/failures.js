@@ -14,6 +14,8 @@ const VAGUE_CODES = ["bad_argument", "invalid_setting"]; // only the server's te
  * @type {Record<string, string>}
  */
 const REASON_TEXTS = {
+  common_password: "refused.bad_argument.common_password",
+  email_in_use: "refused.bad_argument.email_in_use",
   invalid_email: "refused.bad_argument.email",
   invalid_first_date: "refused.bad_argument.from",
   invalid_last_date: "refused.bad_argument.to",
@@ -21,6 +23,7 @@ const REASON_TEXTS = {
   time_out_of_range: "refused.bad_argument.until",
   too_many_drafts: "refused.bad_argument.drafts",
   too_many_files: "refused.bad_argument.files",
+  weak_password: "refused.bad_argument.weak_password",
 };
 
 /**

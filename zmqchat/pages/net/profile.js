@@ -62,7 +62,7 @@ export async function requestResetLink(name, language) {
  * @returns {Promise<string>} the name with which the link's account signs in
  */
 export async function checkResetLink(token) {
-  const { user, signInName = user } = await fetchData(`${RESET_PATH}/check`, { token });
+  const { signInName } = await fetchData(`${RESET_PATH}/check`, { token });
   return signInName;
 }
 

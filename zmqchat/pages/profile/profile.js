@@ -168,10 +168,7 @@ function makePasswordCard() {
     current.value = password.value = "";
   };
   const submit = () =>
-    save(field, send, {
-      sign_in_failed: wrongPasswordHandler(confirmation),
-      bad_argument: () => field.showError(t("first_password.bad")),
-    });
+    save(field, send, { sign_in_failed: wrongPasswordHandler(confirmation) });
   const fields = [confirmation, field];
   return formCard(t("sign_in.password"), makeForm(fields, t("profile.change_password"), submit));
 }
@@ -185,10 +182,7 @@ function makeFirstPasswordCard() {
     location.reload();
   };
   const submit = () =>
-    save(field, send, {
-      forbidden: () => field.showError(t("profile.needs_link")),
-      bad_argument: () => field.showError(t("first_password.bad")),
-    });
+    save(field, send, { forbidden: () => field.showError(t("profile.needs_link")) });
   return formCard(t("sign_in.password"), makeForm([field], t("first_password.title"), submit));
 }
 

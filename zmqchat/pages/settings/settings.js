@@ -62,19 +62,12 @@ const PAGES = {
   data: { title: "pages.data", build: makeDataPage },
   import: { title: "pages.data", build: makeImportPage, under: "/settings/data" },
 };
-/** @type {Record<string, [page: string, cardId: string]>} addresses that lead to part of a page */
-const ALIASES = {
-  texts: ["appearance", "texts"],
-  assignment: ["rules", "assignment"],
-  desk: ["rules", "closing"],
-};
 
 const errorLabel = byId("problem", HTMLElement);
 const baseTitle = document.title;
 const requestedName = location.pathname.split("/")[2];
-const [pageName, cardId] = ALIASES[requestedName] ?? [requestedName ?? "channels"];
+const pageName = requestedName ?? "channels";
 
-if (cardId) history.replaceState(null, "", `/settings/${pageName}${location.search}#${cardId}`);
 acceptInput();
 activateAppHeader(account);
 watchLanguage(reloadPage);

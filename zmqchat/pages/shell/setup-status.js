@@ -17,6 +17,17 @@ import { Resource } from "../net/resource.js";
 
 const POLL_MS = 5000;
 const formatDate = dateFormatter({ dateStyle: "long" });
+const formatTime = dateFormatter({ dateStyle: "long", timeStyle: "short" });
+
+/**
+ * Add to a text about a restore which erasures it could not know.
+ * @param {string} text
+ * @param {number | null | undefined} since
+ */
+function withErasures(text, since) {
+  if (typeof since !== "number") return text;
+  return [text, t("restore.repeat", { time: formatTime(new Date(since)) })].join(" ");
+}
 
 export class SetupStatus {
   #banner = byId("restore-banner", HTMLElement);
@@ -54,7 +65,9 @@ export class SetupStatus {
   async #confirm() {
     const data = this.#status.data?.data;
     const date = data?.restoreHold ? null : data?.doubtedDate;
-    const question = date ? t("date.question", { date: formatDate(new Date(date)) }) : t("restore.question");
+    const question = date
+      ? t("date.question", { date: formatDate(new Date(date)) })
+      : withErasures(t("restore.question"), data?.repeatErasuresSince);
     const answers = { yes: t("restore.confirm"), no: t("message.cancel") };
     if (!(await confirmDialog(question, answers))) return;
     try {
@@ -70,7 +83,7 @@ export class SetupStatus {
   #show() {
     const data = this.#status.data?.data;
     if (!data) return;
-    const texts = data.restoreHold ? [t("restore.held")] : [];
+    const texts = data.restoreHold ? [withErasures(t("restore.held"), data.repeatErasuresSince)] : [];
     if (data.doubtedDate && data.hasRetention) {
       texts.push(t("date.jumped", { date: formatDate(new Date(data.doubtedDate)) }), t("date.waiting"));
     }

@@ -3,8 +3,8 @@
  * so does the text that any staff page shows before she leaves.
  *
  * @typedef {import("../client/protocol.js").TeamInfo} TeamInfo
- * @typedef {{teams: TeamInfo[], restricted: boolean}} TeamList if restricted, agents see only their
- *   teams' conversations
+ * @typedef {{teams: TeamInfo[], restricted: boolean, deleted?: string[]}} TeamList if restricted,
+ *   agents see only their teams' conversations; `deleted` teams still have conversations
  *
  * @typedef {object} LeftChats
  * @property {number} count her chats whose customer is here
@@ -49,11 +49,9 @@ export function isOtherTeam(team, agent) {
 export function predictLeftChats(chats, staff, { teams, restricted }, { user, now }) {
   const colleagues = staff.filter((one) => one.here && one.user !== user && one.role !== "bot");
   const isVisible = (/** @type {string | null | undefined} */ id) => {
-    const team = teams.find((one) => one.id === id);
-    // As in settings/teams.py, a team of only auditors and disabled accounts hides nothing.
-    const isClosed = restricted && staff.some((one) => !isOtherTeam(team, one.user));
+    const members = teams.find((one) => one.id === id)?.members.map((one) => one.user) ?? [];
     return colleagues.some(
-      (one) => !isClosed || one.role === "admin" || !isOtherTeam(team, one.user),
+      (one) => !restricted || !id || one.role === "admin" || members.includes(one.user),
     );
   };
   const seen = chats

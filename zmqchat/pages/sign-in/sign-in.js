@@ -54,7 +54,7 @@ const query = new URLSearchParams(location.search);
 
 acceptInput();
 activatePreferencesMenu();
-onSubmit(signInForm, signInWithPassword);
+onSubmit(signInForm, signInWithPassword, describeSignInError);
 onSubmit(requestForm, sendResetLink);
 byId("forgot", HTMLElement).addEventListener("click", () => attempt(signInForm, offerReset));
 byId("back", HTMLElement).addEventListener("click", () => showForm(signInForm));
@@ -211,7 +211,7 @@ function askForFirstPassword(account, destination) {
     browserStorage.set(GREETED_KEY, "");
     await redirect(destination);
   };
-  onSubmit(firstPasswordForm, save, describePasswordError);
+  onSubmit(firstPasswordForm, save);
 }
 
 /** Setting a password revokes the old cookie, so a refusal suggests that it is set. */
@@ -350,13 +350,16 @@ function describeLinkError(error) {
 
 /** @param {unknown} error */
 function describeResetError(error) {
-  return hasCode(error, "sign_in_failed") ? t("reset.expired") : describePasswordError(error);
+  return hasCode(error, "sign_in_failed") ? t("reset.expired") : describeError(error);
 }
 
-/** @param {unknown} error */
-function describePasswordError(error) {
-  const isWeak = error instanceof Refused && error.reason === "weak_password";
-  return isWeak ? t("first_password.bad") : describeError(error);
+/**
+ * The node does not reveal whether an address is shared, so every address gets the hint.
+ * @param {unknown} error
+ */
+function describeSignInError(error) {
+  const mayBeShared = hasCode(error, "sign_in_failed") && nameField.value.includes("@");
+  return mayBeShared ? [describeError(error), t("sign_in.shared_address")].join(" ") : describeError(error);
 }
 
 /**

@@ -53,7 +53,7 @@ const tiles = [WITHIN_TARGET, SATISFACTION].map(({ figure }) =>
   openOnClick(make("button"), () => ({ figure, filters: lastDays(1) })),
 );
 const table = new KeyedList(body, { getKey: ({ user }) => user, make: makeRow, update: updateRow });
-const load = () => Promise.all([fetchData("/api/workload"), fetchData("/api/numbers/now", { counting: "team" })]);
+const load = () => Promise.all([fetchData("/api/workload"), fetchData("/api/numbers/now")]);
 const view = new ReportView(load, showWorkload, clearWorkload);
 
 /** @type {Row[]} */

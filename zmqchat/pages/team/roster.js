@@ -67,7 +67,7 @@ export class Roster {
 
   /**
    * List the teams in which this account is the only active member, if visibility is restricted.
-   * Removing the account would make those teams' conversations visible to all agents.
+   * Removing the account would leave those teams' conversations to the admins.
    * @param {string} user
    */
   teamsLeftUnstaffedWithout(user) {

@@ -117,7 +117,7 @@ function makeRow({ user }) {
   const profile = Object.assign(make("a", "profile"), { href: "/profile" });
   const menu = new Menu(more, make("div", "", ...items, profile));
   const details = make("p", "details", make("bdi", "account"), make("span", "memberships"));
-  const identity = make("div", "", make("p", "", name), details);
+  const identity = make("div", "", make("p", "", name), details, make("p", "shared-address"));
   const standing = make("div", "standing", make("p", "role"), make("p", "state"));
   return make("li", "colleague", makeAvatar(), identity, standing, more, menu.element);
 }
@@ -148,6 +148,9 @@ function updateRow(row, colleague) {
   setText(findElement("account"), isSelf ? t("team.you", { name: signInName }) : signInName);
   setText(findElement("role"), t(colleague.auditor ? "roles.auditor" : `team.${role}`));
   setText(findElement("memberships"), describeTeams(colleague));
+  const isShared = sharesAddress(colleague);
+  setText(findElement("shared-address"), isShared ? t("team.shared_address") : "");
+  findElement("shared-address").hidden = !isShared;
   // An agent who has no desk page open counts as offline ("gone"). Hide that on the user's own row.
   const isSelfOffline = isSelf && presence === "gone";
   const state = isInvited ? t("team.invited") : presenceTexts[presence];
@@ -166,6 +169,18 @@ function updateRow(row, colleague) {
   findElement("reset").hidden = isSelf || !hasSecondFactor;
   findElement("work").hidden = isDisabled || isSelf || colleague.auditor || role === "bot";
   findElement("switch").hidden = isSelf;
+}
+
+/**
+ * Whether signing in by address fails for this colleague. The built-in account takes precedence.
+ * @param {Colleague} colleague
+ */
+function sharesAddress({ user, email }) {
+  const holders = roster.colleagues.filter((other) => {
+    return !other.disabled && other.role !== "bot" && other.email?.toLowerCase() === email?.toLowerCase();
+  });
+  const isHolder = holders.some((other) => other.user === user);
+  return Boolean(email) && user !== BUILT_IN_ACCOUNT && isHolder && holders.length > 1;
 }
 
 /** @param {Colleague} colleague */
@@ -307,13 +322,15 @@ async function saveChanges({ user, displayName, email, role, auditor }, values) 
 
 /** @param {Colleague} colleague */
 async function createLink(colleague) {
-  const { user, hasPassword, sso } = colleague;
+  const { user, hasPassword, hasSecondFactor, sso } = colleague;
   const displayName = getName(colleague);
-  const question = t("team.link_question", { name: displayName });
+  const removal = t("team.link_removes");
+  const question = [t("team.link_question", { name: displayName }), removal].join(" ");
   const answers = { yes: t("team.create_link"), no: t("message.cancel") };
-  const unlinkQuestion = t("sso.unlink_question", { name: displayName });
+  const unlinkQuestion = [t("sso.unlink_question", { name: displayName }), removal].join(" ");
   if (sso && !(await confirmDialog(unlinkQuestion, answers))) return;
-  if (hasPassword && !(await confirmDialog(question, answers))) return;
+  const hasLocalSignIn = hasPassword || (hasSecondFactor && !sso);
+  if (hasLocalSignIn && !(await confirmDialog(question, answers))) return;
   const link = await attempt(() => staff.createLink(user));
   if (link === undefined) return;
   showLink(link, displayName);

@@ -15,7 +15,7 @@ from typing import Any
 
 from peewee import fn
 
-from zmqchat.errors import ErrorCode, Refused
+from zmqchat.errors import ErrorCode, InvalidField, Refused
 from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import check_name, name_key, parse_name
 from zmqchat.store.accounts import devices, first_sign_in, missed_mail, scoped_tokens
@@ -29,6 +29,7 @@ from zmqchat.store.db.records import AccountRecord, AuditEntry
 from zmqchat.store.db.rows import ACCOUNT_ROW, account_from_row
 from zmqchat.store.db.transactions import OPERATOR, Transactions
 from zmqchat.store.models import DeviceTable, FactorTable, UserTable, fetch_rows
+from zmqchat.store.models.accounts import ScopedTokenTable
 
 LINK_BYTES = 24
 LINK_MINUTES = 15
@@ -56,6 +57,7 @@ def add_user(
     with audited(transactions, "user_added", name, detail, by=by) as now_ms:
         database = transactions.database
         check_name_available(database, name)
+        check_email_available(database, name, email)
         account = get_or_create(transactions, now_ms, name, role, display_name)
         version = 0 if hashed is None else 1
         values = role_columns(account, role, auditor=auditor)
@@ -65,19 +67,65 @@ def add_user(
 
 
 def set_password(transactions: Transactions, name: str, password: str) -> AccountRecord:
-    """Change an account's password, and revoke all of its sign-ins."""
+    """Change an account's password, and end every other way into it; see `_revoke_access`."""
     hashed = hash_password(validate_new_password(password, name))
     with audited(transactions, "password_set", name) as now_ms:
-        version = _get_human_account(transactions.database, name).password_version + 1
+        account = _get_human_account(transactions.database, name)
+        if account.password_version or _has_credentials(transactions.database, account):
+            _revoke_access(transactions, now_ms, account)
         return change(
             transactions.database,
             now_ms,
             name,
             password_hash=hashed,
-            password_version=version,
+            password_version=account.password_version + 1,
             **NO_LINK,
-            **NO_SSO,
         )
+
+
+def _has_credentials(database: Database, account: AccountRecord) -> bool:
+    """Whether the account has a password, single sign-on, a device, a factor or a token."""
+    if account.password_hash is not None or account.sso_issuer:
+        return True
+    return any(
+        table.select().where(table.owner == select_id(account.name)).exists(database)
+        for table in (DeviceTable, FactorTable, ScopedTokenTable)
+    )
+
+
+def _revoke_access(
+    transactions: Transactions, now_ms: int, account: AccountRecord, by: str | None = None
+) -> None:
+    """End all that a thief could have kept or added.
+
+    A passkey signs in without the password, and the e-mail address gets links that reset it. The
+    new version ends sign-ins, devices and tokens.
+    """
+    database, name = transactions.database, account.name
+    if FactorTable.delete().where(FactorTable.owner == select_id(name)).execute(database):
+        entry = AuditEntry("factors_reset", by or OPERATOR, subject=name)
+        audit_log.add(transactions, now_ms, entry)
+    if account.email:
+        _audit_removed_email(transactions, now_ms, name, by)
+    values = dict.fromkeys(("password_hash", "email")) | NO_SSO
+    change(database, now_ms, name, password_version=account.password_version + 1, **values)
+
+
+def _audit_removed_email(
+    transactions: Transactions, now_ms: int, name: str, by: str | None
+) -> None:
+    entry = AuditEntry("profile_changed", by or OPERATOR, subject=name, detail="email")
+    audit_log.add(transactions, now_ms, entry)
+
+
+def select_id(name: str) -> Any:
+    return UserTable.select(UserTable.id).where(UserTable.name == name)
+
+
+def check_not_revoked(database: Database, name: str, password_version: int | None) -> None:
+    """Raise `Refused` if the sign-ins of a request's account were revoked while it ran."""
+    if password_version is not None and password_version != get(database, name).password_version:
+        raise Refused(ErrorCode.UNAUTHENTICATED, "the account has changed; sign in again")
 
 
 def set_first_password(
@@ -91,6 +139,7 @@ def set_first_password(
         account = get(transactions.database, name)
         if account.password_hash is not None:
             raise Refused(ErrorCode.FORBIDDEN, f"{name!r} already has a password")
+        check_email_available(transactions.database, name, email)
         return change(
             transactions.database,
             now_ms,
@@ -109,22 +158,24 @@ def disable_user(transactions: Transactions, name: str, *, by: str | None = None
     with audited(transactions, "user_disabled", name, by=by, exclusive=True) as now_ms:
         database = transactions.database
         _check_no_lockout(database, name, by)
-        _revoke_sign_ins(database, now_ms, get(database, name))
+        revoke_sign_ins(database, now_ms, get(database, name))
         # The link's expiry stays, for `is_invited`.
         return change(database, now_ms, name, disabled_at=now_ms, link_hash=None)
 
 
 def enable_user(transactions: Transactions, name: str, *, by: str | None = None) -> AccountRecord:
+    """Enable an account. It loses its e-mail address if a colleague has that now."""
     with audited(transactions, "user_enabled", name, by=by) as now_ms:
         database = transactions.database
         account = get(database, name)
-        if account.disabled:  # releases up to 0.6 disabled it without revoking its sign-ins
-            _revoke_sign_ins(database, now_ms, account)
-            scoped_tokens.remove_invalid(database, name)
-        return change(database, now_ms, name, **enabled_columns(auditor=account.auditor))
+        values = enabled_columns(auditor=account.auditor)
+        if account.disabled and not is_email_available(database, name, account.email):
+            values["email"] = None
+            _audit_removed_email(transactions, now_ms, name, by)
+        return change(database, now_ms, name, **values)
 
 
-def _revoke_sign_ins(database: Database, now_ms: int, account: AccountRecord) -> None:
+def revoke_sign_ins(database: Database, now_ms: int, account: AccountRecord) -> None:
     """Invalidate all cookies and tokens, even those without a device. The password stays valid."""
     if _may_have_sign_ins(database, account):
         change(database, now_ms, account.name, password_version=account.password_version + 1)
@@ -176,16 +227,15 @@ def create_link(transactions: Transactions, name: str) -> str:
 def invite(transactions: Transactions, name: str, *, by: str) -> str:
     """Create a token for a one-time link that lets the user sign in and set a password.
 
-    The token is valid for `INVITATION_MINUTES`. The account's password, its single sign-on identity
-    and all its sign-ins are revoked immediately.
+    The token is valid for `INVITATION_MINUTES`. Every other way into the account ends immediately;
+    see `_revoke_access`.
     """
     with audited(transactions, "link_made", name, by=by) as now_ms:
         database = transactions.database
         account = _get_human_account(database, name)
-        if account.password_hash is not None or account.sso_issuer:
+        if _has_credentials(database, account):
             _check_no_lockout(database, name, by)
-            version = account.password_version + 1
-            change(database, now_ms, name, password_hash=None, password_version=version, **NO_SSO)
+            _revoke_access(transactions, now_ms, account, by)
         return _store_new_link(database, now_ms, name, INVITATION_MINUTES)
 
 
@@ -338,6 +388,31 @@ def check_name_available(database: Database, name: str) -> None:
     exact = find(database, name)
     if names := [exact.name] if exact else _list_similar_staff(database, name):
         raise Refused(ErrorCode.NAME_IN_USE, f"account {names[0]!r} already exists")
+
+
+def is_email_available(database: Database, name: str, email: str) -> bool:
+    """Whether the account ``name`` may have an address, by which only one person can sign in.
+
+    Accounts that already share an address keep it.
+    """
+    holders = [
+        account.name
+        for account in list_people(database)
+        if account.email.casefold() == email.casefold()
+    ]
+    return not email or not holders or name in holders
+
+
+def check_email_available(database: Database, name: str, email: str) -> None:
+    if not is_email_available(database, name, email):
+        problem = "another team member has this address; expected one of this person's own"
+        raise InvalidField("email", problem, reason="email_in_use")
+
+
+def list_people(database: Database) -> list[AccountRecord]:
+    """List the enabled agents, auditors and admins."""
+    staff = list_agents(database, disabled=True)
+    return [account for account in staff if not account.disabled and account.role is not Role.BOT]
 
 
 def _list_similar_staff(database: Database, name: str) -> list[str]:

@@ -32,7 +32,13 @@ class NewApiToken(msgspec.Struct, rename="camel", forbid_unknown_fields=True):
     display_name: str | None = None  # of the bot
 
 
-def create(transactions: Transactions, new: NewApiToken, *, by: str | None = None) -> ApiToken:
+def create(
+    transactions: Transactions,
+    new: NewApiToken,
+    *,
+    by: str | None = None,
+    password_version: int | None = None,
+) -> ApiToken:
     """Store a token, and create its bot if needed. Sign `make_claims` to get its secret."""
     database = transactions.database
     name = parse_name(new.name)
@@ -43,6 +49,8 @@ def create(transactions: Transactions, new: NewApiToken, *, by: str | None = Non
     with accounts.audited(
         transactions, "token_made", user, _describe(name, scopes), by=by
     ) as now_ms:
+        if by is not None:
+            accounts.check_not_revoked(database, by, password_version)
         _check_can_add(database, user)
         if new.user is None:
             owner = bots.enable(transactions, now_ms, name, new.display_name)

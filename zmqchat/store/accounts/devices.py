@@ -1,8 +1,7 @@
 """Team members' devices: one per sign-in, each with an optional push subscription.
 
-A *sign-in* is a login session in one browser, and ``sign_in`` is its id. Nodes of the previous
-release revoke sign-ins without deleting their devices. Every read therefore checks that the sign-in
-is still valid, and `clean_up` runs periodically.
+A *sign-in* is a login session in one browser, and ``sign_in`` is its id. Every read checks that the
+sign-in is still valid, and `clean_up` deletes the other devices periodically.
 """
 
 from __future__ import annotations
@@ -16,7 +15,6 @@ from peewee import fn
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.store.accounts import access_checks
-from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
@@ -32,10 +30,8 @@ from zmqchat.store.models import (
 SHORT_TTL_MS = 12 * 3600 * 1000
 LONG_TTL_MS = 30 * 24 * 3600 * 1000  # for installed apps and devices with push notifications
 USE_UPDATE_INTERVAL_MS = 5 * 60_000  # the time of last use is written at most this often
-CHECKPOINT_INTERVAL_MS = 3600 * 1000  # how often `clean_up` records that it checked all devices
 MAX_DEVICES = 50  # per team member
 PUSH_ONLY_PREFIX = "push-"  # marks a sign-in id that no cookie or token contains
-_CHECKPOINT_KEY = "sign_outs_checked_at"
 _NO_SUBSCRIPTION = {"endpoint": None, "p256dh": None, "auth": None}
 
 
@@ -205,32 +201,9 @@ def keep_for_push_only(database: Database, now_ms: int, sign_in: str) -> None:
 
 def clean_up(transactions: Transactions) -> None:
     """Remove invalid devices, without a write transaction if there is nothing to do."""
-    reader, now_ms = transactions.reader, transactions.now_ms()
-    checked_ms = int(key_values.get(reader, _CHECKPOINT_KEY) or 0)
-    unchecked = _list_unchecked(reader, checked_ms, now_ms - CHECKPOINT_INTERVAL_MS)
-    if unchecked or _list_invalid(reader, now_ms):
-        database = transactions.database
-        key_values.set_default(database, _CHECKPOINT_KEY, "0")
+    if _list_invalid(transactions.reader, transactions.now_ms()):
         with transactions.serialized() as now_ms:
-            unverifiable = _list_unverifiable(database, now_ms, checked_ms)
-            _remove(database, now_ms, unverifiable + _list_invalid(database, now_ms))
-            key_values.swap(database, _CHECKPOINT_KEY, str(checked_ms), str(now_ms))
-
-
-def _list_unchecked(database: Database, checked_ms: int, since_ms: int) -> list[Device]:
-    """List the long-lived devices that have been neither used nor checked since ``since_ms``."""
-    unused = _read(database, DeviceTable.used_at < since_ms) if checked_ms < since_ms else []
-    return [device for device in unused if device.is_long_lived]
-
-
-def _list_unverifiable(database: Database, now_ms: int, checked_ms: int) -> list[Device]:
-    """List devices whose revocation may have been lost while only older nodes were running.
-
-    Release 0.2 deleted revocations after a day, so a database that it has used may lack some.
-    """
-    latest = SignOutTable.select(fn.MAX(SignOutTable.at)).where(SignOutTable.at <= now_ms)
-    complete_since_ms = (latest.scalar(database) or 0) - access_checks.SIGN_OUT_RETENTION_MS
-    return _list_unchecked(database, checked_ms, complete_since_ms)
+            _remove(transactions.database, now_ms, _list_invalid(transactions.database, now_ms))
 
 
 def _list_invalid(database: Database, now_ms: int) -> list[Device]:

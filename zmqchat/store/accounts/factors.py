@@ -86,7 +86,13 @@ def kinds_by_user(database: Database) -> dict[str, list[FactorKind]]:
     return {user: sorted(found) for user, found in kinds.items()}
 
 
-def add(transactions: Transactions, factor: Factor, challenge: str, sign_in: str) -> list[str]:
+def add(
+    transactions: Transactions,
+    factor: Factor,
+    challenge: str,
+    sign_in: str,
+    password_version: int | None = None,
+) -> list[str]:
     """Store a factor; a new authenticator app replaces the previous app.
 
     ``sign_in`` is the id of the user's login session; it is empty if the user is enrolling while
@@ -94,6 +100,7 @@ def add(transactions: Transactions, factor: Factor, challenge: str, sign_in: str
     """
     database, user = transactions.database, factor.user
     with accounts.audited(transactions, "factor_added", user, factor.kind, by=user) as now_ms:
+        accounts.check_not_revoked(database, user, password_version)
         _consume_challenge(database, now_ms, challenge)
         existing = list_for_user(database, user)
         if existing and not sign_in:

@@ -35,6 +35,7 @@ def enable(
         account = accounts.get(database, name)
         if name not in list_uninvited(database):
             raise Refused(ErrorCode.NAME_IN_USE, f"account {name!r} is already in use")
+        accounts.check_email_available(database, name, email)
         values = role_columns(account, role, auditor=auditor)
         values |= enabled_columns(auditor=auditor)
         values.update(display_name=display_name, email=email or None)

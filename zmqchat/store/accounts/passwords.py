@@ -25,7 +25,16 @@ def validate_new_password(password: str, name: str) -> str:
     """Raise `Refused` if a new password breaks a rule; otherwise return it."""
     if (problem := _find_problem(password, name)) is not None:
         raise Refused(ErrorCode.BAD_ARGUMENT, problem, reason="weak_password")
+    if _is_common(password):
+        text = "the password is too common, and among the first that attackers try"
+        raise Refused(ErrorCode.BAD_ARGUMENT, text, reason="common_password")
     return password
+
+
+def _is_common(password: str) -> bool:
+    from zxcvbn.frequency_lists import FREQUENCY_LISTS  # noqa: PLC0415 - large, and rarely needed
+
+    return password.strip().casefold() in FREQUENCY_LISTS["passwords"]
 
 
 def _find_problem(password: str, name: str) -> str | None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from zmqchat.errors import ErrorCode, InvalidField, Refused
-from zmqchat.protocol.client_events import Role
 from zmqchat.protocol.names import DESK, name_problem
 from zmqchat.store.accounts import accounts, pictures
 from zmqchat.store.db import audit_log
@@ -27,15 +26,18 @@ def update(
     email: str | None = None,
     picture_url: str | None = None,
     is_public: bool | None = None,
+    password_version: int | None = None,
 ) -> AccountRecord:
     """Change the fields that are not None; "" removes the e-mail address or the picture."""
     database = transactions.database
     with transactions.serialized() as now_ms:
+        accounts.check_not_revoked(database, name, password_version)
         account = accounts.get(database, name)
         values: dict[str, str | bool | None] = {}
         if display_name not in (None, account.display_name):
             values["display_name"] = display_name
-        if email not in (None, account.email):
+        if email is not None and email != account.email:
+            accounts.check_email_available(database, name, email)
             values["email"] = email or None
         if is_public not in (None, account.is_public):
             values["is_public"] = is_public
@@ -97,9 +99,8 @@ def find_for_reset(database: Database, text: str) -> list[AccountRecord]:
     by_name = None if name_problem(text) else accounts.find_for_sign_in(database, text)
     return [
         account
-        for account in accounts.list_agents(database, disabled=True)
-        if not account.disabled
-        if account.email and not account.sso_issuer and account.role is not Role.BOT
+        for account in accounts.list_people(database)
+        if account.email and not account.sso_issuer
         if account == by_name or account.email.casefold() == text.casefold()
     ]
 

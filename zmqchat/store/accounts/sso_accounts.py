@@ -92,12 +92,22 @@ class _AccountSync:
         if not self._config.sso.create_accounts:
             raise Refused(ErrorCode.SSO_DENIED, "no linked account, and sso.create_accounts is off")
         self._role_from_groups("agent")  # deny access before revealing whether a name is taken
+        self._check_is_in_listed_group()
         name = _account_name(self._user)
         accounts.check_name_available(self._database, name)
         display_name = clean_name(self._user.display_name) or name
         accounts.get_or_create(self._transactions, self._now_ms, name, Role.AGENT, display_name)
         self._audit("user_added", name, "role agent")
         return self.link(name)
+
+    def _check_is_in_listed_group(self) -> None:
+        """Most providers accept the whole company, so being accepted is not enough."""
+        sso = self._config.sso
+        listed = [sso.admin_groups, sso.auditor_groups, sso.agent_groups]
+        listed += [team.sso_groups for team in self._config.teams]
+        if all(map(self._user.groups.isdisjoint, listed)):
+            text = f"no allowed group in claim {sso.groups_claim!r}; see sso.agent_groups"
+            raise Refused(ErrorCode.SSO_DENIED, text)
 
     def link(self, name: str) -> AccountRecord:
         """Link an account, delete its password, and revoke its earlier sign-ins."""
@@ -121,8 +131,10 @@ class _AccountSync:
             raise Refused(ErrorCode.DISABLED)
         self._update_role(account)
         self._update_teams(account.name)
-        if self._user.email not in ("", account.email):
-            self._update_account(account.name, email=self._user.email)
+        name, email = account.name, self._user.email
+        is_new = email not in ("", account.email)
+        if is_new and accounts.is_email_available(self._database, name, email):
+            self._update_account(name, email=email)
 
     def _role_from_groups(self, current: str, joined: frozenset[str] = frozenset()) -> str:
         sso = self._config.sso

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import operator
 from collections.abc import Callable
 from typing import Any
 
@@ -12,11 +11,9 @@ from peewee import fn
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import (
-    NOTE,
     ArticleReason,
     AssignmentReason,
     Case,
-    CaseAction,
     ClosingReason,
     Entry,
     HoldReason,
@@ -25,7 +22,6 @@ from zmqchat.protocol.cases import (
     VisitorReason,
 )
 from zmqchat.protocol.client_events import iso_time
-from zmqchat.protocol.mentions import AT_SIGNS
 from zmqchat.store.cases import topics
 from zmqchat.store.cases.case_state import NewEntry
 from zmqchat.store.cases.entry_ids import EntryInsertion
@@ -106,46 +102,6 @@ def list_entries(database: Database, conversation: str, after_id: int = 0) -> li
 @PreparedQuery
 def _select_after(conversation: str, after_id: int, limit: int) -> Any:
     return _select_entries(conversation, CaseEntryTable.id > after_id, limit)
-
-
-def list_addressed_to(
-    database: Database, agent: str, since_ms: int, visible: Any = None
-) -> list[tuple[str, Entry]]:
-    """List an agent's entries since ``since_ms``, each with its conversation, oldest first.
-
-    These are the cases that colleagues assigned to the agent, and all notes that contain a mention.
-    The caller checks who is mentioned. An entry is omitted if the agent has since acted on the same
-    case. ``visible`` is an optional condition on the conversation.
-    """
-    later = CaseEntryTable.alias()
-    own_later_entries = later.select().where(
-        (later.author == agent)
-        & later.by_program.is_null()
-        & (later.conversation == CaseEntryTable.conversation)
-        & (later.id > CaseEntryTable.id)
-    )
-    is_assignment = (CaseEntryTable.kind == str(CaseAction.ASSIGN)) & (
-        CaseEntryTable.assignee == agent
-    )
-    has_mention = (CaseEntryTable.kind == NOTE) & functools.reduce(
-        operator.or_, map(CaseEntryTable.msg.contains, AT_SIGNS)
-    )
-    recent = (CaseEntryTable.create_time >= since_ms) & (CaseEntryTable.author != agent)
-    if visible is not None:
-        recent &= visible
-    entries: list[tuple[str, Entry]] = []
-    for condition in (is_assignment, has_mention):  # separate queries use separate indexes
-        query = (
-            CaseEntryTable.select(ConversationTable.customer, *_ENTRY_ROW)
-            .join(ConversationTable)
-            .where(recent & condition & ~fn.EXISTS(own_later_entries))
-            .order_by(CaseEntryTable.create_time.desc())
-            .limit(MAX_ENTRIES)
-        )
-        entries += [
-            (customer, _entry_from_row(*row)) for customer, *row in fetch_rows(database, query)
-        ]
-    return sorted(entries, key=lambda pair: pair[1].id)
 
 
 def update_case(

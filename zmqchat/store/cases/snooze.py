@@ -6,8 +6,8 @@
     woken                      set       set            equal to woken_at
     handled                    set       set            null, or later than woken_at
 
-A new message only updates ``waiting_since``, as it does on older releases. `list_due` finds the
-cases for which `wait_rules.settle` has work to do, and those whose time has come.
+A new message only updates ``waiting_since``. `list_due` finds the cases for which
+`wait_rules.settle` has work to do, and those whose time has come.
 """
 
 from __future__ import annotations

@@ -18,7 +18,7 @@ from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.prepared import PreparedQuery
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
-from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
+from zmqchat.store.models.channels import ChannelAddressTable
 
 
 class ChannelAddress(NamedTuple):
@@ -150,13 +150,3 @@ def mark_verified(database: Database, customer: str) -> None:
     is_new = update.where(table.customer == customer).execute(database)
     if is_new and (address := contacts.find_address(database, customer)):
         update.where(table.address == address, table.via == "", contacts.IS_EMAIL).execute(database)
-
-
-def delete_erased(transactions: Transactions, address: str) -> None:
-    """Delete an address that an erasure by release 0.3 left behind, so that it can write again."""
-    database = transactions.database
-    with transactions.write():
-        for one in find_all(database, address, thread=""):
-            if transactions.erased_names.is_erased(database, one.customer):
-                for table in (ReplyRouteTable, ChannelAddressTable):
-                    table.delete().where(table.customer == one.customer).execute(database)

@@ -1,7 +1,7 @@
 """Recognises other people's e-mail in a contact's conversation.
 
 A redirected copy that stays its sender's is neither quoted by default, nor in the new contact's
-data download. Other people's mail that the contact has received is in the download, and is marked.
+data download. Other people's mail that the contact has received is only counted there.
 """
 
 from __future__ import annotations
@@ -70,3 +70,7 @@ def find_third_party_seqs(database: Database, customer: str) -> set[int]:
 def mark(record: dict[str, Any], *, is_third_party: bool) -> dict[str, Any]:
     """Mark a record of a data download if it has another person's words."""
     return record | {"thirdParty": True} if is_third_party else record
+
+
+def is_marked(record: dict[str, Any]) -> bool:
+    return "thirdParty" in record

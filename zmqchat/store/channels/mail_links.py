@@ -1,8 +1,12 @@
-"""The revocation of the sign-in links in chat mails. Identities from a link stay valid."""
+"""The revocation of the sign-in links in chat mails that were shown to a third person.
+
+Identities from those links stay valid, since they are most likely the customer's. To end them too,
+use `customer_profile.revoke_links`.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 
 from msgspec.structs import replace
 
@@ -31,3 +35,12 @@ def revoke_until(transactions: Transactions, customer: str, at_ms: int) -> None:
 def is_revoked(database: Database, customer: str, issued_at_s: int, key: str) -> bool:
     is_outdated = customer_edits.is_link_revoked(database, customer, issued_at_s)
     return is_outdated or receipts.has_key(database, key)
+
+
+def is_to_former_address(
+    database: Database, name_hash: Callable[[str], str], customer: str, address_key: str
+) -> bool:
+    """Whether a link went to a replaced address. Its time misses a mail that was just leaving."""
+    details, edits = customer_profile.find_with_edits(database, customer)
+    current_key = customer_profile.entered_address_key(name_hash, details.preferred_email)
+    return edits.links_revoked_at > 0 and address_key not in ("", current_key)

@@ -154,7 +154,7 @@ def _find_skipped_seq(
 ) -> int:
     """Return the seq of the last answer that followed another, if neither chose a thread; or 0.
 
-    A program for 0.4 may answer for as long as the conversation waits, and never reach its other
+    A bot may answer for as long as the conversation waits, and never reach its other
     threads. Such an answer therefore ends the wait, and *skips* their mail.
     """
     unpinned = routes.list_unpinned(database, row.customer, stored)

@@ -2,6 +2,9 @@
 
 The hashes alone don't reveal the names. The key is in the same database, because every node needs
 it to check a name.
+
+A site user may return after an erasure; see `zmqchat.store.accounts.returns`. Her row then keeps
+its time, but gets a *returned* hash, which blocks no write. A second erasure adds another row.
 """
 
 from __future__ import annotations
@@ -20,7 +23,9 @@ from zmqchat.store.models import ErasureTable, fetch_rows
 
 PSEUDONYM_PREFIX = "erased-"
 PSEUDONYM_CHARS = 8  # how much of the hash appears in a pseudonym
-_SILENT = "-"  # replaces the first digit of a hash
+# These marks replace the first digit of a hash.
+_SILENT = "-"
+_RETURNED = "+"
 
 
 class ErasedNames:
@@ -60,6 +65,26 @@ class ErasedNames:
 @PreparedQuery
 def _select_erasure(name_hash: str) -> Any:
     return ErasureTable.select(ErasureTable.name_hash).where(ErasureTable.name_hash == name_hash)
+
+
+def find_erasure_time(database: Database, name_hash: str) -> int:
+    """Return the time of a name's last erasure, even if its owner has returned; 0 if none."""
+    rows = _select_times(database, [name_hash, to_returned(name_hash)])
+    return max((at_ms for (at_ms,) in rows), default=0)
+
+
+@PreparedQuery
+def _select_times(hashes: list[str]) -> Any:
+    return ErasureTable.select(ErasureTable.erased_at).where(ErasureTable.name_hash.in_(hashes))
+
+
+def to_returned(name_hash: str) -> str:
+    """Mark an erasure whose person has returned. It still ends earlier identities and data."""
+    return _RETURNED + name_hash[1:]
+
+
+def is_returned(name_hash: str) -> bool:
+    return name_hash.startswith(_RETURNED)
 
 
 def to_silent(name_hash: str) -> str:

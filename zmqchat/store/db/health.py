@@ -19,11 +19,7 @@ from peewee import Node, fn
 from zmqchat.errors import StartError, StoreUnavailable
 from zmqchat.protocol.names import one_line
 from zmqchat.store.db.dialects.base import Database
-from zmqchat.store.db.health_causes import (
-    Cause,
-    CodedCause,
-    read_legacy_code,
-)
+from zmqchat.store.db.health_causes import Cause, CodedCause
 from zmqchat.store.db.prepared import PreparedQuery, update_row
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.models import ServiceHealthTable, fetch_rows
@@ -335,13 +331,11 @@ def read(database: Database) -> dict[tuple[ServiceId, str], HealthRecord]:
     """Return all records, keyed by service and `Stage`."""
     table = ServiceHealthTable
     columns = [getattr(table, name) for name in HealthRecord._fields]
-    query = table.select(table.kind, table.item, table.stage, table.coded_at, *columns)
+    query = table.select(table.kind, table.item, table.stage, *columns)
     records = {}
-    for kind, item, stage, coded_at, *values in fetch_rows(database, query):
+    for kind, item, stage, *values in fetch_rows(database, query):
         record = HealthRecord(*values)
-        if coded_at is None or coded_at != record.failed_at:
-            record = record._replace(cause_code=read_legacy_code(kind, record.cause))
-        records[ServiceId(kind, item), stage] = record
+        records[ServiceId(kind, item), stage] = record._replace(cause_code=record.cause_code or "")
     return records
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import dataclasses
 import enum
-import re
 
 _SIGN_IN_STATUSES = (530, 534, 535)  # RFC 4954, section 6
 
@@ -39,20 +38,3 @@ def smtp_cause_code(status: int | None) -> str:
     if status in _SIGN_IN_STATUSES:
         return CauseCode.SIGN_IN_REFUSED
     return CauseCode.REFUSED if status and 400 <= status < 600 else ""
-
-
-def read_legacy_code(kind: str, text: str) -> str:
-    """Return the code of a cause that 0.5 or earlier stored, as text only.
-
-    These patterns describe those releases. They do not change when a message is reworded.
-    """
-    if kind in ("messenger", "messenger_out"):
-        prefix = re.match(r"\[(\w+)\] ", text)
-        return prefix[1] if prefix else ""
-    if kind in ("mail", "mailbox") and re.match(r"the sign-in was refused|53[045]\b", text):
-        return CauseCode.SIGN_IN_REFUSED
-    if kind == "mail" and re.match(r"[45]\d\d\b", text):
-        return CauseCode.REFUSED
-    if "limits.sender_bytes_per_week" in text:
-        return CauseCode.SENDER_QUOTA
-    return CauseCode.DISK_FULL if "the disk is nearly full" in text else ""

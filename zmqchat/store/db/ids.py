@@ -10,7 +10,7 @@ message's ``seq`` gives its place in a conversation.
 
 Two *incarnations* (runs) of a node may overlap for a few seconds until the older one stops. Each
 therefore starts its counter at a different offset, and the writer replaces any ids that still
-collide. Offset 0 is reserved for older releases, which always use it.
+collide.
 
 Imported messages have node number 0. Those from before 2020 share the ids of its first 18 days,
 which no node has used.

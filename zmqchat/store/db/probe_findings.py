@@ -33,23 +33,30 @@ class ProbeFindings:
     def __init__(self) -> None:
         self._writes: _Series | None = None
         self._connections: _Series | None = None
+        self._is_probe_inconclusive = False
 
     def record_write(self, now: float, failure: Failure | None) -> None:
         """Record whether a check could write on any connection."""
         self._writes = _extend(self._writes, now, failure)
 
-    def record_probe(self, now: float, failure: Failure | None) -> None:
-        """Record whether a check could write on a new connection."""
+    def record_probe(
+        self, now: float, failure: Failure | None, *, has_written: bool = False
+    ) -> None:
+        """Record whether a check could write on a new connection.
+
+        ``has_written`` means that an open connection wrote just before the probe.
+        """
         self._connections = _extend(self._connections, now, failure)
+        self._is_probe_inconclusive = not has_written
 
     def is_repeat_due(self, now: float) -> bool:
         """Whether to probe although an open connection has just written.
 
-        If writes were failing until now, the last probe may have failed for the same reason.
+        Unless one also did before the last probe, that may have failed because all writes did.
         """
         if self._connections is None:
             return False
-        return self._writes is not None or now >= self._connections.last_at + REPEAT_AFTER_S
+        return self._is_probe_inconclusive or now >= self._connections.last_at + REPEAT_AFTER_S
 
     @property
     def has_write_problem(self) -> bool:

@@ -12,6 +12,7 @@ from zmqchat.config.first_message import FirstMessage
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Case, Route
 from zmqchat.protocol.client_events import File, Message, Role
+from zmqchat.protocol.tokens import LinkAccess
 
 PICTURE_PATH = "/api/pictures/"  # followed by the key
 
@@ -21,6 +22,13 @@ class Revision(NamedTuple):
 
     last_seq: int
     case_version: int
+
+
+class Returning(NamedTuple):
+    """What the identity of an erased site user provides for her new account."""
+
+    display_name: str
+    issued_at_ms: int
 
 
 class Draft(msgspec.Struct, frozen=True, gc=False):
@@ -53,6 +61,7 @@ class Draft(msgspec.Struct, frozen=True, gc=False):
     first_message: FirstMessage | None = None  # replaces ``msg`` for the teams' words and senders
     is_first_question: bool = False  # the teams' words apply, even after a messenger's greeting
     start_done: bool = False  # for a notice: a conversation that it creates is done
+    returning: Returning | None = None  # set if the author was erased, and may write again
 
 
 class Stored(msgspec.Struct, frozen=True, gc=False):
@@ -188,6 +197,17 @@ def parse_session_name(session: str) -> tuple[str, int] | None:
     return (match[1], int(match[2], 16)) if match else None
 
 
+class EndedAccess(NamedTuple):
+    """The last time that the access from a customer's e-mailed links was ended."""
+
+    at_ms: int = 0  # only ever rises, even if the clock is set back
+    kept: str = ""  # the id of the one `LinkAccess` that was not ended
+
+    def covers(self, link: LinkAccess | None) -> bool:
+        """Whether an identity with this ``link`` has lost its access."""
+        return link is not None and link.after_ms < self.at_ms and link.id != self.kept
+
+
 class AccountRecord(msgspec.Struct, frozen=True):
     """An account: a person or bot that signs in, or a customer with a display name."""
 
@@ -203,6 +223,7 @@ class AccountRecord(msgspec.Struct, frozen=True):
     auditor: bool = False  # an agent with read-only access to all conversations
     is_public: bool = False  # customers may see the agent's first name and picture
     sso_issuer: str = ""  # the identity provider that the account is linked to
+    ended_access: EndedAccess = EndedAccess()
 
     @property
     def picture_url(self) -> str | None:
@@ -225,6 +246,7 @@ class TokenStatus(msgspec.Struct, frozen=True):
     account: AccountRecord | None
     is_erased: bool
     is_signed_out: bool  # the session that the token belongs to was signed out
+    erased_at_ms: int = 0  # of the last erasure, even if the user has returned
 
 
 class Access(NamedTuple):
@@ -233,6 +255,8 @@ class Access(NamedTuple):
     display_name: str | None = None  # None if the user has no account
     password_version: int = 0
     error_code: ErrorCode | None = None  # set if the account is disabled, or its name was erased
+    ended_access: EndedAccess = EndedAccess()
+    erased_at_ms: int = 0  # see `TokenStatus`
 
 
 class AuditEntry(msgspec.Struct, frozen=True):

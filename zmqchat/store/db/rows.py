@@ -12,7 +12,7 @@ from zmqchat.protocol.buttons import read_labels
 from zmqchat.protocol.cases import Case, Status
 from zmqchat.protocol.client_events import Role
 from zmqchat.store.db.ids import format_id
-from zmqchat.store.db.records import AccountRecord
+from zmqchat.store.db.records import AccountRecord, EndedAccess
 from zmqchat.store.models import ConversationTable, FileTable, MessageTable, UserTable
 
 _encode_json = msgspec.json.Encoder().encode
@@ -183,12 +183,14 @@ ACCOUNT_ROW = (
     UserTable.is_auditor,
     UserTable.is_public,
     UserTable.sso_issuer,
+    UserTable.link_access_ended_at,
+    UserTable.link_access_kept,
 )
 
 
 def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
     name, role, display_name, password_hash, version, disabled_at, changed_at, is_bot = row[:8]
-    email, picture, is_auditor, is_public, sso_issuer = row[8:]
+    email, picture, is_auditor, is_public, sso_issuer, links_ended_at, kept_link = row[8:]
     is_disabled = bool(disabled_at)  # see `models.AUDITOR_DISABLED_AT`
     role = Role.BOT if is_bot else Role(role)
     return AccountRecord(
@@ -204,6 +206,7 @@ def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
         bool(is_auditor),
         bool(is_public),
         sso_issuer or "",
+        EndedAccess(links_ended_at or 0, kept_link or ""),
     )
 
 

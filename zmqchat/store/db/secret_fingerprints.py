@@ -27,7 +27,7 @@ def put_for_node(database: Database, node: NodeRecord, fingerprints: Sequence[st
 
 
 def get_for_node(database: Database, node: NodeRecord) -> list[str]:
-    """Return a node's fingerprints; none if it runs a release that does not store them."""
+    """Return a node's fingerprints; none if this incarnation has stored none."""
     incarnation, *fingerprints = (key_values.get(database, _node_key(node)) or "0").split()
     return fingerprints if int(incarnation) == node.incarnation else []
 

@@ -6,12 +6,10 @@ from zmqchat.store.db import audit_log, believed_date, key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.records import AuditEntry
 from zmqchat.store.db.transactions import Transactions
-from zmqchat.store.jobs import leases
-from zmqchat.store.models import SettingTable, fetch_rows
+from zmqchat.store.models import SettingTable
 
 _KEY = "restore_hold"
-# A hold that was begun by release 0.5 or earlier has also taken the delivery leases.
-_PERMANENT_LEASE = f"{_KEY} {2**62}"
+REPEAT_SINCE_KEY = "restore_repeat_since"
 
 
 def is_held(database: Database) -> bool:
@@ -24,15 +22,24 @@ def begin(transactions: Transactions) -> None:
         key_values.put(database, _KEY, str(now_ms))
 
 
+def require_repeat(transactions: Transactions, since_ms: int) -> None:
+    with transactions.write():
+        key_values.put(transactions.database, REPEAT_SINCE_KEY, str(since_ms))
+
+
+def find_repeat_since(database: Database) -> int | None:
+    """Return from which time an admin must repeat erasures that the restore could not know."""
+    value = key_values.get(database, REPEAT_SINCE_KEY)
+    return int(value) if value and is_held(database) else None
+
+
 def confirm(transactions: Transactions, actor: str) -> bool:
     """End the hold, and believe the clock; return False if there was none."""
     database = transactions.database
     with transactions.write() as now_ms:
         if not SettingTable.delete().where(SettingTable.key == _KEY).execute(database):
             return False
-        taken = SettingTable.select(SettingTable.key).where(SettingTable.value == _PERMANENT_LEASE)
-        for (key,) in fetch_rows(database, taken):  # one by one: a scan would lock every row
-            key_values.swap(database, key, _PERMANENT_LEASE, leases.FREE)
+        SettingTable.delete().where(SettingTable.key == REPEAT_SINCE_KEY).execute(database)
         believed_date.accept(database, now_ms)
         audit_log.add(transactions, now_ms, AuditEntry("restore_confirmed", actor))
     return True

@@ -51,23 +51,19 @@ def list_heads(
     limit: int,
     assignee: str | None = None,
     only_snoozed: bool = False,
-    customers: Any = None,
     label: int | None = None,
     conditions: Sequence[Any] = (),
     viewer: Viewer = UNRESTRICTED,
 ) -> list[ConversationHead]:
     """List conversations, most recent first; ``before`` is a pagination cursor.
 
-    ``assignee`` restricts the list to that agent's open conversations, and ``customers`` to a list
-    or a query of names.
+    ``assignee`` restricts the list to that agent's open conversations.
     """
     sort_column = ConversationTable.updated_at
     query = _heads_query(viewer, label).where(IS_LISTED, *conditions)
     query = query.order_by(sort_column.desc(), ConversationTable.id.desc()).limit(limit)
     if assignee is not None:
         query = query.where(ConversationTable.assignee == assignee, ConversationTable.is_done == 0)
-    if customers is not None:
-        query = query.where(ConversationTable.customer.in_(customers))
     if only_snoozed:
         query = query.where(ConversationTable.id.in_(SNOOZED_IDS))
     elif label is not None:

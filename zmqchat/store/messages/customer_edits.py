@@ -53,7 +53,10 @@ def apply(transactions: Transactions, customer: str, edit: CustomerEdit) -> bool
         if edit.email is not None and edit.email != details.email:
             _check_seen(edit.seen_email, details.email)
             details, edits = replace(details, email=edit.email), replace(edits, email=edit.email)
-            edits = customer_profile.revoke_links(old_details, details, edits, now_ms)
+            if customer_profile.changes_address(old_details, details):
+                edits = customer_profile.revoke_links(
+                    transactions, now_ms, customer, old_details, edits
+                )
             changed.append("email")
         if changed:
             customer_profile.save(database, customer, details, edits)

@@ -12,6 +12,8 @@ import msgspec
 
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.customer_profile import Details, Edits, clean_email, smtp_address
+from zmqchat.protocol.tokens import LinkAccess
+from zmqchat.store.accounts import link_access
 from zmqchat.store.db import key_values
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.paging import batched
@@ -55,11 +57,15 @@ def find_all(database: Database, customers: Collection[str]) -> dict[str, Detail
 
 
 def update(
-    transactions: Transactions, customer: str, changes: dict[str, Any]
+    transactions: Transactions,
+    customer: str,
+    changes: dict[str, Any],
+    link: LinkAccess | None = None,
 ) -> tuple[Details, Edits, bool]:
     """Update a customer's details. Return the stored row, and whether anything changed.
 
-    Raise `Refused` if the customer was erased.
+    ``link`` is the caller's, who keeps that access if the address changes. Raise `Refused` if the
+    customer was erased.
     """
     if transactions.masks_card_numbers:
         changes = mask_details(changes, transactions.mask)
@@ -75,14 +81,34 @@ def update(
     with transactions.write() as now_ms:
         old_details, edits = lock(transactions, now_ms, customer)
         details, edits = changed(old_details, edits)
-        edits = revoke_links(old_details, details, edits, now_ms)
+        if changes_address(old_details, details):
+            edits = revoke_links(transactions, now_ms, customer, old_details, edits, keep=link)
         save(transactions.database, customer, details, edits)
         return details, edits, True
 
 
-def revoke_links(old: Details, new: Details, edits: Edits, now_ms: int) -> Edits:
-    """End the links in earlier e-mails if the address changes: the old one may be a stranger's."""
-    if old.preferred_email.lower() in ("", new.preferred_email.lower()):
+def changes_address(old: Details, new: Details) -> bool:
+    """Whether the address that e-mails go to is added, changed or removed."""
+    return old.preferred_email.lower() != new.preferred_email.lower()
+
+
+def revoke_links(
+    transactions: Transactions,
+    now_ms: int,
+    customer: str,
+    old: Details,
+    edits: Edits,
+    *,
+    keep: LinkAccess | None = None,
+) -> Edits:
+    """End the links to a former address, and all access that came from them except ``keep``.
+
+    Call this after `lock` if `changes_address`, and `save` the result.
+    """
+    # A stranger who has removed the mistyped address was kept, but only until the next one.
+    if old.preferred_email or link_access.read(transactions.database, customer).kept:
+        link_access.end(transactions, now_ms, customer, keep)
+    if not old.preferred_email:
         return edits
     return msgspec.structs.replace(edits, links_revoked_at=now_ms, verified_email="")
 

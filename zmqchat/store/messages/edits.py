@@ -1,6 +1,6 @@
 """Edits and withdraws messages.
 
-The message row always has the current text, so lists, e-mails and older nodes need no other table.
+The message row always has the current text, so lists and e-mails need no other table.
 The replaced text moves to ``message_edit``; see `earlier_texts`.
 """
 
@@ -138,6 +138,16 @@ def change_imported(database: Database, conversation: str, edit: ImportedEdit) -
         )
         _replace(database, old, new)
         _run_hooks(database, row, new)
+
+
+def repeat(transactions: Transactions, now_ms: int, conversation: str, edit: ImportedEdit) -> None:
+    """Like `change_imported`, but for a restore: a customer without an answer waits again."""
+    database = transactions.database
+    change_imported(database, conversation, edit)
+    row = cases.lock(database, conversation, UNRESTRICTED)
+    new = get_message(database, conversation, edit.seq)
+    if event := _to_event(database, row, new, auto_assign=False):
+        cases.apply(transactions, now_ms, row, event)
 
 
 def _store(

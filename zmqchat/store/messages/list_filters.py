@@ -57,6 +57,11 @@ def parse_filters(filters: Sequence[str]) -> list[Any]:
     return [NodeList(conditions, " AND ", parens=True)] if conditions else []
 
 
+def select_named(names: Any) -> Any:
+    """``names`` is a list or a query."""
+    return _NAME.in_(names)
+
+
 def exclude_assignees(names: Sequence[str]) -> Any:
     return _FIELDS["assignee"].not_in(names)
 

@@ -20,7 +20,7 @@ from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.card_numbers import is_same_text
 from zmqchat.protocol.client_events import Message, iso_time
 from zmqchat.protocol.server_events import LetterFields, Receipt
-from zmqchat.store.accounts import nonces
+from zmqchat.store.accounts import nonces, returns
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import ScheduledAnswerCancelled
 from zmqchat.store.cases.case_history import ANSWERS_NOTHING
@@ -49,7 +49,7 @@ class DueMessage(NamedTuple):
 
     row: int  # the id of its row in the scheduled message table
     draft: Draft
-    written_at: int | None = None  # set for an agent's answer, except by older nodes
+    written_at: int | None = None  # set for an agent's answer
     letter: str | None = None
 
 
@@ -105,6 +105,9 @@ def insert(
     """Add the row of a message whose client id is new, in an open transaction."""
     database, table = transactions.database, ScheduledMessageTable
     due_at, node, max_scheduled, is_held, hold_if_answered = schedule
+    if draft.returning is not None:
+        name_hash = transactions.erased_names.hash_name(draft.author)
+        returns.readmit(database, now_ms, draft.author, name_hash, draft.returning)
     for name in (draft.author, draft.conversation):
         if transactions.erased_names.is_erased(database, name):
             raise Refused(ErrorCode.ERASED, repr(name))

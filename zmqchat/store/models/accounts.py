@@ -35,6 +35,9 @@ class UserTable(Table):
     # Issuer and subject identify an SSO user.
     sso_issuer = no_names(peewee.CharField(255, null=True))
     sso_subject = no_names(peewee.CharField(255, null=True))
+    # A customer's `EndedAccess`.
+    link_access_ended_at = peewee.BigIntegerField(null=True)
+    link_access_kept = no_names(peewee.CharField(32, null=True))
 
 
 class ScopedTokenTable(Table):

@@ -110,7 +110,7 @@ class ScheduledMessageTable(Table):
     reply_to = peewee.BigIntegerField(null=True)
     # The last seq when this was scheduled, or `case_history.ANSWERS_NOTHING`.
     after_seq = peewee.BigIntegerField(null=True)
-    written_at = peewee.BigIntegerField(null=True)  # older nodes don't set it
+    written_at = peewee.BigIntegerField(null=True)  # null in some stored rows
     is_formatted = peewee.BooleanField(null=True)
     button_count = peewee.SmallIntegerField(default=0)
     # By a colleague, before it is due. In a notice, this column stores `Draft.start_done`.

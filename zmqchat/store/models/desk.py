@@ -51,7 +51,7 @@ class CaseEntryTable(Table):
     # Holds the reasons that version 0.3 does not know; in ``reason`` they would break its exports.
     added_reason = no_names(peewee.CharField(16, null=True))
     by_program = peewee.BooleanField(null=True)  # true for a personal token's note, otherwise null
-    # The sequence number of the last message before this entry; older nodes don't set it.
+    # The sequence number of the last message before this entry.
     seq = peewee.BigIntegerField(null=True)
 
     class Meta:

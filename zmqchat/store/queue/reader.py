@@ -53,7 +53,6 @@ class QueueContext(NamedTuple):
     messengers: Mapping[str, Capabilities]
     here: frozenset[str]
     now_ms: int
-    adjusts_deadlines: bool = True  # if not, every target counts from ``waiting_since``
     left_ago_ms: Mapping[str, int] = {}  # for those of ``here`` who have left
 
 
@@ -212,9 +211,7 @@ class _QueueScan:
     def _keep(self, rows: Sequence[Any]) -> None:
         entries = {entry.conversation: entry for entry in self.best}  # a row can be read twice
         rules = self._context.rules
-        marked = {}
-        if self._context.adjusts_deadlines:
-            marked = {row[_NAME_AT]: row[_SINCE_AT] for row in rows if row[_HAS_OTHER_START_AT]}
+        marked = {row[_NAME_AT]: row[_SINCE_AT] for row in rows if row[_HAS_OTHER_START_AT]}
         starts = read_target_starts(self._database, rules, marked, marked, self._context.now_ms)
         for row in rows:
             entry = _make_entry(self._context, row)

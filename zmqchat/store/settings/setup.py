@@ -31,17 +31,15 @@ class SetupSteps(msgspec.Struct, frozen=True, rename="camel"):
 
 
 class SetupStatus(msgspec.Struct, frozen=True, rename="camel"):
-    """The tasks that remain after an installation, an upgrade or a restore."""
+    """The tasks that remain after an installation or a restore."""
 
     restore_hold: bool
-    old_nodes: list[str]
     is_new: bool
     steps: SetupSteps
-    nodes_without_masking: list[str]
-    nodes_without_channels: list[str]
     connected: dict[str, dict[str, str]] = {}
     doubted_date: int | None = None
     has_retention: bool = False
+    repeat_erasures_since: int | None = None
 
 
 def read(
@@ -67,10 +65,7 @@ def read(
         restore_hold=restore_hold.is_held(database),
         is_new=is_new,
         steps=steps,
-        # Released fields; nodes that lack these features cannot run beside this one.
-        old_nodes=[],
-        nodes_without_masking=[],
-        nodes_without_channels=[],
+        repeat_erasures_since=restore_hold.find_repeat_since(database),
     )
 
 

@@ -34,7 +34,7 @@ from zmqchat.web.rest.operations import DisplayNames, Only, bounded_int, operati
 
 LIST_DEFAULT, LIST_MAX = 200, 1000
 MAX_NAMED_CONVERSATIONS = 50
-_QUEUE_FILTERS = ("team", "assignee", "channel")
+_FILTER_ARGUMENTS = ("team", "assignee", "channel")
 _LIST_BY_ORDER = {"queue": "waiting", "wake": "snoozed"}
 
 
@@ -83,7 +83,6 @@ class _ListQuery(NamedTuple):
     """The arguments that every list accepts."""
 
     order: str
-    adjusts_deadlines: bool
     excerpt_chars: int | None
     conditions: list[Any]
     limit: int
@@ -108,7 +107,6 @@ class ConversationsHandler(ApiHandler):
             "label": bounded_int(MAX_NUMBER),
             "list": Literal["all", "waiting", "mine", "snoozed"],
             "order": Literal["queue", "wake"],
-            "deadlines": Literal["adjusted"],
             "team": str,
             "assignee": str,
             "channel": str,
@@ -136,28 +134,23 @@ class ConversationsHandler(ApiHandler):
         that are assigned to the caller and not done, and `snoozed` those that are snoozed.
 
         `order=queue` implies `waiting`, uses [the desk's order](../owners/queue.md#the-order), and
-        fills each row's [`queue`](inbox-rules.md#rows-of-the-queue). Only this order takes `team`
-        and `assignee` (empty for none), `channel` (`chat`, `email`, `telegram` and so on), and
-        `conversation`, which can be repeated 50 times. A row whose place changes between two pages
-        can be missed or repeated. `rulesVersion` changes with the targets and opening hours, and so
-        do deadlines.
-
-        That order uses each case's `deadline`. With `deadlines=adjusted`, it prefers
-        `adjustedDeadline`, as the desk does.
+        fills each row's [`queue`](inbox-rules.md#rows-of-the-queue). A row whose place changes
+        between two pages can be missed or repeated. `rulesVersion` changes with the targets and
+        opening hours, and so do deadlines.
 
         The row of an e-mail conversation has its address as `contact`, and a thread has a
-        `subject`. The lists `all`, `mine` and `snoozed` can be limited to one `contact`, or else to
-        the conversations named by `only`, which can be repeated 50 times.
+        `subject`. Any list can be limited to one `contact`, and to the conversations named by
+        `only` or by `conversation`, which can be repeated 50 times.
 
         `filter` narrows any list, and can be repeated 90 times: `assignee:NAME` and `team:ID`
         (empty for none), `channel:KIND`, `status:open` (neither done nor snoozed), `status:urgent`,
-        `status:done` and `status:blocked`. A leading `-` negates it.
+        `status:done` and `status:blocked`. A leading `-` negates it. The arguments `assignee`,
+        `team` and `channel` (`chat`, `email`, `telegram` and so on) work like these filters.
 
         `reserved=exclude` leaves out the conversations of the caller's colleagues who are available
         or have only just left, and names them in `excludedAssignees`.
 
-        `order=wake` implies `snoozed`, starts with the next to wake up, and takes neither `contact`
-        nor `only`.
+        `order=wake` implies `snoozed`, and starts with the next to wake up.
 
         `unread` counts the messages after `deskReadSeq`, except withdrawn ones. The desk also
         leaves out those up to `answeredSeq`: the newest answer, or the last of the automatic
@@ -201,9 +194,8 @@ class ConversationsHandler(ApiHandler):
     def _parse_query(self) -> _ListQuery:
         return _ListQuery(
             order=self._order_argument(),
-            adjusts_deadlines=self._wants_adjusted_deadlines(),
             excerpt_chars=self.int_argument("excerpt"),
-            conditions=list_filters.parse_filters(self.get_query_arguments("filter")),
+            conditions=self._parse_conditions(),
             limit=self.limit_argument(LIST_DEFAULT),
             before=self.get_query_argument("before", None) or None,
             label=self.int_argument("label"),
@@ -212,9 +204,10 @@ class ConversationsHandler(ApiHandler):
     async def _read_queue(self, query: _ListQuery) -> list[ConversationHead]:
         queue = self.services.chat.queue
         context = queue.context(self.services.clock.now_ms())._replace(
-            adjusts_deadlines=query.adjusts_deadlines, left_ago_ms=queue.left_ago_ms()
+            left_ago_ms=queue.left_ago_ms()
         )
-        selection = self._parse_queue_filter(query)
+        names = self._names_argument("conversation") or None  # saves a scan of the queue
+        selection = QueueFilter(self.viewer, query.label, names=names, conditions=query.conditions)
         return await self.services.store.read(
             listing.list_heads, context, selection, before=query.before, limit=query.read_limit
         )
@@ -240,15 +233,8 @@ class ConversationsHandler(ApiHandler):
             conversation_lists.list_heads,
             assignee=self.caller.user if name == "mine" else None,
             only_snoozed=name == "snoozed",
-            customers=self._select_customers(),
             **page,
         )
-
-    def _wants_adjusted_deadlines(self) -> bool:
-        text = self.get_query_argument("deadlines", "")
-        if text not in ("", "adjusted"):
-            raise InvalidField("deadlines", f"expected adjusted: {text[:20]!r}")
-        return text == "adjusted"
 
     def _order_argument(self) -> str:
         order = self.get_query_argument("order", "")
@@ -262,12 +248,19 @@ class ConversationsHandler(ApiHandler):
             raise Refused(ErrorCode.BAD_ARGUMENT, f"order: {order} requires list={implied}")
         return order
 
-    def _select_customers(self) -> Any:
-        if (contact := self.get_query_argument("contact", None)) is None:
-            return self._names_argument("only") or None
-        if not 0 < len(contact) <= MAX_EMAIL_CHARS:
-            raise InvalidField("contact", f"expected 1 to {MAX_EMAIL_CHARS} characters")
-        return contacts.select_customers(contact.lower())
+    def _parse_conditions(self) -> list[Any]:
+        conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
+        for key in _FILTER_ARGUMENTS:
+            values = self._names_argument(key)
+            conditions += list_filters.parse_filters([f"{key}:{value}" for value in values])
+        for key in ("only", "conversation"):
+            if names := self._names_argument(key):
+                conditions.append(list_filters.select_named(names))
+        if (contact := self.get_query_argument("contact", None)) is not None:
+            if not 0 < len(contact) <= MAX_EMAIL_CHARS:
+                raise InvalidField("contact", f"expected 1 to {MAX_EMAIL_CHARS} characters")
+            conditions.append(list_filters.select_named(contacts.select_customers(contact.lower())))
+        return conditions
 
     def _names_argument(self, key: str) -> list[str]:
         names = self.get_query_arguments(key)
@@ -276,21 +269,6 @@ class ConversationsHandler(ApiHandler):
         if len(names) > MAX_NAMED_CONVERSATIONS:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"{key}: at most {MAX_NAMED_CONVERSATIONS} names")
         return names
-
-    def _parse_queue_filter(self, query: _ListQuery) -> QueueFilter:
-        for key in _QUEUE_FILTERS:
-            self._names_argument(key)  # only checks the limits
-        names = self._names_argument("conversation")
-        channel = self.get_query_argument("channel", None)
-        return QueueFilter(
-            self.viewer,
-            query.label,
-            team=self.get_query_argument("team", None),
-            assignee=self.get_query_argument("assignee", None),
-            channel="" if channel == "chat" else channel,
-            names=names or None,
-            conditions=query.conditions,
-        )
 
 
 class ConversationCountHandler(ApiHandler):
@@ -309,7 +287,7 @@ class ConversationCountHandler(ApiHandler):
         scope=Scope.READ,
     )
     async def get(self) -> None:
-        """The arguments are those of `/api/conversations`, but `list` defaults to `waiting`."""
+        """These arguments work as in `/api/conversations`, but `list` defaults to `waiting`."""
         conditions = list_filters.parse_filters(self.get_query_arguments("filter"))
         label = self.int_argument("label")
         if label is not None:
@@ -408,7 +386,7 @@ class PollHandler(ApiHandler):
         has_position = is_same_database and not is_cursor_in_future(body.since, now_ms)
         position = Position(body.after, body.after_id) if has_position else None
         found = await services.store.read(changes.read, name, position, body.since)
-        if not found.up_to and await services.store.is_erased(name):
+        if not (found.up_to or customer.is_returning) and await services.store.is_erased(name):
             raise Refused(ErrorCode.ERASED)
         read_seq = min(body.read_seq, found.up_to)
         if is_same_database and not found.contradicted and read_seq > found.customer_read_seq:

@@ -49,6 +49,7 @@ from zmqchat.store.messages.customer_edits import CustomerEdit
 from zmqchat.store.outbound import answer_mails
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import Only, operation
 from zmqchat.web.rest.services import Services
 
@@ -56,7 +57,7 @@ from zmqchat.web.rest.services import Services
 class RecordHooks(NamedTuple):
     """The component through which a feature adds the customer's record to the details."""
 
-    read: Callable[[Database, str, Viewer, Config, bool], tuple[dict[str, str], RecordOverview]]
+    read: Callable[[Database, str, Viewer, Config], tuple[dict[str, str], RecordOverview]]
     set_fields: Callable[[Services, str, Viewer, FieldChanges], Awaitable[dict[str, str]]]
 
 
@@ -111,6 +112,7 @@ class ProfileUpdateResult(msgspec.Struct, omit_defaults=True):
     # For a customer who has entered a new address; see `/api/identity`.
     address_proof: str = msgspec.field(default="", name="addressProof")
     fields: dict[str, str] | None = None  # all stored ones, if the request has set any
+    deferred: bool = False  # nothing was stored; repeat the request after her first message
 
 
 class ContactStatus(msgspec.Struct, rename="camel", omit_defaults=True):
@@ -227,12 +229,14 @@ class VisitorSignedInHandler(ApiHandler):
 class CustomerHandler(ApiHandler):
     """Customer details: the customer's page sends them, and agents read and edit them."""
 
+    returned_type = ProfileResponse
+
     @operation(
         "/api/customers/{user}",
         Right.SIGNED_IN,
         "Get a customer's details",
         only=Only.AGENT,
-        query={"record": Literal[0, 1], "allAccounts": Literal[0, 1]},
+        query={"record": Literal[0, 1]},
         response=ProfileResponse,
         scope=Scope.READ,
     )
@@ -250,32 +254,24 @@ class CustomerHandler(ApiHandler):
 
         `fields` are those of your back end. `record=1` adds the rest of the
         [customer's record](../agents/customers.md#keep-a-note-about-a-customer): the team's `note`,
-        and in `others` the records of conversations that have proved the same address. It is
-        `unverified` beside e-mail that has not passed the sender check. With `allAccounts=1`,
-        `others` also has the records of accounts that have no conversation.
+        and in `others` the records of conversations and accounts that have proved the same address.
+        It is `unverified` beside e-mail that has not passed the sender check.
         """
         check_is_agent(self.caller)
         name = await self.checked_conversation(user)
         with_record = self._records is not None and bool(self.int_argument("record"))
-        all_accounts = bool(self.int_argument("allAccounts"))
-        profile = await self.services.store.read(
-            self._read_profile, name, self.viewer, all_accounts
-        )
+        profile = await self.services.store.read(self._read_profile, name, self.viewer)
         await self.log_read(ReadKind.OPENED, name)
         self.respond(profile if with_record else msgspec.structs.replace(profile, record=None))
 
     @reading_once()
-    def _read_profile(
-        self, database: Database, name: str, viewer: Viewer, all_accounts: bool
-    ) -> ProfileResponse:
+    def _read_profile(self, database: Database, name: str, viewer: Viewer) -> ProfileResponse:
         config, records = self.services.config, self._records
         account = accounts.find(database, name)
         details, edits = customer_profile.find_with_edits(database, name)
         heading = contacts.read_heading(database, name)
         site = config.find_site(get_customer_site(name) or details.visit.site)
-        fields, record = (
-            records.read(database, name, viewer, config, all_accounts) if records else ({}, None)
-        )
+        fields, record = records.read(database, name, viewer, config) if records else ({}, None)
         return ProfileResponse(
             blocked=account is not None and account.disabled,
             addresses=tuple(self._list_addresses(database, name, details, edits)),
@@ -332,7 +328,7 @@ class CustomerHandler(ApiHandler):
 
         With `edit: true`, an agent's `email` and `displayName` are [edits](../agents/customers.md),
         and the response to the customer never has that address. Without it, `email` counts as the
-        customer's own, and `displayName` is ignored.
+        customer's own, and `displayName` is refused.
 
         `ifEmail` and `ifDisplayName` hold the values that an edit replaces. If the stored value is
         neither that nor the new one, the error is `setting_conflict`, and `data.current` has it.
@@ -341,12 +337,25 @@ class CustomerHandler(ApiHandler):
         with the same `clientId`, which must be random, for at least a day. The address of an
         e-mail conversation cannot be changed.
 
+        Changing or removing the address that e-mails go to ends their links, and all identities
+        that came from them except the caller's.
+
+        An erased site user who has not written since gets `deferred: true`, and nothing is stored.
+        Repeat the request after her first message.
+
         A token without the scope `read` can set only `fields` and `displayName`. Its response has
         an empty `email`, and only the `fields` that it has sent.
         """
         name = await self.checked_conversation(user)
         update, services = self.parse_body(ProfileUpdate), self.services
         update.check_scopes(self.caller)
+        require_for(
+            update.edit,
+            "with `edit`",
+            displayName=update.display_name,
+            ifEmail=update.if_email,
+            ifDisplayName=update.if_display_name,
+        )
         changes, ignored = self._validate(name, update)
         if "email" in changes and get_customer_channel(name) == EMAIL_CHANNEL:
             await self._check_same_address(name, changes.pop("email"))
@@ -356,6 +365,10 @@ class CustomerHandler(ApiHandler):
             ignored.append("fields: only a signed-in agent or a bot can set them")
         if edit is None and fields is None:  # a customer must not use up the team's requests
             services.limiter.requests.check_customer_update(name)
+        if self.caller.is_returning:
+            email = email_for_customer(Details(**changes), Edits())
+            self.respond(ProfileUpdateResult(email, ignored, deferred=True))
+            return
         before = await services.store.read(customer_profile.find, name)
         proof = ""
         if update.prove:  # before saving: a repeat that finds the address must also find its id
@@ -387,7 +400,11 @@ class CustomerHandler(ApiHandler):
         """Store the changes, and pass them on to the audit log, the mailer and the desks."""
         store = self.services.store
         is_edited = edit is not None and await store.write(customer_edits.apply, name, edit)
-        details, edits, has_changed = await store.write(customer_profile.update, name, changes)
+        details, edits, has_changed = await store.write(
+            customer_profile.update, name, changes, self.caller.link
+        )
+        if customer_profile.changes_address(before, details):
+            self.services.chat.notify_account_changed()  # closes the sockets from its links
         old_email, new_email = before.preferred_email, details.preferred_email
         if new_email != old_email:
             if self._is_agent and (edit is None or edit.email is None):

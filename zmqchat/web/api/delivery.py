@@ -21,6 +21,7 @@ from zmqchat.store.messages import delivery_states
 from zmqchat.store.outbound.channel_answers import MAX_LETTER_MESSAGES
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
 from zmqchat.web.rest.services import Services
 
@@ -113,6 +114,7 @@ class DeliveryHandler(ApiHandler):
             outbound.mailer.on_recorded(name, recorded)
             self.respond(await _read_overview(self.services, name))
             return
+        require_for(body.again, "with `again`", seqs=body.seqs)
         is_retried = body.again and await outbound.channels.send_again(name, self.viewer, body.seqs)
         try:
             await outbound.mailer.send_now(name, again=body.again, seqs=body.seqs)

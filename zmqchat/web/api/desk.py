@@ -20,11 +20,11 @@ from zmqchat.store.cases import case_events as events
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.read_order import Urgency
-from zmqchat.store.db.visibility import visible
 from zmqchat.store.messages import conversations, scheduled_lists
 from zmqchat.store.notifications import looking
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
 
 ZonedTime = Annotated[datetime.datetime, msgspec.Meta(tz=True)]
@@ -61,6 +61,29 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
     thanks: bool = False  # for `done`: the message that reopened the case was only a thank-you
     no_answer_needed: bool = False  # for `done`
     spam: bool = False  # for `block` and `unblock`
+
+    def check_options(self) -> None:
+        act = self.act
+        is_give, is_snooze = act is CaseAction.ASSIGN, act is CaseAction.SNOOZE
+        require_for(is_give, "with `give`", to=self.to, team=self.team)
+        require_for(is_give or is_snooze, "with `give` or `snooze`", msg=bool(self.msg))
+        require_for(is_snooze, "with `snooze`", until=self.until)
+        is_done = act is CaseAction.DONE
+        require_for(
+            is_done, "with `done`", thanks=self.thanks, noAnswerNeeded=self.no_answer_needed
+        )
+        is_blocking = act in (CaseAction.BLOCK, CaseAction.UNBLOCK)
+        require_for(is_blocking, "with `block` or `unblock`", spam=self.spam)
+
+    def check_guards(self) -> None:
+        """Only for programs: the desk sends everything that it shows with each action."""
+        act = self.act
+        assigns = act in (CaseAction.TAKE, CaseAction.ASSIGN, CaseAction.UNASSIGN)
+        require_for(assigns, "with `take`, `give` or `give_back`", seen=self.seen)
+        is_spam = self.spam and act is CaseAction.BLOCK
+        ends_wait = is_spam or act in (CaseAction.DONE, CaseAction.SNOOZE)
+        condition = "with `done`, `snooze`, or `block` and `spam`"
+        require_for(ends_wait, condition, seq=self.seq, seenTime=self.seen_time)
 
     def to_event(self, by: Author, mentioned: events.Mentioned) -> events.Action:
         """Return the action, with the fields that apply to it."""
@@ -123,8 +146,10 @@ class CaseActsHandler(ApiHandler):
     async def post(self, user: str) -> None:
         """`act` is an action of [CASE](protocol.md#14-case), and `to` the new assignee.
 
-        `seen` is the assignee that the caller last saw; if a colleague has since taken the case,
-        the request fails with `taken`. For `done`, `seq` is the newest message that the caller has
+        For `take`, `give` and `give_back`, `seen` is the assignee that the caller last saw. If a
+        colleague has since taken the case, the request fails with `taken`.
+
+        For `done`, `seq` is the newest message that the caller has
         seen; if a newer message is awaiting a reply, the request fails with `unread`. So it does
         if the customer edited a message after `seenTime`, the newest `createTime` or `editTime`
         that the caller has seen. `thanks` marks the message that reopened the case as
@@ -149,6 +174,9 @@ class CaseActsHandler(ApiHandler):
         """
         conversation = await self._check_access(user)
         body = self.parse_body(CaseActionRequest)
+        body.check_options()
+        if self.has_api_token:
+            body.check_guards()
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
         check_length(body.msg)
@@ -279,38 +307,6 @@ class ScheduledAnswersHandler(ApiHandler):
         )
 
 
-class Mention(msgspec.Struct):
-    """An entry that is addressed to one agent, and the conversation it belongs to."""
-
-    conversation: str
-    entry: Entry
-
-
-class MentionsHandler(ApiHandler):
-    """Case entries addressed to an agent."""
-
-    @operation(
-        "/api/team/mentions",
-        Right.AGENT,
-        "List the caller's mentions from the past week",
-        response=list[Mention],
-        deprecated=True,
-    )
-    async def get(self) -> None:
-        """Return assignments by colleagues, and notes that mention the caller with `@`.
-
-        An entry is omitted once the caller has acted in its conversation.
-
-        Deprecated: use `GET /api/notifications`.
-        """
-        store = self.services.store
-        since_ms = await store.time_ms() - cases.WEEK_MS
-        rows = await store.read(
-            case_entries.list_addressed_to, self.caller.user, since_ms, visible(self.viewer)
-        )
-        await self.respond_large([Mention(*row) for row in rows])
-
-
 class Away(msgspec.Struct):
     """Whether an agent is away."""
 
@@ -341,11 +337,9 @@ class TeamHandler(ApiHandler):
         Right.AGENT,
         "List all agents and bots",
         response=list[Colleague],
-        extra={"canBlockSpam": bool},
         scope=(Scope.READ, Scope.ORGANISE, Scope.ADMIN),
     )
     async def get(self) -> None:
-        """`canBlockSpam` is always true."""
         agents = await self.services.chat.availability.list_agents()
         get_presence = self.services.chat.availability.get_presence
         self.respond(
@@ -358,8 +352,7 @@ class TeamHandler(ApiHandler):
                     agent.picture_url,
                 )
                 for agent in agents
-            ],
-            canBlockSpam=True,
+            ]
         )
 
     @operation("/api/team", Right.AGENT, "Start or end a break", request=AwayRequest, response=Away)

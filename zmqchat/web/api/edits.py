@@ -15,6 +15,7 @@ from zmqchat.store.messages import earlier_texts
 from zmqchat.web.api.messages import SenderHandler
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import MAX_DIGITS, ApiHandler
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import DIGITS, Only, operation
 from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
@@ -31,6 +32,8 @@ class MessageChange(msgspec.Struct):
 
 class MessageChangeHandler(SenderHandler):
     """Changes to a sent message."""
+
+    returned_type = Message
 
     @operation(
         "/api/conversations/{user}/messages/{seq}",
@@ -53,7 +56,11 @@ class MessageChangeHandler(SenderHandler):
         conversation = await self.checked_conversation(user)
         body = self.parse_body(MessageChange)
         author = self.sender_identity(body.sender)
-        text = self._checked_text(body.msg) if body.act == "edit" else None
+        is_edit = body.act == "edit"
+        require_for(is_edit, "with `edit`", msg=body.msg, formatted=body.formatted)
+        if self.has_api_token:  # pages send it with every change
+            require_for(is_edit, "with `edit`", ifVersion=body.if_version)
+        text = self._checked_text(body.msg) if is_edit else None
         if body.formatted and not author.is_agent:
             raise field_denied_error("formatted")
         edits = self.services.chat.edits

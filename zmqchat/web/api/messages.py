@@ -23,6 +23,7 @@ from zmqchat.store.messages import scheduled_lists
 from zmqchat.web.auth.authentication import OpenAuthenticator
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
 from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
@@ -152,7 +153,10 @@ class MessagesHandler(SenderHandler):
     def _due_at(self, body: NewMessage) -> int | None:
         """Return a message's delivery time, or the expiry of its hold; None means deliver now."""
         times = (body.deliver_at, body.delay_ms, body.hold_ms)
-        if times == (None, None, None):
+        is_timed = times != (None, None, None)
+        condition = "with `deliverAt`, `delayMs` or `holdMs`"
+        require_for(is_timed, condition, holdIfAnswered=body.hold_if_answered)
+        if not is_timed:
             return None
         if times.count(None) < 2:
             raise Refused(ErrorCode.BAD_EVENT, "expected one of `deliverAt`, `delayMs`, `holdMs`")
@@ -213,6 +217,8 @@ class ScheduledMessageActsHandler(SenderHandler):
         body = self.parse_body(ScheduledMessageAct)
         identity, messages = self.sender_identity(body.sender), self.services.chat.scheduled
         client_id = check_name(client_id, "clientId")
+        can_be_final = body.act is SenderAct.CANCEL and identity.is_agent
+        require_for(can_be_final, "with an agent's `cancel`", final=body.final)
         if body.act is SenderAct.DELIVER:
             self.respond(await messages.release(identity, client_id))
         else:

@@ -75,8 +75,12 @@ class ProfileHandler(AuthHandler):
             raise Refused(ErrorCode.FORBIDDEN, "a bot cannot change its profile")
         name = None if body.display_name is None else parse_name(body.display_name, "displayName")
         email = None if body.email is None else check_email(body.email)
+        version = None
         if email is not None:
-            await self.sign_ins.check_credentials(user, body.current_password, self.request)
+            proven = await self.sign_ins.check_credentials(
+                user, body.current_password, self.request
+            )
+            version = proven.password_version
         account = await self.services.store.write(
             profiles.update,
             user,
@@ -85,6 +89,7 @@ class ProfileHandler(AuthHandler):
             email=email,
             picture_url=body.picture,
             is_public=body.is_public,
+            password_version=version,
         )
         self.services.chat.notify_account_changed()
         self._respond_with(account)

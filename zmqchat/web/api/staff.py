@@ -18,7 +18,6 @@ from zmqchat.protocol.names import parse_name
 from zmqchat.protocol.scopes import Scope
 from zmqchat.store.accounts import accounts, bots, factors, imported_agents, profiles
 from zmqchat.store.db.records import AccountRecord
-from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
 from zmqchat.web.rest.operations import operation
@@ -163,9 +162,8 @@ class AccountsHandler(StaffHandler):
             auditor=body.auditor,
             by=self.caller.user,
         )
-        store, outbound = self.services.store, self.services.outbound
-        wants_email = body.send_email and account.email and outbound.can_send_mail
-        is_mailed = wants_email and not await store.read(restore_hold.is_held)
+        outbound = self.services.outbound
+        is_mailed = body.send_email and account.email and await outbound.can_send_links()
         link = await self.create_link(name)
         if is_mailed:
             link.emailed_to = account.email
@@ -183,6 +181,8 @@ class AccountsHandler(StaffHandler):
 class AccountChangesHandler(StaffHandler):
     """A single team account."""
 
+    returned_type = StaffAccount
+
     @operation(
         "/api/team/accounts/{user}",
         Right.ADMIN,
@@ -197,6 +197,8 @@ class AccountChangesHandler(StaffHandler):
         account = await self.get_team_member(user)
         name = account.name
         email = None if body.email is None else check_email(body.email)
+        if email not in (None, account.email):  # before any other field is changed
+            await store.read(accounts.check_email_available, name, email or "")
         if body.role is not None or body.auditor not in (None, account.auditor):
             if name == self.services.config.support.account:
                 raise Refused(ErrorCode.FORBIDDEN, "the desk's own account must remain an admin")
@@ -228,7 +230,7 @@ class AccountLinkHandler(StaffHandler):
         scope=Scope.ADMIN,
     )
     async def post(self, user: str) -> None:
-        """The old password stops working, and the account's sessions are closed."""
+        """The old password, sessions, tokens, second factors and e-mail address are removed."""
         self.respond(await self.create_link((await self.get_team_member(user)).name))
 
 

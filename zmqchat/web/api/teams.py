@@ -12,6 +12,7 @@ from zmqchat.settings.teams import TeamDirectory
 from zmqchat.store.accounts import teams
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler, check_user_name
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
 
 
@@ -35,6 +36,7 @@ class TeamList(msgspec.Struct):
 
     teams: list[TeamRoster]
     restricted: bool
+    deleted: list[str]  # the ids of deleted teams that still have conversations
 
 
 class MembershipChange(msgspec.Struct, forbid_unknown_fields=True):
@@ -57,7 +59,7 @@ def _team_list(directory: TeamDirectory) -> TeamList:
     for name, account in sorted(directory.staff.items()):
         for team in account.teams & rosters.keys():
             rosters[team].members.append(Membership(name, team in account.led_teams))
-    return TeamList(list(rosters.values()), directory.restricted)
+    return TeamList(list(rosters.values()), directory.restricted, sorted(directory.deleted))
 
 
 class TeamsHandler(ApiHandler):
@@ -92,6 +94,7 @@ class TeamMembersHandler(ApiHandler):
         """Leads can change only their own teams, and only admins can appoint or remove a lead."""
         body, services = self.parse_body(MembershipChange), self.services
         user = check_user_name(body.user)
+        require_for(body.member, "for a member", lead=body.lead)
         await services.settings.reload()
         if team not in services.teams.by_id:
             raise Refused(ErrorCode.NOT_FOUND, "no such team")

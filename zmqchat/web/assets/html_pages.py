@@ -65,19 +65,6 @@ class PreviewHandler(PageHandler):
         await render_page(self, self._page, frame_ancestors=["'self'"])
 
 
-class MovedHandler(LimitedHandler):
-    """Redirects to the page that replaces this one."""
-
-    def initialize(self, path: str) -> None:
-        self._path = path
-
-    def set_default_headers(self) -> None:
-        set_security_headers(self)
-
-    def get(self) -> None:
-        self.redirect(self._path)
-
-
 def site_appearances(config: Config) -> dict[str, dict[str, Any]]:
     """Return each site's appearance settings that differ from the defaults."""
     default = Appearance()

@@ -58,7 +58,9 @@ def make_access(
         and (node.url or (node.http_address.port and not node.http_address.is_wildcard))
     ]
     origins = Origins(cluster.peers.all_urls, settings, proxies, listed_urls)
-    operators = Operators(config.operators, proxies, cluster.peers.all_urls, tokens, clock.now_ms)
+    operators = Operators(
+        config.operator_networks, proxies, cluster.peers.all_urls, tokens, clock.now_ms
+    )
     if auth.mode == "open":
         frame_ancestors = FrameAncestors(None, config.allowed_origins)
         return AccessControl(

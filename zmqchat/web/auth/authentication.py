@@ -37,6 +37,10 @@ class BadTicket(Exception):  # noqa: N818 - named like `BadToken`
     """A missing or invalid ticket. The exception message gives the reason for the log."""
 
 
+class UsedTicket(BadTicket):
+    """A ticket that is valid for this user, except that it was used before."""
+
+
 class ClientAuthenticator(Protocol):
     """Authenticates requests and WebSockets."""
 

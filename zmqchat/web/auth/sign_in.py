@@ -30,14 +30,16 @@ from zmqchat.protocol.names import (
     parse_name,
 )
 from zmqchat.protocol.tokens import (
+    VISITOR_TTL_S,
     BadToken,
+    LinkAccess,
     Purpose,
     SiteClaims,
     SiteTokens,
     UserToken,
     to_revocation_key,
 )
-from zmqchat.store.accounts import accounts, devices, profiles
+from zmqchat.store.accounts import access_checks, accounts, devices, link_access, profiles, returns
 from zmqchat.store.accounts.passwords import hash_password, validate_new_password, verify_password
 from zmqchat.store.channels import mail_links
 from zmqchat.store.database import Store
@@ -52,7 +54,6 @@ from zmqchat.web.auth.token_authentication import TokenAuthenticator
 from zmqchat.web.limits.limiter import Limiter
 
 VISITOR_ID_BYTES = 8
-VISITOR_TTL_S = 365 * 24 * 3600
 SITE_USER_TTL_S = 12 * 3600  # after this, the site must confirm the user again
 MAX_QUEUED = 20  # maximum number of waiting sign-ins; passwords are checked one at a time
 
@@ -278,7 +279,7 @@ class SignIns:
         self._limiter.requests.check_customer_update(identity.user)
         new_name = identity.display_name if display_name is None else display_name
         return await self._grant_identity(
-            identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S
+            identity.user, self._check_visitor_name(new_name), VISITOR_TTL_S, identity.link
         )
 
     async def exchange_site_token(
@@ -295,35 +296,58 @@ class SignIns:
             origin.check_customer(name)
         self._customers.check(name)
         # Before the limit, which the repeated attempts of a blocked page must not use up.
-        account = await self._store.read(accounts.find, name)
-        if account is not None and account.disabled:
+        name_hash = self._store.name_hash(name)
+        status = await self._store.read(access_checks.read_token_status, name, name_hash, "")
+        if status.account is not None and status.account.disabled:
             self._limiter.requests.excuse_block_check(request, name)
             raise Refused(ErrorCode.DISABLED, repr(name))
         self._limiter.requests.check_new_identity(request)
-        display_name = await self._store.read(
-            customer_edits.name_for_token, name, clean_name(str(claims.name or "")) or name
-        )
+        if returns.is_ended(name, claims.find_issue_ms(self._now_ms()), status.erased_at_ms):
+            raise Refused(ErrorCode.ERASED, f"{name!r} needs a token from after the erasure")
+        display_name = clean_name(str(claims.name or "")) or name
+        if status.is_erased:
+            return self._grant_return(name, self._store.mask(display_name))
+        display_name = await self._store.read(customer_edits.name_for_token, name, display_name)
         return await self._grant_identity(name, display_name, SITE_USER_TTL_S)
+
+    def _grant_return(self, name: str, display_name: str) -> IdentityGrant:
+        """Issue an identity without an account: only her next message stores her again."""
+        desk = self.authenticator.desk
+        identity = Identity(name, Role.CUSTOMER, desk, display_name, is_returning=True)
+        return IdentityGrant(
+            identity, *self.authenticator.make_customer_token(identity, SITE_USER_TTL_S)
+        )
 
     async def check_mail_link(self, link: str, request: HTTPServerRequest) -> MailLink:
         """Return the customer to whom an e-mail with this link went, or raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
         token = self._read_mail_token(Purpose.MAIL, link, request)
         identity = await self.authenticator.verify_account(msgspec.structs.replace(token, jti=""))
-        key = to_revocation_key(link)
-        if await self._store.read(mail_links.is_revoked, token.sub, token.iat, key):
+        if identity.is_returning:  # only her site can let her return
+            raise Refused(ErrorCode.ERASED)
+        store, key = self._store, to_revocation_key(link)
+        access = await store.read(link_access.make, token.sub)
+        is_revoked = await store.read(mail_links.is_revoked, token.sub, token.iat, key)
+        if is_revoked or await store.read(
+            mail_links.is_to_former_address, store.name_hash, token.sub, token.jti
+        ):
             reason = "the e-mail address has changed since this link was sent, or it was shared"
             self.audit_trail.record_rejection("identity_refused", request, reason, user=token.sub)
             raise Refused(ErrorCode.UNAUTHENTICATED, reason)
-        return MailLink(identity, token.jti)
+        return MailLink(identity._replace(link=access), token.jti)
 
     def check_rating_link(self, link: str, request: HTTPServerRequest) -> UserToken:
         """Return the claims of a rating link, or raise `Refused`. They identify no user."""
         self._limiter.requests.check_new_identity(request)
         return self._read_mail_token(Purpose.RATING, link, request)
 
-    def open_mail_link(self, link: MailLink, request: HTTPServerRequest) -> IdentityGrant:
+    def open_mail_link(
+        self, link: MailLink, caller: Identity | None, request: HTTPServerRequest
+    ) -> IdentityGrant:
+        """Grant the link's identity. A caller who already is that customer keeps their own."""
         identity = link.identity
+        if caller is not None and caller.user == identity.user:
+            identity = identity._replace(link=caller.link)
         self.audit_trail.record("opened_by_mail", identity.user, request)
         lifetime_s = VISITOR_TTL_S if identity.user.startswith(VISITOR_PREFIX) else SITE_USER_TTL_S
         return IdentityGrant(
@@ -386,9 +410,11 @@ class SignIns:
             raise Refused(ErrorCode.NAME_OF_THE_DESK)
         return display_name
 
-    async def _grant_identity(self, name: str, display_name: str, lifetime_s: int) -> IdentityGrant:
+    async def _grant_identity(
+        self, name: str, display_name: str, lifetime_s: int, link: LinkAccess | None = None
+    ) -> IdentityGrant:
         account = await self._store.write(accounts.save_customer, name, display_name)
-        identity = self.authenticator.make_identity(account)
+        identity = self.authenticator.make_identity(account)._replace(link=link)
         return IdentityGrant(
             identity, *self.authenticator.make_customer_token(identity, lifetime_s)
         )

@@ -37,10 +37,6 @@ class ProblemKind(enum.StrEnum):
     """Problem kinds, most severe first."""
 
     DATABASE = "database"
-    # The next three and OUTDATED are released values, which are no longer reported.
-    VISIBILITY = "visibility"
-    MASKING = "masking"
-    CHANNELS = "channels"
     NOT_RESPONDING = "silent"
     REQUEST_REJECTED = "refused"
     FORWARDER = "forwarder"
@@ -58,7 +54,6 @@ class ProblemKind(enum.StrEnum):
     SLOW_COMMITS = "commits"
     SLOW_DELIVERY = "deliveries"
     VERSION = "version"
-    OUTDATED = "outdated"
     CONFIG = "config"
 
 
@@ -133,13 +128,15 @@ async def collect_status(
     timeout_s: float = TIMEOUT_S,
     listed: Iterable[str] | None = None,
     restore_hold: bool = False,
+    repeat_since_ms: int | None = None,
     read_services: Callable[[], Iterable[ServiceHealth]] = tuple,
 ) -> ClusterStatus:
     """Request the status of each node in ``nodes``.
 
     The ``listed`` nodes, by default those of ``config``, are reported as not running if ``nodes``
     lacks them. If ``restore_hold`` is true, an unconfirmed restore is listed even if no node
-    reports it. ``read_services`` supplies the health of outside services if no node does.
+    reports it; see `restore_hold.find_repeat_since` for ``repeat_since_ms``. ``read_services``
+    supplies the health of outside services if no node does.
     """
     responses = await request_all(nodes, PATH, authorization, timeout_s=timeout_s, tls=config.tls)
     responses = _discard_ambiguous(responses)
@@ -156,8 +153,8 @@ async def collect_status(
     # taken to be right, since the others have probably not been restarted yet.
     newest_first = sorted(statuses, key=lambda name: _incarnation(responses, name), reverse=True)
     problems += find_problems({name: statuses[name] for name in newest_first})
-    services = [service for status in statuses.values() for service in status.services or ()]
-    if all(status.services is None for status in statuses.values()):
+    services = [service for status in statuses.values() for service in status.services]
+    if not statuses:
         services = list(read_services())
         problems += [
             ClusterProblem.create(ProblemKind.SERVICE, service.name, service.describe())
@@ -167,7 +164,7 @@ async def collect_status(
     machines = {service.item for service in services if service.kind == ServiceKind.MACHINE}
     problems += map(_machine_problem, machines - missing - {report.name for report in reports})
     if restore_hold or any(status.restore_hold for status in statuses.values()):
-        problems.append(ClusterProblem.create(ProblemKind.RESTORE, config.cluster, ""))
+        problems.append(_restore_problem(config.cluster, repeat_since_ms))
     if path := sqlite_path(config.database):  # the new file may not list the node that saved one
         copies = await asyncio.to_thread(describe_rescue_copies, Path(path))
         problems += [ClusterProblem(ProblemKind.DATABASE, "status", text, text) for text in copies]
@@ -180,6 +177,14 @@ async def collect_status(
     return ClusterStatus(
         config.cluster, config.database, problems, reports, [*node_notes, *notes.values()]
     )
+
+
+def _restore_problem(cluster: str, repeat_since_ms: int | None) -> ClusterProblem:
+    text = MESSAGES[ProblemKind.RESTORE]
+    if repeat_since_ms is not None:
+        text += f"; first repeat the erasures made since {iso_time(repeat_since_ms)}"
+        text += ", and all that was taken back since then"
+    return ClusterProblem(ProblemKind.RESTORE, cluster, "", text)
 
 
 def _machine_problem(name: str) -> ClusterProblem:
@@ -271,7 +276,7 @@ def _find_shared_problems(nodes: Mapping[str, NodeStatus]) -> Iterator[ClusterPr
     for status in nodes.values():
         services |= {
             one.name: one.describe()
-            for one in status.services or ()
+            for one in status.services
             if one.is_problem and one.kind != ServiceKind.TLS  # see `NodeStatus.certificate`
             if one.kind != ServiceKind.MACHINE  # see `_machine_problem`
         }

@@ -18,7 +18,6 @@ from zmqchat.chat.chat import Chat
 from zmqchat.mesh.bus import REJECTION_REASONS, Bus, BusCounts
 from zmqchat.outbound.outbound import Outbound
 from zmqchat.protocol.mesh_codec import DROP_REASONS
-from zmqchat.settings.services import Service
 from zmqchat.store.database import Store
 from zmqchat.store.writer.writer import StoreCounts
 from zmqchat.web.limits.limiter import Limiter
@@ -157,12 +156,6 @@ class NodeCollector(Collector):
         yield _counter("zmqchat_events_failed", "Failed attempts to send", failed, "receiver")
         help_text = "Webhook events and e-mails in the queue, reported by the node that sends them"
         yield _gauge("zmqchat_events_waiting", help_text, waiting, "receiver")
-        failing = dict.fromkeys(sent, 0.0)
-        for service, health, *_ in self._monitor.health.report.services:
-            for label in _receiver_labels(service) & failing.keys():
-                failing[label] = max(failing[label], health.failing_seconds)
-        help_text = "How long delivery has been failing"
-        yield _gauge("zmqchat_events_failing_seconds", help_text, failing, "receiver")
 
     def _collect_services(self) -> Iterator[Metric]:
         """Yield the health of outside services. All nodes report the same values."""
@@ -209,15 +202,6 @@ _SERVICE_GAUGES: dict[str, tuple[str, Callable[[ServiceHealth], float | None]]] 
         lambda health: health.queue_age_seconds,
     ),
 }
-
-
-def _receiver_labels(service: Service) -> set[str]:
-    """Return the labels of the senders that use a service. Webhooks on one host share theirs."""
-    name = service.name.partition(" (")[0]
-    return {
-        f"{queue.medium} alerts" if queue.medium else "mail" if queue.receiver == "mail" else name
-        for queue in service.queues
-    }
 
 
 def make_registry(

@@ -45,9 +45,6 @@ DATABASE_TIMEOUT_S = scaled(1.0)  # shorter than the timeout for status requests
 FILE_TIMEOUT_S = scaled(0.5)
 READY_TIMEOUT_S = scaled(2.0)
 
-# Fixed, because programs may compare it. It is unrelated to `nodes.FeatureLevel`.
-_REPORTED_LEVEL = 3
-
 
 class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     """The status that a node reports; times are in seconds."""
@@ -73,20 +70,12 @@ class NodeStatus(msgspec.Struct, frozen=True, rename="camel"):
     file_limit: int
     # The address of another instance that recently ran under this node's name.
     duplicate_instance: str = msgspec.field(default="", name="runsTwice")
-    failing: dict[str, float] = {}  # how long each service has been failing; see `services`
-    # The most recent error for each entry in `failing`.
-    last_errors: dict[str, str] = msgspec.field(default={}, name="answers")
     is_ready: bool = True  # the result of /readyz
     clock_jump: str = ""  # a recent jump of the system clock
     certificate: str = ""  # a warning if the certificate has expired or expires soon
     restore_hold: bool = False  # a restore is waiting for confirmation
-    # The next four are released fields that only programs read.
-    feature_level: int = 0
-    restricted: bool | None = None  # whether visibility is limited by team
-    masking: bool | None = None  # whether card numbers are masked
-    channels: bool = False  # whether it can send answers through a mailbox or messenger
     compiled: bool = False  # whether the node runs the compiled build
-    services: list[ServiceHealth] | None = None
+    services: list[ServiceHealth] = []
     setting_problems: list[str] = []  # stored settings that the node cannot use
     secret_fingerprints: list[str] = []  # of its cluster secret, and of a previous one
     secret_changed_at: int | None = None  # when the cluster secret was replaced without a rotation
@@ -208,7 +197,6 @@ class NodeMonitor:
         )
         database_error = next(filter(None, problems.values()), None)
         report = self.health.report
-        failing = [one for one in report.health if one.is_problem and one.failing_seconds]
         agents = len(chat.hub.agents)
         counts = self._store.counts
         findings = self.findings
@@ -235,16 +223,10 @@ class NodeMonitor:
             open_files=await asyncio.to_thread(count_open_files),
             file_limit=file_limit(),
             duplicate_instance=duplicate_instance,
-            failing={one.name: round(one.failing_seconds) for one in failing},
-            last_errors={one.name: one.cause for one in failing},
             is_ready=cluster.not_ready_reason() is None and database_error is None,
             clock_jump=self._clock_jumps.describe_last_jump(time.monotonic()),
             certificate="" if self._certificate is None else self._certificate.problem(),
             restore_hold=report.restore_hold,
-            feature_level=_REPORTED_LEVEL,
-            restricted=self._settings.teams.restricted,
-            masking=self._settings.config.masking.card_numbers,
-            channels=True,
             services=report.health,
             setting_problems=self.setting_problems,
             secret_fingerprints=self._settings.sources.cipher.fingerprints,

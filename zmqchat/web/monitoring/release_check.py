@@ -70,7 +70,7 @@ def _read_suspects(url: str) -> list[NodeRecord]:
         if not {"node", "setting"}.issubset(database.get_tables()):
             return []
         registered = [node for node in nodes.list_registered(database) if node.http]
-        old_names = nodes.list_outdated(database, nodes.PREVIOUS_LEVEL)
+        old_names = nodes.list_outdated(database)
     # A newer node with another name may have taken over the address of a crashed one.
     taken = {node.request_url for node in registered if node.name not in old_names}
     return [node for node in registered if node.name in old_names and node.request_url not in taken]

@@ -68,7 +68,6 @@ class Operation(NamedTuple):
     statuses: Sequence[int]
     extra: Mapping[str, Any]
     accounts_only: bool
-    deprecated: bool
     for_sites: bool
     scopes: tuple[Scope, ...]  # a scoped token needs one of them
 
@@ -94,15 +93,13 @@ def operation(
     max_body: MaxBody = MAX_BODY_BYTES,
     only: Only | None = None,
     accounts_only: bool = False,
-    deprecated: bool = False,
     for_sites: bool = False,
     scope: Scope | tuple[Scope, ...] = (),
 ) -> Callable[[Method], Method]:
     """Declare the ``get`` or ``post`` method of an `ApiHandler` as a REST operation.
 
     Each ``{parameter}`` in ``path`` becomes an argument of the method. ``right`` is checked before
-    the method runs. If ``accounts_only`` is set, the operation does not exist in open mode. A
-    ``deprecated`` one keeps working, and its docstring names the replacement.
+    the method runs. If ``accounts_only`` is set, the operation does not exist in open mode.
 
     ``for_sites`` lets the pages of a listed website call it, as that site's customer. Such an
     operation must not set a cookie.
@@ -160,7 +157,6 @@ def operation(
             statuses=statuses,
             extra=extra or {},
             accounts_only=accounts_only,
-            deprecated=deprecated,
             for_sites=for_sites,
             scopes=scope if isinstance(scope, tuple) else (scope,),
         )

@@ -34,8 +34,8 @@ async def require_room(store: Store, size: int) -> None:
 
 def get_sender_quota(config: Config) -> int:
     # The quota also counts originals with refused files, so a low file limit must not lower it.
-    conversation_bytes = max(config.limits.file_bytes_per_conversation, DEFAULT_CONVERSATION_BYTES)
-    return config.limits.sender_bytes_per_week or 2 * conversation_bytes
+    chosen = config.limits.file_bytes_per_conversation or 0
+    return config.limits.sender_bytes_per_week or 2 * max(chosen, DEFAULT_CONVERSATION_BYTES)
 
 
 def describe_refusal(refused: Refused) -> str:

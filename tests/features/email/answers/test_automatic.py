@@ -3,19 +3,24 @@
 import asyncio
 import contextlib
 from datetime import UTC, datetime
+from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 
 from tests.features.email.answers.shop import inbox, open_shop
 from tests.features.email.reading.mails import mail
+from tests.support.client import until
 from tests.support.mail_servers.accounts import text_of
 from tests.web.teams import configure
 from zmqchat.features.email.answers import channel
 from zmqchat.features.email.answers.own_addresses import OwnAddresses
 from zmqchat.features.email.intake import away_reply
+from zmqchat.features.email.intake.intake import Intake
 from zmqchat.features.email.reading.parsing import parse_mail
 from zmqchat.store.cases import case_entries, closing
 from zmqchat.store.channels import allowance
+from zmqchat.store.jobs import restore_hold
 from zmqchat.store.messages import mail_limit
 from zmqchat.store.models import MessageTable, fetch_rows
 from zmqchat.store.models.channels import ReplyRouteTable
@@ -93,6 +98,26 @@ async def test_the_away_reply_repeats_nothing_and_stays_in_the_thread(tmp_path, 
         assert await write(shop, shop.ann.compose_reply(away, "It is urgent")) == name
         await shop.answer()
         assert (await inbox(shop.ann, 2))[1]["Subject"] == "Re: pills"
+
+
+async def test_a_paused_mailbox_queues_no_away_reply(tmp_path, mail_servers):
+    async with closed_shop(tmp_path, mail_servers) as shop:
+        paused = replace(shop.services.config.mailboxes[0], enabled=False)
+        question = shop.ann.compose(shop.account.address, "Where is my tent?")
+        assert await shop.services.component(Intake).receive(paused, bytes(question)) == "stored"
+        assert await count_replies(shop) == 0
+
+
+async def test_an_away_reply_waits_for_a_restores_confirmation(tmp_path, mail_servers, monkeypatch):
+    hold = Mock(wraps=restore_hold)
+    monkeypatch.setattr("zmqchat.outbound.sender.restore_hold", hold)
+    async with closed_shop(tmp_path, mail_servers) as shop:
+        await shop.store.write(restore_hold.begin)
+        await write(shop)
+        await until("several polls", lambda: hold.is_held.call_count > 2, lambda: hold.mock_calls)
+        assert await inbox(shop.ann, 0) == []
+        await shop.store.write(restore_hold.confirm, "root")
+        await shop.await_states("sent")
 
 
 async def test_one_per_contact_and_period_within_a_limit(tmp_path, mail_servers, db, monkeypatch):

@@ -1,6 +1,6 @@
 """Writing first follows the teams."""
 
-from tests.features.email.intake.shop import ANN, open_shop
+from tests.features.email.intake.shop import ANN, PER_SENDER, SALES, open_shop
 from tests.web.teams import configure
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Give
@@ -8,7 +8,7 @@ from zmqchat.store.cases.case_state import Author
 
 
 async def test_hidden_mailboxes_and_conversations_are_refused(tmp_path):
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, [PER_SENDER, SALES]) as shop:
         shop.person = shop.people["anna"]
         body = {"mailbox": "sales", "to": ANN, "subject": "Tent", "msg": "Hi", "clientId": "1"}
         assert [one["id"] for one in await shop.call("/api/mailboxes")] == ["support"]

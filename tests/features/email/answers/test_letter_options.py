@@ -119,7 +119,9 @@ async def test_a_reply_to_a_changed_subject_stays_in_its_thread(tmp_path, mail_s
 
 
 async def test_answers_leave_from_the_address_that_was_written_to(tmp_path, mail_servers):
-    async with open_shop(tmp_path, mail_servers, aliases=[ALIAS], plus_addressing=True) as shop:
+    async with open_shop(
+        tmp_path, mail_servers, aliases=[ALIAS], plus_addressing=True, conversation_per="sender"
+    ) as shop:
         main = shop.account.address
         await shop.question(cc=ALIAS)
         assert (await read_defaults(shop))["sender"] == main
@@ -296,7 +298,7 @@ async def test_a_forward_offers_what_it_leaves_out(tmp_path, mail_servers):
 
 
 async def test_a_forward_names_what_it_cannot_include(tmp_path, mail_servers):
-    async with open_shop(tmp_path, mail_servers) as shop:
+    async with open_shop(tmp_path, mail_servers, conversation_per="sender") as shop:
         await shop.question()
         await write(shop)
         await shop.await_states("sent")

@@ -6,7 +6,7 @@ import pytest
 
 from tests.features.email.answers.shop import ask_in_chat, inbox, open_shop
 from tests.features.email.reading.mails import mail
-from tests.support.accounts import ask
+from tests.support.accounts import ask, bearer, data_of
 from tests.support.mail_servers.accounts import text_of
 from zmqchat.config import Mail
 
@@ -20,6 +20,11 @@ def token_of(letter):
 
 async def opens(shop, letter):
     return (await ask(f"{shop.here.url}/api/identity", body={"mail": token_of(letter)})).code == 200
+
+
+async def open_link(shop, letter):
+    granted = data_of(await ask(f"{shop.here.url}/api/identity", body={"mail": token_of(letter)}))
+    return bearer(granted["user"], granted["token"])
 
 
 async def receive(shop, text, **headers):
@@ -45,10 +50,11 @@ async def test_only_the_shared_link_is_revoked(tmp_path, mail_servers, header):
         await receive(shop, "No quote", Cc=CARL, In_Reply_To=letter["Message-ID"])
         bounce = {"From": "MAILER-DAEMON@home.example", "X_Failed_Recipients": CARL}
         await receive(shop, quote, Subject="Mail delivery failed", **bounce)
-        assert await opens(shop, letter)
+        phone = await open_link(shop, letter)
 
         await receive(shop, quote, **{header: CARL})  # with Cc or To, a duplicate of the first
         assert not await opens(shop, letter)
+        data_of(await ask(f"{shop.here.url}/api/me", phone))
         await shop.call("/api/messages", {"msg": "Still here"}, "ann")
         await shop.answer("Later")
         later = next(one for one in await inbox(shop.ann, 2) if "Later" in text_of(one))
@@ -61,6 +67,7 @@ async def test_a_link_behind_a_scanner_is_revoked_by_its_reply_key(tmp_path, mai
         await ask_in_chat(shop, shop.ann.address)
         (letter,) = await inbox(shop.ann)
         await receive(shop, SCANNED, In_Reply_To=letter["Message-ID"])
-        assert await opens(shop, letter)
+        phone = await open_link(shop, letter)
         await receive(shop, SCANNED, In_Reply_To=letter["Message-ID"], Cc=CARL)
         assert not await opens(shop, letter)
+        data_of(await ask(f"{shop.here.url}/api/me", phone))

@@ -24,7 +24,8 @@ async def route_of(shop, receipt):
 
 
 async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail_servers, db):
-    async with open_shop(tmp_path, mail_servers, {"database": db.url}) as shop:
+    settings = {"database": db.url}
+    async with open_shop(tmp_path, mail_servers, settings, conversation_per="sender") as shop:
         first = await shop.question(subject="Gift")
         seen = (await read_threads(shop))[0]["replyRoute"]
         await shop.question(subject="Re: Gift", references=first["Message-ID"])
@@ -72,7 +73,8 @@ async def test_a_scheduled_answer_counts_for_its_thread(tmp_path, mail_servers, 
     async def read_open():
         return [(one["subject"], one["unansweredSeq"]) for one in await read_threads(shop)]
 
-    async with open_shop(tmp_path, mail_servers, {"database": db.url}) as shop:
+    settings = {"database": db.url}
+    async with open_shop(tmp_path, mail_servers, settings, conversation_per="sender") as shop:
         await shop.question(subject="Gift")
         await shop.question(subject="Tent")
         await shop.answer(clientId="later", replyTo=1, delayMs=3_600_000)

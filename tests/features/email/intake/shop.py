@@ -3,6 +3,8 @@
 import contextlib
 import itertools
 
+from msgspec.structs import replace
+
 from tests.features.email.reading.mails import mail
 from tests.support.shop import Shop
 from tests.web.teams import call, two_teams
@@ -11,12 +13,15 @@ from zmqchat.config.sections.teams import TeamConfig
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.answers.reply_keys import make_key
 from zmqchat.features.email.intake.intake import Intake
-from zmqchat.store.channels import addresses, routes
+from zmqchat.store.channels import routes
 from zmqchat.store.messages import customer_profile
+from zmqchat.store.models import fetch_rows
+from zmqchat.store.models.channels import ChannelAddressTable
 
 ANN, TOM, EVE = "ann@home.example", "tom@work.example", "eve@else.example"
 SUPPORT = MailboxConfig("support", "support@shop.example", site="shop", trusted_server="mx")
 SALES = MailboxConfig("sales", "sales@shop.example", team="billing")
+PER_SENDER = replace(SUPPORT, conversation_per="sender")
 
 _numbers = itertools.count()
 
@@ -34,22 +39,40 @@ class IntakeShop(Shop):
         super().__init__(here.node, here.everybody.get("root"), here.everybody)
         self.here, self.intake = here, self.services.component(Intake)
 
-    async def receive(self, content="Where is my tent?", mailbox=SUPPORT, **headers):
+    async def receive(self, content="Where is my tent?", mailbox=None, **headers):
+        """By default, the mail arrives in the mailbox `support`, in its configured mode."""
+        mailbox = mailbox or (PER_SENDER if self._is_per_sender() else SUPPORT)
         raw = mail(content, **{"Message_ID": f"<{next(_numbers)}@home.example>"} | headers)
         return await self.intake.receive(mailbox, raw)
 
+    def _is_per_sender(self):
+        boxes = self.services.config.mailboxes
+        return any((box.id, box.conversation_per) == (SUPPORT.id, "sender") for box in boxes)
+
+    async def customers(self, address=ANN, mailbox=SUPPORT):
+        """Return an address's conversations, oldest first."""
+        table = ChannelAddressTable
+        is_own = (table.channel == mailbox.channel) & (table.address == address)
+        query = table.select(table.customer).where(is_own).order_by(table.id)
+        return [name for (name,) in await self.store.read(fetch_rows, query)]
+
     async def customer(self, address=ANN, mailbox=SUPPORT):
-        found = await self.store.read(addresses.find, mailbox.channel, address)
-        return found and found.customer
+        """Return an address's newest conversation, or None."""
+        return next(reversed(await self.customers(address, mailbox)), None)
 
     async def messages(self, customer=None):
-        return await self.stored_messages(customer or await self.customer())
+        """By default, return those of all of Ann's conversations."""
+        names = [customer] if customer else await self.customers()
+        return [one for name in names for one in await self.stored_messages(name)]
 
     async def texts(self, customer=None):
         return [message.msg for message in await self.messages(customer)]
 
     async def mails(self, customer=None):
-        return await self.call(f"/api/conversations/{customer or await self.customer()}/mails")
+        names = [customer] if customer else await self.customers()
+        return [
+            one for name in names for one in await self.call(f"/api/conversations/{name}/mails")
+        ]
 
     async def route(self, customer=None):
         return (await self.store.read(routes.list_recent, customer or await self.customer(), 1))[0]

@@ -37,16 +37,15 @@ def arrive(source=SUPPORT, **headers):
 )
 def test_the_customer_is_who_a_mail_program_would_answer(sender, reply_to, per_thread, per_sender):
     for mailbox, expected in (
-        (replace(SUPPORT, conversation_per="thread"), per_thread),
-        (SUPPORT, per_sender),
+        (SUPPORT, per_thread),
+        (replace(SUPPORT, conversation_per="sender"), per_sender),
     ):
         writer = arrive(mailbox, From=sender, Reply_To=reply_to).writer
         assert (writer and writer.address) == expected
 
 
 def test_a_list_is_no_customer():
-    mailbox = replace(SUPPORT, conversation_per="thread")
-    assert arrive(mailbox, Reply_To=GROUP, List_Post=f"<mailto:{GROUP}>").writer.address == ANN
+    assert arrive(Reply_To=GROUP, List_Post=f"<mailto:{GROUP}>").writer.address == ANN
 
 
 def test_a_form_rule_names_the_customer_as_unproven():

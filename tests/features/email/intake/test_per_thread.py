@@ -2,7 +2,16 @@
 
 import pytest
 
-from tests.features.email.intake.shop import ANN, EVE, SALES, SUPPORT, TOM, open_shop, verified
+from tests.features.email.intake.shop import (
+    ANN,
+    EVE,
+    PER_SENDER,
+    SALES,
+    SUPPORT,
+    TOM,
+    open_shop,
+    verified,
+)
 from tests.features.email.intake.threads import SALES_THREADS, THREADS, open_threads, put, read_rows
 from tests.features.email.reading.mails import GIF, file, multipart, part
 from zmqchat.features.email.intake import placement
@@ -129,7 +138,7 @@ async def test_a_chat_continues_with_its_team_and_mailbox(tmp_path, first):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("mailbox", [THREADS, SUPPORT], ids=["thread", "sender"])
+@pytest.mark.parametrize("mailbox", [THREADS, PER_SENDER], ids=["thread", "sender"])
 async def test_a_chat_is_continued_again_only_after_new_messages(tmp_path, mailbox):
     async with open_shop(tmp_path, mailboxes=[mailbox]) as shop:
         visitor = await shop.chat()
@@ -182,8 +191,22 @@ async def test_a_longer_subject_needs_references_and_a_participant(tmp_path):
 
 
 @pytest.mark.long
-async def test_a_longer_subject_keeps_its_thread_in_a_conversation_per_sender(tmp_path):
+async def test_a_senders_conversation_stays_whole_when_threads_begin(tmp_path):
     async with open_shop(tmp_path) as shop:
+        whole = await put(shop, "Tent", mailbox=PER_SENDER, Message_ID="<t@x>")
+        key = await shop.sent_key(whole)
+        assert await put(shop, "Invoice", mailbox=PER_SENDER, Message_ID="<i@x>") == whole
+        before = await shop.texts(whole)
+        assert await put(shop, "Re: Tent", key) == whole
+        assert await put(shop, "Re: Invoice", In_Reply_To="<i@x>") == whole
+        assert await put(shop, "Re: Tent") == whole
+        assert await put(shop, "Pegs") != whole
+        assert (await shop.texts(whole))[:2] == before
+
+
+@pytest.mark.long
+async def test_a_longer_subject_keeps_its_thread_in_a_conversation_per_sender(tmp_path):
+    async with open_shop(tmp_path, [PER_SENDER]) as shop:
         await shop.receive(Subject="Tent", Message_ID="<t@x>")
         await shop.receive(Subject="Re: Tent - URGENT", In_Reply_To="<t@x>")
         assert (await shop.route()).first_seq == 1

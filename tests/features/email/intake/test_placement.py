@@ -2,7 +2,16 @@
 
 import pytest
 
-from tests.features.email.intake.shop import ANN, EVE, SALES, TOM, open_shop, verified
+from tests.features.email.intake.shop import (
+    ANN,
+    EVE,
+    PER_SENDER,
+    SALES,
+    SUPPORT,
+    TOM,
+    open_shop,
+    verified,
+)
 from tests.support.accounts import ask, bearer, error_of
 from tests.web.teams import request
 from tests.web.world import signed
@@ -44,15 +53,23 @@ async def test_only_replies_enter_the_chat_and_only_while_the_address_is_verifie
         assert (await shop.texts())[-1] == "To an old mail"
 
 
-async def test_own_key_with_a_forged_sender_links_nothing(tmp_path):
-    async with open_shop(tmp_path) as shop:
+@pytest.mark.parametrize(
+    ("mailbox", "reply_to", "writer"),
+    [(SUPPORT, None, ANN), (SUPPORT, EVE, EVE), (PER_SENDER, EVE, ANN)],
+    ids=["thread", "thread-reply-to", "sender-reply-to"],
+)
+async def test_own_key_with_a_forged_sender_links_nothing(tmp_path, mailbox, reply_to, writer):
+    async with open_shop(tmp_path, [mailbox]) as shop:
         visitor = await shop.chat(EVE, is_verified=True)
         key = await shop.sent_key(visitor, EVE)
-        await shop.reply(key, "Send me my data", From=ANN, Cc=EVE, Reply_To=EVE)
+        await shop.reply(key, "Send me my data", From=ANN, Cc=EVE, Reply_To=reply_to)
         assert (await shop.texts(visitor), await shop.linked(visitor)) == (["Hello"], [])
-        route = await shop.route()
-        assert (route.to, route.copies) == (ANN, ())
-        assert (await shop.mails())[0]["verified"] is False
+        (forged,) = await shop.customers(ANN) + await shop.customers(EVE)
+        assert forged == await shop.customer(writer)
+        route = await shop.route(forged)
+        assert (route.to, route.copies) == (writer, ())
+        assert (await shop.mails(forged))[0]["verified"] is False
+        assert await shop.linked(forged) == []
         await shop.reply(key, "From my office", **verified(TOM))
         assert await shop.linked(visitor) == [await shop.customer(TOM)]
 
@@ -71,17 +88,19 @@ async def test_reply_of_a_copy_has_its_real_sender(tmp_path):
         await shop.reply(key, "To all", From=TOM, Cc=ANN)
         await shop.reply(key, "Not for Ann", From=TOM)
         assert await shop.texts(visitor) == ["Hello", f"[from {TOM}]\n\nTo all"]
-        assert await shop.texts(await shop.customer(TOM)) == ["Not for Ann"]
+        assert await shop.texts(await shop.customer(TOM)) == ["Re: My order\n\nNot for Ann"]
 
 
-async def test_mailbox_sets_site_and_team_and_a_new_thread_has_no_copies(tmp_path):
-    async with open_shop(tmp_path) as shop:
+@pytest.mark.parametrize("mailbox", [SUPPORT, PER_SENDER], ids=["thread", "sender"])
+async def test_mailbox_sets_site_and_team_and_a_new_thread_has_no_copies(tmp_path, mailbox):
+    async with open_shop(tmp_path, [mailbox, SALES]) as shop:
         await shop.receive(Cc=TOM, **verified())
         await shop.receive(Subject="A gift for Tom")
         assert (await shop.route()).copies == ()
         assert (await shop.customer()).endswith("@shop")
         await shop.receive(mailbox=SALES)
-        head, _ = await shop.call("/api/conversations")
+        head, *others = await shop.call("/api/conversations")
+        assert len(others) == (1 if mailbox is PER_SENDER else 2)
         assert head["conversation"] == await shop.customer(ANN, SALES)
         assert head["case"]["team"] == "billing"
         assert head["case"]["waitingSince"]
@@ -102,15 +121,18 @@ async def test_naming_an_address_does_not_capture_its_mail(tmp_path):
         assert (await shop.route(await shop.customer(TOM))).to == TOM
 
 
-async def test_a_removed_copy_does_not_return_with_an_old_key(tmp_path):
-    async with open_shop(tmp_path) as shop:
+@pytest.mark.parametrize("mailbox", [SUPPORT, PER_SENDER], ids=["thread", "sender"])
+async def test_a_removed_copy_does_not_return_with_an_old_key(tmp_path, mailbox):
+    async with open_shop(tmp_path, [mailbox]) as shop:
         await shop.receive(Cc=TOM, **verified())
-        key = await shop.sent_key(await shop.customer(), copies=(TOM,))
-        await shop.call(f"/api/conversations/{await shop.customer()}/channel", {"copies": []})
+        customer = await shop.customer()
+        key = await shop.sent_key(customer, copies=(TOM,))
+        await shop.call(f"/api/conversations/{customer}/channel", {"copies": []})
         await shop.receive(Subject="Another thread")
         for sender in (TOM, ANN):
             await shop.reply(key, "Any news?", Cc=f"{TOM}, {ANN}", **verified(sender))
-            route = await shop.route()
+            assert (await shop.mails(customer))[-1]["sender"]["address"] == sender
+            route = await shop.route(customer)
             assert (route.copies, route.offered_copies) == ((), (TOM,))
 
 

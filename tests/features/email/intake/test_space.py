@@ -60,8 +60,8 @@ async def test_the_original_holds_only_what_its_files_lack(tmp_path, db):
         file(GIF + NOISE[:2000], "image/gif"),
     )
     async with open_shop(tmp_path, database=db.url) as shop:
-        for text in ("See", "Again, with the same logo"):
-            raw = mail(multipart("mixed", part(text), PDF, *others))
+        for text, subject in (("See", "Tent"), ("Again, with the same logo", "Re: Tent")):
+            raw = mail(multipart("mixed", part(text), PDF, *others), Subject=subject)
             await shop.intake.receive(SUPPORT, raw)
             assert await download_last(shop) == parse_mail(raw).original
         assert await shop.intake.receive(SUPPORT, raw) == "duplicate"
@@ -186,9 +186,10 @@ async def test_only_a_configured_limit_counts_all_files(tmp_path, db, monkeypatc
             return True
 
         await shop.receive(SCAN)
-        await shop.intake.receive(SUPPORT, mail(SCAN, Subject="Again"))
+        reply = mail(SCAN, Subject="Re: My order", Message_ID="<again@home.example>")
+        await shop.intake.receive(SUPPORT, reply)
         assert count_files(db) == (1 if limit else 2)
-        assert await download_last(shop) == parse_mail(mail(SCAN, Subject="Again")).original
+        assert await download_last(shop) == parse_mail(reply).original
         assert [await agent_can_upload() for _ in range(2)] == [limit is None, False]
         db.run("UPDATE file SET created_at = 1")
         assert await agent_can_upload() == (limit is None)

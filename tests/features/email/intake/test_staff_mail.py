@@ -5,7 +5,15 @@ from email.message import EmailMessage
 import pytest
 from msgspec.structs import replace
 
-from tests.features.email.intake.shop import ANN, SALES, SUPPORT, TOM, open_shop, verified
+from tests.features.email.intake.shop import (
+    ANN,
+    PER_SENDER,
+    SALES,
+    SUPPORT,
+    TOM,
+    open_shop,
+    verified,
+)
 from tests.features.email.reading.mails import mail
 from zmqchat.features.email.intake.staff_mail import find_own_key
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EventTable, fetch_rows
@@ -52,14 +60,15 @@ async def test_an_answer_ends_only_the_wait_that_it_knows(tmp_path, per):
 
 
 @pytest.mark.parametrize("order", [("one", "two"), ("two", "one")])
-async def test_each_thread_of_a_sender_needs_an_answer(tmp_path, order):
-    async with open_shop(tmp_path) as shop:
+@pytest.mark.parametrize("mailbox", [SUPPORT, PER_SENDER], ids=["thread", "sender"])
+async def test_each_thread_of_a_sender_needs_an_answer(tmp_path, order, mailbox):
+    async with open_shop(tmp_path, [mailbox]) as shop:
         await shop.receive(Message_ID="<one@home>")
         await shop.receive(Message_ID="<two@home>", Subject="Invoice")
         for parent in order:
-            assert await is_waiting(shop)
-            await shop.intake.receive_sent(SUPPORT, answer(parent))
-        assert not await is_waiting(shop)
+            assert any(await column(shop, ConversationTable.waiting_since))
+            await shop.intake.receive_sent(mailbox, answer(parent))
+        assert not any(await column(shop, ConversationTable.waiting_since))
 
 
 async def test_other_sent_mail_is_not_stored(tmp_path):

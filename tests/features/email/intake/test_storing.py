@@ -4,8 +4,9 @@ import asyncio
 
 import pytest
 
-from tests.features.email.intake.shop import ANN, SALES, SUPPORT, open_shop
+from tests.features.email.intake.shop import ANN, PER_SENDER, SALES, SUPPORT, open_shop
 from tests.features.email.reading.mails import GIF, LINK, file, has_signature, mail, multipart, part
+from tests.store.db.old_rows import run_migration
 from tests.store.stores import TempSqlite
 from tests.support.accounts import connected
 from tests.support.scoped_tokens import scoped
@@ -72,7 +73,7 @@ async def test_files_pass_the_checks_of_uploads_and_logos_are_not_repeated(tmp_p
     async with open_shop(tmp_path, database=db.url) as shop:
         text_file = file(large, "text/plain", "log.txt")
         await shop.receive(multipart("mixed", part("See"), text_file, program, logo))
-        await shop.receive(multipart("mixed", part("And?"), logo))
+        await shop.receive(multipart("mixed", part("And?"), logo), Subject="Re: My order")
         picture, _, log, placeholder, _ = await shop.messages()
         assert await shop.store.read(files.read_whole, log.conversation, log.file.id) == large
         assert placeholder.msg.startswith("[bill.pdf, 36 bytes: ")
@@ -88,13 +89,13 @@ async def test_a_repeated_picture_is_redirected_with_its_mail(tmp_path, db):
     photo = file(GIF, "image/gif")
     async with open_shop(tmp_path, database=db.url) as shop:
         await shop.receive("Hello")
-        await shop.receive(multipart("mixed", part("See"), photo))
-        await shop.receive(multipart("mixed", part("And?"), photo))
+        await shop.receive(multipart("mixed", part("See"), photo), Subject="Re: My order")
+        await shop.receive(multipart("mixed", part("And?"), photo), Subject="Re: My order")
         mail = (await shop.mails())[-1]
         assert mail["repeatedPictures"] == [{"seq": 2, "name": "picture.gif"}]
         path = f"/api/conversations/{await shop.customer()}/mails/{mail['id']}/redirect"
         copy = await call(shop.here, "anna", path, {"address": "lea@home.example"})
-        assert await shop.texts(copy["conversation"]) == ["picture.gif", "My order\n\nAnd?"]
+        assert await shop.texts(copy["conversation"]) == ["picture.gif", "And?"]
 
 
 async def test_long_and_empty_texts(tmp_path, db):
@@ -141,14 +142,16 @@ async def test_bad_mail_becomes_a_placeholder_that_only_admins_download(tmp_path
         ]
         assert "more than 200 parts" in (await shop.texts())[0]
         assert [one["reason"] for one in await shop.set_aside()] == ["no_sender"]
-        path = f"/api/conversations/{await shop.customer(ANN)}/mails/{mails[0]['id']}/original"
+        first, *_ = await shop.customers(ANN)
+        path = f"/api/conversations/{first}/mails/{mails[0]['id']}/original"
         assert (await request(shop.here, "anna", path)).code == 403
         assert (await request(shop.here, "root", path)).body == raw
         shop.people["laptop"] = await scoped(shop.node, "laptop", "read", user="root")
         assert b"requires the scope admin" in (await shop.ask(path, who="laptop")).body
 
 
-async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_path):
+@pytest.mark.parametrize("mailbox", [SUPPORT, PER_SENDER], ids=["thread", "sender"])
+async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_path, mailbox):
     cases = [
         ("Re: My order", "Thanks!", False),
         ("AW: [External] Re: My order", "Thanks!\n\n-- \nAnn Lee, 555 0100", False),
@@ -158,24 +161,30 @@ async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_pat
         ("Re: My order - please cancel it", "Thanks!", True),
         ("Send me the invoice", "Thanks!", True),
     ]
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, [mailbox]) as shop:
         await configure(shop.here, "desk/-", keep_done_on_thanks=True)
         await shop.receive(Message_ID="<first@x>")
         customer = await shop.customer()
         for subject, text, waits in cases:
             await shop.call(f"/api/conversations/{customer}/case", {"act": "done"})
             await shop.receive(text, Subject=subject, References="<first@x>")
-            case = await shop.store.read(case_entries.read_case, customer)
+            case = await shop.store.read(case_entries.read_case, await shop.customer())
             assert bool(case.waiting_since) is waits, (subject, text)
+        assert len(await shop.customers()) == (1 if mailbox is PER_SENDER else 2)
 
 
-async def test_sender_whom_release_0_3_has_erased_can_write_again(tmp_path):
-    async with open_shop(tmp_path) as shop:
-        await shop.receive()
+@pytest.mark.parametrize("mailbox", [SUPPORT, PER_SENDER], ids=["thread", "sender"])
+async def test_sender_whom_release_0_3_has_erased_can_write_again(tmp_path, mailbox):
+    async with open_shop(tmp_path, [mailbox]) as shop:
+        await shop.receive(mailbox=PER_SENDER)  # as that release stored all mail
+        reply = mail(Subject="Re: My order", Message_ID="<again@home.example>")
         erased = await shop.customer()
         tombstone = ErasureTable.insert(name_hash=shop.store.name_hash(erased), erased_at=1)
         await shop.store.write(lambda transactions: tombstone.execute(transactions.database))
         with pytest.raises(OSError, match="yet"):
-            await shop.intake.receive(SUPPORT, mail())
-        assert await shop.intake.receive(SUPPORT, mail()) == "stored"
-        assert await shop.customer() != erased
+            await shop.intake.receive(PER_SENDER, reply)
+        run_migration(shop.services.config.database, "0071_leftovers")
+        assert await shop.intake.receive(mailbox, reply) == "stored"
+        assert (new := await shop.customer()) != erased
+        run_migration(shop.services.config.database, "0071_leftovers")
+        assert await shop.customer() == new

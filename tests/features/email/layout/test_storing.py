@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.features.email.intake.shop import SUPPORT, TOM, open_shop, verified
+from tests.features.email.intake.shop import PER_SENDER, SUPPORT, TOM, open_shop, verified
 from tests.features.email.layout.samples import alternatives
 from tests.features.email.reading import mails
 from tests.features.email.reading.mails import GIF, LINK, file, multipart, safe_link
@@ -107,7 +107,7 @@ async def test_targets_have_no_secrets(tmp_path):
 
 async def test_only_an_unknown_quote_of_a_first_mail_is_listed(tmp_path, db):
     quote = "On 3 Feb 2025, Bo <bo@b.example> wrote:\n> Ten percent off"
-    async with open_shop(tmp_path, database=db.url) as shop:
+    async with open_shop(tmp_path, [PER_SENDER], database=db.url) as shop:
         for _ in range(2):
             await shop.receive(f"I accept.\n\n{quote}")
         assert [one["quote"] for one in await shop.mails()] == [quote, ""]

@@ -20,7 +20,7 @@ from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.letters import api
 from zmqchat.features.installed import DATA
 from zmqchat.features.privacy import privacy
-from zmqchat.protocol.client_events import File
+from zmqchat.protocol.client_events import ERASED_TEXT, File
 from zmqchat.store.accounts import accounts
 from zmqchat.store.cases import case_entries
 from zmqchat.store.channels import routes
@@ -234,7 +234,8 @@ async def test_a_forward_wakes_its_source_and_is_erased_with_it(tmp_path, db):
         assert (await read_case(shop, name)).waiting_since
 
         await shop.call(f"/api/conversations/{name}/case", {"act": "snooze"})
-        await shop.reply(await shop.sent_key(new, MILL), "It is.", From=MILL)
+        key = await shop.sent_key(new, MILL)
+        await shop.reply(key, "It is.", From=MILL, Subject=f"Re: {(await shop.route(new)).subject}")
         assert (await shop.texts(new))[-1].endswith("It is.")
         assert (await read_case(shop, name)).waiting_since
         related = await shop.call(f"/api/conversations/{name}/references")
@@ -248,6 +249,7 @@ async def test_a_forward_wakes_its_source_and_is_erased_with_it(tmp_path, db):
         records = await export_and_erase(shop, name)
         exported = [one["msg"] for one in records if one["kind"] == "forwarded e-mail"]
         assert exported == [copy.msg, "alpaca.pdf"]
+        assert (await shop.texts(new))[:3] == [ERASED_TEXT] * 3
         assert EVE not in str(records)
         assert "Dear all" not in str(records)
         assert await find_tables(shop, "alpaca") == []
@@ -258,7 +260,8 @@ async def test_a_person_in_copy_is_erased_from_forwards_and_held_letters(tmp_pat
     async with open_shop(tmp_path) as shop:
         name = await receive(shop)
         await shop.receive("Hello", From=TOM)
-        await shop.reply(await shop.sent_key(name, copies=(TOM,)), "mohair", From=TOM, Cc=ANN)
+        key = await shop.sent_key(name, copies=(TOM,))
+        await shop.reply(key, "mohair", From=TOM, Cc=ANN, Subject="Re: alpaca")
         await write(shop, **await make_forward(shop, name))
         assert "mohair" in str(await shop.texts(await end_hold(shop)))
         await write(shop, **await make_forward(shop, name), clientId="b")
@@ -425,8 +428,8 @@ async def test_the_note_about_a_new_mail_has_the_team_of_its_delivery(tmp_path, 
 async def test_only_a_draft_forwards_the_picture_of_an_earlier_mail(tmp_path):
     async with open_shop(tmp_path) as shop:
         photo, own = file(GIF, "image/gif"), file(PDF, "application/pdf", "own.pdf")
-        await shop.receive(multipart("mixed", part("See"), photo))
-        await shop.receive(multipart("mixed", part("And?"), photo, own))
+        await shop.receive(multipart("mixed", part("See"), photo), Message_ID="<1@x>")
+        await shop.receive(multipart("mixed", part("And?"), photo, own), In_Reply_To="<1@x>")
         forward = await make_forward(shop, await shop.customer())
         await write(shop, **forward)
         draft = {"version": "desk.1", "content": {"kind": "forward", **forward}}

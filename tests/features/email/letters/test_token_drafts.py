@@ -10,7 +10,7 @@ from tests.support.scoped_tokens import scoped
 from zmqchat.features.email.letters import drafting
 from zmqchat.features.email.letters.content import LetterContent
 from zmqchat.features.email.letters.sender import Letters
-from zmqchat.store.cases import case_entries, topics
+from zmqchat.store.cases import topics
 from zmqchat.store.notifications import bell
 
 
@@ -102,4 +102,3 @@ async def test_a_note_names_the_program_and_answers_no_mention(tmp_path, db):
         assert note["agent"].endswith(f" (API: {'x' * 32})")
         case = await shop.store.read(topics.find_conversation, name)
         assert list(await shop.store.read(bell.list_askers, case.id, "anna")) == ["lea"]
-        assert await shop.store.read(case_entries.list_addressed_to, "anna", 0)

@@ -16,8 +16,11 @@ from tests.support.client import PATIENCE_S, eventually, until
 from zmqchat.errors import Refused
 from zmqchat.features.email.mailboxes import posted_mail, raw_mail_api
 from zmqchat.features.email.reading import limits
+from zmqchat.features.installed import DATA
+from zmqchat.features.privacy import privacy
 from zmqchat.store.db import key_values
 from zmqchat.store.jobs import restore_hold
+from zmqchat.store.models import MessageTable, fetch_rows
 
 FORM = "application/x-www-form-urlencoded"
 MULTIPART = 'multipart/form-data; boundary="f"'
@@ -72,6 +75,30 @@ async def test_each_format_gives_the_same_mail(tmp_path, monkeypatch):
         assert "unread" not in await shop.texts()
 
 
+async def test_a_paused_mailbox_stores_posted_mail(tmp_path):
+    """A forwarding service gives up after some hours, and keeps no copy."""
+    async with open_shop(tmp_path) as shop:
+        url, bearer = await add_mailbox(shop)
+        await shop.change(enabled=False)
+        assert data_of(await post(url, bearer, make_mail("Hello"))) == {"result": "stored"}
+        await shop.expect("Hello")
+
+
+async def test_posted_mail_is_stored_during_a_restore_hold(tmp_path):
+    async with open_shop(tmp_path) as shop:
+        url, bearer = await add_mailbox(shop)
+        await shop.store.write(restore_hold.begin)
+        raw = make_mail("Hello")
+        assert data_of(await post(url, bearer, raw)) == {"result": "stored"}
+        assert data_of(await post(url, bearer, raw)) == {"result": "duplicate"}
+        await shop.expect("Hello")
+
+        ((name,),) = await shop.store.read(fetch_rows, MessageTable.select(MessageTable.author))
+        await shop.store.write(privacy.erase, DATA, name, desk="desk")
+        assert data_of(await post(url, bearer, raw)) == {"result": "duplicate"}
+        assert await shop.texts() == []
+
+
 async def test_refusals_come_before_the_body(tmp_path):
     async with open_shop(tmp_path) as shop:
         _, replaced = await add_mailbox(shop)
@@ -82,11 +109,6 @@ async def test_refusals_come_before_the_body(tmp_path):
         await shop.post("/api/settings/mailbox/sales", changes={"address": "sales@shop.example"})
         assert await status_before_body(url.replace("support", "sales"), bearer) == 401
         assert await status_before_body(url, bearer, posted_mail.MAX_POSTED_BYTES + 1) == 413
-        await shop.store.write(restore_hold.begin)
-        assert await status_before_body(url, bearer) == 503
-        await shop.store.write(restore_hold.confirm, "root")
-        await shop.change(enabled=False)
-        assert await status_before_body(url, bearer) == 503
         await shop.post(f"{CARD}/delete")
         await shop.change(address="support@shop.example", enabled=False)
         await eventually(lambda: status_before_body(url, bearer), lambda status: status == 401)

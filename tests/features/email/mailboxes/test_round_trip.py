@@ -16,7 +16,7 @@ TEST = "/api/mailboxes/support/test"
 
 
 async def failure_of(shop):
-    result = await shop.post(TEST, sentFolder=True)
+    result = await shop.post(TEST)
     assert not result["ok"]
     (step,) = [step for step in result["steps"] if step["state"] == "failed"]
     return step["step"], step["problem"], step["fix"]
@@ -27,9 +27,9 @@ async def test_a_working_mailbox_passes_and_its_test_mails_open_nothing(tmp_path
     box.put(make_mail("before"))
     starttls = {"imap_server": f"127.0.0.1:{mail_servers.ports.imap}", "imap_security": "starttls"}
     async with open_shop(tmp_path) as shop:
-        # The Sent folder is missing, which only fails a test that asks about it.
+        # The Sent folder is missing, so the test passes only without it.
         await shop.add(box, enabled=False, sent_folder=True, **starttls)
-        result = await shop.post(TEST, language="de")
+        result = await shop.post(TEST, language="de", sentFolder=False)
         assert [step["state"] for step in result.pop("steps")] == ["ok"] * 4
         assert result == {
             "ok": True,
@@ -37,7 +37,7 @@ async def test_a_working_mailbox_passes_and_its_test_mails_open_nothing(tmp_path
             "plusAddressing": True,
             "checkingServer": None,
         }
-        result = await shop.post(TEST, plusAddressing=False)
+        result = await shop.post(TEST, plusAddressing=False, sentFolder=False)
         assert (result["ok"], result["plusAddressing"]) == (True, False)
         box.put(make_mail("after"))
         await shop.change(enabled=True, since="2020-01-01")

@@ -32,8 +32,10 @@ from zmqchat.features.replies import queries as replies
 from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, Role
 from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.store.accounts import accounts
+from zmqchat.store.accounts.returns import readmit
 from zmqchat.store.cases import cases, topics
 from zmqchat.store.cases.case_state import Author
+from zmqchat.store.db.records import Returning
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile, files
 from zmqchat.store.models import table_name, tables
@@ -287,6 +289,20 @@ def test_an_erased_customer_never_returns(db, keeps_names):
     assert (texts(db), counts(report.skipped)) == ("", {"erased": 1})
     assert not places(db, name, "zoe")
     assert not db.run("SELECT id FROM import_key")
+
+
+def test_a_returned_site_user_does_not_get_her_erased_history(db):
+    def write_again(transactions):
+        with transactions.write() as now_ms:
+            name_hash = transactions.erased_names.hash_name("shop:42")
+            returning = Returning("Zoé", now_ms + 1)
+            assert readmit(transactions.database, now_ms, "shop:42", name_hash, returning)
+
+    call(db, accounts.add_user, "shop:42", role=Role.CUSTOMER, password=None)
+    erase(db, "shop:42")
+    call(db, write_again)
+    report = run(db, history("q1", name="shop:42"), keeps_names=True)
+    assert (texts(db), counts(report.skipped)) == ("", {"erased": 1})
 
 
 def test_an_erasure_before_or_during_the_first_import_counts(db):

@@ -150,7 +150,6 @@ async def test_an_imported_account_waits_for_its_secrets(tmp_path):
 
 async def test_an_account_can_be_paused(tmp_path):
     async with pigeon_node(tmp_path) as shop:
-        assert data_of(await shop.request())["oldNodes"] == []
         assert (await shop.save(enabled=False))["account"]["state"] == "paused"
         assert not shop.messengers.accounts
 

@@ -182,13 +182,10 @@ async def check_now(shop) -> None:
     now = shop.clock.now
     queue = [case for case in count.replay(shop.log, now) if case.queue_deadline]
     rows = await shop.call("/api/conversations?list=waiting&limit=200")
-    shown = [
-        (row["conversation"], seconds(row["case"].get("adjustedDeadline", row["case"]["deadline"])))
-        for row in rows
-    ]
+    shown = [(row["conversation"], seconds(row["case"]["deadline"])) for row in rows]
     compare(shop, "queue", shown, [(case.name, case.queue_deadline) for case in queue])
     overdue = [case for case in queue if case.queue_deadline < now]
-    page = await shop.call("/api/numbers/now?counting=team")
+    page = await shop.call("/api/numbers/now")
     assert page["dueSoon"] == sum(now <= case.queue_deadline <= now + HOUR for case in queue)
     assert page["overdueByAssignee"] == Counter(case.assignee for case in overdue)
     for figure, cases in (("waiting", queue), ("overdue", overdue)):

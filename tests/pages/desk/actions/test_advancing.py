@@ -156,9 +156,11 @@ def test_undo_restores_the_snooze(windows, staff, desk, queue, act):
         desk.page.get_by_role("option", name="In 2 hours").click()
     expect(desk.selected).to_have_text("Bea")
     desk.page.keyboard.press("Alt+r")
-    expect(desk.log.get_by_text("Anna snoozed")).to_have_count(1 if act == "done" else 2)
+    expect(desk.log).to_contain_text("Anna snoozed" if act == "done" else "Anna marked this as")
+    expect(desk.log.get_by_text("Anna snoozed")).to_have_count(1)
     after = ben.request(f"{path}/entries", {"msg": "to read the case"})["case"]
-    assert (after["status"], after["reminder"]) == ("open", "Ask the depot")
+    reminder = "Ask the depot" if act == "done" else None
+    assert (after["status"], after["reminder"]) == ("open", reminder)
     if act == "done":
         assert (after["snoozed"], after["snoozedUntil"]) == (True, before["snoozedUntil"])
     else:

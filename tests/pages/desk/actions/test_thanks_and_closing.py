@@ -16,7 +16,7 @@ def shop(start_cluster):
 
 def test_conversation_closes_by_itself_and_agent_corrects_thanks(shop, windows):
     zoe = windows.peers.customer(shop.urls[0], "Zoe", "my tent leaks")
-    settings = open_as(windows, shop, "Greta", "/settings/desk")
+    settings = open_as(windows, shop, "Greta", "/settings/rules#closing")
     switch = "Close conversations when the customer stops replying"
     box(settings, switch).check()
     is_saved(settings, switch)

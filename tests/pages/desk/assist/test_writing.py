@@ -90,7 +90,11 @@ def send(desk, admin):
 
 
 def test_a_draft_is_checked_and_undone(desk, assist, admin, meet):
-    reply = {"name": "Returns", "en": "Return wool within 30 days.", "questions": [QUESTION]}
+    reply = {
+        "name": "Returns",
+        "texts": {"en": "Return wool within 30 days."},
+        "questions": [QUESTION],
+    }
     admin.request("/api/replies", reply)
     page, ada = desk.page, meet("Ada")
     assist.button.click()

@@ -26,11 +26,13 @@ Date: Mon, 3 Feb 2025 at 10:00
 Subject: Needles
 
 Do you sell needles?"""
+# A conversation is then named after its customer, and can show several threads.
+PER_SENDER = {"since": "2020-01-01", "conversation_per": "sender"}
 
 
 @pytest.fixture
 def staff(mailbox, start_cluster):
-    mailboxes = [mailbox.settings(since="2020-01-01")]
+    mailboxes = [mailbox.settings(**PER_SENDER)]
     return start_cluster(port_group="accounts", mailboxes=mailboxes, mail={"after_s": 1})
 
 
@@ -289,7 +291,7 @@ def test_a_chat_switches_between_its_channels(windows, staff, mail_servers):
 
 def test_one_history(windows, start_cluster, mail_servers):
     mailbox, inbox = mail_servers.account("support"), mail_servers.account("ina")
-    staff = start_cluster(mailboxes=[mailbox.settings(since="2020-01-01")])
+    staff = start_cluster(mailboxes=[mailbox.settings(**PER_SENDER)])
     colleague = staff.peer(windows, staff.hire("Ben", role=Role.ADMIN))
     colleague.request("/api/settings/team/billing", {"changes": {"name": "Billing"}})
     colleague.request("/api/teams/billing/members", {"user": colleague.user, "member": True})

@@ -57,7 +57,7 @@ def test_a_note_about_the_customer_reaches_her_next_mail(desk, receive, windows,
     receive(kim, "Two stoves", "And gas")
     desk.select("Two stoves")
     expect(note).to_contain_text("Never charge <b>shipping</b>.")
-    with page.expect_request(re.compile("/api/customers/.*allAccounts=1")):
+    with page.expect_request(re.compile("/api/customers/.*record=1")):
         colleague.request(path, {"fields": {"Plan": "Trade"}})
     expect(page.locator("#customer-facts")).to_contain_text("PlanTrade")
     warnings = page.locator("#customer").get_by_text("not verified")

@@ -69,7 +69,7 @@ def test_each_topic_has_its_own_labels(windows, staff):
 
 def test_admin_edits_labels(windows, staff):
     ben = staff.hire("Ben", role=Role.ADMIN)
-    admin, page = staff.peer(windows, ben), staff.page(windows, ben, "/settings/desk")
+    admin, page = staff.peer(windows, ben), staff.page(windows, ben, "/settings/rules#closing")
 
     def colours():
         return {label["name"]: label["colour"] for label in admin.request("/api/labels")}

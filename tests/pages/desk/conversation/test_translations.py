@@ -96,8 +96,8 @@ def test_a_failure_blocks_no_other_message_and_leaving_stops(windows, start_clus
 def test_a_letter_shows_plain_text_and_changed_numbers(windows, start_cluster, model, mail_servers):
     mailbox, erika = mail_servers.account("support"), mail_servers.account("erika")
     staff = start_cluster(assist=model.config, mailboxes=[mailbox.settings(since="2020-01-01")])
-    erika.send(mailbox.address, "Frage zu 4188", from_=f"Erika <{erika.address}>")
-    desk, shown = open_desk(windows, staff, "Erika", "Frage zu 4188")
+    erika.send(mailbox.address, "Frage zu 4188", subject="Zelt", from_=f"Erika <{erika.address}>")
+    desk, shown = open_desk(windows, staff, "Zelt", "Frage zu 4188")
     Assist(desk).choose("messages")
     expect(shown).to_contain_text("Question zu <b>4189</b>")
     expect(shown).to_have_attribute("lang", "en")

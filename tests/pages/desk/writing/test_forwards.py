@@ -59,3 +59,14 @@ def test_imported_and_received_mails_keep_a_repeated_photo(
     assert forward("Any news?", left_out="bill.pdf") == ["picture.gif"]
     assert forward("Look again", left_out="picture.gif") == ["picture.gif"]
     assert forward("Fill this in") == ["a.txt"]
+
+    # Ann is erased while a forward of her mail is open.
+    windows.expect_outage()  # for requests that are under way
+    ann = desk.person("Ann Lee").get_attribute("data-name")
+    page.locator(f'#all-panel [data-name]:not([data-name="{ann}"])').first.click()
+    expect(desk.log).to_contain_text("forwarded this from another conversation")
+    staff.erase(ann)
+    expect(desk.log.locator(".letter")).to_contain_text(["Removed with a customer's data"])
+    expect(desk.log.locator(".letter")).to_have_count(1)
+    expect(page.locator("body")).not_to_contain_text("My order", use_inner_text=True)
+    expect(desk.log).not_to_contain_text("Show original")

@@ -21,8 +21,10 @@ def test_a_suggestion_is_inserted_completed_and_reported(windows, staff):
     colleague = staff.peer(windows, staff.hire("Yusuf"))
     texts = {"Delivery": "## Delivery\nOrder {?number} arrives on {?}.", "Tracking": "See our map."}
     for name, text in texts.items():
-        colleague.request("/api/replies", {"name": name, "en": text, "questions": [QUESTION]})
-    colleague.request("/api/replies", {"name": "Address", "en": "High Street"})
+        colleague.request(
+            "/api/replies", {"name": name, "texts": {"en": text}, "questions": [QUESTION]}
+        )
+    colleague.request("/api/replies", {"name": "Address", "texts": {"en": "High Street"}})
     ada = windows.peers.customer(staff.urls[0], "Ada", QUESTION)
     desk = staff.desk(windows, staff.hire("Anna"))
     page, line = desk.page, desk.page.get_by_role("group", name="Suggested")

@@ -63,7 +63,7 @@ async def test_round_trips_of_what_a_person_waits_for(relay, db):
         "question": 2,
         "note": 11,
         "edit": 8,
-        "done": 17,
+        "done": 16,
     }
 
 

@@ -12,7 +12,7 @@ PODMAN = ROOT / "tests/system/containers/podman"
 STORE = CACHE / "containers"
 # The idle image holds each pod's namespaces, in place of Kubernetes' `pause`.
 BUILD = f"""
-    docker build --build-arg COMPILE=0 --tag {layout.IMAGE} --file docs/deploy/Dockerfile .
+    docker build --tag {layout.IMAGE} --file docs/deploy/Dockerfile .
     docker tag {layout.IMAGE} {layout.NEXT_IMAGE}
     printf 'FROM python:3.11-slim\\nUSER 65535\\nENTRYPOINT ["sleep", "infinity"]' >/run/Dockerfile
     docker build --tag {layout.IDLE_IMAGE} --file /run/Dockerfile docs/deploy

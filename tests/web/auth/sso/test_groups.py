@@ -41,11 +41,11 @@ def test_losing_a_group_never_adds_rights():
                 assert RIGHTS[config.role_for(remaining, before)] <= RIGHTS[before]
 
 
-def test_empty_agent_groups_admit_everybody_and_cause_a_warning():
+def test_empty_agent_groups_admit_all_linked_accounts_and_cause_a_warning():
     active = {"enabled": True, "issuer": "https://id.example", "client_id": "chat"}
     assert SsoConfig(**active).role_for(frozenset(), "agent") == "agent"
     (warning,) = SsoConfig(**active, create_accounts=True).warnings()
-    assert "sso.agent_groups is empty: every user that the provider accepts can sign in" in warning
+    assert "sso.agent_groups is empty: every user that the provider accepts keeps a" in warning
     assert not [*SsoConfig(**active, agent_groups=["support"]).warnings(), *SsoConfig().warnings()]
 
 
@@ -149,6 +149,7 @@ async def test_unknown_groups_change_nothing(tmp_path, provider, state, reason):
 @pytest.mark.long
 async def test_overage_prevents_a_sign_in_only_if_groups_are_used(tmp_path, provider):
     async with company(tmp_path, provider) as admin:
+        data_of(await Browser(admin.url).sign_in())  # only a group member gets an account
         provider.set(users=WITHOUT_GROUPS, token=OVERAGE)
         assert "too many groups" in failure(await Browser(admin.url).sign_in())
         await admin.change("team/sales", {"sso_groups": []})

@@ -35,7 +35,7 @@ class Issuer:
 
     def __init__(self):
         self.url = ""
-        self.groups = {"mia": [], "tom": []}
+        self.groups = {"mia": ["desk"], "tom": ["desk"]}
         self.has_refresh_tokens = True
         self._key = Ed25519PrivateKey.generate()
 
@@ -68,7 +68,7 @@ async def company(folder, **file):
     async with TestServer(app) as server, admin_node(folder, sso=LOCAL, **file) as admin:
         issuer.url = f"http://127.0.0.1:{server.port}"
         connection = {"enabled": True, "issuer": issuer.url, "client_id": CLIENT_ID}
-        rules = {"create_accounts": True, "auditor_groups": ["auditors"]}
+        rules = {"create_accounts": True, "agent_groups": ["desk"], "auditor_groups": ["auditors"]}
         await admin.change("sso/-", connection | rules)
         yield admin, issuer
 

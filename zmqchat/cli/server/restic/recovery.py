@@ -18,6 +18,7 @@ from zmqchat.cli.server.layout import BACKUP_TIMER, ServerLayout
 from zmqchat.cli.server.plan import ServerChange, apply_plan
 from zmqchat.cli.server.programs import list_services, restart, run
 from zmqchat.cli.server.restic import contents
+from zmqchat.cli.server.restic.replaced import save_replaced
 from zmqchat.cli.server.restic.repository import ResticRepository, ResticSnapshot
 from zmqchat.cli.server.restic.settings import ResticSettings
 from zmqchat.cli.server.restic.setup import use_key, use_target
@@ -75,9 +76,10 @@ class ServerRecovery:
                 lambda: contents.restore_config(self._layout, self._staging),
             )
         yield ServerChange(
-            "permanently replace the database that the configuration names"
+            "replace the database that the configuration names"
             f" with the backup's {format_count(count, 'message')};"
-            " all changes since the backup are lost",
+            " all changes since the backup are lost, except in a copy that is saved first if it"
+            " is readable and fits",
             self._restore_database,
         )
         yield ServerChange(f"continue the daily backups to {self._source}", self._continue_backups)
@@ -120,6 +122,7 @@ class ServerRecovery:
             advice += "" if sqlite_path(config.database) else _SERVER_ADVICE
             if config.database != self._layout.load_config().database:
                 raise StartError("a ZMQCHAT_ variable of this shell names another database")
+            save_replaced(config, self._layout.backups, self._file)
             # TMPDIR may be in memory, as on Debian 13.
             restore_file(
                 config,

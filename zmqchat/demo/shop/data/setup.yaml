@@ -21,7 +21,6 @@ settings:
     address: hello@alder.example
     provider: forwarding
     site: alder
-    conversation_per: thread
     signature: "{agent}, Alder Outdoor"
     smtp_security: none
     trusted_server: mx.alder.example

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.email.intake import set_aside
 from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.protocol.client_events import iso_time
@@ -43,6 +44,7 @@ def _export_mark(database: Database, name: str) -> Iterator[Record]:
 
 
 DATA = FeatureData(
+    conversions=[merged_senders.repair_all],
     personal_data=[
         PersonalData("sender rule", _export_rules, _erase_rules, per_contact=True),
         PersonalData("set-aside mark", _export_mark, eraser_by_name(SetAsideMarkTable.agent)),

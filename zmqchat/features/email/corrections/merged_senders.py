@@ -5,14 +5,13 @@ shared address, and kept the tag only in the reply route. All buyers were thus o
 
 A thread with one writer moves to the tagged address. A *mixed* thread, with several, is no single
 person's: it loses its contact, and each mail in it becomes its writer's, like a reply from a person
-in copy. This is no migration, since such threads also arrive from the archives of 0.8, and
-after a rollback to it.
+in copy. The repair runs once per database, and after each import: archives have such threads too.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 from msgspec.structs import replace
@@ -31,9 +30,8 @@ from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import addresses, contacts, routes
 from zmqchat.store.channels.address_tags import adds_tag, list_untagged
 from zmqchat.store.channels.addresses import ChannelAddress
-from zmqchat.store.database import Store
 from zmqchat.store.db import key_values
-from zmqchat.store.db.bulk import SCAN_ROWS, paced, scan
+from zmqchat.store.db.bulk import paced, scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import customer_profile
@@ -45,67 +43,17 @@ from zmqchat.store.models.letters import LetterTable
 from zmqchat.store.models.persons import PersonLinkTable
 from zmqchat.store.models.sent_mail import SentMailTable
 
-OVERLAP_MS = 600_000  # recent routes are checked again, since commits can be late
-MAX_THREADS = 20  # per step
-
 _TAG_KEY = '"tagged_to":'  # JSON escapes the quotation marks of a text, so no subject can match
-_PROGRESS = "merged_senders_checked"
 _BLOCKS_UNTIL = "merged_senders_blocked"  # earlier blocks may have been meant for another person
 
 
-class Progress(NamedTuple):
-    """The last route that was checked since the last import."""
-
-    imported_at: int
-    at_ms: int = 0
-    row_id: int = 0
-
-
 def repair_all(transactions: Transactions) -> None:
-    progress: Progress | None = read_progress(transactions.reader)
-    while progress:
-        progress = repair_next(transactions, progress)
-
-
-async def repair_on_node(store: Store) -> None:
-    progress: Progress | None = await store.read(read_progress)
-    while progress:
-        progress = await store.write(repair_next, progress)
-
-
-def read_progress(database: Database) -> Progress:
-    """Return where to start. An import adds old routes, so all are checked again after it."""
-    start = Progress(int(key_values.get(database, key_values.IMPORTED_AT) or 0))
-    stored = Progress(*map(int, (key_values.get(database, _PROGRESS) or "0").split()))
-    return stored if stored.imported_at == start.imported_at else start
-
-
-def repair_next(transactions: Transactions, progress: Progress) -> Progress | None:
-    """Repair the next few threads; return None if there was nothing left to check."""
-    rows = _list_routes(transactions.reader, progress)
-    settled_ms = transactions.now_ms() - OVERLAP_MS
-    settled, customers = None, dict[str, None]()
-    for at_ms, row_id, customer, has_tag in rows:
-        progress = progress._replace(at_ms=at_ms, row_id=row_id)
-        settled = progress if at_ms < settled_ms else settled
-        if has_tag:
-            customers[customer] = None
-        if len(customers) == MAX_THREADS:
-            break
-    for customer in customers:
+    table = ReplyRouteTable
+    # As a condition, it would make one page read the whole table.
+    rows = scan(transactions.reader, (table.customer, table.route.contains(_TAG_KEY)))
+    for customer in dict.fromkeys(name for _, name, has_tag in rows if has_tag):
         with paced(), transactions.serialized() as now_ms:
             _repair(transactions, now_ms, customer)
-    if settled:
-        with transactions.write():
-            key_values.put(transactions.database, _PROGRESS, " ".join(map(str, settled)))
-    return progress if rows else None
-
-
-def _list_routes(database: Database, after: Progress) -> list[tuple[Any, ...]]:
-    table, at_ms, row_id = ReplyRouteTable, after.at_ms, after.row_id
-    query = table.select(table.at, table.id, table.customer, table.route.contains(_TAG_KEY))
-    query = query.where(table.at >= at_ms, (table.at > at_ms) | (table.id > row_id))
-    return fetch_rows(database, query.order_by(table.at, table.id).limit(SCAN_ROWS))
 
 
 def _repair(transactions: Transactions, now_ms: int, customer: str) -> None:

@@ -40,7 +40,7 @@ def add(
 ) -> list[Stored]:
     """Store the away reply, if one is due, in the transaction that has stored a mail's route."""
     database = store.transactions.database
-    if not arrival.mailbox.away_reply or arrival.is_taken:
+    if not (arrival.mailbox.away_reply and arrival.mailbox.enabled) or arrival.is_taken:
         return []
     if not may_reply(arrival.mail, route.to, arrival.own, now_ms):
         return []

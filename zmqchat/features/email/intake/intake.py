@@ -37,7 +37,7 @@ from zmqchat.features.email.reading.mail import Mail, MailAddress, MailProblem
 from zmqchat.features.email.reading.worker import MailParser
 from zmqchat.log import RateLimitedLog
 from zmqchat.protocol.client_events import File
-from zmqchat.store.channels import addresses, receipts
+from zmqchat.store.channels import receipts
 from zmqchat.web.rest.services import Services
 from zmqchat.web.uploads.received_file import DiskFullError, get_sender_quota, require_room
 
@@ -216,7 +216,6 @@ class Intake:
             original = await self._prepare_original(prepared, address)
             return await self._commit(prepared._replace(original=original, charge=charge))
         except Refused as refused:  # its sender has just been blocked or erased
-            await store.write(addresses.delete_erased, address)
             raise OSError(f"cannot store an e-mail yet: {refused.code.text}") from None
 
     async def _check_quota(self, arrival: Arrival, charge: quota.QuotaCharge) -> int:

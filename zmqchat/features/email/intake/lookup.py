@@ -39,6 +39,7 @@ from zmqchat.store.person import Person
 RECENT_ROUTES = 50  # searched for the thread of a reply
 RECENT_THREADS = 2 * MAX_WAITING_THREADS  # of a contact
 MAX_REFERRED = 10  # conversations
+_ADDRESS_NAME_PREFIX = "address\n"
 
 
 class _RecentThread(NamedTuple):
@@ -222,11 +223,18 @@ def _select_recent(address: str) -> Any:
     return query.order_by(known.id.desc()).limit(RECENT_THREADS)
 
 
+def to_address_name(address: str) -> str:
+    """Return the name that stands for an address in export and erasure. No account can have it."""
+    return _ADDRESS_NAME_PREFIX + address
+
+
 def list_owned(database: Database, customer: str) -> list[str]:
     """List the addresses whose mail belongs to a customer; export and erasure match only these.
 
     An address in a chat counts only once it is verified, since a visitor can type any address.
     """
+    if customer.startswith(_ADDRESS_NAME_PREFIX):
+        return [customer.removeprefix(_ADDRESS_NAME_PREFIX)]
     if uses_messenger(customer):  # its address there proves nothing, even if it looks like one
         return []
     if (own := addresses.find_by_customer(database, customer)) is not None:

@@ -10,7 +10,9 @@ import msgspec
 
 from zmqchat.features.email.answers import sent_mails
 from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
-from zmqchat.features.email.intake.originals import list_deletions
+from zmqchat.features.email.intake.originals import CHUNK_LENGTH, list_deletions
+from zmqchat.features.email.intake.subjects import strip_prefixes
+from zmqchat.protocol.client_events import ERASED_TEXT
 from zmqchat.protocol.delivery import EMAIL_CHANNEL
 from zmqchat.protocol.names import get_customer_channel
 from zmqchat.store.channels import contacts
@@ -20,7 +22,7 @@ from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.messages import edits
 from zmqchat.store.models import ConversationTable, MessageEditTable, MessageTable, fetch_rows
 from zmqchat.store.models.channels import ChannelAddressTable, ReplyRouteTable
-from zmqchat.store.models.incoming_mail import IncomingMailTable
+from zmqchat.store.models.incoming_mail import IncomingMailTable, MailChunkTable
 from zmqchat.store.models.sent_mail import SentMailTable
 from zmqchat.store.person import Person
 
@@ -110,6 +112,29 @@ def erase_mail(transactions: Transactions, row_id: int, customer: str, seqs: ran
     return sum(change.apply_gradually(transactions) for change in changes)
 
 
+def erase_repeated_subject(transactions: Transactions, customer: str, last_seq: int) -> None:
+    """Replies to a forward repeat its subject. They keep their text, but not their original."""
+    database, mail, route = transactions.database, IncomingMailTable, ReplyRouteTable
+    subjects = {contacts.read_heading(database, customer).subject}
+    for _, stored in scan(database, [route.route], route.customer == customer):
+        fields = msgspec.json.decode(stored)
+        if 0 < fields.get("first_seq", 0) <= last_seq:
+            subjects.add(fields.get("subject", ""))
+    topics = {strip_prefixes(one) for one in subjects} - {""}
+    query = mail.select(mail.id, mail.envelope)
+    for row_id, stored in fetch_rows(
+        database, query.where(mail.customer == customer, mail.seq > 0)
+    ):
+        envelope = msgspec.json.decode(stored)
+        if any(topic in envelope.get("subject", "") for topic in topics):
+            is_chunk = MailChunkTable.mail == row_id
+            RowChange(MailChunkTable, is_chunk, chars=CHUNK_LENGTH).apply_gradually(transactions)
+            values = {"envelope": msgspec.json.encode(envelope | {"subject": ""}).decode()}
+            RowChange(
+                mail, (mail.id == row_id) & (mail.envelope == stored), values
+            ).apply_gradually(transactions)
+
+
 def _withdraw(transactions: Transactions, customer: str, seqs: Iterable[int]) -> None:
     database = transactions.database
     messages = MessageTable.select(MessageTable.id).join(ConversationTable)
@@ -119,6 +144,9 @@ def _withdraw(transactions: Transactions, customer: str, seqs: Iterable[int]) ->
             for (message,) in fetch_rows(database, own):
                 withdrawal = edits.ImportedEdit(seq, None, None, 0, now_ms)
                 edits.change_imported(database, customer, withdrawal)
+                MessageTable.update(msg=ERASED_TEXT).where(MessageTable.id == message).execute(
+                    database
+                )
                 earlier = MessageEditTable.update(msg="", file_name=None)
                 earlier.where(MessageEditTable.message == message).execute(database)
 

@@ -14,6 +14,7 @@ from zmqchat.protocol.server_events import Receipt
 from zmqchat.store.messages.scheduled import Schedule
 from zmqchat.web.api import messages
 from zmqchat.web.auth.rights import Right
+from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
 from zmqchat.web.rest.services import Services
 from zmqchat.web.server.http import MAX_LETTER_BODY_BYTES
@@ -42,6 +43,8 @@ class LettersHandler(messages.SenderHandler):
         body = self.parse_body(NewLetter)
         identity = self.sender_identity(body.sender)
         _limit_to_own_words(identity, body)
+        if self.has_api_token:  # the desk sends all fields of its draft
+            _check_applicable(body)
         check = LetterCheck(self, body)
         draft = await check.make_draft(identity)
         if repeated := await services.store.read(holding.find_receipt, draft):
@@ -50,8 +53,29 @@ class LettersHandler(messages.SenderHandler):
         is_immediate = identity.role is Role.BOT and not body.deliver_at
         schedule = None if is_immediate else make_schedule(services, body)
         letter = await check.make_letter(draft)
+        if self.has_api_token and body.mailbox not in ("", letter.mailbox):
+            raise InvalidField("mailbox", f"expected the conversation's own, {letter.mailbox!r}")
         self.respond(await services.component(Letters).send(draft, letter, schedule))
         services.chat.scheduled.recheck.run_soon()
+
+
+def _check_applicable(body: NewLetter) -> None:
+    is_answer = body.conversation is not None and not body.is_forward
+    require_for(
+        is_answer,
+        "in an answer",
+        replyTo=body.reply_to,
+        replyRoute=body.reply_route,
+        quote=body.quote,
+    )
+    require_for(
+        body.is_forward,
+        "in a forward",
+        forwardedText=body.forwarded_text,
+        withoutFiles=bool(body.without_files),
+    )
+    require_for(body.forward is None, "without `forward`", forwardSeq=body.forward_seq)
+    require_for(bool(body.deliver_at), "with `deliverAt`", holdIfAnswered=body.hold_if_answered)
 
 
 def _limit_to_own_words(identity: Identity, body: NewLetter) -> None:

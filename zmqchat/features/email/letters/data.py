@@ -94,6 +94,7 @@ def _erase_copies(transactions: Transactions, copies: _Copies) -> int:
         is_aside = IncomingMailTable.aside_reason.is_null(False)
         for change in list_deletions((IncomingMailTable.customer == customer) & is_aside):
             change.apply_gradually(transactions)
+        traces.erase_repeated_subject(transactions, customer, last)
         traces.erase_mail(transactions, 0, customer, range(1, last + 1))
         messages = MessageTable.select(MessageTable.id).join(ConversationTable)
         messages = messages.where(ConversationTable.customer == customer, MessageTable.seq <= last)

@@ -59,7 +59,7 @@ def is_scheduled() -> Any:
 
 
 def _end_lost_holds(transactions: Transactions) -> None:
-    """Store the state of letters whose hold has expired, or was ended by an older release."""
+    """Store the state of letters whose hold has expired, or was ended without their record."""
     database = transactions.database
     query = LetterTable.select(LetterTable.author, LetterTable.client_id)
     query = query.where(LetterTable.state == str(LetterState.HELD), ~is_scheduled())

@@ -115,7 +115,7 @@ def _select_rows(where: Any) -> Any:
 def _to_row(*columns: Any) -> Row:
     """The scheduled row and the messages have the last word.
 
-    They change without the record if a hold expires, or while an older release runs.
+    They change without the record if a hold expires.
     """
     client_id, state, version, text, agent, started_at, updated_at, *delivery = columns
     due_at, is_later, has_left = delivery

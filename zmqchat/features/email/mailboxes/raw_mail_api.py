@@ -19,7 +19,6 @@ from zmqchat.store.db.health_causes import (
     CauseCode,
     CodedCause,
 )
-from zmqchat.store.jobs import restore_hold
 from zmqchat.web.auth.rights import Right
 from zmqchat.web.authorization import read_authorization
 from zmqchat.web.rest.operations import Only, operation
@@ -47,7 +46,7 @@ class RawMailHandler(StreamedHandler):
         if self.request.method != "POST":
             raise Refused(ErrorCode.METHOD_NOT_ALLOWED)
         await self._check_token(self.path_args[0])
-        await self._find_receiving(self.path_args[0])
+        self._find_receiving(self.path_args[0])
         return BodyLimit(MAX_POSTED_BYTES, self.services.component(PostedBytes), max_held_bodies=1)
 
     async def _check_token(self, mailbox_id: str) -> None:
@@ -61,14 +60,16 @@ class RawMailHandler(StreamedHandler):
                 services.access.audit_trail.record_rejection("refused", self.request, refused.text)
             raise refused
 
-    async def _find_receiving(self, mailbox_id: str) -> MailboxConfig:
-        """Return the mailbox, or refuse with a status after which senders retry."""
-        if await self.services.store.read(restore_hold.is_held):
-            raise Refused(ErrorCode.BUSY, "no mail is received until the restore is confirmed")
-        for mailbox in self.services.config.mailboxes:
-            if mailbox.id == mailbox_id:
-                return mailbox
-        raise Refused(ErrorCode.BUSY, "the mailbox is turned off, or its settings are incomplete")
+    def _find_receiving(self, mailbox_id: str) -> MailboxConfig:
+        """Return the mailbox, or refuse with a status after which senders retry.
+
+        It also receives while it is paused, and during a restore hold: forwarding services give up
+        after hours, and keep no copy.
+        """
+        account = self.services.component(MailAccounts).snapshot(mailbox_id)
+        if account is None or account.problem:
+            raise Refused(ErrorCode.BUSY, "the mailbox's settings are incomplete")
+        return account.config
 
     def refuse(self, code: ErrorCode, text: str, data: object = None) -> None:
         if code is ErrorCode.UNAUTHENTICATED:  # some clients send a password only when asked
@@ -89,7 +90,7 @@ class RawMailHandler(StreamedHandler):
         """The body is the [raw mail](../developers/raw-mail.md). Repeating a request is safe."""
         content_type = self.request.headers.get("Content-Type", "")
         raw = await asyncio.to_thread(unwrap, content_type, self.take_body())
-        mailbox = await self._find_receiving(mailbox_id)
+        mailbox = self._find_receiving(mailbox_id)
         self.respond(MailReceipt(await self._receive(mailbox, raw)))
 
     async def _receive(self, mailbox: MailboxConfig, raw: bytes) -> IntakeResult:

@@ -147,7 +147,7 @@ class _ExtraFolderReader(_AnswerReader):
 class SentFolderReader(_AnswerReader):
     """Runs beside the reader of the inbox, under the same lease but on a separate connection.
 
-    Its own folder and position are those of release 0.5, which reads only the first Sent folder.
+    Its own folder and position are those of the first Sent folder.
     """
 
     def __init__(

@@ -23,7 +23,7 @@ class MailboxTestOptions(msgspec.Struct, rename="camel"):
     """The language of the test mails, and whether to test the Sent folders and a plus address."""
 
     language: Annotated[str, msgspec.Meta(max_length=35)] = "en"
-    sent_folder: bool = False
+    sent_folder: bool = True
     plus_addressing: bool = True
 
 
@@ -61,8 +61,8 @@ class MailboxTestHandler(ApiHandler):
 
         With `plusAddressing: false`, only one e-mail is sent, and that result is false.
 
-        With `sentFolder: true`, a mailbox that has `sent_folder` on also fails if a Sent folder is
-        missing or cannot be opened.
+        A mailbox that has `sent_folder` on also fails if a Sent folder is missing or cannot be
+        opened. `sentFolder: false` skips that check.
         """
         options = self.parse_body(MailboxTestOptions) if self.request.body else MailboxTestOptions()
         mailbox = await _find(self.services, mailbox_id)

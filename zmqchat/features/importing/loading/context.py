@@ -10,6 +10,7 @@ from zmqchat.config import Config
 from zmqchat.features.importing.format.report import ImportReport
 from zmqchat.features.importing.format.source import Source
 from zmqchat.features.importing.loading.keys import Keys
+from zmqchat.store.db.erased_names import find_erasure_time
 from zmqchat.store.db.transactions import Transactions
 
 
@@ -53,4 +54,5 @@ class Context:
         self._next_turn = 2 * time.monotonic() - started
 
     def is_erased(self, name: str) -> bool:
-        return self.transactions.erased_names.is_erased(self.database, name)
+        """Also true for a site user who has returned: an import must not bring her past back."""
+        return find_erasure_time(self.database, self.transactions.erased_names.hash_name(name)) > 0

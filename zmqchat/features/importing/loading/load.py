@@ -13,6 +13,7 @@ from collections.abc import Callable
 import peewee
 
 from zmqchat.config import Config
+from zmqchat.features.email.corrections import merged_senders
 from zmqchat.features.importing.format.errors import BadImport
 from zmqchat.features.importing.format.report import ImportReport, Skip
 from zmqchat.features.importing.format.source import Catalog, History, Source
@@ -71,6 +72,7 @@ def load(
         report.phase, report.done = "loading", 0
         if not dry_run:
             stack.callback(_announce, transactions)
+            stack.callback(merged_senders.repair_all, transactions)
         with bulk_mode(transactions.database, **_PRAGMAS):
             _Loader(Context(transactions, config, source, report, on_progress)).run()
     report.phase, report.done = "finished", max(report.done, report.total or 0)

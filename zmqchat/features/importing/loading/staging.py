@@ -19,7 +19,12 @@ from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.labels.queries import MAX_PER_TOPIC
 from zmqchat.protocol import cases
 from zmqchat.protocol.cases import CLOSING_ACTIONS, NOTE, CaseAction, Rating
-from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES, MAX_RATING_BYTES, WITHDRAWN_TEXT
+from zmqchat.protocol.client_events import (
+    ERASED_TEXT,
+    MAX_MESSAGE_BYTES,
+    MAX_RATING_BYTES,
+    WITHDRAWN_TEXT,
+)
 from zmqchat.protocol.names import is_blank
 
 MAX_RECORDS = 1_000_000  # of one customer
@@ -148,7 +153,8 @@ class StagedHistory:
 
     def _add_message(self, message: Message, seq: int) -> None:
         if message.withdrawn:
-            message = replace(message, msg=WITHDRAWN_TEXT, file=None, version=message.version or 1)
+            text = ERASED_TEXT if message.msg == ERASED_TEXT else WITHDRAWN_TEXT
+            message = replace(message, msg=text, file=None, version=message.version or 1)
         elif message.file is None and is_blank(message.msg):
             self._context.report.skip(Skip.EMPTY, self.history.place)
             return

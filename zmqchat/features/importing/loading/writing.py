@@ -33,6 +33,7 @@ from zmqchat.protocol.client_events import Role
 from zmqchat.store import models
 from zmqchat.store.channels import addresses
 from zmqchat.store.db.dialects.base import Database
+from zmqchat.store.db.erased_names import to_returned
 from zmqchat.store.db.ids import imported_id
 from zmqchat.store.db.prepared import PreparedQuery, insert_new_rows
 from zmqchat.store.db.transactions import Transactions
@@ -112,7 +113,7 @@ def _check_not_erased(transactions: Transactions, writes: Sequence[Write]) -> No
         names.update(name for row, _ in part.entries for name in (row.author, row.given_to))
         names.update(row.agent for row in part.waits)
     hashes = [transactions.erased_names.hash_name(name) for name in names if name]
-    if _select_erasures(transactions.database, hashes):
+    if _select_erasures(transactions.database, [*hashes, *map(to_returned, hashes)]):
         raise Conflict
 
 
@@ -157,15 +158,16 @@ def _store_profiles(database: Database, writes: Sequence[Write], now_ms: int) ->
         name, profile, target = write.customer, write.plan.profile, write.plan.target
         if not write.part.messages and (target.origin or target.case):
             continue
-        if profile.display_name or profile.disabled_at:
-            times = (profile.created_at or now_ms, now_ms, profile.disabled_at)
+        ended_at = profile.edits.links_revoked_at or None  # ended access must not return
+        if profile.display_name or profile.disabled_at or ended_at:
+            times = (profile.created_at or now_ms, now_ms, profile.disabled_at, ended_at)
             users.append((name, Role.CUSTOMER.value, profile.display_name or name, 0, *times))
         if (profile.details, profile.edits) != (NO_DETAILS, NO_EDITS):
             edited = None if profile.edits == NO_EDITS else _encode(profile.edits)
             details.append((name, _encode(profile.details), edited, now_ms))
         _store_address(database, write, now_ms)
     columns = ("name", "role", "display_name", "password_version")
-    time_columns = ("created_at", "changed_at", "disabled_at")
+    time_columns = ("created_at", "changed_at", "disabled_at", "link_access_ended_at")
     insert_new_rows(database, models.UserTable, (*columns, *time_columns), users)
     columns = ("customer", "told", "edits", "changed_at")
     insert_new_rows(database, models.CustomerDetailsTable, columns, details)

@@ -25,7 +25,6 @@ class ImportStatus(msgspec.Struct, rename="camel"):
     """The cluster's latest run, and the uploads."""
 
     run: ImportRun | None
-    old_nodes: list[str]  # always empty; a released field
     uploads: list[ImportUpload]
     max_upload_bytes: int
     piece_bytes: int
@@ -62,7 +61,7 @@ class ImportHandler(_LauncherHandler):
         store = self.services.store
         run = await store.read(state.read, self.services.clock.now_ms())
         uploads = list(self.launcher.uploads)
-        self.respond(ImportStatus(run, [], uploads, MAX_UPLOAD_BYTES, PIECE_BYTES))
+        self.respond(ImportStatus(run, uploads, MAX_UPLOAD_BYTES, PIECE_BYTES))
 
     @operation(
         "/api/import",

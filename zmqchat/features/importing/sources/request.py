@@ -45,12 +45,29 @@ class SourceAccess(msgspec.Struct, frozen=True):
     allow_internal: bool = False
 
 
+_SOURCES_BY_OPTION = {
+    "uploads": ("archive", "tutorial", "mbox"),
+    "token": ("tutorial", "chatwoot", "intercom"),
+    "account": ("chatwoot",),
+    "region": ("intercom",),
+    "table": ("tutorial",),
+    "time_zone": ("tutorial",),
+    "addresses": ("mbox",),
+}
+
+
 def check_request(request: ImportRequest, access: SourceAccess) -> None:
     """Raise `Refused` unless the request is complete. The readers check the values."""
     source = request.source
     if source != "chatwoot" and request.url:
         detail = f"url: only the command accepts it for the source {source}"
         raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+    defaults = ImportRequest(source)
+    for field in msgspec.structs.fields(request):
+        sources = _SOURCES_BY_OPTION.get(field.name, (source,))
+        if source not in sources and getattr(request, field.name) != getattr(defaults, field.name):
+            problem = f"expected only for the source {' or '.join(sources)}"
+            raise InvalidField(field.encode_name, problem, reason="not_applicable")
     if source == "chatwoot" and not re.match(r"https?://[^\s@/]+(/|$)", request.url):
         problem = "expected an address such as https://chat.example.com, without a password"
         raise InvalidField("url", problem)

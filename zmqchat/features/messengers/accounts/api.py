@@ -29,7 +29,6 @@ class MessengerAccounts(msgspec.Struct, rename="camel"):
     accounts: list[MessengerAccount]
     public_url: str
     is_public: bool
-    old_nodes: list[str]
 
 
 class SavedMessenger(msgspec.Struct):
@@ -111,16 +110,13 @@ class MessengersHandler(_AccountsHandler):
         scope=Scope.ADMIN,
     )
     async def get(self) -> None:
-        """`isPublic` is false if `publicUrl` is local or lacks HTTPS.
-
-        `oldNodes` is always empty.
-        """
+        """`isPublic` is false if `publicUrl` is local or lacks HTTPS."""
         services = self.services
         await services.settings.reload()
         url = services.outbound.mailer.base_url
         is_public = url.startswith("https:") and not is_internal(url)
         accounts = list((await self.list_accounts()).values())
-        self.respond(MessengerAccounts(accounts, url, is_public, old_nodes=[]))
+        self.respond(MessengerAccounts(accounts, url, is_public))
 
     @operation(
         "/api/messengers",

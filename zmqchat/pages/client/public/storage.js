@@ -117,7 +117,6 @@ export class ClientStorage {
 
   #findAsyncGuest() {
     if (this.#asyncGuest === undefined) {
-      // Not the key "guest": in such a storage, the client of 0.6 left it behind at a sign-out.
       this.#asyncGuest = AsyncItem.open(this.#custom, `${this.#prefix}async-guest`);
     }
     return this.#asyncGuest;

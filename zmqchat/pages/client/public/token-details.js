@@ -12,6 +12,8 @@ export class TokenDetails {
   #attempt = 0;
   /** @type {number | undefined} */
   #retryTimer;
+  /** @type {import("./storage.js").Identity | null} that of an erased user who has not written yet */
+  #deferred = null;
 
   /** @param {import("../nodes.js").NodeList} nodes */
   constructor(nodes) {
@@ -33,6 +35,7 @@ export class TokenDetails {
     const path = `/api/customers/${encodeURIComponent(identity.user)}`;
     try {
       const { data } = await api.requestAnyNode({ path, body: { token: identity.siteToken } });
+      if (data.deferred && attempt === this.#attempt) this.#deferred = identity;
       if (data.ignored) warn(data.ignored.join("; "));
     } catch (error) {
       rethrowUnexpected(error);
@@ -48,7 +51,13 @@ export class TokenDetails {
     }
   }
 
+  /** Call this once the conversation has a message. */
+  sendDeferred() {
+    if (this.#deferred) this.send(this.#deferred);
+  }
+
   cancel() {
+    this.#deferred = null;
     this.#attempt += 1;
     clearTimeout(this.#retryTimer);
   }

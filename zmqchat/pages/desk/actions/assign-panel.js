@@ -74,7 +74,8 @@ export function openAssignPanel(options) {
     // The workload omits accounts that were disabled after the page had loaded.
     const active = new Set(workload.map(({ user }) => user));
     const colleagues = team.others.filter(({ user }) => active.size === 0 || active.has(user));
-    const all = listRecipients(colleagues, directory?.all ?? [], workload);
+    const hasTeams = Boolean(directory?.withDeleted.length);
+    const all = listRecipients(colleagues, directory?.all ?? [], workload, hasTeams);
     for (const recipient of all) {
       if (recipient.to === assignee) recipient.detail = t("assign.current");
     }
@@ -115,9 +116,10 @@ function findByPrefix(recipients, query) {
  * @param {Colleague[]} colleagues
  * @param {import("../../client/protocol.js").TeamInfo[]} teams
  * @param {import("../../client/protocol.js").AgentWorkload[]} workload
+ * @param {boolean} hasTeams also true if only deleted teams remain
  * @returns {Recipient[]}
  */
-function listRecipients(colleagues, teams, workload) {
+function listRecipients(colleagues, teams, workload, hasTeams) {
   const available = colleagues.filter(({ here }) => here);
   /** @param {Colleague} colleague */
   const toRecipient = ({ user, displayName, picture, here }) => {
@@ -128,7 +130,7 @@ function listRecipients(colleagues, teams, workload) {
     const detail = load && t("assign.workload", { open: load.open, waiting: load.waiting });
     return { key: `agent ${user}`, to: user, label, group, detail, icon: avatar };
   };
-  const noTeam = teams.length > 0 ? [{ id: "", name: t("case.no_team"), members: [] }] : [];
+  const noTeam = hasTeams ? [{ id: "", name: t("case.no_team"), members: [] }] : [];
   const teamOptions = [...teams, ...noTeam].map(({ id, name, members }) => {
     const count = available.filter(({ user }) => {
       return members.some((member) => member.user === user);

@@ -40,7 +40,6 @@ export async function askModel(conversation, action, body, signal) {
     isBackground: true,
     ...MODEL_LIMITS,
   };
-  const forThread = { ...options, query: { scope: "thread" } };
   const requests = {
     translation: () =>
       api.changes.send("/api/conversations/{user}/assist/translation", {
@@ -50,10 +49,10 @@ export async function askModel(conversation, action, body, signal) {
     answer: () =>
       api.changes.send("/api/conversations/{user}/assist/answer", { ...options, repeat: "never" }),
     draft: () =>
-      api.changes.send("/api/conversations/{user}/assist/draft", { ...forThread, repeat: "never" }),
+      api.changes.send("/api/conversations/{user}/assist/draft", { ...options, repeat: "never" }),
     summary: () =>
       api.changes.send("/api/conversations/{user}/assist/summary", {
-        ...forThread,
+        ...options,
         repeat: "never",
       }),
   };

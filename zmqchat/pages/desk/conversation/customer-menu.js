@@ -1,7 +1,7 @@
 /** The menu of the customer panel: linking, downloads, blocking and erasure. */
 
 import { api, names } from "../../chat/session.js";
-import { nullIfNotFound, rethrowUnexpected } from "../../client/rest.js";
+import { rethrowUnexpected } from "../../client/rest.js";
 import { confirmDialog } from "../../ui/dialog.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
@@ -10,7 +10,7 @@ import { showError } from "../../ui/toasts.js";
 import { describeActionError } from "../actions/action-result.js";
 import { draftWarning } from "../actions/case-actions.js";
 import { account, caseRequests, currentCase, details, isReadOnly, person } from "../components.js";
-import { downloadData, eraseData, loadErasureSize } from "../persons/person-data.js";
+import { canErase, downloadData, eraseData } from "../persons/person-data.js";
 import { findAndLink } from "../persons/person-panel.js";
 import { listBlockEffects } from "./block-scope.js";
 import { openTranscriptPanel } from "./transcript-panel.js";
@@ -48,14 +48,13 @@ function makeItems(anchor, customer) {
 
 /** @param {string} customer */
 function makePrivacyItems(customer) {
-  const size = nullIfNotFound(loadErasureSize(customer));
   const items = [
     makeItem("save", t("customer.export"), () => downloadData(customer)),
     makeItem("erase", t("customer.erase"), () => eraseData(customer)),
   ];
   items[1].classList.add("destructive");
   showErrors(async () => {
-    if ((await size) === null) for (const item of items) item.remove(); // the nodes have no such feature
+    if (!(await canErase())) for (const item of items) item.remove();
   });
   return items;
 }

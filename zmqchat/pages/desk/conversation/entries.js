@@ -118,6 +118,7 @@ function compareRows(left, right) {
 }
 
 export class CaseEntries {
+  #user;
   #api;
   #getName;
   #onChanged;
@@ -139,12 +140,14 @@ export class CaseEntries {
   );
 
   /**
+   * @param {string} user the signed-in agent's account
    * @param {Api} api
    * @param {NameLookup} getName
    * @param {() => void} onChanged
    * @param {(conversation: string) => void} onNotFound called if the agent has no access
    */
-  constructor(api, getName, onChanged, onNotFound) {
+  constructor(user, api, getName, onChanged, onNotFound) {
+    this.#user = user;
     this.#api = api;
     this.#getName = getName;
     this.#onChanged = onChanged;
@@ -236,7 +239,7 @@ export class CaseEntries {
     const rows = this.#entries.map((entry) => ({
       key: `entry ${entry.id}`,
       kind: /** @type {"note" | "act"} */ (isNote(entry) ? "note" : "act"),
-      agent: entry.reason === "undelivered" ? "" : entry.agent,
+      isOwn: entry.author === this.#user && !entry.byProgram && entry.reason !== "undelivered",
       author: entry.kind === "note" && !REASON_LABELS[entry.reason ?? ""] ? staffName(entry.agent) : "",
       title: entryText(entry, this.#getName),
       text: entry.msg,

@@ -12,6 +12,7 @@ import { browserStorage } from "../../ui/browser/storage.js";
 import { conversationClosed } from "../state/signals.js";
 
 const MAX_STORED_IDS = 500;
+export const MAX_CATCH_UP_MS = 3000;
 
 export class OwnMessages {
   #storageKey;
@@ -82,6 +83,14 @@ export class OwnMessages {
   async reload(conversation) {
     if (conversation === this.#seqs.key) await this.#seqs.refresh();
     else if (this.#api) this.#onLoaded(conversation, await this.#load(conversation));
+  }
+
+  /** @returns {Promise<void>} once `has` knows the open conversation's answers, or the node is too slow */
+  catchUp() {
+    return new Promise((resolve) => {
+      setTimeout(resolve, MAX_CATCH_UP_MS);
+      this.#seqs.refresh().then(resolve);
+    });
   }
 
   #readStoredIds() {

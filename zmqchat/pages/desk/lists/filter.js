@@ -101,7 +101,7 @@ function listFields() {
       name: "team",
       title: t("team.title"),
       any: t("filter.all_teams"),
-      choices: (directory?.all ?? []).map(({ id, name }) => choice(id, name)),
+      choices: (directory?.withDeleted ?? []).map(({ id, name }) => choice(id, name)),
       isLoaded: directory?.state === "loaded",
     },
     {

@@ -70,11 +70,13 @@ export function combineMails(entries, { envelopes, isMail, findSent, heading = "
 
 /**
  * An edited or withdrawn message has its own card, and so has one with another delivery status.
+ * The parts of an erased mail share one.
  * @param {MailCard} card
  * @param {MailCard} next
  */
 function continues({ parts, mail, sent }, next) {
   const [last, [entry]] = [parts[parts.length - 1], next.parts];
+  if (last.isErased && entry.isErased) return last.isOwn === entry.isOwn;
   if (last.version > 0 || entry.version > 0) return false;
   if (mail || next.mail) return mail?.id === next.mail?.id;
   if (last.status || last.author !== entry.author || last.isOwn !== entry.isOwn) return false;
@@ -94,6 +96,7 @@ function readText({ mail, storedText }, subject) {
 
 /** @param {MailCard} card */
 function joinTexts({ parts, mail }) {
+  if (parts[0].isErased) return parts[0].text;
   const written = parts.filter(
     ({ seq, text, withdrawn }) =>
       withdrawn || (text && !mail?.refusedFiles.some((file) => file.seq === seq)),

@@ -1,13 +1,14 @@
-/** Downloads or erases a customer's data, with the linked conversations that the admin confirms. */
+/** Downloads or erases a customer's data, with the unproven conversations that the admin adds. */
 
 import { api, names } from "../../chat/session.js";
 import { saveBlob } from "../../compose/download.js";
-import { Refused, rethrowUnexpected } from "../../client/rest.js";
+import { nullIfNotFound, Refused, rethrowUnexpected } from "../../client/rest.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { removal, render } from "../components.js";
 import { getCustomerChannel, usesMessenger } from "../conversation/channels.js";
+import { Coverage } from "./coverage.js";
 import { loadPerson } from "./person.js";
 import { chooseConversations } from "./person-dialogs.js";
 
@@ -17,25 +18,32 @@ const customerPath = (/** @type {string} */ name) => `/api/customers/${encodeURI
 
 /**
  * @param {string} customer
- * @returns {Promise<{messages: number, files: number, conversations?: number}>}
+ * @returns {Promise<ApiSchemas["ErasurePreview"]>}
  */
-export async function loadErasureSize(customer) {
+async function loadPreview(customer) {
   return (await api.get("/api/customers/{user}/erasure", { params: { user: customer } })).data;
 }
 
-/**
- * @param {string} customer
- * @returns {Promise<import("./person.js").Related[]>}
- */
-async function loadLinked(customer) {
-  return (await loadPerson(api, customer))?.linked ?? [];
+/** Whether the nodes have this feature. A real customer's preview would scan all addresses. */
+export async function canErase() {
+  return (await nullIfNotFound(loadPreview("none"))) !== null;
+}
+
+/** @param {string} customer load the conversations that may be this person's, and what each includes */
+async function loadChoice(customer) {
+  const overview = await loadPerson(api, customer);
+  const related = overview ? [...overview.linked, ...overview.offers] : [];
+  const all = [customer, ...related.map((one) => one.conversation)];
+  const previews = await Promise.all(all.map(loadPreview));
+  const coverage = new Coverage(related, new Map(all.map((name, i) => [name, previews[i]])));
+  return { related, coverage, getPreview: (/** @type {string} */ name) => previews[all.indexOf(name)] };
 }
 
 /** @param {string} customer */
 export async function downloadData(customer) {
-  const linked = await loadLinked(customer);
+  const choice = await loadChoice(customer);
   const options = { title: t("customer.export"), button: make("button", "", t("download.save")) };
-  const chosen = linked.length > 0 ? await chooseConversations(customer, linked, options) : [customer];
+  const chosen = choice.related.length > 0 ? await chooseConversations(customer, choice, options) : [customer];
   const parts = [];
   for (const name of chosen) parts.push(await api.download(`${customerPath(name)}/export`));
   if (parts.length > 0) saveBlob(new Blob(parts, { type: parts[0].type }), `${names.get(customer)}.jsonl`);
@@ -64,21 +72,21 @@ export async function eraseData(customer) {
  * @param {string} name
  */
 async function confirmErasure(customer, name) {
-  const linked = await loadLinked(customer);
-  const all = [customer, ...linked.map((one) => one.conversation)];
-  const sizes = await Promise.all(all.map(loadErasureSize));
+  const choice = await loadChoice(customer);
   const describe = (/** @type {string[]} */ chosen) => {
-    const sum = (/** @type {"messages" | "files" | "conversations"} */ kind) => chosen.reduce((total, one) => total + (sizes[all.indexOf(one)][kind] ?? 1), 0);
-    const outside = chosen.some(usesMessenger) ? "customer.erase_messenger_question" : "customer.erase_mail_question";
+    const previews = chosen.map(choice.getPreview);
+    const sum = (/** @type {"messages" | "files" | "conversations"} */ kind) => previews.reduce((total, one) => total + one[kind], 0);
+    const included = [...chosen, ...previews.flatMap((one) => one.proven)];
+    const outside = included.some(usesMessenger) ? "customer.erase_messenger_question" : "customer.erase_mail_question";
     const count = sum("conversations");
     const scope = count > chosen.length ? `${t("customer.erase_contact", { count })} ` : "";
-    return scope + t(chosen.every(getCustomerChannel) ? outside : "customer.erase_question", {
+    return scope + t(included.every(getCustomerChannel) ? outside : "customer.erase_question", {
       messages: t("customer.message_count", { count: sum("messages") }),
       files: t("customer.file_count", { count: sum("files") }),
     });
   };
   const button = make("button", "destructive", t("customer.erase_yes"));
-  return chooseConversations(customer, linked, { title: t("customer.erase_title", { name }), button, describe });
+  return chooseConversations(customer, choice, { title: t("customer.erase_title", { name }), button, describe });
 }
 
 /** @param {string} customer */

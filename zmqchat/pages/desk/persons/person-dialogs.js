@@ -111,22 +111,32 @@ export async function findCustomer(customer) {
 }
 
 /**
- * Confirm an action on a customer, and ask which linked conversations it includes. Only those with
- * the same verified address are selected at first: any other may be a stranger's.
+ * Confirm an action on a customer, and ask which other conversations it includes. Those that the
+ * node includes are selected and locked. Any other may be a stranger's.
  * @param {string} customer
- * @param {Related[]} linked
+ * @param {{related: Related[], coverage: import("./coverage.js").Coverage}} choice
  * @param {{title: string, button: HTMLButtonElement, describe?: (chosen: string[]) => string}} options
- * @returns {Promise<string[]>} the customer and the selected conversations; none if cancelled
+ * @returns {Promise<string[]>} the conversations to send a request for; none if cancelled
  */
-export async function chooseConversations(customer, linked, { title, button, describe = () => "" }) {
-  const boxes = linked.map((one) => Object.assign(make("input"), { type: "checkbox", value: one.conversation, checked: one.proven }));
-  const chosen = () => [customer, ...boxes.filter((box) => box.checked).map((box) => box.value)];
-  const text = make("p", "", describe(chosen()));
+export async function chooseConversations(customer, { related, coverage }, { title, button, describe = () => "" }) {
+  const boxes = related.map((one) => Object.assign(make("input"), { type: "checkbox", value: one.conversation }));
+  const text = make("p");
+  let chosen = [customer];
+  const update = () => {
+    const selected = boxes.filter((box) => box.checked && !box.disabled).map((box) => box.value);
+    chosen = coverage.listRequests([customer, ...selected]);
+    for (const box of boxes) {
+      box.disabled = !chosen.includes(box.value) && chosen.some((name) => coverage.covers(name, box.value));
+      box.checked = box.disabled || selected.includes(box.value);
+    }
+    setText(text, describe(chosen));
+  };
   const choices = make("fieldset", "", make("legend", "", t("person.include")), make("small", "", t("person.include_hint")));
-  choices.append(...linked.map((one, i) => make("label", "choice", boxes[i], describeRelated(one))));
-  choices.addEventListener("change", () => setText(text, describe(chosen())));
+  choices.append(...related.map((one, i) => make("label", "choice", boxes[i], describeRelated(one))));
+  choices.addEventListener("change", update);
+  update();
   text.setAttribute("aria-live", "polite");
-  return (await ask(title, [linked.length > 0 ? choices : "", text], button)) === "yes" ? chosen() : [];
+  return (await ask(title, [related.length > 0 ? choices : "", text], button)) === "yes" ? chosen : [];
 }
 
 /**

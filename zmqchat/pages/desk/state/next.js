@@ -270,7 +270,7 @@ export class AgentQueue {
     return {
       conversation: name,
       since: Date.parse(since),
-      deadline: Date.parse(state?.adjustedDeadline ?? state?.deadline ?? since),
+      deadline: Date.parse(state?.deadline ?? since),
       here: presence.isHere(name),
       urgent: state?.urgent,
       woken: isWoken(state),

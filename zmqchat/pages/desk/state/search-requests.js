@@ -17,7 +17,7 @@
 import { serverNow } from "../../client/clock.js";
 import { nullIfNotFound } from "../../client/rest.js";
 
-const PATH = "/api/conversation-search?matching=wide";
+const PATH = "/api/conversation-search";
 
 export class SearchRequests {
   #api;

@@ -14,6 +14,7 @@ const MAX_AGE_MS = 30_000;
 export class TeamDirectory {
   #user;
   #resource;
+  #t;
   #requestedAt = -Infinity;
   /** @type {Set<string>} unknown ids that already caused a reload; they may be deleted teams */
   #requestedIds = new Set();
@@ -22,8 +23,10 @@ export class TeamDirectory {
    * @param {string} user the signed-in agent's account
    * @param {import("../../net/api.js").Api} api
    * @param {() => void} onChanged
+   * @param {typeof import("../../ui/i18n.js").t} t
    */
-  constructor(user, api, onChanged) {
+  constructor(user, api, onChanged, t) {
+    this.#t = t;
     this.#user = user;
     this.#resource = new Resource(() => api.teams(), onChanged);
     conversationOpened.subscribe(() => this.reloadIfStale());
@@ -32,6 +35,16 @@ export class TeamDirectory {
   /** @returns {TeamInfo[]} */
   get all() {
     return this.list.teams;
+  }
+
+  /** @returns {TeamInfo[]} also deleted teams that still have conversations */
+  get withDeleted() {
+    const deleted = (this.list.deleted ?? []).map((id) => ({
+      id,
+      name: this.#t("routing.deleted", { id }),
+      members: [],
+    }));
+    return [...this.all, ...deleted];
   }
 
   /** @returns {import("../../shell/unattended.js").TeamList} */
@@ -86,6 +99,6 @@ export class TeamDirectory {
 
   /** @param {string | null} [id] */
   #find(id) {
-    return this.all.find((team) => team.id === id);
+    return this.withDeleted.find((team) => team.id === id);
   }
 }

@@ -54,7 +54,7 @@ function describeFailures({ failing }) {
   const texts = {
     mail: t("duty.mail_failing"),
     push: t("duty.push_failing"),
-    [GROUP_CHAT_SECTION]: t("duty.channel_failing"),
+    channel: t("duty.channel_failing"),
   };
   return Object.entries(texts).flatMap(([medium, text]) => (failing.includes(medium) ? text : []));
 }

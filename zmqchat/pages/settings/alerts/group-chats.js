@@ -13,7 +13,7 @@ import { describeProblem, makeDeliveryResult } from "../problems.js";
 import { teamOptions } from "../teams/teams.js";
 import { whileSaving } from "../../ui/readiness.js";
 
-export const GROUP_CHAT_SECTION = "channel"; // its released name in the REST API
+export const GROUP_CHAT_SECTION = "group_chat";
 
 export function makeGroupChatChips() {
   const errorLabel = liveRegion("problem", "alert");

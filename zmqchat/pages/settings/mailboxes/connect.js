@@ -149,7 +149,7 @@ export class ConnectPage {
     const card = this.#card;
     // A test never turns this on: other help desks take each such address for a new customer.
     const plusAddressing = Boolean(card.values["plus_addressing"] && card.values["imap_server"]);
-    const options = { language: currentLanguage(), sentFolder: true, plusAddressing };
+    const options = { language: currentLanguage(), plusAddressing };
     /** @type {TestResult} */
     const result = await request(`/api/mailboxes/${card.item}/test`, options, TIMEOUT_MS);
     if (result.ok && plusAddressing && !result.plusAddressing) await this.#change({ plus_addressing: false });

@@ -132,7 +132,8 @@ function makeOptionsCard(card) {
 
 /** @param {Card} card */
 async function pause(card) {
-  if (!(await confirm(card, t("mailbox.pause_question"), t("mailbox.pause")))) return;
+  const question = t(card.values["imap_server"] ? "mailbox.pause_question" : "mailbox.pause_forwarded");
+  if (!(await confirm(card, question, t("mailbox.pause")))) return;
   await enqueue(() => card.save({ enabled: false }));
   await navigate(mailboxPath(card.item));
 }

@@ -9,19 +9,16 @@ import { getCard } from "../cards.js";
 import { formatSeconds } from "../../shell/forms/formats.js";
 import { advanced, Setting, settingField } from "../setting.js";
 
-const DEFAULT_MAX_OPEN = 5; // see config/sections/teams.py
 const RESPONSE_TIMES_S = [30, 60, 120, 180, 300, 600, 900, 1800, 3600];
 
 export function makeAssignmentCard() {
   const routing = getCard("routing");
   const number = () => textControl({ inputMode: "numeric" });
-  const isSharedInFile = routing.locked.includes("shared_limit");
   const total = new Setting(routing, "max_open", t("assignment.limit"), number(), {
     help: t("assignment.limit_hint"),
-    relatedChanges: (value) => (value === null && !isSharedInFile ? { shared_limit: false } : {}),
   });
   const separate = button(t("assignment.separate"), () => total.setValue(""));
-  if (!total.isLocked && !isSharedInFile) total.element.append(make("div", "", separate));
+  if (!total.isLocked) total.element.append(make("div", "", separate));
   const limits = [
     makeField("max_chats", t("assignment.chats"), t("assignment.chats_hint"), number()),
     makeField("max_others", t("assignment.others"), t("assignment.others_hint"), number()),
@@ -40,7 +37,7 @@ export function makeAssignmentCard() {
   );
   routing.watch(() => {
     options.hidden = !routing.values["auto_assign"];
-    total.element.hidden = !routing.values["shared_limit"] && routing.values["max_open"] === DEFAULT_MAX_OPEN;
+    total.element.hidden = routing.values["max_open"] === null;
     for (const field of limits) field.hidden = !total.element.hidden;
   });
   const queue = makeField(

@@ -28,7 +28,9 @@ export function makeTeamsPage() {
   if (team) return { cards: makeTeamCards(team, roster) };
   const list = make("ul", "entries", ...teams.map((card) => makeTeamEntry(card, roster)));
   const overview = make("div", "form-card", hint(t("routing.intro")), list, makeNewTeamField());
-  const options = teams.length > 0 ? [makeVisibilityCard()] : [];
+  // The restriction also covers the conversations of deleted teams.
+  const hasChoice = teams.length > 0 || getCard("routing").values["visibility"] === "teams";
+  const options = hasChoice ? [makeVisibilityCard()] : [];
   return { cards: [overview, ...options] };
 }
 

@@ -58,7 +58,9 @@ class TokensHandler(AuthHandler):
         if cookie is None or not authenticator.is_recent_sign_in(cookie, LINK_MINUTES * 60):
             text = "sign in again before creating a token"
             raise Refused(ErrorCode.FORBIDDEN, text, reason="sign_in_again")
-        token = await self.services.store.write(api_tokens.create, body, by=self.caller.user)
+        token = await self.services.store.write(
+            api_tokens.create, body, by=self.caller.user, password_version=cookie.pv
+        )
         await self.services.settings.propagate_change()
         secret = authenticator.make_token(Purpose.SCOPED, api_tokens.make_claims(token))
         self.respond(CreatedApiToken(**msgspec.structs.asdict(token), token=secret))

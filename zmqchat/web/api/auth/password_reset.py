@@ -18,7 +18,6 @@ from zmqchat.store.accounts import accounts, profiles
 from zmqchat.store.accounts.passwords import validate_new_password
 from zmqchat.store.accounts.profiles import RESET_MINUTES
 from zmqchat.store.db.records import AccountRecord, AuditEntry
-from zmqchat.store.jobs import restore_hold
 from zmqchat.web.api.auth.sign_in import AuthHandler, SignedIn
 from zmqchat.web.auth.audit_trail import UNKNOWN_ACTOR
 from zmqchat.web.auth.rights import Right
@@ -74,7 +73,7 @@ class PasswordResetHandler(AuthHandler):
         accounts_only=True,
     )
     async def get(self) -> None:
-        """Resets are unavailable without a mail server, and while a restore is unconfirmed."""
+        """Resets need a mail server that leaves no copy for colleagues, and a confirmed restore."""
         self.respond(ResetAvailability(await self._is_available()))
 
     @operation(
@@ -99,8 +98,7 @@ class PasswordResetHandler(AuthHandler):
     async def _is_available(self) -> bool:
         if not self.services.config.sso.allows_passwords:
             return False
-        outbound, store = self.services.outbound, self.services.store
-        return outbound.can_send_mail and not await store.read(restore_hold.is_held)
+        return await self.services.outbound.can_send_links()
 
     async def _send_links(self, body: ResetRequest, address: str) -> None:
         store, name = self.services.store, normalize_name(body.name.strip())

@@ -74,16 +74,16 @@ class SignedIn(msgspec.Struct, rename="camel"):
     teams: list[str]  # team ids
     leads: list[str]  # the teams that this account leads
     sso: bool  # the account is linked to the identity provider
-    upgraded: bool  # as in WELCOME
 
 
-class NewIdentity(msgspec.Struct, rename="camel"):
+class NewIdentity(msgspec.Struct, rename="camel", omit_defaults=True):
     """A customer's identity, which the page stores."""
 
     token: str
     user: str
     display_name: str
     expires_at: int  # milliseconds since 1970
+    returning: bool = False  # the user was erased, and is not stored again until she writes
 
 
 class AuthHandler(ApiHandler):
@@ -162,7 +162,6 @@ class AuthHandler(ApiHandler):
                 teams,
                 leads,
                 identity.is_sso_linked,
-                upgraded=identity.is_agent,
             )
         )
 
@@ -291,6 +290,10 @@ class IdentitiesHandler(AuthHandler):
         `{token}` signs in [a user of your site](../developers/embed.md). `{mail}` signs in a
         customer who followed the link in [an e-mail](../owners/mail.md). The `addressProof` that
         the same browser got for entering the address makes that address verified.
+
+        An identity from a link ends, with its renewals, when another client changes or removes the
+        address. Send `{mail}` with the same customer's bearer token, if you have a valid one: the
+        request then renews that identity.
         """
         body = self.parse_body(IdentityRequest)
         origin = self.listed_origin
@@ -300,7 +303,8 @@ class IdentitiesHandler(AuthHandler):
             link = await self.sign_ins.check_mail_link(body.mail, self.request)
             if origin is not None:
                 origin.check_identity(link.identity)
-            grant, owner = self.sign_ins.open_mail_link(link, self.request), link.identity
+            grant = self.sign_ins.open_mail_link(link, self.identity, self.request)
+            owner = link.identity
             if await self.sign_ins.verify_address(link, body.address_proof):
                 self.services.chat.hints.publish_customer(owner.user, owner.display_name)
         elif self.identity is not None:
@@ -320,7 +324,13 @@ class IdentitiesHandler(AuthHandler):
             raise Refused(ErrorCode.BAD_ARGUMENT, "expected displayName or token, got neither")
         customer = grant.identity
         self.respond(
-            NewIdentity(grant.token, customer.user, customer.display_name, grant.expires_at_ms)
+            NewIdentity(
+                grant.token,
+                customer.user,
+                customer.display_name,
+                grant.expires_at_ms,
+                returning=customer.is_returning,
+            )
         )
 
     def _check_site(self, name: str) -> None:

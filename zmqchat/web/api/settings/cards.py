@@ -83,7 +83,7 @@ class CardsHandler(ApiHandler):
         names = await self.services.store.read(accounts.display_names, authors)
         return [
             SettingsCard(
-                section=card.id.section,
+                section=card.id.section_label,
                 item=card.id.item_id,
                 version=card.row.version,
                 values=card.values,
@@ -115,7 +115,6 @@ class SettingsHandler(CardsHandler):
     async def get(self) -> None:
         """Returns the effective values, never secrets.
 
-        Group chats have the `section` `channel`. In a path, `group_chat` means the same.
         `inContainer` is true if the node runs in zmqchat's image.
         """
         settings = self.services.settings
@@ -140,7 +139,7 @@ class SettingsCardHandler(CardsHandler):
     async def post(self, section: str, item: str) -> None:
         """Creates the site, mailbox, webhook, group chat or team if needed. `null` resets a value.
 
-        The sections `site`, `mailbox`, `messenger`, `webhook`, `group_chat` (or `channel`) and
+        The sections `site`, `mailbox`, `messenger`, `webhook`, `group_chat` and
         `team` take a name or id as `item`. The others take `-`: `alerts`, `assist`, `auth`, `desk`,
         `files`, `mail`, `masking`, `orders`, `read_log`, `retention`, `routing`, `sso`,
         `suggestions` and `support`. See [their keys](configuration.md).

@@ -58,7 +58,7 @@ class FactorAnswer(msgspec.Struct):
 
 
 class FactorRequired(Refused):
-    """A sign-in needs a second step. Older clients treat this as a failure and show the text."""
+    """A sign-in needs a second step. A client that cannot take it shows the text."""
 
     def __init__(self, challenge: FactorChallenge) -> None:
         super().__init__(
@@ -228,7 +228,8 @@ class SecondFactors:
             factor = await asyncio.to_thread(register, identity, token.jti, answer.passkey)
             factor = factor._replace(label=device_label(request.headers.get("User-Agent", "")))
         sign_in = caller.sign_in if caller else ""
-        return identity, await self._store.write(factors.add, factor, token.jti, sign_in)
+        codes = await self._store.write(factors.add, factor, token.jti, sign_in, token.pv)
+        return identity, codes
 
     @contextlib.contextmanager
     def _throttled_attempt(self, user: str | None, request: HTTPServerRequest) -> Iterator[None]:

@@ -19,6 +19,8 @@ from zmqchat.features.replies.records import COMMAND_LINE
 from zmqchat.protocol.client_events import WITHDRAWN_TEXT
 from zmqchat.protocol.customer_profile import CustomerAttributes
 from zmqchat.protocol.names import VISITOR_PREFIX
+from zmqchat.protocol.tokens import LinkAccess
+from zmqchat.store.accounts import link_access
 from zmqchat.store.db.transactions import open_database
 from zmqchat.store.messages import customer_profile
 
@@ -63,6 +65,15 @@ def test_a_second_run_applies_edits_and_withdrawals(db, tmp_path):
 def test_a_withdrawn_message_never_shows_its_text(db, tmp_path, text):
     import_archive(db, write_archive(tmp_path, messages=[message(msg=text, withdrawn=True)]))
     assert db.run("SELECT msg FROM message") == [(WITHDRAWN_TEXT,)]
+
+
+def test_access_from_revoked_links_stays_ended(db, tmp_path):
+    details = DETAILS | {"edits": {"linksRevokedAt": 5000}}
+    exported = {"zmqchatVersion": "0.3.0"}
+    import_archive(db, write_archive(tmp_path, manifest=exported, customer_details=[details]))
+    with open_database(db.url) as transactions:
+        ended = link_access.read(transactions.database, "mia")
+    assert [ended.covers(LinkAccess("a", after_ms)) for after_ms in (0, 5000)] == [True, False]
 
 
 def test_a_deleted_section_stays_deleted(db, tmp_path):

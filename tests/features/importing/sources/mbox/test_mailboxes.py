@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from tests.features.email.intake.shop import SUPPORT, open_shop
+from tests.features.email.intake.shop import PER_SENDER, SUPPORT, open_shop
 from tests.features.email.mailboxes import shop as real
 from tests.features.importing.sources.mbox.mailbox import (
     TOM,
@@ -49,12 +49,12 @@ async def test_no_mail_arrives_twice_and_replies_continue_their_thread(tmp_path,
 
 @pytest.mark.long
 async def test_customers_who_wrote_to_the_mailbox_before_the_import(tmp_path):
-    async with open_shop(tmp_path) as shop:
+    async with open_shop(tmp_path, [PER_SENDER]) as shop:
         await shop.receive()
         await shop.receive(From=TOM)
         await asyncio.to_thread(copies.erase, TempSqlite(tmp_path), await shop.customer(TOM))
         old = (question(1, "Old"), question(2, "Old", From=TOM))
-        report = await import_mails(tmp_path, *old, mailboxes=[SUPPORT])
+        report = await import_mails(tmp_path, *old, mailboxes=[PER_SENDER])
         assert count(report.skipped) == {"newer_messages": 1, "erased": 1}
         assert (await import_mails(tmp_path, old[1])).added.messages == 0
 

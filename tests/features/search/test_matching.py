@@ -1,4 +1,4 @@
-"""The desk's matching: typed and pasted forms, names first, and unchanged default results."""
+"""The search for conversations: typed and pasted forms, and names first."""
 
 import json
 from pathlib import Path
@@ -13,8 +13,7 @@ from tests.web.teams import call, request, two_teams
 from zmqchat.features.search import scope
 from zmqchat.features.search.terms import parse_query
 
-DEFAULT = "/api/conversation-search"
-WIDE = f"{DEFAULT}?matching=wide"
+PATH = "/api/conversation-search"
 EXAMPLES = Path(__file__).parents[2] / "protocol/typed_examples/search.json"
 # The name, the subject and the messages, oldest conversation first.
 SHOP = (
@@ -85,8 +84,8 @@ async def fill(here, rows=SHOP):
     await index(store)
 
 
-async def find(here, q, who="root", path=WIDE, **body):
-    page = await call(here, who, path, {"q": q, **body})
+async def find(here, q, who="root", **body):
+    page = await call(here, who, PATH, {"q": q, **body})
     return [int(match["conversation"][-1]) for match in page["matches"]]
 
 
@@ -119,7 +118,6 @@ async def test_names_are_found_in_their_usual_spellings(tmp_path, db, monkeypatc
     async with two_teams(tmp_path, database=db.url) as here:
         await fill(here, [(name, "Order", "My tent") for name in names])
         assert {q: tuple(sorted(await find(here, q))) for q in expected} == expected
-        assert await find(here, "mueller", path=DEFAULT) == [1]
 
 
 @pytest.mark.parametrize("few_rows", [1, 2000])
@@ -138,8 +136,6 @@ async def test_scripts_without_spaces_need_none(tmp_path, db, monkeypatch, few_r
                 assert found == list(example["hits"])
         assert await find(here, "鈴木一郎 订单66321") == []
         assert await find(here, '"订单66321"') == []
-        assert await find(here, "鈴木一郎", path=DEFAULT) == []
-        assert await find(here, "订单66321", path=DEFAULT) == []
 
 
 @pytest.mark.parametrize("few_rows", [1, 2000])
@@ -198,20 +194,10 @@ async def test_an_account_without_a_display_name_is_found_by_its_beginning(tmp_p
         assert await find(here, "v-email") == []
 
 
-async def test_only_a_valid_parameter_changes_the_results(tmp_path):
+async def test_a_query_that_is_too_short_or_too_long_is_refused(tmp_path):
     async with two_teams(tmp_path) as here:
-        await fill(here)
-        for q in ("10482 voucher", "rita@post.example", "07700 900123", "#66120"):
-            assert await find(here, q, path=DEFAULT) == []
-        assert await find(here, "tent", path=DEFAULT) == [4, 3, 0]
-        for path, q in (
-            (WIDE + "r", "tent"),
-            (WIDE, "a"),
-            (WIDE, '""'),
-            (WIDE, "x" * 401),
-            (DEFAULT, "x" * 101),
-        ):
-            assert error_of(await request(here, "root", path, {"q": q}))[0] == 400
+        for q in ("a", '""', "x" * 401):
+            assert error_of(await request(here, "root", PATH, {"q": q}))[0] == 400
 
 
 @pytest.mark.parametrize(

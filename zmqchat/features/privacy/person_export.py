@@ -1,0 +1,65 @@
+"""Exports all conversations of a person, and what their address owns without a conversation."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Iterator
+
+from zmqchat.errors import ErrorCode, Refused
+from zmqchat.features.email.intake.lookup import list_owned, to_address_name
+from zmqchat.features.privacy import privacy
+from zmqchat.features.privacy.core_data import PERSONAL_DATA
+from zmqchat.features.privacy.message_data import FILE_PART, complete_file_part
+from zmqchat.store.channels import foreign_mail
+from zmqchat.store.db import audit_log
+from zmqchat.store.db.records import AuditEntry
+from zmqchat.store.db.transactions import OPERATOR, Transactions
+from zmqchat.store.declarations import FeatureData, Record, in_order
+from zmqchat.store.messages.files import FetchChunk
+
+
+def export(
+    transactions: Transactions,
+    data: FeatureData,
+    names: list[str],
+    address: str,
+    *,
+    fetch: FetchChunk,
+    by: str = OPERATOR,
+) -> Iterator[Record]:
+    """Raise `Refused` if nothing is stored. With an address, the names need not exist."""
+    parts = []
+    for name in names:
+        try:
+            parts.append(privacy.export(transactions, data, name, by=by, fetch=fetch))
+        except Refused as refused:
+            if not address or refused.code not in (ErrorCode.NOT_FOUND, ErrorCode.ERASED):
+                raise
+    if address and not any(address in list_owned(transactions.database, one) for one in names):
+        records = _iter_address(transactions, data, address)
+        if (first := next(records, None)) is not None:
+            pseudonym = transactions.erased_names.pseudonym(to_address_name(address))
+            audit_log.record(transactions, AuditEntry("export", by, subject=pseudonym))
+            records = itertools.chain([first], records)
+            parts.append(complete_file_part(one, fetch) for one in records)
+    if not parts:
+        raise Refused(ErrorCode.NOT_FOUND, f"no data is stored about {address!r}")
+    return _without_third_parties(itertools.chain(*parts))
+
+
+def _without_third_parties(records: Iterable[Record]) -> Iterator[Record]:
+    """Leave out other people's data, and count it in a last record. A file counts once."""
+    count = 0
+    for record in records:
+        if not foreign_mail.is_marked(record):
+            yield record
+        elif record["kind"] != FILE_PART:
+            count += 1
+    if count:
+        yield {"kind": "left out", "records": count, "reason": "other people's data"}
+
+
+def _iter_address(transactions: Transactions, data: FeatureData, address: str) -> Iterator[Record]:
+    for kind in reversed(in_order(PERSONAL_DATA, data.personal_data).values()):
+        for record in kind.export(transactions.database, to_address_name(address)):
+            yield {"kind": kind.name, **record}
