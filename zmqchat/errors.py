@@ -100,6 +100,7 @@ class CloseCode(enum.IntEnum):
     TOO_SLOW = 4001, "the client reads too slowly; reconnect and resume"
     NO_PONG = 4003, "no response to two pings"
     FLOODING = 4005, "rate limit exceeded repeatedly"
+    FROZEN = 4006, "the browser has frozen the page"  # sent by the client
     SIGN_IN_AGAIN = 4500, "invalid or expired ticket; use getWebSocketAddress to get a new one"
     LOGGED_IN_ELSEWHERE = 4501, "logged in elsewhere"
     BANNED = 4502, "this account is disabled"

@@ -38,7 +38,9 @@ async function connect({
       page.pingCount += 1;
       setTimeout(() => page.receive(KEY.PING, {}), page.pongMs);
     }
-    close() {}
+    close(code) {
+      this.closeCode = code;
+    }
   };
   const getSocketAddress = async () => {
     page.attempts.push(world.now - page.lostAt);
@@ -73,6 +75,32 @@ async function connect({
 const OPEN = { isWatched: () => true };
 const CLOSED = { isWatched: () => false };
 const DOWN = new Unreachable("connection refused");
+
+test("a frozen page closes its socket, and shows no gap when it thaws", async () => {
+  const page = await connect(OPEN);
+  Object.assign(page, { states: [], shown: [] });
+  page.connection.freeze();
+  assert.equal(page.socket.closeCode, 4006);
+  await page.run(10_000);
+  assert.deepEqual(page.states, ["waiting"]);
+  page.connection.checkNow();
+  await page.run(200);
+  assert.deepEqual([page.states, page.shown], [["waiting", "connecting", "online"], ["online"]]);
+});
+
+test("a freeze cancels a lookup, and revives no closed connection", async () => {
+  const page = await connect(OPEN);
+  const { socket, connection } = page;
+  connection.start();
+  connection.freeze();
+  await page.run(1000);
+  connection.stop("4501");
+  connection.freeze();
+  connection.checkNow();
+  await page.run(1000);
+  assert.equal(page.socket, socket);
+  assert.equal(page.states.at(-1), "closed");
+});
 
 test("an open chat tries every 2 s for a minute, and then backs off", async () => {
   const page = await connect(OPEN);

@@ -6,15 +6,18 @@ import time
 from types import SimpleNamespace
 
 import pytest
+from tornado.websocket import websocket_connect
 
 from tests.chat.two_nodes import Node
 from tests.settings.admin import admin_node
 from tests.store.jobs.repairs import repair_times
 from tests.store.stores import draft, store_draft
+from tests.support.accounts import address_for
 from tests.support.client import until
 from tests.support.memory_bus import MemoryNetwork
 from tests.system.support_day import Agent
 from zmqchat.config import Config, Routing, SessionRules, TeamConfig
+from zmqchat.errors import CloseCode
 from zmqchat.features.assignment import grace
 from zmqchat.features.assignment.job import Assigner
 from zmqchat.protocol.client_events import Role
@@ -53,7 +56,8 @@ class Shop:
         self.node.availability.set_connected_agents(["anna"])
         await self.node.availability.load_first_agents()
 
-    def disconnect(self):
+    def disconnect(self, is_frozen=False):
+        self.desk.session.is_frozen = is_frozen
         self.desk.leave()
         self.node.availability.set_connected_agents([])
 
@@ -112,6 +116,44 @@ async def test_closed_tab_frees_the_chat_even_between_two_restarts(db):
         await shop.expect_loss_after(20)
 
 
+async def test_frozen_tab_keeps_the_chat_for_the_time_to_react_across_a_restart(db):
+    async with assigned_chat(db) as shop:
+        shop.disconnect(is_frozen=True)
+        assert await shop.assignee_after(0) == "anna"
+        assert not shop.node.availability.present_agents
+        assert "anna" not in str(shop.db.run("SELECT * FROM setting"))
+        await shop.start()
+        await repair_times(shop.node.store)
+        assert await shop.assignee_after(0) == await shop.assignee_after(599) == "anna"
+        assert await shop.assignee_after(2) is None
+
+
+@pytest.mark.parametrize("node", ["n1", "n2"])
+async def test_agent_who_closes_a_thawed_tab_has_left(db, node):
+    async with assigned_chat(db) as shop:
+        shop.disconnect(is_frozen=True)
+        await shop.assignee_after(0)
+        if node == "n2":
+            await shop.start(node)
+        await shop.connect()
+        await shop.assignee_after(30)
+        assert shop.node.availability.present_agents == {"anna"}
+        shop.disconnect()
+        await shop.expect_loss_after(20)
+
+
+@pytest.mark.parametrize(("is_last_frozen", "assignee"), [(True, "anna"), (False, None)])
+async def test_last_of_two_tabs_decides(db, is_last_frozen, assignee):
+    async with assigned_chat(db) as shop:
+        other = await shop.node.enter("anna", agent=True)
+        other.session.is_frozen = not is_last_frozen
+        other.leave()
+        await shop.assignee_after(1)
+        shop.disconnect(is_frozen=is_last_frozen)
+        await shop.assignee_after(0)
+        assert await shop.assignee_after(100) == assignee
+
+
 async def test_time_to_react_still_applies(db):
     async with assigned_chat(db) as shop:
         await shop.start(reaction_s=30)
@@ -148,12 +190,15 @@ async def test_deadlines_contain_no_names_and_are_forgotten(db):
     async with assigned_chat(db) as shop:
         (row,) = shop.db.run(ROWS)
         assert "anna" not in str(row)
-        shop.disconnect()
+        shop.disconnect(is_frozen=True)
         await shop.node.enter("ben", agent=True)
         await shop.assignee_after(7200)
         assert await grace.read_deadlines(shop.node.store, ["anna", "ben"]) == {
             "ben": shop.now_ms + 60_000
         }
+        assert await grace.read_frozen(shop.node.store, ["anna", "ben"]) == {"anna"}
+        await shop.assignee_after(86_401)
+        assert not await grace.read_frozen(shop.node.store, ["anna"])
 
 
 @pytest.mark.long
@@ -161,8 +206,11 @@ async def test_real_node_records_its_agents(tmp_path):
     async with admin_node(tmp_path, teams=[TeamConfig("all", "All")]) as admin:
         await admin.change("routing/-", {"auto_assign": True})
         anna = await Agent.hire(admin, "anna", "all")
-        await anna.connect()
+        page = await websocket_connect(await address_for(anna.url, anna.person))
         await until("her session", lambda: admin.node.services.chat.hub.agents, str)
         await admin.node.jobs.run("store which agents are connected")
         assert await grace.read_deadlines(admin.store, ["anna"])
-        await anna.close()
+        page.close(CloseCode.FROZEN)
+        await until("its end", lambda: not admin.node.services.chat.hub.agents, str)
+        await admin.node.jobs.run("store which agents are connected")
+        assert await grace.read_frozen(admin.store, ["anna"]) == {"anna"}

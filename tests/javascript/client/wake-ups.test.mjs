@@ -81,11 +81,7 @@ test("a message before the sign-in is shown, and can be discarded", async () => 
 for (const type of ["online", "pageshow", "visibilitychange"]) {
   test(`${type} checks the socket of a visible page only`, async (context) => {
     const world = new World();
-    const window = new EventTarget();
-    globalThis.addEventListener = window.addEventListener.bind(window);
-    globalThis.removeEventListener = window.removeEventListener.bind(window);
-    globalThis.document = Object.assign(new EventTarget(), { visibilityState: "hidden" });
-    context.after(() => delete globalThis.document);
+    const window = openHiddenPage(context);
     const target = type === "visibilitychange" ? document : window;
     const { act, count } = await chatting(world);
     await act(() => target.dispatchEvent(new Event(type)));
@@ -97,6 +93,47 @@ for (const type of ["online", "pageshow", "visibilitychange"]) {
     assert.deepEqual(getEventListeners(target, type), []);
   });
 }
+
+/** Give the client a hidden page. Returns its window. */
+function openHiddenPage(context) {
+  const window = new EventTarget();
+  globalThis.addEventListener = window.addEventListener.bind(window);
+  globalThis.removeEventListener = window.removeEventListener.bind(window);
+  globalThis.document = Object.assign(new EventTarget(), { visibilityState: "hidden" });
+  context.after(() => delete globalThis.document);
+  return window;
+}
+
+const dispatch = (type) => document.dispatchEvent(new Event(type));
+
+test("a frozen page has no socket, and catches up when it thaws", async (context) => {
+  const world = new World();
+  openHiddenPage(context);
+  const { cluster, tab, user, act } = await chatting(world);
+  const receive = cluster.receive;
+  cluster.receive = () => {};
+  await act((client) => client.send("unsent"));
+  await act(() => dispatch("freeze"));
+  await world.run(60_000);
+  assert.deepEqual([world.network.sockets.size, listStates(tab)], [0, ["waiting"]]);
+  cluster.receive = receive;
+  cluster.answer(user, "answer");
+  await act(() => dispatch("resume"));
+  await world.run(SOON_MS);
+  assert.deepEqual([tab.texts, tab.state.unsent], [["first", "answer", "unsent"], []]);
+  await act((client) => client.stop());
+  for (const type of ["freeze", "resume"]) assert.deepEqual(getEventListeners(document, type), []);
+});
+
+test("a page that polls continues after a freeze", async (context) => {
+  openHiddenPage(context);
+  const { world, cluster, tab, user } = await polling();
+  await tab.act(() => dispatch("freeze"));
+  cluster.answer(user, "answer");
+  await tab.act(() => dispatch("resume"));
+  await world.run(1000);
+  assert.deepEqual([tab.state.status, tab.texts], ["online", ["answer"]]);
+});
 
 test("waking repeats a failed sign-in without its delay", async () => {
   const world = new World();

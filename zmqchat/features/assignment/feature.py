@@ -28,7 +28,7 @@ def _timed_jobs(services: Services) -> list[TimedJob]:
 
 FEATURE = Feature(
     routes={"Workload": [api]},
-    data=FeatureData(stored_times=[grace.STORED_TIME]),
+    data=FeatureData(stored_times=grace.STORED_TIMES),
     components=_components,
     timed_jobs=_timed_jobs,
     tasks=lambda services: [

@@ -100,7 +100,7 @@ export class Client {
     this.#close(null);
     this.#announcedUser = this.#storage.readAnnouncedUser();
     this.#stopWatching = [
-      checkOnWake({ checkNow: () => this.#checkNow() }),
+      checkOnWake({ checkNow: () => this.#checkNow(), freeze: () => this.#chat?.freeze() }),
       this.#storage.watch((change) => this.#onStorage(change)),
     ];
     this.#signIn();

@@ -24,6 +24,7 @@ export function hideShortGaps(show) {
     show(latest);
   };
   return (state) => {
+    if (state.name === "waiting" && state.isFrozen) return; // the gap begins when the page thaws
     latest = state;
     const isGap = state.name === "waiting" || state.name === "connecting";
     if (isGap && isShownOnline) timer ??= setTimeout(showLatest, QUIET_MS);

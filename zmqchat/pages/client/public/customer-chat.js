@@ -133,6 +133,10 @@ export class CustomerChat {
     this.#connection.checkNow();
   }
 
+  freeze() {
+    this.#connection.freeze();
+  }
+
   /** Disconnect for good. Unsent messages stay in storage. */
   close() {
     this.#connection.stop("");
