@@ -63,6 +63,7 @@ from zmqchat.settings import editing, parsing
 from zmqchat.store.accounts import api_tokens, devices, factors, passwords, pictures
 from zmqchat.store.cases import case_rules
 from zmqchat.store.messages import edits, list_filters, mail_limit
+from zmqchat.store.outbound import answer_mails
 from zmqchat.web.api import conversations, desk, messages
 from zmqchat.web.api import devices as devices_api
 from zmqchat.web.api import pictures as pictures_api
@@ -184,6 +185,7 @@ SECTIONS = {
         f" {mail_limit.MAX_AUTOMATIC_PER_DAY} automatic ones per day; further ones fail",
         "automatic e-mails from the chat": f"{mail_limit.MAX_AUTOMATIC_PER_DAY} per day to an"
         " unverified address; further ones are [withheld](outgoing-mail.md#unread-chat-answers)",
+        "further addresses that get an unread chat answer": f"{answer_mails.MAX_FURTHER_ADDRESSES}",
     },
     "Messengers": {
         "accounts": f"{messengers.MAX_MESSENGERS}",
@@ -208,7 +210,8 @@ SECTIONS = {
     "The desk": {
         "linked conversations of one person": f"{graph.MAX_CONVERSATIONS}; all threads of an"
         " address count as one",
-        "note, also with a handover": _chars(desk.MAX_TEXT_CHARS),
+        "note, also with a handover": "as a message's text",
+        "reminder of a snooze": _chars(desk.MAX_REMINDER_CHARS),
         "mentions in a note": f"{mentions.MAX_MENTIONS}; further ones notify no one",
         "labels": f"{labels.MAX_LABELS}",
         "labels of a topic": f"{labels.MAX_PER_TOPIC}",

@@ -20,9 +20,9 @@ from zmqchat.outbound.results import Verdict
 from zmqchat.protocol.tokens import Purpose
 from zmqchat.store.db import audit_log
 from zmqchat.store.db.records import Side
-from zmqchat.store.messages import customer_profile
-from zmqchat.store.outbound import event_queue
-from zmqchat.store.outbound.event_queue import MAX_AGE_MS, Deferral, DeliveryFailure
+from zmqchat.store.messages import customer_profile, delivery_states
+from zmqchat.store.outbound import answer_mails, event_queue
+from zmqchat.store.outbound.event_queue import Deferral, DeliveryFailure
 
 DEFERRED = Outcome(Verdict.DEFERRED)
 
@@ -40,19 +40,23 @@ async def test_older_read_answer_does_not_make_newer_one_due(tmp_path: Path) -> 
         assert await post.send(new) == Outcome(Verdict.SKIPPED, 2)  # zoe has no address
 
 
-async def test_answer_to_online_customer_is_dropped_after_half_a_day(tmp_path: Path) -> None:
-    async with one_node(tmp_path) as node:
-        zoe = await V1Client("zoe").start(node.record.url)
-        online = node.services.cluster.online.users
-        await until("zoe is online", lambda: "zoe" in online, lambda: online)
-        now_ms = [MAX_AGE_MS // 2]
-        post = mailer(node, now_ms)
-        backlog = await answers(node, 0, MAX_AGE_MS // 2)
-        assert await post.send(backlog) == DEFERRED
-        now_ms[0] += 1
-        assert await post.send(backlog) == Outcome(Verdict.SKIPPED, 1)
-        assert await post.send(backlog._replace(events=backlog.events[1:])) == DEFERRED
-        await zoe.close()
+@pytest.mark.parametrize("has_read", [False, True])
+async def test_only_the_read_mark_stops_the_mail_to_an_online_customer(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_read: bool
+) -> None:
+    with SmtpServer(tmp_path) as office:
+        monkeypatch.setenv("SSL_CERT_FILE", str(office.certificate))
+        async with one_node(tmp_path) as node:
+            store, online = node.services.store, node.services.cluster.online.users
+            zoe = await V1Client("zoe").start(node.record.url)
+            await until("zoe is online", lambda: "zoe" in online, lambda: online)
+            await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
+            backlog = await answers(node, 0)
+            if has_read:
+                await mark(store, "zoe", Side.CUSTOMER, 1)
+            outcome = await mailer(node, [AFTER_MS], mail_settings(office)).send(backlog)
+            assert outcome == Outcome(Verdict.SKIPPED if has_read else Verdict.SENT, 1)
+            await zoe.close()
 
 
 async def test_answers_are_sent_in_the_name_of_the_shop(
@@ -90,13 +94,18 @@ async def test_answers_expire_after_mail_is_turned_off(
 ) -> None:
     async with one_node(tmp_path) as node:
         store, outbound = node.services.store, node.services.outbound
-        await answers(node, 0)
+        await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
+        for customer in ("zoe", "no-address"):
+            await answers(node, 0, customer=customer)
         await outbound._expire_unused_queues()
-        assert await store.read(event_queue.count, "mail") == 1
-        monkeypatch.setattr(event_queue, "MAX_AGE_MS", -1000)
+        assert await store.read(event_queue.count, "mail") == 2
+        for module in (event_queue, answer_mails):
+            monkeypatch.setattr(module, "MAX_AGE_MS", -1000)
         await outbound._expire_unused_queues()
         assert await store.read(event_queue.count, "mail") == 0
         assert (await store.read(audit_log.read))[0].action == "events_given_up"
+        (report,) = await store.read(delivery_states.changed_since, 0)
+        assert (report.conversation, report.state) == ("zoe", "failed")
 
 
 def test_slow_servers_do_not_time_out() -> None:

@@ -67,7 +67,7 @@ class MailStatus(enum.StrEnum):
 
 
 class MailOutlook(msgspec.Struct, frozen=True, rename="camel"):
-    """How answers reach a customer who has left."""
+    """How unread answers reach a customer."""
 
     status: MailStatus
     address: str  # "" if there is none
@@ -75,3 +75,4 @@ class MailOutlook(msgspec.Struct, frozen=True, rename="camel"):
     queued: list[int]  # the seqs of the answers that await the next e-mail
     due_time: str | None  # the earliest time of that e-mail (ISO 8601)
     imported: bool = False  # the customer has not written since an import, so may never visit
+    earlier_address: list[int] = []  # the seqs of unread answers that last went to another address

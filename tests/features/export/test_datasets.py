@@ -13,7 +13,7 @@ from zmqchat.store.declarations import Dataset
 TABLES = {one.name: one for one in (*datasets.DATASETS, *DATA.datasets) if isinstance(one, Dataset)}
 # The columns that an archive leaves out, apart from row ids.
 OMITTED = {
-    "delivery-states": {"version"},
+    "delivery-states": {"recipient_hash", "further_addresses", "version"},
     "channel-addresses": {
         "created_at",
         "last_received_at",
@@ -45,6 +45,8 @@ OMITTED = {
         "snoozed_until",
         "reminder",
         "woken_at",
+        "promised_until",
+        "is_promise_renewed",
         "typed_at",
         "person_asked_at",
         "imported_seq",

@@ -54,7 +54,7 @@ def test_a_disconnected_desk_promises_no_delivery_and_repeats_no_notice(windows,
     page = desk.page
     page.route("**/api/conversations/*/scheduled", lambda route: route.abort())
     desk.select("Ina")
-    promise = page.get_by_text("is here and sees it at once")
+    promise = page.locator("#outlook").get_by_text("is here")
     notice = page.locator("[data-load-text*='Scheduled answers']")
     expect(promise).to_be_visible()
     expect(notice).to_have_count(1)

@@ -45,16 +45,7 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     user = customer.identity["user"]
     windows.close()
     agent = staff.peer(windows, staff.hire("Anna"))
-
-    def online() -> str:
-        return str(agent.request("/api/online"))
-
-    def reply_when_offline(*texts: str) -> None:
-        """Avoid the retry backoff of replies to a customer who still counts as online."""
-        wait_until(lambda: user not in online(), "the customer is offline", state=online)
-        agent.say(*texts, to=user)
-
-    reply_when_offline("It left today.", "It comes tomorrow.")
+    agent.say("It left today.", "It comes tomorrow.", to=user)
     wait_until(lambda: mail_server.refused, "a mail", state=lambda: cluster.log("n1"))
     mail_server.refusal = ""
     wait_until(lambda: mail_server.mails, "a mail", state=lambda: cluster.log("n1"))
@@ -85,7 +76,7 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     page = windows.page(stopping)
     page.get_by_role("button", name="Stop these e-mails").click()
     expect(page.locator("#result")).to_contain_text("to this address any more")
-    reply_when_offline("You are welcome.")
+    agent.say("You are welcome.", to=user)
 
     def waiting() -> int:
         with staff.transactions() as transactions:

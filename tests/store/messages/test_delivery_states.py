@@ -121,7 +121,7 @@ async def test_an_abandoned_mail_fails_and_is_queued_again_for_a_new_address(db)
         assert [seq for seq, _ in await store.read(answer_mails.read_queued, "zoe")] == [2]
         assert await store.read(event_queue.count, "mail") == 1
         assert await store.read(answer_mails.list_abandoned) == []
-        assert not await store.read(answer_mails.has_bad_address, "zoe")
+        assert not await store.read(answer_mails.has_bad_address, "zoe", "")
 
 
 @pytest.mark.parametrize("removal", ["erasure", "retention"])
@@ -129,6 +129,7 @@ async def test_states_are_exported_and_end_with_their_messages(db, removal):
     async with with_question(db, clock=lambda: 1000 * purge.DAY_MS) as store:
         await answer(store)
         await report(store, 2)
+        await answer(store)  # retention would spare a question that waits
         (record,) = await store.read(lambda db: list(delivery_states.export_for_person(db, "zoe")))
         assert (record["seq"], record["state"]) == (2, "failed")
     async with opened(db) as store:

@@ -60,6 +60,7 @@ class DeliveryResult(NamedTuple):
     reason: str | None = None
     version: int | None = None  # of the text that was sent; None if it is unchanged
     attempt: int | None = None  # None for the result of a new attempt
+    recipient_hash: str | None = None  # None if it is unchanged
 
 
 class Recorded(NamedTuple):
@@ -170,6 +171,8 @@ def _store(
         "version": version,
         "at": now_ms if is_news else old.at,
     }
+    if result.recipient_hash is not None:
+        values["recipient_hash"] = result.recipient_hash
     if old is None:
         key = {"conversation": row.id, "message": message_id, "channel": channel}
         row_id = insert_row(database, table, values | key)
@@ -211,7 +214,8 @@ def _resent_event(
     if template := case_history.find_template(database, row, seq):
         agent = messages.select(message.agent).where(message.seq == seq).scalar(database)
         until = min(template.at, now_ms) + TEMPLATE_SNOOZE_MS
-        return Snooze(Author(template.author, agent), until=until) if until > now_ms else None
+        by = Author(template.author, agent)
+        return Snooze(by, until=until, awaits_reply=True) if until > now_ms else None
     if (answer := case_history.find_answer(database, row, message.seq == seq)) is None:
         return None
     # A scheduled answer may have been written at any time during the wait.

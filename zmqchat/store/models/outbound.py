@@ -44,6 +44,9 @@ class DeliveryStateTable(Table):
     reason = no_names(peewee.CharField(32, null=True))
     attempts = peewee.BigIntegerField()
     at = peewee.BigIntegerField(index=True)  # when the state or the reason last changed
+    # Only for the chat's e-mails; see `answer_mails`.
+    recipient_hash = no_names(peewee.CharField(16, null=True))  # of the last attempt
+    further_addresses = peewee.SmallIntegerField(null=True)  # how often a new address restarted it
 
     class Meta:
         indexes = ((("message", "channel"), True),)

@@ -1,17 +1,19 @@
 """Keeps the queue of e-mails to customers and their delivery states in agreement.
 
 An answer gets a delivery state with its first attempt. Until then, it is only a queued event.
+The state has a hash of the attempt's address, which shows whether the address has changed since.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from typing import Any
 
 from peewee import JOIN, fn
 
 from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.protocol.webhooks import EventKind
+from zmqchat.store.accounts import accounts
 from zmqchat.store.cases.case_entries import lock_case
 from zmqchat.store.channels import routes
 from zmqchat.store.db.dialects.base import Database
@@ -35,6 +37,7 @@ from zmqchat.store.outbound.event_queue import (
 
 RECEIVER = CHAT_MAIL_RECEIVER
 MAX_ABANDONED = 100  # conversations per run
+MAX_FURTHER_ADDRESSES = 2  # per answer; a visitor could otherwise have it sent to any number
 
 _IS_MAIL = (DeliveryStateTable.message == MessageTable.id) & (
     DeliveryStateTable.channel == EMAIL_CHANNEL
@@ -46,6 +49,11 @@ _IS_ABOUT = (EventTable.conversation == MessageTable.conversation) & (
     EventTable.about == MessageTable.id
 )
 _IS_EVENT = _IS_ABOUT & (EventTable.receiver == RECEIVER)
+
+
+def hash_recipient(name_hash: Callable[[str], str], customer: str, address: str) -> str:
+    """The hash differs in each conversation, so that it links no customers."""
+    return name_hash(f"answer for {customer} to {address.lower()}")[:16]
 
 
 def _select(*columns: Any) -> Any:
@@ -81,15 +89,33 @@ def _select_queued(customer: str, limit: int) -> Any:
     return query.group_by(MessageTable.seq).order_by(MessageTable.seq.desc()).limit(limit)
 
 
-def has_bad_address(database: Database, customer: str) -> bool:
-    """Whether the last attempt found no such address. `queue_again` resets this for a new one."""
-    return _select_last_reason(database, customer) == [(FailureReason.NO_SUCH_ADDRESS,)]
+def list_sent_elsewhere(database: Database, customer: str, recipient_hash: str) -> list[int]:
+    """Return the seqs of the unread answers whose last attempt went to another address."""
+    rows = _select_sent_elsewhere(database, customer, recipient_hash, delivery_states.MAX_REPORTS)
+    return [seq for (seq,) in reversed(rows)]
+
+
+@PreparedQuery
+def _select_sent_elsewhere(customer: str, recipient_hash: str, limit: int) -> Any:
+    is_elsewhere = ~_IS_QUEUED & (DeliveryStateTable.recipient_hash != recipient_hash)
+    query = _select(MessageTable.seq)
+    query = query.where(ConversationTable.customer == customer, _IS_UNREAD, is_elsewhere)
+    return query.order_by(MessageTable.seq.desc()).limit(limit)
+
+
+def has_bad_address(database: Database, customer: str, recipient_hash: str) -> bool:
+    """Whether the last attempt found that this address does not exist."""
+    return any(
+        reason == FailureReason.NO_SUCH_ADDRESS and tried in (None, recipient_hash)
+        for reason, tried in _select_last_reason(database, customer)
+    )
 
 
 @PreparedQuery
 def _select_last_reason(customer: str) -> Any:
     table = DeliveryStateTable
-    query = table.select(table.reason).join(MessageTable).join(ConversationTable)
+    query = table.select(table.reason, table.recipient_hash)
+    query = query.join(MessageTable).join(ConversationTable)
     query = query.where(ConversationTable.customer == customer, _IS_MAIL, _IS_UNREAD)
     return query.order_by(MessageTable.seq.desc()).limit(1)
 
@@ -106,17 +132,30 @@ def has_bounced_since(database: Database, customer: str, since_ms: int) -> bool:
 def queue_again(
     transactions: Transactions, customer: str, delay_ms: int, *, had_address: bool
 ) -> Recorded:
-    """Queue the unread answers that failed, and the recent ones that were not e-mailed.
+    """Queue unread answers for a new address: the recent ones, and all that failed.
 
     ``had_address`` says that e-mails could be sent until now.
     """
+    database, table = transactions.database, DeliveryStateTable
     with transactions.write() as now_ms:
+        lock_case(database, customer)
+        if (account := accounts.find(database, customer)) and account.disabled:
+            return Recorded()
+        address = customer_profile.find(database, customer).preferred_email
+        recipient_hash = hash_recipient(transactions.erased_names.hash_name, customer, address)
         is_recent = MessageTable.create_time > now_ms - MAX_AGE_MS
         is_recent &= MessageTable.seq > ConversationTable.imported_seq
         if had_address:  # answers that release 0.3 e-mailed have no state
-            is_recent &= DeliveryStateTable.id.is_null(False) | _has_event()
-        where = _HAS_FAILED | (is_recent & _is_pending())
-        return _queue(transactions, now_ms, customer, where, delay_ms)
+            is_recent &= table.id.is_null(False) | _has_event()
+        further = fn.COALESCE(table.further_addresses, 0)
+        may_follow = fn.COALESCE(table.recipient_hash, "") != recipient_hash
+        may_follow &= table.id.is_null(False) & (further < MAX_FURTHER_ADDRESSES)
+        where = (is_recent & _is_pending()) | (may_follow & (is_recent | _HAS_FAILED))
+        rows = _list_unread(database, customer, where)
+        ids = [state_id for *_, state_id in rows if state_id is not None]
+        has_ended = table.id.in_(ids) & ~_IS_QUEUED
+        table.update(further_addresses=further + 1).where(has_ended).execute(database)
+        return _queue(transactions, now_ms, customer, rows, delay_ms)
 
 
 def queue_now(
@@ -133,31 +172,35 @@ def queue_now(
         has_ended = _HAS_FAILED | (DeliveryStateTable.state == str(DeliveryState.UNKNOWN))
         where |= has_ended if seqs is None else has_ended & MessageTable.seq.in_(list(seqs))
     with transactions.write() as now_ms:
-        return _queue(transactions, now_ms, customer, where, delay_ms, at_once=True)
+        lock_case(transactions.database, customer)
+        rows = _list_unread(transactions.database, customer, where)
+        return _queue(transactions, now_ms, customer, rows, delay_ms, at_once=True)
 
 
-def _queue(
-    transactions: Transactions,
-    now_ms: int,
-    customer: str,
-    where: Any,
-    delay_ms: int,
-    *,
-    at_once: bool = False,
-) -> Recorded:
-    """Queue the newest unread answers that match, each for a new attempt."""
-    database, table, message = transactions.database, DeliveryStateTable, MessageTable
-    lock_case(database, customer)
+def _list_unread(database: Database, customer: str, where: Any) -> list[tuple[Any, ...]]:
+    """Return the newest unread chat answers that match, oldest first, as rows for `_queue`."""
+    table, message = DeliveryStateTable, MessageTable
     columns = (message.conversation, message.id, message.seq, message.create_time, table.id)
     query = _select(*columns).where(
         ConversationTable.customer == customer, message.author != customer, _IS_UNREAD, where
     )
     rows = fetch_rows(database, query.order_by(message.seq.desc()).limit(BATCH_EVENTS))
     for_channels = routes.find_for_answers(database, customer, [seq for _, _, seq, *_ in rows])
-    results = []
-    for conversation, message_id, seq, sent_at, state_id in reversed(rows):
-        if seq in for_channels:
-            continue
+    return [row for row in reversed(rows) if row[2] not in for_channels]
+
+
+def _queue(
+    transactions: Transactions,
+    now_ms: int,
+    customer: str,
+    rows: list[tuple[Any, ...]],
+    delay_ms: int,
+    *,
+    at_once: bool = False,
+) -> Recorded:
+    """Queue each answer for a new attempt, in a transaction that has locked the case."""
+    database, results = transactions.database, []
+    for conversation, message_id, seq, sent_at, state_id in rows:
         # Replace its event: the sender may be about to delete it.
         key = {"conversation": conversation, "receiver": RECEIVER, "about": message_id}
         same = [getattr(EventTable, name) == value for name, value in key.items()]

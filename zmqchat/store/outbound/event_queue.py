@@ -16,6 +16,7 @@ from peewee import fn
 from zmqchat import backoff
 from zmqchat.protocol import webhooks
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.protocol.delivery import EMAIL_CHANNEL, DeliveryState, FailureReason
 from zmqchat.protocol.webhooks import EventKind, RatingDetails
 from zmqchat.store.channels import contacts
 from zmqchat.store.db import audit_log, believed_date, key_values
@@ -32,6 +33,7 @@ from zmqchat.store.messages import customer_profile, delivery_states, scheduled_
 from zmqchat.store.models import (
     CaseEntryTable,
     ConversationTable,
+    DeliveryStateTable,
     EventTable,
     MessageTable,
     SettingTable,
@@ -313,7 +315,29 @@ def discard_expired(transactions: Transactions, receiver: str, display_name: str
         edits = EventTable.select(EventTable.about).where(where, EventTable.target == CHANNEL_EDIT)
         for (message_id,) in fetch_rows(transactions.database, edits.distinct()):
             delivery_states.note_unchanged(transactions, now_ms, message_id)
+    if receiver == CHAT_MAIL_RECEIVER:
+        _note_untried_mails(transactions, where)
     return RowChange(EventTable, where).apply_gradually(transactions)
+
+
+def _note_untried_mails(transactions: Transactions, is_expired: Any) -> None:
+    """Give a state to unread answers that never had an attempt, as after days without a node.
+
+    `answer_mails.fail_abandoned` then fails them, so that their customers wait again.
+    """
+    reader, message, state = transactions.reader, MessageTable, DeliveryStateTable
+    query = EventTable.select(ConversationTable.customer, message.seq).distinct()
+    query = query.join(message, on=EventTable.about == message.id).join(ConversationTable)
+    is_unread = (message.seq > ConversationTable.customer_read_seq) & ~message.is_withdrawn
+    has_state = fn.EXISTS(state.select(state.id).where(state.message == message.id))
+    hash_name = transactions.erased_names.hash_name
+    for customer, seq in fetch_rows(reader, query.where(is_expired, is_unread, ~has_state)):
+        address = customer_profile.find(reader, customer).preferred_email
+        if address and not customer_profile.is_address_unsubscribed(reader, hash_name, address):
+            result = delivery_states.DeliveryResult(
+                seq, DeliveryState.QUEUED, FailureReason.UNAVAILABLE
+            )
+            delivery_states.record(transactions, customer, EMAIL_CHANNEL, [result])
 
 
 def list_receivers(database: Database) -> set[str]:

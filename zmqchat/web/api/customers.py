@@ -33,6 +33,7 @@ from zmqchat.protocol.names import (
     parse_name,
 )
 from zmqchat.protocol.scopes import Scope
+from zmqchat.protocol.tokens import SiteClaims
 from zmqchat.store.accounts import accounts, nonces
 from zmqchat.store.accounts.read_log import ReadKind
 from zmqchat.store.cases import cases, closing, visitor_sign_in
@@ -356,7 +357,8 @@ class CustomerHandler(ApiHandler):
             ifEmail=update.if_email,
             ifDisplayName=update.if_display_name,
         )
-        changes, ignored = self._validate(name, update)
+        claims = self._read_token(name, update.token)
+        changes, ignored = self._validate(update, claims)
         if "email" in changes and get_customer_channel(name) == EMAIL_CHANNEL:
             await self._check_same_address(name, changes.pop("email"))
         edit = self._parse_edit(update, changes.pop("email", None) if update.edit else None)
@@ -373,6 +375,7 @@ class CustomerHandler(ApiHandler):
         proof = ""
         if update.prove:  # before saving: a repeat that finds the address must also find its id
             proof = await self._make_proof(name, before, changes.get("email", ""), update.client_id)
+        await self._take_name(name, claims)
         details, edits = await self._save(name, before, changes, edit)
         if not self.caller.has_scope(Scope.READ):
             sent = fields and {key: fields[key] for key in fields.keys() & update.fields}
@@ -456,7 +459,20 @@ class CustomerHandler(ApiHandler):
             seen_email=update.if_email,
         )
 
-    def _validate(self, name: str, update: ProfileUpdate) -> tuple[dict[str, Any], list[str]]:
+    def _read_token(self, name: str, token: str | None) -> SiteClaims | None:
+        sign_ins = self.services.access.sign_ins
+        return None if token is None or sign_ins is None else sign_ins.verified_details(token, name)
+
+    async def _take_name(self, name: str, claims: SiteClaims | None) -> None:
+        if claims is None or not claims.display_name:
+            return
+        store = self.services.store
+        if new_name := await store.write(customer_edits.take_token_name, name, claims.display_name):
+            self.services.chat.hints.publish_customer(name, new_name)
+
+    def _validate(
+        self, update: ProfileUpdate, claims: SiteClaims | None
+    ) -> tuple[dict[str, Any], list[str]]:
         """Return the valid details and the reasons for ignoring the rest. May raise `Refused`.
 
         Unverified details are stored under the key ``said``, and verified ones under ``proven``.
@@ -473,12 +489,9 @@ class CustomerHandler(ApiHandler):
             changes["visit"] = check_visit(update.visit)
         if update.unverified is not None:
             changes["said"], ignored = check_attributes(update.unverified)
-        sign_ins = self.services.access.sign_ins
-        if update.token is not None and sign_ins is not None:
-            verified_details = sign_ins.verified_details(update.token, name)
-            if verified_details is not None:
-                proven, problems = check_attributes(verified_details)
-                is_verified = bool(proven.email) and verified_details.email_verified is True
-                changes["proven"] = msgspec.structs.replace(proven, is_email_verified=is_verified)
-                ignored += [f"token: {problem}" for problem in problems]
+        if claims is not None:
+            proven, problems = check_attributes(claims)
+            is_verified = bool(proven.email) and claims.email_verified is True
+            changes["proven"] = msgspec.structs.replace(proven, is_email_verified=is_verified)
+            ignored += [f"token: {problem}" for problem in problems]
         return changes, ignored

@@ -27,7 +27,7 @@ from zmqchat.web.rest.services import Services
 
 
 class DeliveryOverview(msgspec.Struct):
-    """How answers reach a customer who has left, and what became of the earlier ones."""
+    """How unread answers reach a customer, and what became of the earlier ones."""
 
     mail: MailOutlook
     states: list[DeliveryReport]
@@ -78,7 +78,8 @@ class DeliveryHandler(ApiHandler):
         """`states` has the newest 500 [states](outgoing-mail.md#delivery-states), oldest first.
 
         `mail.status` is `ready` if unread answers are e-mailed, and otherwise `no_address`,
-        `bad_address`, `unsubscribed`, `off` or `failing`.
+        `bad_address`, `unsubscribed`, `off` or `failing`. `mail.earlierAddress` has the seqs of the
+        unread answers whose last attempt went to another address than `mail.address`.
 
         `channel` says [where the next answer goes](outgoing-mail.md#channels), and is null if
         there is only the chat. `sent` has the recipients of the newest 200 e-mails from mailboxes.
@@ -93,7 +94,7 @@ class DeliveryHandler(ApiHandler):
         response=DeliveryOverview,
     )
     async def post(self, user: str) -> None:
-        """The queued answers become due. They are still held back while the customer is online.
+        """The queued answers become due. Those that the customer has read are not sent.
 
         With `again`, unread answers that are `failed` or `unknown` get a new attempt, at most the
         newest 20 and the rest of their letters, or only those in `seqs`. Answers that went to a

@@ -21,7 +21,7 @@ def test_the_desk_follows_an_answer(windows, mail_server, start_cluster, tmp_pat
     desk = staff.desk(windows, staff.hire("Anna"))
     desk.select("Ina Peak")
     outlook = desk.page.locator("#outlook")
-    expect(outlook).to_contain_text("is here and sees it at once")
+    expect(outlook).to_contain_text("is here · no e-mail follows")
     ina.close()
     expect(outlook).to_contain_text("Has left, no address. Sees it only on the next visit")
     desk.say("On its way")
@@ -68,6 +68,9 @@ def test_the_desk_follows_an_answer(windows, mail_server, start_cluster, tmp_pat
     is_accessible(desk.page)
     desk.bubble("Tomorrow").get_by_role("button", name="Change the address").click()
     expect(desk.page.locator("#customer input")).to_be_focused()
+    desk.page.locator("#customer input").fill("")
+    desk.page.keyboard.press("Enter")
+    expect(desk.bubble("On its way")).to_contain_text(re.compile("E-mailed.*an earlier address"))
 
 
 def test_without_a_mail_server_the_agent_can_write_an_e_mail(windows, staff):
