@@ -22,7 +22,9 @@ _LATIN = "A-Za-zÀ-ÖØ-öø-ɏḀ-ỿ"
 # follows without a dot. The dot is read as typed, because 。 ends a sentence.
 _ATTACHED = re.compile(f"(?<=[0-9_{_LATIN}])@")
 _LATIN_START = re.compile(f"[{_LATIN}]")
-_UNDOTTED_NAME = re.compile(rf"(?![\w-]+[.．٫]{_LETTER})[^\W\d_]")
+# \w lacks accents, and the vowel signs of South and Southeast Asian scripts.
+_MARKS = r"\u0300-\u036f\u0900-\u0963\u0981-\u0ece\u102b-\u103e\u17b6-\u17d3"
+_UNDOTTED_NAME = re.compile(rf"(?![\w{_MARKS}-]+(?:\.[^\W_]|[．٫]{_LETTER}))[^\W\d_]")
 # An @ is part of a URL after a slash, and of an e-mail address between a word and a domain.
 _AT = re.compile(
     r"(?<!/)@"

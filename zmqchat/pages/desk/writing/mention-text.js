@@ -10,7 +10,7 @@ const LATIN = "A-Za-zÀ-ÖØ-öø-ɏḀ-ỿ";
 // An @ after these may belong to an address or a price. It needs a name without a dot after it.
 const ATTACHED = new RegExp(`[0-9_${LATIN}]$`);
 const UNDOTTED_NAME = new RegExp(
-  String.raw`^(?![\p{L}\p{N}_-]+[.．٫](?!${UNSPACED})[\p{L}\p{N}])\p{L}`,
+  String.raw`^(?![\p{L}\p{M}\p{N}_-]+(?:\.|[．٫](?!${UNSPACED}))[\p{L}\p{N}])\p{L}`,
   "u",
 );
 const LATIN_START = new RegExp(`^[${LATIN}]`);
