@@ -97,7 +97,7 @@ def test_a_saved_reply_is_created_found_and_inserted(windows: Windows, staff: St
     expect(listed.first).to_contain_text("greeting")
     ime.commit("gre ")  # a finished space ends the search
     expect(listed).to_have_count(0)
-    for ordinary in ("red/gre", "5 /zq"):
+    for ordinary in ("red/gre", "See /zq", "5 € /gre"):
         desk.box.clear()
         desk.page.keyboard.type(f"{ordinary}\n")
         xiu.sees(ordinary)
