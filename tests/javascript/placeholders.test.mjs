@@ -2,20 +2,24 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { fillPlaceholders, firstName } from "../../zmqchat/pages/desk/writing/placeholders.js";
+import {
+  fillPlaceholders,
+  firstName,
+  ownName,
+} from "../../zmqchat/pages/desk/writing/placeholders.js";
 
 // Covers spelling variants, special characters in names, and unnamed customers.
 test("saved reply placeholders are filled", () => {
   const replies = {
-    "Hi {Name}, I am { agent }.": ["Hi $& $1, I am Anna.", "Hi, I am Anna."],
-    "{name}, thanks for waiting": ["$& $1, thanks for waiting", "Thanks for waiting"],
-    "Dear {NAME},\n\nthank you.": ["Dear $& $1,\n\nthank you.", "Thank you."],
-    "Hello, {name}!": ["Hello, $& $1!", "Hello!"],
-    "｛name｝，您好！": ["$& $1，您好！", "您好！"],
-    "尊敬的{name}：您好": ["尊敬的$& $1：您好", "您好"],
-    "See {size} for {agent}'s {name}": ["See {size} for Anna's $& $1", "See {size} for Anna's"],
+    "Hi {Name}, I am { agent }.": ["Hi $& $1a, I am Anna.", "Hi, I am Anna."],
+    "{name}, thanks for waiting": ["$& $1a, thanks for waiting", "Thanks for waiting"],
+    "Dear {NAME},\n\nthank you.": ["Dear $& $1a,\n\nthank you.", "Thank you."],
+    "Hello, {name}!": ["Hello, $& $1a!", "Hello!"],
+    "｛name｝，您好！": ["$& $1a，您好！", "您好！"],
+    "尊敬的{name}：您好": ["尊敬的$& $1a：您好", "您好"],
+    "See {size} for {agent}'s {name}": ["See {size} for Anna's $& $1a", "See {size} for Anna's"],
   };
-  const names = ["$& $1", "Visitor 4693", "访客 4693", ""];
+  const names = ["$& $1a", "Visitor 4693", "访客 4693", ""];
   for (const [text, [known, unknown]] of Object.entries(replies)) {
     const filled = names.map((name) => fillPlaceholders(text, { name, agent: "Anna" }));
     assert.deepEqual(filled, [known, unknown, unknown, unknown]);
@@ -68,6 +72,25 @@ test("first names and fallbacks are filled", () => {
       expected,
     );
   }
+});
+
+test("a substitute for a name is not greeted", () => {
+  const identifiers = ["shop:ann", "wmAbC".repeat(20), "ann_lee", undefined];
+  const greet = (shown) =>
+    fillPlaceholders("Hi {first name|there}", { name: ownName(shown, identifiers) });
+  const addresses = ["ann@post.example", "'ann@post.example'", "@ann", "?"];
+  for (const shown of [...addresses, "+49301234", "shop:ann", "ann_lee", identifiers[1].slice(0, 64)]) {
+    assert.equal(greet(shown), "Hi there", shown);
+  }
+  for (const shown of ["Ann", "Ann @ Acme", "Ann (ann@post.example)"]) {
+    assert.equal(greet(shown), "Hi Ann", shown);
+  }
+});
+
+test("code keeps its placeholders, with or without a name", () => {
+  const code = "`GET /{name}`\n```\n{name}: Dear {name}, {agent}\n```";
+  const fill = (name) => fillPlaceholders(`Hi {name}, ${code}`, { name, agent: "Anna" });
+  assert.deepEqual([fill("Zoe"), fill("")], [`Hi Zoe, ${code}`, `Hi, ${code}`]);
 });
 
 test("a customer's name adds no link to a saved reply", () => {

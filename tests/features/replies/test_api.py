@@ -99,6 +99,9 @@ async def test_the_life_cycle_of_an_article(tmp_path):
             {"sites": ["unknown"]},
         ):
             assert await error("lea", insteadOf="a", **change) == "bad_argument", change
+        with_code = texts | {"en": "Call `/v1/{name}{?page}`."}
+        edit = {"name": "a", "insteadOf": "a", "texts": with_code}
+        assert (await call(here, "lea", REPLIES, edit))["public"]
         longest = "😀" * rules.MAX_TEXT_CHARS
         assert await error("lea", insteadOf="a", texts={"en": longest + "x"}) == "message_too_large"
 
@@ -116,6 +119,7 @@ async def test_the_life_cycle_of_an_article(tmp_path):
             ("article_deleted", "lea"),
             ("article_changed", "lea"),
             ("article_changed", "root"),
+            ("article_changed", "lea"),
             ("article_published", "lea"),
         ]
 

@@ -20,6 +20,7 @@ _PLACEHOLDER = re.compile(
     r"(?<!\{)\{+\s*(?:(?:first[ _]*)?name|agent)\s*(?:\|[^{}]*)?\}+", re.IGNORECASE
 )
 _BLANK = re.compile(r"\{\?[^{}\n]*\}")
+_INLINE_CODE = re.compile(r"`[^`]+`(?![A-Za-z0-9])")
 
 _HEADING = re.compile(r"## +(\S.*)")
 _PICTURE = re.compile(rf"!\[([^\[\]]*)\]\(({PICTURE_PATH}[0-9a-f]{{32}})\) *")
@@ -36,20 +37,38 @@ class Block(msgspec.Struct, frozen=True):
 def split_at_placeholders(text: str) -> list[str]:
     """Return the text around the placeholders at even indexes, and the placeholders at odd ones.
 
+    Code has no placeholders.
+
     >>> split_at_placeholders("｛name｝，您好")
     ['', '｛name｝', '，您好']
     """
-    return _split(_PLACEHOLDER, text)
+    return _split(_PLACEHOLDER, text, hide_code(text))
 
 
 def split_at_blanks(text: str) -> list[str]:
     """Return the text around the blanks at even indexes, and the blanks at odd ones."""
-    return _split(_BLANK, text)
+    return _split(_BLANK, text, text)
 
 
-def _split(pattern: re.Pattern[str], text: str) -> list[str]:
-    cuts = [cut for match in pattern.finditer(fold_signs(text)) for cut in match.span()]
+def _split(pattern: re.Pattern[str], text: str, searched: str) -> list[str]:
+    cuts = [cut for match in pattern.finditer(fold_signs(searched)) for cut in match.span()]
     return [text[start:end] for start, end in itertools.pairwise([0, *cuts, len(text)])]
+
+
+def hide_code(text: str) -> str:
+    """Return a copy of the same length, with a backtick for each character of code."""
+    rows = zip(text.split("\n"), _find_code_rows(re.split(r"\r?\n", text)), strict=True)
+    return "\n".join(
+        "`" * len(row) if is_code else _INLINE_CODE.sub(lambda code: "`" * len(code[0]), row)
+        for row, is_code in rows
+    )
+
+
+def _find_code_rows(rows: list[str]) -> list[bool]:
+    """Return whether each row belongs to a block of code, with its fences."""
+    blocks = formatted_text.find_code_blocks(rows).items()
+    indexes = {index for first, last in blocks for index in range(first, last + 1)}
+    return [index in indexes for index in range(len(rows))]
 
 
 def replace_variable_parts(text: str, replacement: str) -> str:
@@ -71,18 +90,14 @@ def to_blocks(text: str) -> list[Block]:
 
 def _read_rows(text: str) -> Iterator[Block]:
     rows = re.split(r"\r?\n", text)
-    last_fence = max((index for index, row in enumerate(rows) if row == "```"), default=0)
-    in_code = False
-    for index, row in enumerate(rows):
-        if in_code:
-            in_code = row != "```"
+    for row, is_code in zip(rows, _find_code_rows(rows), strict=True):
+        if is_code:
             yield Block("text", row)
         elif heading := _HEADING.fullmatch(row):
             yield Block("heading", formatted_text.to_text(heading[1].rstrip()))
         elif picture := _PICTURE.fullmatch(row):
             yield Block("picture", picture[1], picture[2])
         else:
-            in_code = index < last_fence and formatted_text.FENCE.fullmatch(row) is not None
             yield Block("text", row)
 
 

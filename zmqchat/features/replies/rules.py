@@ -12,7 +12,7 @@ import msgspec
 
 from zmqchat.config.formats import LANGUAGE
 from zmqchat.errors import ErrorCode, InvalidField, Refused
-from zmqchat.features.replies.article_text import split_at_blanks, split_at_placeholders
+from zmqchat.features.replies.article_text import hide_code, split_at_blanks, split_at_placeholders
 from zmqchat.features.replies.records import DETAILS, Reply, ReplyFields, Texts
 from zmqchat.protocol.names import is_blank, one_line, parse_name
 from zmqchat.protocol.search_text import fold_letters
@@ -117,7 +117,7 @@ def _parse_text(text: str, mask: Mask) -> str:
 
 def _check_complete(article: Reply) -> None:
     for text in (*article.texts.values(), *map(article.title, article.texts)):
-        if found := split_at_placeholders(text)[1::2] or split_at_blanks(text)[1::2]:
+        if found := split_at_placeholders(text)[1::2] or split_at_blanks(hide_code(text))[1::2]:
             detail = f"an article cannot contain a placeholder or blank: {found[0][:40]}"
             raise InvalidReply("placeholder", detail)
 

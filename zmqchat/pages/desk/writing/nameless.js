@@ -5,7 +5,7 @@
 
 import { replacePlaceholders } from "../../shell/replies/reply-text.js";
 
-const NAME = String.raw`\{name\}`; // `removeName` writes each name without a fallback like this
+const NAME = "\ufdd0"; // a noncharacter, which `removeName` writes for each name without a fallback
 // Words before a name that cannot stand alone.
 const TITLES = [
   "dear|mrs?|ms|mx|miss|dr",
@@ -51,7 +51,7 @@ const HONORIFICS = [
  */
 export function removeName(text, language) {
   const uniform = replacePlaceholders(text, ({ kind, fallback, typed }) =>
-    kind === "agent" || fallback ? typed : "{name}",
+    kind === "agent" || fallback ? typed : NAME,
   );
   return HONORIFICS.reduce((result, [pattern, word]) => result.replace(pattern, word), uniform)
     .replace(LEADING_NAME, (_match, indent, next) => indent + toCapital(next, language))

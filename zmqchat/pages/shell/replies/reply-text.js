@@ -5,7 +5,7 @@
  * @typedef {{kind: "text" | "heading" | "picture", text: string, url?: string}} Block
  */
 
-import { MARK, plainText, RULE } from "../../chat/formatting/parse.js";
+import { findCodeBlocks, MARK, plainText, RULE } from "../../chat/formatting/parse.js";
 import { foldSigns } from "../../ui/signs.js";
 
 // Other opening braces match too, or a long run of them would be read again from each one.
@@ -15,8 +15,28 @@ const NEEDS_SPACE = /[^\s\u3000-\u30ff\u3400-\u9fff\uff00-\uff9f]$/;
 const HEADING = /^## +(\S.*)$/;
 const PICTURE = /^!\[([^[\]]*)\]\((\/api\/pictures\/[0-9a-f]{32})\) *$/;
 const TYPED_STRIKE = /\x60[^\x60]+\x60|https?:\/\/\S+|~{3,}|(~~[^\s~](?:(?:~?[^~])*?[^\s~])??~~)/g;
-const CODE_START = /^\x60{3}[A-Za-z0-9+#-]* *$/;
-const CODE_END = "\x60".repeat(3);
+const INLINE_CODE = /\x60[^\x60]+\x60(?![A-Za-z0-9])/g;
+
+/**
+ * @param {string[]} rows
+ * @returns {boolean[]} whether each row belongs to a block of code, with its fences
+ */
+function findCodeRows(rows) {
+  const isCode = rows.map(() => false);
+  for (const [first, last] of findCodeBlocks(rows)) isCode.fill(true, first, last + 1);
+  return isCode;
+}
+
+/**
+ * Return a copy of the same length, with a backtick for each character of code.
+ * @param {string} text
+ */
+function hideCode(text) {
+  const hide = (/** @type {string} */ code) => "\x60".repeat(code.length);
+  const isCode = findCodeRows(text.split(/\r?\n/));
+  const rows = text.split("\n").map((row, index) => (isCode[index] ? hide(row) : row.replace(INLINE_CODE, hide)));
+  return rows.join("\n");
+}
 
 /**
  * @param {string} text
@@ -33,7 +53,7 @@ export function findBlank(text, from = 0) {
  */
 export function replacePlaceholders(text, replace) {
   let [result, end] = ["", 0];
-  for (const match of foldSigns(text).matchAll(PLACEHOLDER)) {
+  for (const match of foldSigns(hideCode(text)).matchAll(PLACEHOLDER)) {
     const [folded, isFirstName, isAgent, { length } = ""] = match;
     if (!folded.endsWith("}")) continue;
     result += text.slice(end, match.index);
@@ -62,10 +82,9 @@ export function toBlocks(text) {
   const rows = text.split(/\r?\n/);
   /** @type {Block[]} */
   const blocks = [];
-  let codeEnd = -1;
+  const isCode = findCodeRows(rows);
   for (const [index, row] of rows.entries()) {
-    if (index > codeEnd && CODE_START.test(row)) codeEnd = rows.indexOf(CODE_END, index + 1);
-    const [heading, picture] = index > codeEnd ? [HEADING.exec(row), PICTURE.exec(row)] : [];
+    const [heading, picture] = isCode[index] ? [] : [HEADING.exec(row), PICTURE.exec(row)];
     const last = blocks.at(-1);
     if (heading) blocks.push({ kind: "heading", text: plainText({ msg: heading[1].trim(), formatted: true }) });
     else if (picture) blocks.push({ kind: "picture", text: picture[1], url: picture[2] });
@@ -81,10 +100,9 @@ export function toBlocks(text) {
  */
 export function addMarks(typed) {
   const rows = removeMarks(typed).split("\n");
-  let codeEnd = -1;
+  const isCode = findCodeRows(rows);
   const marked = rows.map((row, index) => {
-    if (index > codeEnd && CODE_START.test(row)) codeEnd = rows.indexOf(CODE_END, index + 1);
-    if (index <= codeEnd) return row;
+    if (isCode[index]) return row;
     const rule = row.trimEnd() + MARK;
     const isSecondRow = rows[index - 1]?.startsWith("|") && !rows[index - 2]?.startsWith("|");
     if (isSecondRow && RULE.test(rule)) return rule;
