@@ -142,6 +142,7 @@ async def test_mail_server_is_entered_tested_and_held_after_a_restore(
             assert (await send_test())["reason"] == "incomplete"
             assert (await ask(f"{here.url}/api/mail/test", admin(here), {"to": "x"})).code == 400
 
+            await store_draft(store, draft("zoe", "Where is my tent?"))
             await store.write(customer_profile.update, "zoe", {"email": "zoe@example.com"})
             await store_draft(store, draft("zoe", "Before the setup", agent="anna"))
             await store.write(restore_hold.begin)
