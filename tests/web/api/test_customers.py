@@ -65,6 +65,29 @@ async def test_profile_data_is_stored_by_source(tmp_path: Path) -> None:
         await anna.close()
 
 
+async def test_a_token_with_details_also_renames_its_user(tmp_path: Path) -> None:
+    async with world(tmp_path) as here:
+        granted = data_of(await ask(f"{here.url}/api/identity", body={"token": token()}))
+        zoe = bearer(granted["user"], granted["token"])
+        anna = await connected(here.url, here["anna"])
+        address = f"{here.url}/api/customers/{zoe.user}"
+
+        async def name_after(**claims: Any) -> str:
+            data_of(await ask(address, zoe, {"token": token(**claims)}))
+            return data_of(await ask(f"{here.url}/api/me", zoe))["displayName"]
+
+        assert await name_after(name="Zoé Lee") == "Zoé Lee"
+        await anna.wait_for(Key.CUSTOMER, 1)
+        assert anna.of(Key.CUSTOMER)[0]["data"]["displayName"] == "Zoé Lee"
+        assert await name_after(name=None) == await name_after(name="Bob", sub="43") == "Zoé Lee"
+        # An agent's edit stays until the site sends another name.
+        edit, xsrf = {"edit": True, "displayName": "Dr Lee"}, {"X-XSRF-Token": here["anna"].xsrf}
+        data_of(await ask(address, here["anna"], edit, **xsrf))
+        assert await name_after(name="Zoé Lee") == "Dr Lee"
+        assert await name_after(name="Zoé Roy") == "Zoé Roy"
+        await anna.close()
+
+
 async def test_invalid_profile_data_is_rejected(tmp_path: Path) -> None:
     """Each error states what was expected, and nothing is stored."""
     bad: tuple[tuple[dict[str, Any], str], ...] = (

@@ -96,6 +96,24 @@ def name_for_token(database: Database, customer: str, name_in_token: str) -> str
     return edits.name if account and account.display_name == edits.name else name_in_token
 
 
+def take_token_name(transactions: Transactions, customer: str, name_in_token: str) -> str | None:
+    """Rename an existing site user by `name_for_token`; return the name if it has changed."""
+
+    def find_new_name(database: Database) -> str | None:
+        account = accounts.find(database, customer)
+        if account is None or account.role is not Role.CUSTOMER:
+            return None
+        name = transactions.mask(name_for_token(database, customer, name_in_token))
+        return None if name == account.display_name else name
+
+    if find_new_name(transactions.reader) is None:
+        return None  # the usual case, without a write transaction
+    with transactions.write() as now_ms:
+        if (name := find_new_name(transactions.database)) is not None:
+            accounts.change(transactions.database, now_ms, customer, display_name=name)
+        return name
+
+
 def is_link_revoked(database: Database, customer: str, issued_at_s: int) -> bool:
     """Whether all links up to this one were revoked, such as by a change of the address."""
     edits = customer_profile.find_with_edits(database, customer)[1]

@@ -23,7 +23,6 @@ from zmqchat.protocol.names import (
     MAX_NAME_CHARS,
     VISITOR_PREFIX,
     check_name,
-    clean_name,
     name_key,
     name_problem,
     normalize_name,
@@ -304,7 +303,7 @@ class SignIns:
         self._limiter.requests.check_new_identity(request)
         if returns.is_ended(name, claims.find_issue_ms(self._now_ms()), status.erased_at_ms):
             raise Refused(ErrorCode.ERASED, f"{name!r} needs a token from after the erasure")
-        display_name = clean_name(str(claims.name or "")) or name
+        display_name = claims.display_name or name
         if status.is_erased:
             return self._grant_return(name, self._store.mask(display_name))
         display_name = await self._store.read(customer_edits.name_for_token, name, display_name)
