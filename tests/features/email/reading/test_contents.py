@@ -45,7 +45,8 @@ def sign(content):
     ],
 )
 def test_the_alternative_that_says_more_is_read(plain, markup, text, is_folded):
-    parsed = parse_mail(mail(multipart("alternative", part(plain), part(markup, "text/html"))))
+    content = multipart("alternative", part(plain), part(markup, "text/html"))
+    parsed = parse_mail(mail(content, Subject="Re: Caps"))
     assert (parsed.text, plain in parsed.folded) == (text, is_folded)
 
 

@@ -99,6 +99,7 @@ class ReplyContext(msgspec.Struct, frozen=True):
     bodies: Sequence[str] = ()  # of the writer's latest mails
     names: str = ""  # of the writer
     other_names: str = ""  # of the agents and the customer
+    is_reply: bool = True  # false for a mail that replies to nothing
 
 
 class Mail(msgspec.Struct, frozen=True, kw_only=True):

@@ -70,7 +70,7 @@ def parse_mail(raw: bytes, *, mask_cards: bool = False, hosts: Sequence[str] = (
     body = body or next(filter(None, map(read_reaction, root.walk(attached_mails=False))), "")
     visible, hidden = split_hidden(body)
     mail = _classify(root, mail, visible)
-    folded = fold(visible, forward=_is_forward(root, mail, visible))
+    folded = fold(visible, forward=_is_forward(root, mail, visible), is_reply=_is_reply(mail))
     if mail.is_form or (mail.is_verbatim and not folded.forward):
         folded = Folded(visible)
     kind = mail.kind
@@ -179,8 +179,11 @@ def _is_forward(root: Part, mail: Mail, body: str) -> bool:
 
 def _classify_personal(mail: Mail, folded: str) -> MailKind:
     has_quote = folded and not _SIGNATURE_ONLY.match(folded)
-    is_reply = mail.in_reply_to or mail.references or REPLY_SUBJECT.match(mail.subject)
-    return MailKind.REPLY if is_reply or has_quote else MailKind.MESSAGE
+    return MailKind.REPLY if _is_reply(mail) or has_quote else MailKind.MESSAGE
+
+
+def _is_reply(mail: Mail) -> bool:
+    return bool(mail.in_reply_to or mail.references or REPLY_SUBJECT.match(mail.subject))
 
 
 def _make_identity(root: Part, content: Sequence[str]) -> str:

@@ -77,6 +77,7 @@ class MailParser:
         is_reply = mail.kind in (MailKind.MESSAGE, MailKind.REPLY) and not mail.is_verbatim
         if not (is_reply and mail.body):
             return mail
+        context = replace(context, is_reply=mail.kind is MailKind.REPLY or bool(context.sent))
         request = ParseRequest(
             False, (), limits.MAX_PARSE_S, limits.MAX_WORKER_BYTES, context=context
         )

@@ -59,11 +59,13 @@ class _Role(enum.Enum):
     SIGNATURE = enum.auto()
 
 
-def fold(text: str, sent: Sequence[str] = (), *, forward: bool = False) -> Folded:
+def fold(
+    text: str, sent: Sequence[str] = (), *, forward: bool = False, is_reply: bool = True
+) -> Folded:
     """Fold hidden text, and quoted history and marked signatures unless nothing else is left.
 
     ``sent`` has texts that we sent to this person. ``forward`` says that the subject marks a
-    forward, of which only hidden text is folded.
+    forward, of which only hidden text is folded. ``is_reply`` is false if no header marks a reply.
     """
     visible, hidden = split_hidden(text)
     lines = read_lines(visible)
@@ -74,6 +76,8 @@ def fold(text: str, sent: Sequence[str] = (), *, forward: bool = False) -> Folde
         typed = compare_quotes(
             lines, _list_quoted(roles), "\n".join(sent), (), is_whole=False
         ).typed
+    if not is_reply:
+        typed |= _list_pasted(roles)
     return _split(lines, _choose_shown(lines, roles, typed), hidden)
 
 
@@ -87,6 +91,8 @@ def fold_reply(text: str, context: ReplyContext) -> Reply:
     typed, is_known = compare_quotes(
         lines, _list_quoted(roles), context.sent_body, earlier, is_whole=True
     )
+    if not context.is_reply:
+        typed |= _list_pasted(roles)
     written = [_read_own_lines(body) for body in context.bodies]
     used = {letters_of(line) for own in written for line in own} | {""}
     for index, (line, role) in enumerate(zip(lines, roles, strict=True)):
@@ -131,6 +137,13 @@ def _is_new_signature(line: Line, used: set[str], names: str) -> bool:
 def _list_quoted(roles: list[_Role]) -> list[int]:
     quoting = (_Role.INTRODUCTION, _Role.QUOTE, _Role.FOLDED)
     return [index for index, role in enumerate(roles) if role in quoting]
+
+
+def _list_pasted(roles: list[_Role]) -> set[int]:
+    """Return the lines with ``>`` of a text that introduces no quote, such as pasted output."""
+    if _Role.INTRODUCTION in roles:
+        return set()
+    return {index for index, role in enumerate(roles) if role is _Role.QUOTE}
 
 
 def _split(lines: list[Line], shown: list[bool], hidden: str) -> Folded:
