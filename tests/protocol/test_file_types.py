@@ -75,7 +75,8 @@ def receive(name, mime, header, **settings):
     [
         ("order.doc", "application/msword", OLE),
         ("encrypted.xlsx", "", OLE),
-        ("invoice.XML", "text/plain; charset=utf-8", b"<Invoice/>"),
+        ("route.GPX", "text/plain; charset=utf-8", b"<gpx/>"),
+        ("route.gpx", "application/xml", b"<gpx/>"),
         ("logo.svg", "image/svg+xml", b"<svg/>"),
         ("page.html", OTHER, b"<html>"),
         ("page.png", "image/png", b"<html>"),
@@ -88,6 +89,29 @@ def receive(name, mime, header, **settings):
 )
 def test_other_files_keep_their_names_and_get_no_type(name, mime, header):
     assert receive(name, mime, header) == (name, OTHER)
+
+
+@pytest.mark.parametrize(
+    ("name", "mime"),
+    [
+        ("order.json", "application/json"),
+        ("compose.YML", "application/x-yaml"),
+        ("nodes.yaml", "text/yaml"),
+        ("dump.sql", "application/sql"),
+        ("invoice.xml", "application/xml"),
+        ("invoice.XML", "text/xml; charset=utf-8"),
+    ],
+)
+def test_data_files_are_plain_text(name, mime):
+    for declared in (mime, "", OTHER, "text/plain"):
+        assert receive(name, declared, b"a: 1") == (name, "text/plain")
+        in_chat = check_file_type(declared, name, b"a: 1", FILE_TYPES)
+        assert in_chat.mime == "text/plain"
+        # A visitor's XML could hold a script.
+        assert safe_file_name(name, in_chat) == name + ".txt" * ("xml" in mime)
+    for header, allowed in ((bytes(9), FILE_TYPES), (b"PK\3\4", FILE_TYPES), (b"a", ["text/csv"])):
+        with pytest.raises(Refused):
+            check_file_type(mime, name, header, allowed)
 
 
 def test_known_types_are_still_detected():

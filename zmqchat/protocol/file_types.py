@@ -26,6 +26,22 @@ UNSPECIFIED_TYPES = ("", "application/octet-stream")  # sent by browsers for unk
 _OFFICE = "application/vnd.openxmlformats-officedocument"
 _OPEN_DOCUMENT = "application/vnd.oasis.opendocument"
 
+# Formats that developers send. A system never runs them, so their names can stay.
+_DATA_EXTENSIONS = (
+    ".json",
+    ".jsonl",
+    ".har",
+    ".yaml",
+    ".yml",
+    ".toml",
+    ".ini",
+    ".conf",
+    ".sql",
+    ".diff",
+    ".patch",
+)
+_DATA_MIME = re.compile(r"(application|text)/(x-)?((nd)?json|yaml|toml|xml|sql|diff|patch)")
+
 
 class FileFormat(enum.Enum):
     """A file format, as detected from the first bytes."""
@@ -68,7 +84,7 @@ FILE_TYPES: dict[str, FileType] = {
         FileType("image/avif", FileFormat.AVIF, (".avif",), is_picture=True),
         FileType("image/heic", FileFormat.HEIC, (".heic", ".heif", ".hif")),
         FileType("application/pdf", FileFormat.PDF, (".pdf",)),
-        FileType("text/plain", FileFormat.TEXT, (".txt", ".log", ".md")),
+        FileType("text/plain", FileFormat.TEXT, (".txt", ".log", ".md", *_DATA_EXTENSIONS)),
         FileType("text/csv", FileFormat.TEXT, (".csv",)),
         FileType("text/vcard", FileFormat.TEXT, (".vcf",)),
         FileType("text/calendar", FileFormat.TEXT, (".ics",)),
@@ -93,6 +109,8 @@ FILE_TYPES: dict[str, FileType] = {
 }
 # Browsers never render this type, whichever release serves it.
 OTHER_TYPE = FileType("application/octet-stream", FileFormat.OTHER, ())
+# A browser runs a saved XML file's scripts, so it keeps its name only where `OTHER_TYPE` would.
+_XML_TYPE = FileType("text/plain", FileFormat.TEXT, (".xml",))
 # Names that a system runs, installs or mounts when they are opened. The desk uses the pattern too.
 PROGRAM_NAME = re.compile(
     r"\.(ad[ep]|apk|app|appimage|appinstaller|application|appref-ms|(appx|msix)(bundle)?|bat|chm"
@@ -217,6 +235,9 @@ def check_file_type(
         header, FILE_TYPES[mime].file_format if mime in FILE_TYPES else None
     )
     file_type = _find_type(mime, name, file_format, allowed)
+    is_xml = file_type is FILE_TYPES[_XML_TYPE.mime] and name.lower().endswith(".xml")
+    if is_xml and OTHER_TYPE.mime in allowed and _XML_TYPE.mime in allowed:
+        return _XML_TYPE
     if OTHER_TYPE.mime in allowed and (file_type is None or file_type.mime != mime):
         try:
             file_type = _check_other(file_type, _clean_name(name).lower(), header, allowed)
@@ -231,7 +252,7 @@ def check_file_type(
 def _check_other(
     guess: FileType | None, name: str, header: bytes, allowed: Collection[str]
 ) -> FileType:
-    """Choose between a guessed type and `OTHER_TYPE`: an .xml file is text, an .ai file a PDF."""
+    """Choose between a guessed type and `OTHER_TYPE`: an .svg file is text, an .ai file a PDF."""
     extension = match[0] if (match := _EXTENSION.search(name)) else ""
     by_name = _TYPES_BY_EXTENSION.get(extension)
     if guess is not None:
@@ -249,7 +270,7 @@ def _check_other(
 
 
 def without_generic_type(mime: str) -> str:
-    """Let the name decide: mail programs declare any text, such as an XML invoice, as plain."""
+    """Let the name decide: mail programs declare any text, such as an SVG picture, as plain."""
     return "" if _normalize_mime(mime) in ("text/plain", "application/zip") else mime
 
 
@@ -304,6 +325,7 @@ def _find_type(
     if by_name is not None or declared is not None:
         return by_name or declared
     is_unambiguous = file_format not in _AMBIGUOUS_FORMATS or mime in UNSPECIFIED_TYPES
+    is_unambiguous |= file_format is FileFormat.TEXT and bool(_DATA_MIME.fullmatch(mime))
     is_ogg_video = (file_format, mime) == (FileFormat.OGG, "video/ogg")
     return default_type if is_unambiguous and not is_ogg_video else None
 

@@ -30,7 +30,7 @@ from zmqchat.web.uploads.webp import WebpFilter
 class IncomingFile:
     """An upload with a client-declared ``content_type``. Methods raise `Refused` to reject it.
 
-    With ``prefers_known_type``, a file such as order.json becomes text instead of `OTHER_TYPE`.
+    With ``prefers_known_type``, a file such as route.gpx becomes text instead of `OTHER_TYPE`.
     """
 
     def __init__(

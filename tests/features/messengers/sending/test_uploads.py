@@ -14,7 +14,7 @@ OTHER = "application/octet-stream"
 
 @pytest.mark.parametrize(
     ("file_types", "expected"),
-    [(("text/plain",), ("order.json.txt", "text/plain")), ((), ("order.json", OTHER))],
+    [(("text/plain",), ("route.gpx.txt", "text/plain")), ((), ("route.gpx", OTHER))],
 )
 async def test_a_text_is_renamed_only_where_it_could_not_leave(tmp_path, file_types, expected):
     class FilePager(Pager):
@@ -33,5 +33,5 @@ async def test_a_text_is_renamed_only_where_it_could_not_leave(tmp_path, file_ty
 
     async with messenger_node(tmp_path, FilePager, {"token": "hunter2-hunter2"}) as shop:
         talk = await Talk(shop.services.store).ask()
-        assert await upload("order.json", b"{}") == expected
+        assert await upload("route.gpx", b"<gpx/>") == expected
         assert await upload("plan.dwg", bytes(9)) == ("plan.dwg", OTHER)

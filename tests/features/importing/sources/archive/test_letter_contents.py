@@ -10,7 +10,7 @@ from zmqchat.protocol.file_types import OTHER_TYPE
 from zmqchat.protocol.formatted_text import strike, write_table
 from zmqchat.store.messages import files
 
-FILES = {"invoice.xml": b"<Invoice/>", "plan.dwg": b"AC10\0", "logo.ai": b"%PDF-1.5\n"}
+FILES = {"route.gpx": b"<gpx/>", "plan.dwg": b"AC10\0", "logo.ai": b"%PDF-1.5\n"}
 TEXT = f"{strike('Ten')}\n{write_table([['Item', 'Count'], ['a|b', '2']])}\n\n{strike('Two')}"
 
 
