@@ -467,9 +467,15 @@ class Record:
         is_pending = self.is_waiting or self.is_snoozed or self.scheduled or self.held
         return not (self.messages or is_pending)
 
+    def _is_spared(self, message: Message) -> bool:
+        """Whether a message belongs to the current wait, and was not imported."""
+        since_ms = self.since_ms or self.woken_ms or math.inf
+        is_new = max(message.sent_ms, message.written_ms) >= since_ms
+        return is_new and message.sent_ms != self.imported_ms
+
     def forget_before(self, cutoff_ms: int) -> None:
         self.forward = self.forward if self.forwarded_ms >= cutoff_ms else ""
-        self.messages = [message for message in self.messages if message.sent_ms >= cutoff_ms]
+        self.messages = [m for m in self.messages if m.sent_ms >= cutoff_ms or self._is_spared(m)]
         if self.topic_ended_ms < cutoff_ms or not self.messages:
             self.topic_ended_ms = 0
         self.waits = [

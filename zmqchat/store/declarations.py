@@ -68,6 +68,8 @@ class PurgeRule(NamedTuple):
     is_in_summary: bool = True  # whether ``zmqchat purge`` reports its count
     counted: Any = True  # matches one row per item, if an item has several
     after: str | None = None
+    # Like ``older_than``, for the rows that a waiting question needs. Only retention spares them.
+    spared: Callable[[int], Any] | None = None
 
 
 # A column name, optionally with a function that converts its non-null values.

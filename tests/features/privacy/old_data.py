@@ -20,3 +20,4 @@ async def fill(db: TempDatabase, until_ms: int = NOW_MS) -> None:
             await store_draft(store, draft(user, "hello"))
             await store_draft(store, with_file(draft(user, "file"), await upload(store, user)))
             await store.write(audit_log.record, AuditEntry("sign_in", "anna"))
+    db.run("UPDATE conversation SET imported_seq = last_seq")  # or retention spares the questions

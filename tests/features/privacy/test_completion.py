@@ -84,6 +84,7 @@ async def test_retention_finishes_the_deletion_of_a_large_file(tmp_path, monkeyp
     async with opened(db, clock=lambda: 1000 * DAY_MS) as store:
         file = await upload(store, "u1", chunks=2)
         await store_draft(store, with_file(draft("u1", "file"), file))
+        await store_draft(store, draft("u1", "thanks", agent="anna"))
     assert db.run("SELECT COUNT(*) FROM file_chunk") == [(2,)]
     async with one_node(tmp_path, database=db.url, retention=Retention(files_days=30)) as node:
         await node.jobs.run("retention")

@@ -287,10 +287,23 @@ async def test_waiting_customer_stays_in_the_queue_without_name_or_text(db: Temp
         await converse(store)
         await store_draft(store, draft(CUSTOMER, f"and my other {TEXT}?"))
     async with opened(db) as store:
-        await run_retention(store, Retention(conversations_days=30))
+        await store.write(purge.purge, DATA, days=30, pause=lambda _: None)
         (head,) = await store.read(conversation_lists.list_waiting, before=None, limit=9)
     assert (head.conversation, head.last_message) == (CUSTOMER, None)
     assert places(db, *CUSTOMER_TERMS) == set()
+
+
+async def test_retention_spares_a_waiting_question_with_its_senders_details(db) -> None:
+    async with opened(db, clock=lambda: OLD_MS) as store:
+        await converse(store)
+    async with opened(db, clock=lambda: OLD_MS + 1000) as store:
+        await store_draft(store, draft(CUSTOMER, "and my order?"))
+    async with opened(db) as store:
+        await run_retention(store, Retention(conversations_days=30))
+        assert (await store.read(customer_profile.find, CUSTOMER)).email == EMAIL
+    assert db.run("SELECT msg FROM message") == [("and my order?",)]
+    assert "user.display_name" in places(db, NAME)
+    assert places(db, TEXT) == set()
 
 
 async def test_snoozed_conversation_stays_listed(db: TempDatabase) -> None:
@@ -306,7 +319,7 @@ async def test_snoozed_conversation_stays_listed(db: TempDatabase) -> None:
 
 async def test_scheduled_answer_keeps_the_address(db: TempDatabase) -> None:
     async with opened(db, clock=lambda: OLD_MS) as store:
-        await store_draft(store, draft(CUSTOMER, "hi"))
+        await store_draft(store, draft(CUSTOMER, "hi", agent=AGENT))
         await store.write(customer_profile.update, CUSTOMER, {"email": EMAIL})
     async with opened(db) as store:
         answer = draft(CUSTOMER, "tomorrow", agent=AGENT, client_id="later")
@@ -321,6 +334,7 @@ async def test_recent_note_visit_or_password_keeps_the_name(db: TempDatabase) ->
         for name in ("noted", "visited", "signs-in", "touched"):
             await store.write(accounts.save_customer, name, NAME)
             await store_draft(store, draft(name, "hi"))
+            await store_draft(store, draft(name, "hello", agent=AGENT))
     db.run("UPDATE user SET password_version = 1 WHERE name = 'signs-in'")
     async with opened(db) as store:
         await store.write(cases.add_note, "noted", Author(AGENT, AGENT_NAME), "call back", None)
@@ -338,7 +352,7 @@ async def test_recent_note_visit_or_password_keeps_the_name(db: TempDatabase) ->
 @pytest.mark.long
 async def test_changed_period_applies_at_once(db: TempDatabase) -> None:
     async with opened(db, clock=lambda: OLD_MS) as store:
-        await store_draft(store, draft(CUSTOMER, TEXT))
+        await store_draft(store, draft(CUSTOMER, TEXT, agent=AGENT))
     async with opened(db) as store:
         await run_retention(store, Retention(files_days=90))
         assert places(db, TEXT)

@@ -52,7 +52,8 @@ def test_the_installed_declarations_are_valid() -> None:
     in_order(PERSONAL_DATA, DATA.personal_data)
     in_order(DATASETS, DATA.datasets)
     for name in in_order(PURGE_RULES, DATA.purge_rules):
-        assert len(retention._COUNT_PREFIX + name) <= SettingTable.key.max_length, name
+        for prefix in retention._COUNT_LABELS:
+            assert len(prefix + name) <= SettingTable.key.max_length, name
 
 
 async def test_a_feature_is_exported_last_and_erased_first(db: TempDatabase) -> None:

@@ -5,19 +5,28 @@ from __future__ import annotations
 import pytest
 
 from tests.features.privacy.old_data import NOW_MS, fill
-from tests.store.stores import TempDatabase, opened
+from tests.store.messages.uploading import upload, with_file
+from tests.store.stores import TempDatabase, draft, opened, store_draft
+from tests.support.dates import confirm_date
 from zmqchat.config import Retention
 from zmqchat.features.installed import DATA
-from zmqchat.features.privacy import retention
+from zmqchat.features.privacy import purge, retention
+from zmqchat.features.privacy.message_data import OLD_MESSAGES
 from zmqchat.features.privacy.purge import DAY_MS
+from zmqchat.features.privacy.retention import RetentionPreview
+from zmqchat.store.cases import cases
+from zmqchat.store.cases.case_events import Close, Reopen, Snooze
+from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
+from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData, PurgeRule
 from zmqchat.store.jobs import leases, restore_hold
 from zmqchat.store.jobs.timed_worker import TimedJob, TimedWorker
 from zmqchat.store.models import AuditTable
 
 MONTH = Retention(conversations_days=30)
+ANNA = Author("anna", "Anna")
 
 
 @pytest.fixture(autouse=True)
@@ -56,12 +65,51 @@ async def test_each_period_deletes_its_own_data_once_a_day(db: TempDatabase) -> 
     periods = Retention(conversations_days=70, files_days=30, audit_days=40)
     async with opened(db, clock=lambda: NOW_MS) as store:
         assert await run(store, Retention()) == []
-        expected = retention.RetentionPreview(conversations=1, files=2, audit_entries=2)
+        expected = RetentionPreview(conversations=1, files=2, audit_entries=2)
         assert await store.read(retention.preview, periods, NOW_MS) == expected
         assert await run(store, periods) == ["deleted files 2, messages 2, audit entries 2"]
         assert [count(db, table) for table in ("message", "file", "file_chunk")] == [4, 1, 1]
         assert not await store.read(retention.is_due, periods, NOW_MS + DAY_MS - 1)
         assert await store.read(retention.is_due, periods, NOW_MS + DAY_MS)
+
+
+async def test_a_question_is_spared_until_its_wait_ends(db: TempDatabase) -> None:
+    now_ms = NOW_MS - 100 * DAY_MS
+    async with opened(db, clock=lambda: now_ms) as store:
+        for name in ("imported", "snoozed", "waits"):
+            for text, agent in (("old", None), ("answer", "anna"), (name, None)):
+                now_ms += 1
+                await store_draft(store, draft(name, text, agent=agent))
+        await store_draft(store, with_file(draft("waits", "file"), await upload(store, "waits")))
+        db.run("UPDATE conversation SET imported_seq = last_seq WHERE customer = 'imported'")
+        now_ms = NOW_MS
+        await store.write(cases.act, "snoozed", Snooze(ANNA, NOW_MS + DAY_MS))
+        await confirm_date(store)
+        assert await store.read(retention.preview, MONTH, NOW_MS) == RetentionPreview(3, 0, 0)
+        assert await run(store, MONTH) == [
+            "deleted messages 7, waits 3; spared for waiting customers: files 1, messages 3"
+        ]
+        assert sorted(db.run("SELECT msg FROM message")) == [("file",), ("snoozed",), ("waits",)]
+        assert await store.read(retention.preview, MONTH, NOW_MS) == RetentionPreview(0, 0, 0)
+        for name in ("snoozed", "waits"):
+            await store.write(cases.act, name, Close(ANNA))
+        await run(store, Retention(conversations_days=31))
+    assert [count(db, table) for table in ("message", "file", "file_chunk")] == [0, 0, 0]
+
+
+async def test_a_question_that_waits_again_during_a_step_is_spared(db: TempDatabase) -> None:
+    def delete_scanned(transactions: Transactions, ids: list[int]) -> int:
+        with transactions.write() as now_ms:
+            rule = retention._without_spared(OLD_MESSAGES)
+            return purge.delete_batch(transactions, now_ms, rule, NOW_MS + 1, ids)
+
+    async with opened(db, clock=lambda: NOW_MS) as store:
+        await store_draft(store, with_file(draft("u1", "file"), await upload(store, "u1")))
+        await store.write(cases.act, "u1", Close(ANNA))
+        ids = [row_id for (row_id,) in db.run("SELECT id FROM message")]
+        await store.write(cases.act, "u1", Reopen(ANNA))
+        assert await store.write(delete_scanned, ids) == 0
+    assert count(db, "file") == 1
 
 
 async def test_another_node_continues_with_the_current_periods(db: TempDatabase) -> None:

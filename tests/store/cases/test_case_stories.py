@@ -9,14 +9,12 @@ import pytest
 
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
-from tests.support.dates import confirm_date
 from tests.support.waiting import waiting_cases
 from zmqchat.chat.cases import snooze_job
-from zmqchat.config import Retention
 from zmqchat.errors import Refused
 from zmqchat.features.assignment import queries as assignment
 from zmqchat.features.installed import DATA
-from zmqchat.features.privacy import privacy, retention
+from zmqchat.features.privacy import privacy, purge
 from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import ReportScope, days_between
 from zmqchat.protocol.client_events import Role, iso_time
@@ -58,7 +56,8 @@ class StoryPlayer:
                 await getattr(self, f"_{verb}")(*map(int, number.split()))
             else:
                 seen = (await self.store.read(case_entries.read_case, self.name)).assignee
-                await self.store.write(cases.act, self.name, action(verb, ANNA, seen=seen))
+                act = action(verb, ANNA, seen=seen, seq=999)  # she has seen every message
+                await self.store.write(cases.act, self.name, act)
             await job.step()
             assert not await job.is_due(), story
         return await self.store.read(case_entries.read_case, self.name)
@@ -106,13 +105,7 @@ class StoryPlayer:
 
     async def _purge(self):
         self.now_ms += 3 * 86_400_000
-        await confirm_date(self.store)
-        clock = lambda: self.now_ms  # noqa: E731
-        job = retention.retention_job(
-            self.store, DATA, lambda: Retention(conversations_days=2), clock
-        )
-        while await job.is_due():
-            await job.step()
+        await self.store.write(purge.purge, DATA, days=2, pause=lambda _: None)
         assert self.db.run("SELECT msg FROM message") == []
 
     async def _answer(self):

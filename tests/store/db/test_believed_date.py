@@ -100,7 +100,7 @@ def test_a_clock_that_is_wrong_for_under_three_days_is_never_believed(seed):
 async def test_a_boot_with_a_wrong_date_deletes_nothing_before_any_job_has_run(db):
     machine = Machine()
     async with machine.open(db) as store:
-        await store_draft(store, draft("u1", "today"))
+        await store_draft(store, draft("u1", "today", agent="anna"))
         assert await count_after_retention(db, store) == 1
         db.run("DELETE FROM setting WHERE `key` = 'believed_date'")  # as release 0.10 leaves it
         for _ in range(2):
@@ -123,7 +123,7 @@ async def test_after_a_months_outage_two_nodes_count_three_days_once(db):
     machine = Machine()
     async with machine.open(db) as store:
         await machine.run(0, machine.boot(store))
-        await store_draft(store, draft("u1", "old"))
+        await store_draft(store, draft("u1", "old", agent="anna"))
         machine.clock_ms += 30 * DAY
         nodes = machine.boot(store), machine.boot(store)
         await machine.run(68, *nodes)
@@ -157,7 +157,7 @@ async def test_an_office_computer_erases_in_time_and_its_doubt_after_a_holiday_e
             machine.clock_ms = START + day * DAY
             await machine.run(9, machine.boot(store), step_hours=9)
             if day in (0, 11):
-                await store_draft(store, draft("u1", "personal data"))
+                await store_draft(store, draft("u1", "personal data", agent="anna"))
             counts[day] = await count_after_retention(db, store)
             if await store.read(believed_date.describe_doubt, machine.clock_ms):
                 doubted_days.append(day)
@@ -169,7 +169,7 @@ async def test_confirming_covers_only_the_date_that_the_admin_saw(db):
     machine = Machine()
     async with machine.open(db) as store:
         await store.write(believe)
-        await store_draft(store, draft("u1", "old"))
+        await store_draft(store, draft("u1", "old", agent="anna"))
         machine.clock_ms = START + 1000 * DAY
         assert not await store.write(believed_date.confirm, "ada", START + 30 * DAY)
         machine.clock_ms = START + 30 * DAY
@@ -186,7 +186,7 @@ async def test_confirming_the_restore_of_an_old_backup_confirms_the_date(db):
     machine = Machine()
     async with machine.open(db) as store:
         await store.write(believe)
-        await store_draft(store, draft("u1", "old"))
+        await store_draft(store, draft("u1", "old", agent="anna"))
         machine.clock_ms += 30 * DAY
         await store.write(restore_hold.begin)
         await store.write(restore_hold.confirm, "ada")

@@ -45,7 +45,7 @@ async def test_checklist_follows_the_shop(tmp_path: Path) -> None:
 async def test_retention_starts_once_the_restore_is_confirmed(tmp_path: Path) -> None:
     db = TempSqlite(tmp_path)
     async with opened(db, clock=lambda: DAY_MS) as store:
-        await store_draft(store, draft("u1", "old"))
+        await store_draft(store, draft("u1", "old", agent="anna"))
         await store.write(restore_hold.begin)
         await store.write(restore_hold.require_repeat, 5000)
     add_people(db.url)
@@ -66,7 +66,7 @@ async def test_retention_starts_once_the_restore_is_confirmed(tmp_path: Path) ->
             return db.run("SELECT action, detail FROM audit")
 
         await node.jobs.run("retention")
-        assert ("retention", "deleted messages 1") in audit()
+        assert ("retention", "deleted messages 1, conversations 1") in audit()
 
 
 @pytest.mark.parametrize("retention", [Retention(), Retention(files_days=30)])

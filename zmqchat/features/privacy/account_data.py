@@ -12,7 +12,7 @@ from peewee import fn
 from zmqchat.protocol.client_events import Role, iso_time
 from zmqchat.protocol.tokens import VISITOR_TTL_S
 from zmqchat.store.accounts import accounts, devices, factors, pictures, scoped_tokens, sso_sessions
-from zmqchat.store.cases import abandoned
+from zmqchat.store.cases import abandoned, open_questions
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import ExpiredRows, PersonalData, PurgeRule, Record
@@ -136,7 +136,12 @@ def _delete_display_names(expired: ExpiredRows) -> int:
 ACCOUNT = PersonalData(
     "account", _export_account, eraser_by_name(UserTable.name), prepare=_disable_staff
 )
-OLD_ACCOUNTS = PurgeRule("accounts", UserTable, _is_idle_customer)
+OLD_ACCOUNTS = PurgeRule(
+    "accounts",
+    UserTable,
+    _is_idle_customer,
+    spared=lambda ms: open_questions.has_spared(UserTable.name, ms),
+)
 OLD_BLOCKED_NAMES = PurgeRule(
     "blocked customer names",
     UserTable,
@@ -164,7 +169,12 @@ def _is_old_customer_details(cutoff_ms: int) -> Any:
 
 
 DETAILS = PersonalData("details", _export_details, eraser_by_name(CustomerDetailsTable.customer))
-OLD_DETAILS = PurgeRule("customer details", CustomerDetailsTable, _is_old_customer_details)
+OLD_DETAILS = PurgeRule(
+    "customer details",
+    CustomerDetailsTable,
+    _is_old_customer_details,
+    spared=lambda ms: open_questions.has_spared(CustomerDetailsTable.customer, ms),
+)
 
 # -- pictures, settings and teams -------------------------------------------------------------
 

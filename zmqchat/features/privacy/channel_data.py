@@ -8,6 +8,7 @@ from typing import Any
 from msgspec.json import decode
 from peewee import fn
 
+from zmqchat.store.cases import open_questions
 from zmqchat.store.channels import addresses, contacts, foreign_mail
 from zmqchat.store.db.bulk import RowChange, scan
 from zmqchat.store.db.dialects.base import Database
@@ -93,9 +94,18 @@ OLD_ADDRESSES = PurgeRule(
     "channel addresses", ChannelAddressTable, _is_unused_address, is_in_summary=False
 )
 OLD_SUBJECTS = PurgeRule(
-    "thread subjects", ChannelAddressTable, _has_old_subject, {"subject": ""}, is_in_summary=False
+    "thread subjects",
+    ChannelAddressTable,
+    _has_old_subject,
+    {"subject": ""},
+    is_in_summary=False,
+    spared=lambda ms: open_questions.has_spared(ChannelAddressTable.customer, ms),
 )
 ROUTE = PersonalData("reply route", _export_routes, rows=_route_rows)
 OLD_ROUTES = PurgeRule(
-    "reply routes", ReplyRouteTable, lambda ms: ReplyRouteTable.at < ms, is_in_summary=False
+    "reply routes",
+    ReplyRouteTable,
+    lambda ms: ReplyRouteTable.at < ms,
+    is_in_summary=False,
+    spared=lambda ms: open_questions.has_spared(ReplyRouteTable.customer, ms),
 )

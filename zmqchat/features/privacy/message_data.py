@@ -11,7 +11,7 @@ from peewee import fn
 
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.protocol.names import get_customer_channel
-from zmqchat.store.cases import snooze
+from zmqchat.store.cases import open_questions, snooze
 from zmqchat.store.channels import foreign_mail
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
@@ -107,9 +107,12 @@ def _message_rows(database: Database, person: Person) -> Iterator[RowChange]:
 
 
 def _delete_messages(expired: ExpiredRows) -> int:
-    snooze.before_messages_expire(expired.transactions, expired.now_ms, expired.ids)
-    row_count = expired.delete()
-    files.delete_for_messages(expired.transactions.database, expired.ids)
+    # A question may be waiting again since its id was read.
+    database, query = expired.transactions.database, MessageTable.select(MessageTable.id)
+    ids = [row_id for (row_id,) in fetch_rows(database, query.where(expired.change.where))]
+    snooze.before_messages_expire(expired.transactions, expired.now_ms, ids)
+    row_count = RowChange(MessageTable, MessageTable.id.in_(ids)).apply(database)
+    files.delete_for_messages(database, ids)
     return row_count
 
 
@@ -120,6 +123,7 @@ OLD_MESSAGES = PurgeRule(
     lambda cutoff_ms: MessageTable.create_time < cutoff_ms,
     chars=_MESSAGE_CHARS,
     delete=_delete_messages,
+    spared=open_questions.is_spared,
 )
 
 # -- scheduled messages -----------------------------------------------------------------------
@@ -224,4 +228,5 @@ OLD_FILES = PurgeRule(
     delete=_delete_files,
     days=lambda periods: [periods.conversations_days, periods.files_days],
     is_in_summary=False,  # a purge deletes them only together with their messages
+    spared=lambda ms: open_questions.belongs_to_spared(FileTable.message, ms),
 )

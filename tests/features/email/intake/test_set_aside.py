@@ -157,15 +157,15 @@ async def test_taking_a_block_back_makes_the_missed_mail_new(tmp_path, db, way):
         sender = verified("no-reply@pay.example" if way == "no-reply" else ANN)
         if way == "chat":
             name = await shop.chat()
-            await act(act="block", spam=True)
+            await act(act="block", spam=True, seq=1)
             await shop.reply(await shop.sent_key(name), "Missed")
         else:
             await shop.receive(**sender)
             name = (await shop.call("/api/conversations"))[0]["conversation"]
-            is_block = way in ("block", "command")
-            await (
-                act(act="block") if is_block else shop.call(f"/api/conversations/{name}/spam", {})
-            )
+            if way in ("block", "command"):
+                await act(act="block")
+            else:
+                await shop.call(f"/api/conversations/{name}/spam", {"seq": 1})
             await shop.receive("Missed", Subject="Hello?", **sender)
         await shop.receive(From=EVE, X_Spam_Flag="YES")
         lift = {
@@ -211,7 +211,8 @@ async def test_retention_deletes_originals_with_files_and_the_rest_with_texts(tm
         await shop.receive("quokka", Cc=TOM)
         await shop.receive("quokka", **AWAY)
         await shop.sent_key(await shop.customer(), copies=(TOM,))
-        await shop.call(f"/api/conversations/{await shop.customer()}/case", {"act": "done"})
+        done = {"act": "done", "seq": 9}
+        await shop.call(f"/api/conversations/{await shop.customer()}/case", done)
         later_ms = await shop.store.time_ms() + KEPT_MS // 2
     async with opened(db, clock=lambda: later_ms) as store:
         before = places(db, "quokka")
@@ -219,6 +220,18 @@ async def test_retention_deletes_originals_with_files_and_the_rest_with_texts(tm
         assert before - places(db, "quokka") == {"mail_chunk.data"}
         await run_retention(store, Retention(conversations_days=7))
     assert places(db, "quokka", "My order", ANN, TOM) == set()
+
+
+async def test_retention_spares_the_mail_of_a_waiting_question(tmp_path, db):
+    async with open_shop(tmp_path, database=db.url) as shop:
+        await shop.receive("quokka")
+        later_ms = await shop.store.time_ms() + KEPT_MS // 2
+    async with opened(db, clock=lambda: later_ms) as store:
+        before = places(db, "quokka", "My order", ANN)
+        routes = db.run("SELECT * FROM reply_route")
+        await run_retention(store, Retention(conversations_days=7))
+    assert places(db, "quokka", "My order", ANN) == before
+    assert db.run("SELECT * FROM reply_route") == routes != []
 
 
 async def test_an_original_that_was_not_cleaned_stays_with_admins_when_taken(tmp_path, monkeypatch):

@@ -13,6 +13,7 @@ from zmqchat.features.email.intake.lookup import list_owned, list_to_erase
 from zmqchat.features.email.intake.originals import CHUNK_LENGTH, is_chunk, list_deletions
 from zmqchat.features.email.intake.queries import decode_envelope, in_conversation
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.cases import open_questions
 from zmqchat.store.channels import foreign_mail
 from zmqchat.store.db.bulk import RowChange
 from zmqchat.store.db.dialects.base import Database
@@ -104,6 +105,16 @@ def _is_old_chunk(cutoff_ms: int) -> Any:
     return fn.EXISTS(old)
 
 
+def _is_spared_mail(cutoff_ms: int) -> Any:
+    return open_questions.belongs_to_spared(IncomingMailTable.message, cutoff_ms)
+
+
+def _is_spared_chunk(cutoff_ms: int) -> Any:
+    table = IncomingMailTable
+    own = table.select(table.id).where(table.id == MailChunkTable.mail)
+    return fn.EXISTS(own.where(_is_spared_mail(cutoff_ms)))
+
+
 DATA = FeatureData(
     personal_data=[
         PersonalData(
@@ -124,8 +135,14 @@ DATA = FeatureData(
             days=lambda periods: [periods.conversations_days, periods.files_days],
             is_in_summary=False,
             counted=is_chunk(0),
+            spared=_is_spared_chunk,
         ),
-        PurgeRule("received e-mails", IncomingMailTable, lambda ms: IncomingMailTable.at < ms),
+        PurgeRule(
+            "received e-mails",
+            IncomingMailTable,
+            lambda ms: IncomingMailTable.at < ms,
+            spared=_is_spared_mail,
+        ),
     ],
     stored_times=[TimeColumn(SetAsideMarkTable.seen_until)],  # or no mail would count as new
     datasets=[

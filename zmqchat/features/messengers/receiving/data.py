@@ -9,6 +9,7 @@ from peewee import fn
 
 from zmqchat.features.messengers.receiving.records import Written
 from zmqchat.protocol.client_events import iso_time
+from zmqchat.store.cases import open_questions
 from zmqchat.store.db.bulk import RowChange, scan
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.declarations import FeatureData, PersonalData, PurgeRule, Record
@@ -45,6 +46,7 @@ DATA = FeatureData(
             MessengerMessageTable,
             lambda ms: MessengerMessageTable.at < ms,
             is_in_summary=False,
+            spared=lambda ms: open_questions.has_spared(MessengerMessageTable.customer, ms),
         ),
     ],
 )
