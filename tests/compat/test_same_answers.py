@@ -101,7 +101,7 @@ async def test_each_version_reads_the_cases_of_the_other(cluster, acting):
 
     async with asyncio.timeout(PATIENCE_S):
         data_of(await ask(f"{there}/api/messages", ann, {"msg": "Where is it?"}))
-        assert (await act(act="snooze"))["snoozed"]
+        assert (await act(act="snooze", seq=1))["snoozed"]
         assert (await act(act="unsnooze"))["waitingSince"] is not None
         answer = {"msg": "In Rome.", "receiver": ann.user}
         data_of(await ask(f"{here}/api/messages", anna, answer, **xsrf))

@@ -69,7 +69,7 @@ async def answer_questions(day):
 async def organise_work(day):
     await day.write("dov", "Where is my parcel?")
     await day.post("anna", "/api/conversations/dov/entries", msg="@root Which carrier?")
-    await day.act("anna", "dov", "snooze")
+    await day.act("anna", "dov", "snooze", seq=1)
     day.wait(600)
     await day.act("anna", "dov", "unsnooze")
     await day.answer("anna", "dov", "In Rome.")
@@ -79,7 +79,7 @@ async def organise_work(day):
 
     await day.write("eli", "Do you give discounts?")
     await day.act("root", "eli", "give", team="sales")
-    await day.act("root", "eli", "snooze")
+    await day.act("root", "eli", "snooze", seq=1)
     day.wait(600)
     await day.answer("root", "eli", "Ten per cent.")
     await day.act("root", "eli", "snooze")
@@ -88,7 +88,7 @@ async def organise_work(day):
     await day.act("root", "fay", "block")
 
     await day.write("sly", "Buy likes!")
-    await day.act("anna", "sly", "block", spam=True)
+    await day.act("anna", "sly", "block", spam=True, seq=1)
     await day.write("tia", "Is this the shop?")
     await day.act("anna", "tia", "block", spam=True, seq=1)
     await day.act("anna", "tia", "unblock", spam=True)
@@ -123,7 +123,7 @@ async def handle_mail(day):
     await day.act("root", "pat", "block")
 
     await day.receive_mail("jon", "We have moved.")  # the last text to be indexed
-    await day.act("anna", "jon", "done", noAnswerNeeded=True)
+    await day.act("anna", "jon", "done", noAnswerNeeded=True, seq=1)
 
 
 async def compare(release, folder, play):

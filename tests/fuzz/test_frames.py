@@ -35,7 +35,7 @@ from tests.web.one_node import GENEROUS, one_node
 from tests.web.raw_sockets import frame
 from zmqchat.chat.replay import replay
 from zmqchat.errors import ErrorCode
-from zmqchat.protocol.client_events import Key
+from zmqchat.protocol.client_events import MAX_NUMBER, Key
 
 USERS = ("u1", DESK)
 QUERIES = ("?batch=1", "?batch=1", "", "?standby=1")  # a desk, a program, another staff page
@@ -217,7 +217,8 @@ async def test_every_type_of_event_reaches_its_handler(
 
         async def visit(user: str, query: str, sent: list[Event]) -> None:
             if any(event["key"] == Key.RATE for event in sent):  # only a done case can be rated
-                await ask(f"{url}/api/conversations/u1/case", ANONYMOUS, {"act": "done"})
+                done = {"act": "done", "seq": MAX_NUMBER}
+                await ask(f"{url}/api/conversations/u1/case", ANONYMOUS, done)
             async with session(user, query, sent):
                 await keep_chatting(bystander)
 

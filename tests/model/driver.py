@@ -15,7 +15,7 @@ from unittest import mock
 
 from msgspec.structs import replace
 
-from tests.chat.two_nodes import Node
+from tests.chat.two_nodes import SECRET, Node
 from tests.features.importing.afterwards.old_tool import history, move_in
 from tests.model.record import BOT
 from tests.store.stores import change_rules
@@ -43,11 +43,16 @@ from zmqchat.features.privacy.retention import retention_job
 from zmqchat.features.self_service import queries as self_service
 from zmqchat.features.statistics import report as statistics
 from zmqchat.features.statistics.sources import ReportScope, days_between
-from zmqchat.protocol.cases import Rating, Route, Status
+from zmqchat.outbound.event_sender import Backlog, EventReader
+from zmqchat.outbound.mail.mailer import Mailer
+from zmqchat.protocol.cases import CaseAction, Rating, Route, Status
 from zmqchat.protocol.channels import ReplyRoute
 from zmqchat.protocol.client_events import Role, Send, Typing
 from zmqchat.protocol.delivery import DeliveryState
 from zmqchat.protocol.mesh_codec import Codec
+from zmqchat.protocol.scopes import Scope
+from zmqchat.protocol.tokens import Tokens
+from zmqchat.protocol.webhooks import EventKind
 from zmqchat.settings import editing
 from zmqchat.store.accounts import accounts, bots
 from zmqchat.store.accounts import teams as memberships
@@ -78,7 +83,9 @@ from zmqchat.store.messages import (
 )
 from zmqchat.store.models import EndedWaitTable, fetch_rows
 from zmqchat.store.notifications import bell
-from zmqchat.store.outbound import answer_mails, channel_answers
+from zmqchat.store.outbound import answer_mails, channel_answers, event_queue
+from zmqchat.web.api.desk import CaseActionRequest
+from zmqchat.web.api.messages import NewMessage
 
 __all__ = ["Driver", "Refused", "View"]
 
@@ -122,6 +129,7 @@ class Driver:
         self._loop.time = lambda: (self.now_ms - self._start_ms) / 1000 + selector.slept_s
         self._run = self._loop.run_until_complete
         self._sessions = {}
+        self._frozen = {}  # sessions of customers
         self.actions: list[tuple[str, case_events.Action]] = []  # accepted ones, with customers
         # On a busy machine, thousands of reads at low priority would take many minutes.
         self._priority = mock.patch.object(threads, "NICE", 0)
@@ -136,7 +144,8 @@ class Driver:
         record = await store.register("n1", http="h:1", url="http://h:1", mesh="")
         router = channel_answers.ChannelRouter(store.transactions.database)
         router.is_used = True
-        change_rules(store, receivers=[Receiver("channels", frozenset(), router=router)])
+        self._channels = Receiver("channels", frozenset(), router=router)
+        change_rules(store, receivers=[self._channels])
         bus = MemoryNetwork().bus(Codec("test", record.number, record.incarnation))
         config = Config(nodes=[], sessions=SessionRules(customer="many", agent="many"))
         node = self._node = Node(config, store, bus, record)
@@ -185,12 +194,45 @@ class Driver:
     def add_customer(self, customer: str) -> None:
         self._write(accounts.save_customer, customer, customer)
 
-    def send_notice(self, customer: str, *, is_scheduled: bool) -> int:
-        client_id = f"m{self.now_ms}"
-        request = Send("It has shipped.", BOT, customer, client_id, interim=True, start_done=True)
+    def send_notice(self, customer: str, *, is_scheduled: bool, can_read: bool) -> int:
+        """Only a bot that can read says that its message is a notice."""
+        bot = self._identity(BOT)._replace(scopes=None if can_read else frozenset({Scope.SEND}))
+        fields = {"interim": True, "start_done": True} if can_read else {}
+        body = NewMessage("It has shipped.", BOT, customer, f"m{self.now_ms}", **fields)
         due_ms = self.now_ms + 1000 if is_scheduled else None
-        receipt = self._run(self._node.scheduled.send(request, self._identity(BOT), due_ms))
+        receipt = self._run(self._node.scheduled.send(body.to_event(bot), bot, due_ms))
         return self.release(BOT, self.now_ms) if is_scheduled else receipt.message.seq
+
+    def set_frozen(self, customer: str, *, is_frozen: bool) -> None:
+        """A frozen page stays connected, and reads nothing."""
+
+        async def change() -> None:
+            if customer in self._frozen:
+                self._node.close(self._frozen.pop(customer))
+            if is_frozen:
+                self._frozen[customer] = (await self._node.enter(customer, agent=False)).session
+
+        self._run(change())
+
+    def send_with_mail(self, author: str, customer: str, text: str) -> tuple[int, bool]:
+        """Answer while mail is set up; return the seq, and whether an e-mail leaves when due."""
+        receiver = Receiver(answer_mails.RECEIVER, frozenset({EventKind.ANSWER}))
+        change_rules(self._store, receivers=[self._channels, receiver])
+        try:
+            return self.send(author, customer, text), self._run(self._run_mailer())
+        finally:
+            change_rules(self._store, receivers=[self._channels])
+            self._write(event_queue.delete_receiver, answer_mails.RECEIVER)
+
+    async def _run_mailer(self) -> bool:
+        node, store = self._node, self._store
+        due_ms = self.now_ms + self.fast_ms + int(node.settings.config.mail.after_s * 1000)
+        mailer = Mailer(node.settings, store, node.quiet, Tokens(SECRET, "test"), lambda: due_ms)
+        due = await store.read(event_queue.read_due, answer_mails.RECEIVER, due_ms, (), 1)
+        with mock.patch.object(mailer, "_deliver", mock.AsyncMock()) as deliver:
+            for events in due.values():
+                await mailer.send(Backlog(EventReader(store), events, lambda: True))
+        return deliver.called
 
     def hold_letter(self, author: str, customer: str, text: str, due_ms: int) -> None:
         letter = HeldLetter(kind="answer", route=ReplyRoute("mailbox-a", "a@b"))
@@ -351,6 +393,11 @@ class Driver:
         request = event(Author(agent, agent), **fields)
         self._run(self._node.cases.act(self._identity(agent), customer, request))
         self.actions.append((customer, request))
+
+    def act_without_seq(self, agent: str, customer: str, act: str, **fields) -> None:
+        """Apply a request of the REST API."""
+        event = CaseActionRequest(CaseAction(act), **fields).to_event(Author(agent, agent), {})
+        self._run(self._node.cases.act(self._identity(agent), customer, event))
 
     def repeat(self, customer: str, action: case_events.Action, *, is_late: bool) -> None:
         """Send an action again. A late one is another request, made at the same version."""

@@ -101,6 +101,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         RuleBasedStateMachine.__init__(self)
         ShopModel.__init__(self, url, accepted)
         self.present: set[str] = set()
+        self.frozen: set[str] = set()
         self.teams = set(TEAMS)
         self._checked_ms = 0
         self.was_set_back = False
@@ -127,7 +128,7 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
                 self._import_question(customer)
             elif starts_done:
                 self.product.add_customer(customer)
-                self.bot_sends_notice(customer, is_scheduled=False, fails=False, withdraw=False)
+                self.bot_sends_notice(customer, can_read=auto_assign)
                 self.records[customer].is_done = True
             else:
                 self.customer_writes(customer=customer, kind="question")
@@ -182,6 +183,11 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         record.messages.append(Message(seq, "question", customer, self.now_ms, self.now_ms))
         record.ask(self.now_ms)
         record.person_asked_ms = self.now_ms
+
+    @event(3, customer=customers)
+    def page_freezes_or_closes(self, customer):
+        self.product.set_frozen(customer, is_frozen=customer not in self.frozen)
+        self.frozen ^= {customer}
 
     @event(1, customer=customers)
     def visitor_signs_in(self, customer):
@@ -244,7 +250,12 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
 
     @event(8, by=people | st.just(BOT), customer=customers, is_mailed=st.booleans())
     def answer(self, by, customer, is_mailed=False):
-        seq = self.product.send(by, customer, TEXTS["answer"])
+        if customer in self.frozen:
+            seq, has_mail = self.product.send_with_mail(by, customer, TEXTS["answer"])
+            is_sent = has_mail or self.product.took_channel(customer, seq)
+            require(is_sent, "a frozen page holds back an e-mail", seq)
+        else:
+            seq = self.product.send(by, customer, TEXTS["answer"])
         if is_mailed:
             self.product.confirm_delivery(customer, [seq])
         answer = Message(seq, "answer", by, self.now_ms, self.now_ms, is_mailed=is_mailed)
@@ -257,9 +268,18 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
             require(by != BOT or not record.wants_person, "a bot replaced a person", answer)
             self.note_answer(customer, answer)
 
-    @event(3, customer=customers, is_scheduled=seldom, fails=seldom, withdraw=seldom)
-    def bot_sends_notice(self, customer, is_scheduled, fails, withdraw):
-        seq = self.product.send_notice(customer, is_scheduled=is_scheduled)
+    @event(
+        3,
+        customer=customers,
+        is_scheduled=seldom,
+        fails=seldom,
+        withdraw=seldom,
+        can_read=st.booleans(),
+    )
+    def bot_sends_notice(
+        self, customer, is_scheduled=False, fails=False, withdraw=False, can_read=True
+    ):
+        seq = self.product.send_notice(customer, is_scheduled=is_scheduled, can_read=can_read)
         notice = Message(seq, "answer", BOT, self.now_ms, self.now_ms)
         notice.is_withdrawn = True  # it never stands
         self.records[customer].messages.append(notice)
@@ -480,6 +500,24 @@ class CaseMachine(ShopModel, RuleBasedStateMachine):
         self.product.act(by, customer, "Snooze", until=until_ms, seq=seen)
         self._check_was_read(record, seen)
         record.snooze(self.now_ms, until_ms)
+
+    @event(3, by=people, customer=customers, act=st.sampled_from(["done", "snooze", "block"]))
+    def act_without_seq(self, by, customer, act):
+        """It may be refused, unless the conversation is answered."""
+        record = self.records[customer]
+        try:
+            self.product.act_without_seq(by, customer, act, spam=act == "block")
+        except Refused as refused:
+            is_open = record.is_waiting or record.is_snoozed
+            require(is_open or refused.code != "unread", "an answered case is unread", record)
+            raise
+        self._check_was_read(record, 0)
+        if act == "done":
+            record.close(self.now_ms, by)
+        elif act == "snooze":
+            record.snooze(self.now_ms, None)
+        else:
+            record.block_spam(self.now_ms, by)
 
     @event(2, when=lambda record: record.is_snoozed, by=people, customer=customers)
     def unsnooze(self, by, customer):

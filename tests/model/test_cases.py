@@ -112,7 +112,12 @@ URGENT = step("mark", by="anna", action="MarkUrgent")
 HAND_OVER = step("hand_over", by="anna", to="ben", team="billing")
 SET_BACK = step("clock_is_set_back", is_answered=True)
 REOPEN = step("reopen_or_take", by="anna", action="Reopen")
+FREEZE = step("page_freezes_or_closes")
+BLIND_NOTICE = step("bot_sends_notice", can_read=False)
+BLIND_CLOSE = step("act_without_seq", by="root", act="done")
 STORIES = {
+    "a frozen page gets e-mails": [FREEZE, LATER, ANSWER, LATER, MAIL, BY_BOT, FREEZE, LATER],
+    "a program without read": [BLIND_NOTICE, SNOOZE, BLIND_NOTICE, LATER, ANSWER, BLIND_CLOSE],
     "an answer is withdrawn after a set-back": [SET_BACK, THANKS, PERSON, ANSWER, WITHDRAW],
     "an answer from before a set-back is withdrawn": [SET_BACK, WITHDRAW, ANSWER],
     "edited before a retry after a set-back": [
@@ -306,6 +311,12 @@ def test_a_question_waits_in_a_case_that_started_as_done(new_sqlite):
     notice = step("bot_sends_notice", is_scheduled=True, fails=False, withdraw=False)
     story = [LATER, THANKS, MAIL, notice, ANSWER, notice, CLOSE, RATE, EXPIRY]
     tell(new_sqlite(), story, starts_done=True)
+
+
+@pytest.mark.parametrize("act", ["done", "snooze", "block"])
+def test_a_program_without_seq_leaves_a_question_waiting(new_sqlite, act):
+    with pytest.raises(AssertionError, match=r"^refused: .*act_without_seq"):
+        tell(new_sqlite(), [step("act_without_seq", by="root", act=act)])
 
 
 def test_a_forward_is_handed_over_with_its_source(new_sqlite):

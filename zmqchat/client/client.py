@@ -346,6 +346,7 @@ class Client:
         to: str | None = None,
         seen: str | None = None,
         team: str | None = None,
+        seq: int | None = None,
     ) -> Case:
         """Change a case, for example by taking it or giving it to a colleague.
 
@@ -353,8 +354,11 @@ class Client:
         last saw as ``seen``. If another agent has taken the case since then, `Refused` is raised
         with the code ``taken``. When giving a case to a team, pass the team's id as ``team``, or ""
         to remove the team.
+
+        To close or snooze a case, pass the newest message that this user has dealt with as ``seq``.
+        If a later question waits, or any without ``seq``, the code is ``unread``.
         """
-        body = {"act": act, "to": to, "seen": seen}
+        body = {"act": act, "to": to, "seen": seen, "seq": seq}
         if team is not None:
             body["team"] = team
         return (

@@ -159,7 +159,9 @@ async def spam(stage):
     name = pick(stage)
     stage.customers.remove(name)
     stage.blocked.append(name)
-    await stage.shop.call(f"/api/conversations/{name}/case", {"act": "block", "spam": True})
+    (row,) = await stage.shop.call(f"/api/conversations?only={name}")
+    body = {"act": "block", "spam": True, "seq": row["lastSeq"]}
+    await stage.shop.call(f"/api/conversations/{name}/case", body)
     await stage.add_customer()
 
 

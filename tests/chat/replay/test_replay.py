@@ -102,7 +102,9 @@ def fail(*_arguments, **_options):
 
 async def test_in_doubt_the_desk_must_reload(tmp_path):
     async with open_desk(tmp_path, "root") as (here, desk):
-        await call(here, "root", "/api/messages", {"msg": "hi", "receiver": "ann", "clientId": "a"})
+        await call(
+            here, "root", "/api/messages", {"msg": "hi", "receiver": "shop:1", "clientId": "a"}
+        )
         for fields in (
             {"settings": "other"},
             {"age_ms": replay.MAX_GAP_MS},

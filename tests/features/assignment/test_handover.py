@@ -43,8 +43,8 @@ def tomorrow(here):
 async def test_only_the_assignee_of_open_cases_changes(tmp_path, db):
     async with two_teams(tmp_path, database=db.url) as here:
         names = await give_anna(here, [None] * 61)
-        await call(here, "anna", "/api/conversations/u0/case", {"act": "done"})
-        snooze = {"act": "snooze", "until": tomorrow(here)}
+        await call(here, "anna", "/api/conversations/u0/case", {"act": "done", "seq": 1})
+        snooze = {"act": "snooze", "seq": 1, "until": tomorrow(here)}
         await call(here, "anna", "/api/conversations/u1/case", snooze)
         await call(here, "anna", "/api/messages", {"receiver": "u2", "msg": "I will ask."})
         later = {"receiver": "u3", "msg": "Shipped.", "delayMs": 86_400_000}
@@ -157,7 +157,7 @@ async def test_recipients_and_teams(tmp_path):
 async def test_disabling_notifies_the_leads_or_else_the_admins(tmp_path, db):
     async with two_teams(tmp_path, database=db.url) as here:
         await give_anna(here, ["sales", "support", None, None])
-        await call(here, "anna", "/api/conversations/u3/case", {"act": "done"})
+        await call(here, "anna", "/api/conversations/u3/case", {"act": "done", "seq": 1})
         await here.node.services.store.write(accounts.disable_user, "anna")
         await here.node.services.store.write(abandoned.release_abandoned)
         assert await read_bell(here, "lea", "abandoned") == {"u0"}
@@ -165,5 +165,5 @@ async def test_disabling_notifies_the_leads_or_else_the_admins(tmp_path, db):
         assert await read_bell(here, "sam", "abandoned") == set()
 
         await call(here, "sam", "/api/conversations/u1/case", {"act": "take"})
-        await call(here, "sam", "/api/conversations/u2/case", {"act": "done"})
+        await call(here, "sam", "/api/conversations/u2/case", {"act": "done", "seq": 1})
         assert await read_bell(here, "root", "abandoned") == set()

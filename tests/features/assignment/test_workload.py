@@ -21,7 +21,7 @@ async def test_workload_counts_visible_cases_that_are_not_snoozed(tmp_path):
         await start_conversation(here, "ben", "support")
         path = f"/api/conversations/{here['ann'].user}/case"
         given = await call(here, "lea", path, {"act": "give", "to": "anna", "msg": " Refund? "})
-        assert given["entry"]["msg"] == "Refund?"
+        assert given["entry"]["msg"] == " Refund?"
         assert await counts("root") == {"anna": (1, 1), None: (1, 1)}
         assert await counts("lea") == {"anna": (1, 1)}
         assert await counts("sam") == {None: (1, 1)}
@@ -36,7 +36,7 @@ async def test_workload_counts_visible_cases_that_are_not_snoozed(tmp_path):
             response = await request(here, who, path, {"act": "snooze", **fields})
             assert error in response.body.decode()
 
-        await call(here, "lea", path, {"act": "snooze"})
+        await call(here, "lea", path, {"act": "snooze", "seq": 1})
         assert await counts("lea") == {}
         await call(here, "lea", path, {"act": "unsnooze"})
         assert await counts("lea") == {"anna": (1, 1)}

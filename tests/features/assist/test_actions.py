@@ -78,7 +78,7 @@ def reason_of(response):
 async def test_only_the_current_topic_reaches_the_model_and_nothing_is_stored(tmp_path):
     async with assisted(tmp_path) as (shop, mock, path):
         await ask(shop, "MARKER of an old topic")
-        await shop.call(f"{path}/case", {"act": "done"})
+        await shop.call(f"{path}/case", {"act": "done", "seq": 1})
         await ask(shop, "Where is my tent?")
         await answer(shop, "MARKER withdrawn")
         await shop.call(f"{path}/messages/3", {"act": "withdraw"}, "anna")
@@ -177,13 +177,13 @@ async def test_a_chat_gets_only_its_topic_and_reports_the_omission(tmp_path, omi
         chat = shop.here["ann"].user
         if omitted == "topic":
             await ask(shop, "MARKER")
-            await shop.call(f"{path}/case", {"act": "done"})
+            await shop.call(f"{path}/case", {"act": "done", "seq": 1})
         await ask(shop, "Any news?")
         if omitted == "e-mail":
             thread = await start_thread(shop, "MARKER", "MARKER")
             await shop.call(f"{path}/person", {"act": "link", "conversation": thread})
             assert await read_by_model(shop, chat) == ("Customer: Any news?", False)
-            await shop.call(f"/api/conversations/{thread}/duplicate", {"of": chat})
+            await shop.call(f"/api/conversations/{thread}/duplicate", {"of": chat, "seq": 1})
         text, is_partial = await read_by_model(shop, chat)
         assert is_partial
         assert "MARKER" not in text

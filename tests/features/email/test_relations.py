@@ -90,7 +90,12 @@ class Pair:
 
     async def act(self, name, act, **fields):
         seen = (await self.read_case(name)).assignee
-        await self.call(name, "case", {"act": act, "seen": seen, **fields})
+        await self.change(name, "case", act=act, seen=seen, **fields)
+
+    async def change(self, name, path, **fields):
+        """Act as an agent who has read the conversation."""
+        seq = len(await self.shop.stored_messages(name))
+        await self.call(name, path, {"seq": seq, **fields})
 
     async def read_case(self, name):
         return await self.shop.store.read(case_entries.read_case, name)
@@ -126,7 +131,7 @@ class Relations(Pair):
     async def joined_forward(self):
         await self.answered_forward()
         other = await self.receive(self.tom, "When do you pay my invoice?")
-        await self.call(other, "duplicate", {"of": self.second})
+        await self.change(other, "duplicate", of=self.second)
 
     async def bounced_forward(self):
         sent = await self._forward()
@@ -149,7 +154,7 @@ class Relations(Pair):
 
     async def duplicate(self):
         await self.other_thread()
-        await self.call(self.second, "duplicate", {"of": self.first})
+        await self.change(self.second, "duplicate", of=self.first)
 
     async def continued(self):
         """A visitor types Ann's address, and Ann replies to the e-mail with the answer."""
@@ -228,7 +233,7 @@ class Features(Relations):
         return await self._read_status()
 
     async def spam(self):
-        await self.call(self.first, "spam", {})
+        await self.change(self.first, "spam")
         return await self._read_status()
 
     async def handover(self):

@@ -45,7 +45,7 @@ async def test_duplicate_is_shown_only_to_agents_who_may_see_it(tmp_path):
             assert await call(here, reader, f"{target}/references") == [shown]
             assert (await request(here, who, f"{duplicate}/entries")).code == 404
 
-        await call(here, "root", f"{target}/case", {"act": "done"})
+        await call(here, "root", f"{target}/case", {"act": "done", "seq": 1})
         await call(here, "root", f"{target}/case", {"act": "give", "team": "support"})
         assert await call(here, "sam", f"{target}/references") == []
         assert await call(here, "anna", f"{duplicate}/references") == []

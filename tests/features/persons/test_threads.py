@@ -42,7 +42,7 @@ async def test_lists_name_subject_and_contact_within_the_team(tmp_path):
         tent, pegs, stove = [await start(shop, one) for one in ("Tent", "Pegs", "Stove")]
         await start(shop, "Invoice", mailbox=BILLING)
         await start(shop, "Boots", From=TOM)
-        await shop.call(f"/api/conversations/{stove}/case", {"act": "done"})
+        await shop.call(f"/api/conversations/{stove}/case", {"act": "done", "seq": 1})
         person = await shop.call(f"/api/conversations/{tent}/person", who="anna")
         assert (person["subject"], person["linked"], person["offers"]) == ("Tent", [], [])
         assert [one["subject"] for one in person["threads"]] == ["Pegs", "Stove"]

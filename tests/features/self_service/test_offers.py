@@ -110,7 +110,7 @@ async def test_an_article_ends_no_wait_for_anything_else(tmp_path):
 
         for act in ("take", "urgent", "wait", "snooze"):
             zoe = await Visitor.asks(here, QUESTION)
-            await zoe.at_desk("case", {"act": act})
+            await zoe.at_desk("case", {"act": act, "seq": 1})
             assert not await zoe.is_solved(1), act
 
 

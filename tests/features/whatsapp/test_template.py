@@ -93,7 +93,7 @@ async def test_it_reopens_a_closed_case_but_not_a_blocked_one(tmp_path):
         await shop.call(f"{juan.path}/case", {"act": "block"})
         assert b"blocked" in (await juan.send()).body
         for act in ("unblock", "done"):
-            await shop.call(f"{juan.path}/case", {"act": act})
+            await shop.call(f"{juan.path}/case", {"act": act, "seq": 1})
         assert (await juan.send()).code == 200
         assert (await juan.row()).snoozed_until
 

@@ -210,7 +210,8 @@ class Story:
     async def snooze(self, seconds: int) -> str:
         """Snooze a new case through n1, by the true time; return its customer."""
         customer = (await self.add_customer(self.nodes[0])).conversation
-        body = {"act": "snooze", "until": iso_time(self.clocks.true_ms() + seconds * 1000)}
+        until = iso_time(self.clocks.true_ms() + seconds * 1000)
+        body = {"act": "snooze", "until": until, "seq": 1}
         data_of(await ask(f"{self.nodes[0].url}/api/conversations/{customer}/case", body=body))
         assert (await self.cases())[customer]["snoozed"]
         return customer

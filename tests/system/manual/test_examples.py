@@ -49,7 +49,7 @@ class ExampleShop(Shop):
         return (await self.call("/api/messages", {"msg": text}, who))["message"]["conversation"]
 
     async def act(self, customer, act):
-        await self.call(f"/api/conversations/{customer}/case", {"act": act}, "anna")
+        await self.call(f"/api/conversations/{customer}/case", {"act": act, "seq": 1}, "anna")
 
     async def cases(self):
         return {row["conversation"]: row["case"] for row in await self.call("/api/conversations")}

@@ -135,4 +135,6 @@ async def _write_thread(shop: Shop, number: int, dmarc: str, meter: Meter | None
         for path in DESK_READS if meter else ():
             await shop.call(path.format(name))
     with measuring("close"):
-        await shop.call(f"/api/conversations/{name}/case", {"act": "done"})
+        await shop.call(
+            f"/api/conversations/{name}/case", {"act": "done", "seq": rows[0]["lastSeq"]}
+        )

@@ -63,7 +63,7 @@ async def test_bells_are_woken_only_if_one_may_have_changed(tmp_path):
         assert not await wakes("entries", msg="more for the record")
         assert await wakes("case", act="give", team="sales")  # hides the mention
         assert await wakes("case", act="give", to="anna")
-        assert await wakes("case", act="done")  # retires the assignment
+        assert await wakes("case", act="done", seq=1)  # retires the assignment
 
 
 async def test_unannounced_changes_reach_every_device(tmp_path):

@@ -26,10 +26,10 @@ async def test_an_action_never_undoes_a_later_one(tmp_path, db):
         path, version = await receive_question(shop)
         for act, later in (("snooze", "unsnooze"), ("block", "unblock"), ("take", "done")):
             await shop.call(f"{path}/entries", {"msg": "A note is no conflict."})
-            body = {"act": act, "clientId": act, "version": version}
+            body = {"act": act, "seq": 1, "clientId": act, "version": version}
             first = await shop.call(f"{path}/case", body, "anna")
             assert await shop.call(f"{path}/case", body, "anna") == first
-            case = (await shop.call(f"{path}/case", {"act": later}))["case"]
+            case = (await shop.call(f"{path}/case", {"act": later, "seq": 1}))["case"]
             assert await shop.call(f"{path}/case", body, "anna") == first | {"case": case}
             late = await shop.ask(f"{path}/case", body | {"clientId": "late"}, "anna")
             assert reason_of(late) == "case_changed"
@@ -46,11 +46,12 @@ async def test_a_repeat_keeps_the_later_spam_rule_and_labels(tmp_path):
         await shop.call(f"{path}/labels", {"remove": labels})
         assert reason_of(await shop.ask(*add)) == "case_changed"
 
-        assert (await shop.call(f"{path}/spam", {"clientId": "a", "version": version}))["rule"]
+        spam = {"clientId": "a", "seq": 1}
+        assert (await shop.call(f"{path}/spam", spam | {"version": version}))["rule"]
         await shop.call(f"{path}/not-spam?clientId=b", {})
-        repeat = await shop.call(f"{path}/spam", {"clientId": "a"})
+        repeat = await shop.call(f"{path}/spam", spam)
         assert (repeat["case"]["status"], repeat["rule"]) == ("open", None)
-        await shop.call(f"{path}/spam", {})
+        await shop.call(f"{path}/spam", {"seq": 1})
         assert (await shop.call(f"{path}/not-spam?clientId=b", {}))["case"]["status"] == "done"
         assert await shop.receive("Again") == "set_aside"
 

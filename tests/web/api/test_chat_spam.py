@@ -17,7 +17,7 @@ from zmqchat.store.cases import cases
 
 pytestmark = [pytest.mark.cluster, pytest.mark.long]
 
-SPAM, UNDO = {"act": "block", "spam": True}, {"act": "unblock", "spam": True}
+SPAM, UNDO = {"act": "block", "spam": True, "seq": 1}, {"act": "unblock", "spam": True}
 
 
 async def open_chat(here):
@@ -39,12 +39,13 @@ async def test_spam_blocks_and_undo_restores_the_wait(tmp_path, db):
         await write_to(here, "ben", "sales")
         (before,) = await list_rows(here, f"only={name}")
         assert "blocked" not in before["case"]
-        assert await refusal(here, "anna", path, SPAM | {"seq": 0}) == "unread"
+        for seq in (0, None):
+            assert await refusal(here, "anna", path, SPAM | {"seq": seq}) == "unread"
         assert await refusal(here, "sam", path, SPAM) == "not_found"
         assert (await request(here, "audrey", path, SPAM)).code == 403
         assert await list_rows(here, "filter=status:blocked") == []
 
-        body = SPAM | {"seq": 1, "clientId": "a", "version": before["case"]["version"]}
+        body = SPAM | {"clientId": "a", "version": before["case"]["version"]}
         first = await call(here, "anna", path, body)
         assert (first["entry"]["kind"], first["entry"]["reason"]) == ("block", "spam")
         assert await call(here, "anna", path, body) == first
@@ -84,7 +85,7 @@ async def test_spam_skips_an_unseen_edit(tmp_path):
         message = row["lastMessage"]
         edit = f"/api/conversations/{row['conversation']}/messages/1"
         await call(here, "ann", edit, {"act": "edit", "msg": "Where is my order?"})
-        body = SPAM | {"seq": 1, "seenTime": message["createTime"]}
+        body = SPAM | {"seenTime": message["createTime"]}
         assert await refusal(here, "anna", path, body) == "unread"
         assert await list_rows(here, "filter=status:blocked") == []
 
@@ -177,7 +178,7 @@ async def test_a_customer_is_served_while_300_chats_are_marked(tmp_path, db):
             for path in queue:
                 await call(here, "anna", path, body)
 
-        for body in ({"act": "done"}, {"act": "reopen"}, SPAM | {"seq": 1}, UNDO):
+        for body in ({"act": "done", "seq": 1}, {"act": "reopen"}, SPAM, UNDO):
             queue, started, waits = iter(paths), time.monotonic(), []
             bulk = asyncio.gather(*(work(queue, body) for _ in range(4)))
             while not bulk.done():

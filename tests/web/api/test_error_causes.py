@@ -44,7 +44,7 @@ async def test_a_bad_argument_has_a_field_or_a_reason(tmp_path: Path) -> None:
 
         past = "2001-01-01T00:00:00Z"
         assert await act(act="snooze", until=past) == ["bad_argument", "until", "time_out_of_range"]
-        assert await act(act="done") == [None, None, None]
+        assert await act(act="done", seq=1) == [None, None, None]
         assert await act(act="snooze") == ["bad_argument", None, "case_done"]
 
 

@@ -5,9 +5,11 @@ from types import SimpleNamespace
 import pytest
 
 from tests.support.accounts import error_of
+from tests.support.scoped_tokens import scoped
 from tests.support.shop import Shop
 from tests.web.world import world
 from zmqchat.client import Client, Refused, Token
+from zmqchat.protocol.cases import CaseAction, Status
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import cases
 from zmqchat.store.messages import scheduled_lists
@@ -62,14 +64,18 @@ async def test_the_receiver_must_be_a_possible_customer(tmp_path, db):
                 ("anna", "not a customer"),
             ):
                 for when in ({}, {"delayMs": 3_600_000}, {"holdMs": 3_600_000}):
-                    response = await shop.ask("/api/messages", NOTICE | {"receiver": name} | when)
-                    assert error_of(response) == (404, "not_found")
+                    body = {"receiver": name, "msg": "Hello"} | when
+                    for who, fields in (("faq", {"interim": True}), ("faq", {}), ("root", {})):
+                        response = await shop.ask("/api/messages", body | fields, who)
+                        assert error_of(response) == (404, "not_found")
                 with pytest.raises(Refused, match=cause):
-                    await bot.send("Now", to=name, interim=True)
+                    await bot.send("Now", to=name)
             assert await bot.scheduled() == []
         assert await shop.call("/api/conversations") == []
-        await shop.call("/api/messages", {"receiver": "42", "msg": "An answer takes any name."})
-        for name in ("shop:42", "carl", here["ann"].user, "42"):
+        await shop.ask("/api/conversations/42/entries", {"msg": "A note proves no name."})
+        response = await shop.ask("/api/messages", {"receiver": "42", "msg": "Hello"})
+        assert error_of(response) == (404, "not_found")
+        for name in ("shop:42", "carl", here["ann"].user):
             await shop.call("/api/messages", NOTICE | {"receiver": name, "delayMs": 3_600_000})
             await shop.call("/api/messages", NOTICE | {"receiver": name})
 
@@ -99,6 +105,42 @@ async def test_only_a_new_conversation_starts_as_done(tmp_path, db):
         expected |= dict.fromkeys(("shop:rest", "shop:socket", "shop:later", "shop:held"), "done")
         assert await read_statuses(shop) == expected
         assert not db.run("SELECT id FROM case_entry")
+
+
+async def test_a_bot_that_cannot_read_sends_notices_by_default(tmp_path):
+    async with world(tmp_path) as here:
+        shop = await with_question(here)
+        blind = Shop(here.node, await scoped(here.node, "blind", "send"))
+        reader = Shop(here.node, await scoped(here.node, "reader", "send", "read"))
+        person = Shop(here.node, await scoped(here.node, "own", "send", user="anna"))
+        for name, sender, fields, expected in (
+            ("shop:1", blind, {}, (True, "done")),
+            ("shop:2", blind, {"interim": True}, (True, "done")),
+            ("shop:3", blind, {"startDone": False}, (True, "open")),
+            ("shop:4", blind, {"interim": False}, (False, "open")),
+            ("shop:5", reader, {}, (False, "open")),
+            ("shop:6", reader, {"interim": True}, (True, "open")),
+            ("shop:7", person, {}, (False, "open")),
+        ):
+            sent = await sender.call("/api/messages", {"receiver": name, "msg": "Hi"} | fields)
+            is_notice = sent["message"].get("interim", False)
+            assert (is_notice, (await read_statuses(shop))[name]) == expected, name
+        for fields, waiting in (({}, 1), ({"interim": False}, 0)):
+            await blind.call("/api/messages", {"receiver": "carl", "msg": "Shipped."} | fields)
+            assert len(await shop.call(WAITING)) == waiting
+
+
+async def test_the_client_closes_a_question_only_with_its_seq(tmp_path):
+    async with world(tmp_path) as here:
+        shop = await with_question(here)
+        token = Token(here["faq"].headers["Authorization"].removeprefix("Bearer "))
+        async with Client.connect(here.url, token) as bot:
+            for act in (CaseAction.DONE, CaseAction.SNOOZE):
+                with pytest.raises(Refused) as refused:
+                    await bot.act(act, on="carl")
+                assert refused.value.code == "unread"
+            assert len(await shop.call(WAITING)) == 1
+            assert (await bot.act(CaseAction.DONE, on="carl", seq=1)).status is Status.DONE
 
 
 async def test_start_done_keeps_the_order_of_scheduled_messages(tmp_path, db):

@@ -50,9 +50,10 @@ async def test_one_entry_until_the_visitor_writes_again(tmp_path):
 
 async def test_the_case_stays_as_it_is(tmp_path):
     async with world(tmp_path) as here:
-        for act in ("take", "snooze", "done"):
+        for seq, act in enumerate(("take", "snooze", "done"), 1):
             await write(here)
-            before = data_of(await post(path(here, "case"), here["anna"], {"act": act}))["case"]
+            body = {"act": act, "seq": seq}
+            before = data_of(await post(path(here, "case"), here["anna"], body))["case"]
             await report(here)
             after = await read_case(here)
             assert {key for key in after if after[key] != before[key]} == {"version", "entries"}

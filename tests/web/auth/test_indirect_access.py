@@ -43,7 +43,7 @@ async def test_a_reference_does_not_reveal_another_teams_conversation(tmp_path):
         duplicate, target = f"/api/conversations/{ann}", f"/api/conversations/{ben}"
         await call(here, "root", f"{duplicate}/person", {"act": "link", "conversation": ben})
         await call(here, "root", f"{duplicate}/duplicate", {"of": ben, "seq": 1})
-        await call(here, "root", f"{target}/case", {"act": "done"})
+        await call(here, "root", f"{target}/case", {"act": "done", "seq": 1})
         await call(here, "root", f"{target}/case", {"act": "give", "team": "support"})
         assert ann in str(await call(here, "root", f"{target}/references"))
         assert await call(here, "sam", f"{target}/references") == []

@@ -88,7 +88,7 @@ async def add_marked_customer(here, state):
         data_of(await post(here, here["root"], "/api/messages", answer))
     if state != "waiting":
         case = f"/api/conversations/{customer.user}/case"
-        data_of(await post(here, here["root"], case, {"act": "done"}))
+        data_of(await post(here, here["root"], case, {"act": "done", "seq": 1}))
     if state == "rated":
         client = await connected(here.url, customer)
         await client.wait_for(Key.RATE)

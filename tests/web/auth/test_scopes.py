@@ -153,7 +153,8 @@ async def add_marked_conversations(shop):
     )
     await shop.call(f"/api/conversations/{mail}/entries", {"msg": MARKER, "clientId": "note"})
     await shop.call(
-        f"/api/conversations/{mail}/case", {"act": "snooze", "msg": MARKER, "clientId": "act"}
+        f"/api/conversations/{mail}/case",
+        {"act": "snooze", "seq": 1, "msg": MARKER, "clientId": "act"},
     )
     await shop.call("/api/drafts/old", make_draft(mail, MARKER))
     return mail, chat
@@ -173,8 +174,8 @@ def list_writes(mail, chat):
     lists = ("me", "labels", "team", "teams", "workload", "mailboxes")
     return [
         *((f"/api/{name}", None, 200) for name in lists),
-        (f"{case}/case", {"act": "snooze", "clientId": "act"}, 200),
-        (f"{case}/case", {"act": "done", "version": 1}, 400),
+        (f"{case}/case", {"act": "snooze", "seq": 1, "clientId": "act"}, 200),
+        (f"{case}/case", {"act": "done", "seq": 1, "version": 1}, 400),
         (f"{case}/entries", {"msg": "Hi", "clientId": "note"}, 200),
         (f"{case}/entries", {"msg": "Hi"}, 200),
         ("/api/labels", {"name": "Tents"}, 200),
@@ -258,7 +259,7 @@ async def test_passing_a_text_on_needs_read(tmp_path):
             await shop.call(path, body, "reader")
 
 
-@pytest.mark.parametrize("action", [{"act": "give", "to": "root"}, {"act": "snooze"}])
+@pytest.mark.parametrize("action", [{"act": "give", "to": "root"}, {"act": "snooze", "seq": 1}])
 async def test_the_text_of_an_action_names_the_program(tmp_path, action):
     async with world(tmp_path) as here:
         program = await scoped(here.node, "laptop", "organise", user="anna")

@@ -77,5 +77,5 @@ async def test_every_list_applies_every_filter(tmp_path):
 
         await call(here, "root", CASE.format(ben), {"act": "take"})
         await check("list=all", "list=waiting", "list=mine", "order=queue")
-        await call(here, "root", CASE.format(ben), {"act": "snooze"})
+        await call(here, "root", CASE.format(ben), {"act": "snooze", "seq": 1})
         await check("list=snoozed", "order=wake")

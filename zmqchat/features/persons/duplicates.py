@@ -73,7 +73,7 @@ class DuplicateHandler(ApiHandler):
             )
         by = Author(self.caller.user, self.caller.display_name)
         restricted = self.services.teams.restricted
-        action = body.make_repeatable(Close(by, body.seq, seen_at=to_ms(body.seen_time)))
+        action = body.make_repeatable(Close(by, body.seq or 0, seen_at=to_ms(body.seen_time)))
         try:
             updates = await store.write(
                 duplicates.close, name, target, action, self.viewer, has_restricted_teams=restricted

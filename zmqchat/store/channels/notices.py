@@ -1,4 +1,4 @@
-"""Detects a notice that no customer could read, because its receiver is mistyped."""
+"""Detects a message that no customer could read, because its receiver is mistyped."""
 
 from __future__ import annotations
 

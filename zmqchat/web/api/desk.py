@@ -26,6 +26,7 @@ from zmqchat.web.auth.rights import Right
 from zmqchat.web.rest.handler import ApiHandler
 from zmqchat.web.rest.inapplicable import require_for
 from zmqchat.web.rest.operations import operation
+from zmqchat.web.server.http import MAX_MESSAGE_BODY_BYTES
 
 ZonedTime = Annotated[datetime.datetime, msgspec.Meta(tz=True)]
 _Action = TypeVar("_Action", bound=events.Action)
@@ -87,23 +88,21 @@ class CaseActionRequest(RepeatableRequest, rename="camel"):
 
     def to_event(self, by: Author, mentioned: events.Mentioned) -> events.Action:
         """Return the action, with the fields that apply to it."""
-        msg = self.msg.strip()
-        until_ms, seen_ms = to_ms(self.until), to_ms(self.seen_time)
-        block = events.BlockSpam(by, self.seq, seen_ms) if self.spam else events.Block(by)
+        msg = self.msg.rstrip()
+        seq, until_ms, seen_ms = self.seq or 0, to_ms(self.until), to_ms(self.seen_time)
+        block = events.BlockSpam(by, seq, seen_ms) if self.spam else events.Block(by)
         return {
             CaseAction.TAKE: events.Take(by, self.seen),
             CaseAction.ASSIGN: events.Give(by, self.to, self.team, self.seen, msg, mentioned),
             CaseAction.UNASSIGN: events.GiveBack(by, self.seen),
-            CaseAction.DONE: events.Close(
-                by, self.seq, self.thanks, seen_ms, self.no_answer_needed
-            ),
+            CaseAction.DONE: events.Close(by, seq, self.thanks, seen_ms, self.no_answer_needed),
             CaseAction.REOPEN: events.Reopen(by),
             CaseAction.WAIT: events.MarkUnanswered(by),
             CaseAction.BLOCK: block,
             CaseAction.UNBLOCK: events.UndoSpam(by) if self.spam else events.Unblock(by),
             CaseAction.URGENT: events.MarkUrgent(by),
             CaseAction.NOT_URGENT: events.MarkNotUrgent(by),
-            CaseAction.SNOOZE: events.Snooze(by, until_ms, msg, self.seq, seen_ms),
+            CaseAction.SNOOZE: events.Snooze(by, until_ms, msg, seq, seen_ms),
             CaseAction.UNSNOOZE: events.Unsnooze(by),
         }[self.act]
 
@@ -123,13 +122,12 @@ class Note(msgspec.Struct, rename="camel"):
     client_id: str | None = None
 
 
-MAX_TEXT_CHARS = 2000  # limit for notes, which are loaded hundreds at a time
+MAX_REMINDER_CHARS = 2000  # a reminder is part of its conversation's row in the lists
 
 
-def check_length(text: str) -> None:
-    if len(text) > MAX_TEXT_CHARS:
-        detail = f"{len(text)} characters; the limit is {MAX_TEXT_CHARS}"
-        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, detail)
+def _check_length(length: int, limit: int, unit: str) -> None:
+    if length > limit:
+        raise Refused(ErrorCode.MESSAGE_TOO_LARGE, f"{length} {unit}; the limit is {limit}")
 
 
 class CaseActsHandler(ApiHandler):
@@ -142,6 +140,7 @@ class CaseActsHandler(ApiHandler):
         request=CaseActionRequest,
         response=CaseResult,
         scope=Scope.ORGANISE,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self, user: str) -> None:
         """`act` is an action of [CASE](protocol.md#14-case), and `to` the new assignee.
@@ -149,8 +148,8 @@ class CaseActsHandler(ApiHandler):
         For `take`, `give` and `give_back`, `seen` is the assignee that the caller last saw. If a
         colleague has since taken the case, the request fails with `taken`.
 
-        For `done`, `seq` is the newest message that the caller has
-        seen; if a newer message is awaiting a reply, the request fails with `unread`. So it does
+        For `done`, `seq` is the newest message that the caller has seen, by default
+        none; if a newer message is awaiting a reply, the request fails with `unread`. So it does
         if the customer edited a message after `seenTime`, the newest `createTime` or `editTime`
         that the caller has seen. `thanks` marks the message that reopened the case as
         [only thanks](../owners/closing.md#thanks). With `noAnswerNeeded`, the statistics do not
@@ -179,7 +178,11 @@ class CaseActsHandler(ApiHandler):
             body.check_guards()
         if body.team and body.team not in self.services.teams.by_id:
             raise Refused(ErrorCode.BAD_ARGUMENT, f"team: unknown team {body.team[:40]!r}")
-        check_length(body.msg)
+        if body.act is CaseAction.SNOOZE:
+            _check_length(len(body.msg), MAX_REMINDER_CHARS, "characters")
+        else:
+            limit = self.services.limiter.limits.message_bytes
+            _check_length(len(body.msg.encode()), limit, "bytes")
         bell, note = self.services.chat.bell, body.msg if body.act is CaseAction.ASSIGN else ""
         mentions = await bell.find_mentions(self.caller.user, note)
         by = Author(self.caller.user, self.caller.display_name)
@@ -252,6 +255,7 @@ class CaseEntriesHandler(ApiHandler):
         request=Note,
         response=CaseResult,
         scope=Scope.DRAFT,
+        max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self, user: str) -> None:
         """A repeat with the same `clientId` returns the stored note.
@@ -278,7 +282,7 @@ class CaseEntriesHandler(ApiHandler):
         note = self.parse_body(Note)
         if is_blank(note.msg):
             raise Refused(ErrorCode.EMPTY_MESSAGE)
-        check_length(note.msg)
+        _check_length(len(note.msg.encode()), self.services.limiter.limits.message_bytes, "bytes")
         if note.client_id is not None:
             check_name(note.client_id, "clientId")
         chat = self.services.chat

@@ -12,7 +12,7 @@ import msgspec
 from zmqchat.chat.sessions.permissions import Identity, check_read_scope
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.protocol.cases import Route
-from zmqchat.protocol.client_events import Number, Send, Seq
+from zmqchat.protocol.client_events import Number, Role, Send, Seq
 from zmqchat.protocol.event_decoder import validate_send
 from zmqchat.protocol.names import check_name
 from zmqchat.protocol.scopes import Scope
@@ -50,13 +50,40 @@ class NewMessage(msgspec.Struct, rename="camel"):
     formatted: bool = False  # only for agents and bots
     buttons: tuple[str, ...] = ()  # only for agents and bots
     generated: bool = False  # only for agents and bots
-    interim: bool = False  # only for bots: a notice, which answers nothing
-    start_done: bool = False  # only with `interim`: a conversation that it creates is done
+    interim: bool | None = None  # only for bots: a notice, which answers nothing
+    start_done: bool | None = None  # only with `interim`: a conversation that it creates is done
     wants_person: bool = False  # only for customers
     hold_if_answered: bool = False  # hold a scheduled answer if a colleague answers first
     deliver_at: Number | None = None  # milliseconds since 1970, by the database's clock
     delay_ms: Number | None = None
     hold_ms: Number | None = None
+
+    def to_event(self, identity: Identity) -> Send:
+        """By default, a bot that cannot read the customer's question sends a notice."""
+        receiver = self.receiver
+        if receiver is None:
+            if identity.is_agent:
+                raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
+            receiver = identity.desk
+        cannot_read = identity.role is Role.BOT and not identity.has_scope(Scope.READ)
+        is_notice = cannot_read if self.interim is None else self.interim
+        starts_done = (cannot_read and is_notice) if self.start_done is None else self.start_done
+        return Send(
+            self.msg,
+            identity.user if self.sender is None else self.sender,
+            receiver,
+            self.client_id,
+            self.file,
+            self.route,
+            self.reply_to,
+            self.formatted,
+            self.buttons,
+            self.wants_person,
+            self.reply_route,
+            self.generated,
+            is_notice,
+            starts_done,
+        )
 
 
 class SenderAct(enum.StrEnum):
@@ -105,7 +132,11 @@ class MessagesHandler(SenderHandler):
         max_body=MAX_MESSAGE_BODY_BYTES,
     )
     async def post(self) -> None:
-        """[The protocol](protocol.md) describes scheduling, retries and limits."""
+        """[The protocol](protocol.md) describes scheduling, retries and limits.
+
+        For a bot's token without the scope `read`, `interim` defaults to true, and so does a
+        notice's `startDone`. A `receiver` that cannot be a customer fails with `not_found`.
+        """
         body = self.parse_body(NewMessage)
         identity = self.sender_identity(body.sender)
         try:
@@ -120,28 +151,7 @@ class MessagesHandler(SenderHandler):
             identity,
             {"replyTo": body.reply_to is not None, "replyRoute": body.reply_route is not None},
         )
-        sender, receiver = body.sender, body.receiver
-        if receiver is None:
-            if identity.is_agent:
-                raise Refused(ErrorCode.BAD_EVENT, "agents must set `receiver`")
-            receiver = identity.desk
-        sender = identity.user if sender is None else sender
-        event = Send(
-            body.msg,
-            sender,
-            receiver,
-            body.client_id,
-            body.file,
-            body.route,
-            body.reply_to,
-            body.formatted,
-            body.buttons,
-            body.wants_person,
-            body.reply_route,
-            body.generated,
-            body.interim,
-            body.start_done,
-        )
+        event = body.to_event(identity)
         return await self.services.chat.scheduled.send(
             validate_send(event, self.services.limiter.limits.message_bytes),
             identity,

@@ -46,6 +46,10 @@ class AnsweringShop(Shop):
             "/api/messages", {"msg": msg, "receiver": self.customer, **fields}, who
         )
 
+    async def mark_done(self):
+        seq = (await self.call(f"/api/conversations/{self.customer}"))["lastSeq"]
+        await self.call("case", {"act": "done", "seq": seq})
+
     async def upload(self, name, content):
         upload = await self.store.write(files.begin_upload, self.customer, "anna")
         await self.store.add_chunk(upload, 0, content)

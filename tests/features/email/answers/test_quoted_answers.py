@@ -17,7 +17,7 @@ SIGNATURE = "Kind regards\nAnn Lee\nLee Ltd, 555 0100"
 
 async def reply(shop, ours, content):
     """Close the conversation, reply, and return the stored text and whether the customer waits."""
-    await shop.call("case", {"act": "done"})
+    await shop.mark_done()
     headers = {"To": shop.account.address, "In_Reply_To": ours["Message-ID"]}
     sender = f"Ann Lee <{shop.ann.address}>"
     await shop.receive(mail(content, From=sender, Subject=f"Re: {ours['Subject']}", **headers))

@@ -62,7 +62,7 @@ async def send(shop, *, done=True, reader=None, **fields):
     body = {"clientId": client_id, "conversation": shop.customer, "msg": "It ships today."}
     await shop.call("/api/letters", body | fields)
     if done:
-        await shop.call("case", {"act": "done"})
+        await shop.mark_done()
     await shop.call(f"/api/messages/scheduled/{client_id}", {"act": "deliver"})
     mails = await inbox(reader, len(known) + 1)
     return next(one for one in mails if one["Message-ID"] not in known)
@@ -178,7 +178,7 @@ async def test_a_link_ends_with_its_answer(rating_shop):
 
         await reply(shop, letter, "And where is the pole?")
         refusals = [await rate(shop, token_of(letter))]
-        await shop.call("case", {"act": "done"})
+        await shop.mark_done()
         refusals.append(await rate(shop, token_of(letter)))
         await reply(shop, letter, "I still need the pole.")
         later = token_of(await send(shop))

@@ -36,7 +36,7 @@ async def test_an_answer_takes_the_thread_that_it_quotes_or_names(tmp_path, mail
         threads = [(one["seqs"], one["unansweredSeq"]) for one in await read_threads(shop)]
         assert threads == [([1, 2, 4], None), ([3], 3)]
         assert await route_of(shop, await shop.answer("PS")) == ("Gift",)
-        await shop.call("case", {"act": "done", "seen": "anna"})
+        await shop.call("case", {"act": "done", "seq": 5, "seen": "anna"})
         assert (await read_threads(shop))[1]["unansweredSeq"] is None
 
         await shop.call("channel", {"copies": ["tom@home.example"], "replyRoute": seen})

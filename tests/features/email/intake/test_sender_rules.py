@@ -26,7 +26,7 @@ async def mark_spam(shop, *text, **headers):
     known = {one["conversation"] for one in await shop.call("/api/conversations")}
     assert await shop.receive(*text, **headers) == "stored"
     (name,) = {one["conversation"] for one in await shop.call("/api/conversations")} - known
-    return await shop.call(f"/api/conversations/{name}/spam", {}, "anna")
+    return await shop.call(f"/api/conversations/{name}/spam", {"seq": 1}, "anna")
 
 
 async def test_the_most_specific_rule_of_the_mailbox_wins(tmp_path, db):
@@ -92,7 +92,7 @@ async def test_spam_adds_no_rule_that_could_hit_other_people(tmp_path):
         await mark_spam(shop, From="wordpress@shop.example", Reply_To=ANN)
         await mark_spam(shop, From="buyers@market.example", Reply_To=EVE)
         await mark_spam(shop, "Name: Eve\nMessage: Buy!", From="tents@freemail.example")
-        await shop.call(f"/api/conversations/{await shop.chat()}/spam", {})
+        await shop.call(f"/api/conversations/{await shop.chat()}/spam", {"seq": 1})
         assert await list_rules(shop) == before
 
 
@@ -123,7 +123,7 @@ async def test_spam_stops_a_no_reply_sender_but_not_the_people_it_writes_for(tmp
     async with open_threads(tmp_path) as shop:
         market = verified("no-reply@market.example")
         path = f"/api/conversations/{await put(shop, 'Sell more', **market)}"
-        await shop.call(f"{path}/spam", {})
+        await shop.call(f"{path}/spam", {"seq": 1})
         assert await put(shop, "Sell even more", **market) is None
         assert await put(shop, "Tent", Reply_To=ANN, **market)
         await shop.call(f"{path}/not-spam", {})
@@ -162,11 +162,13 @@ async def test_always_lets_no_absence_notes_in(tmp_path):
 async def test_forged_spam_does_not_silence_the_real_sender(tmp_path, db, result):
     forged = {"Authentication_Results": f"mx; dmarc={result} header.from=home.example"}
     async with open_threads(tmp_path, database=db.url) as shop:
-        await shop.call(f"/api/conversations/{await put(shop, 'Watches', **forged)}/spam", {})
+        await shop.call(
+            f"/api/conversations/{await put(shop, 'Watches', **forged)}/spam", {"seq": 1}
+        )
         assert await put(shop, "More watches", **forged) is None
         assert await put(shop, "Pegs", Reply_To=TOM, **verified())
         real = await put(shop, "Tent", **verified())
-        await shop.call(f"/api/conversations/{real}/spam", {})
+        await shop.call(f"/api/conversations/{real}/spam", {"seq": 1})
         assert await put(shop, "Another tent", **verified()) is None
 
 

@@ -20,7 +20,7 @@ async def read_pointers(shop, name, who="root"):
 async def test_a_pointer_reveals_the_other_person_only_to_agents_of_both(tmp_path, db, erased):
     async with open_threads(tmp_path, database=db.url) as shop:
         ann = await put(shop, "Tent")
-        await shop.call(f"/api/conversations/{ann}/case", {"act": "done"})
+        await shop.call(f"/api/conversations/{ann}/case", {"act": "done", "seq": 1})
         key = await shop.sent_key(ann)
         for _ in range(2):
             tom = await put(shop, "Re: Tent", key, From=TOM, Cc=ANN)
@@ -56,7 +56,7 @@ async def test_pointers_are_limited_and_displace_no_duplicate(tmp_path, monkeypa
     monkeypatch.setattr(references, "MAX_REFERENCES", 2)
     async with open_threads(tmp_path) as shop:
         ann, duplicate = await put(shop, "Tent"), await put(shop, "Tent")
-        await shop.call(f"/api/conversations/{duplicate}/duplicate", {"of": ann})
+        await shop.call(f"/api/conversations/{duplicate}/duplicate", {"of": ann, "seq": 1})
         key = await shop.sent_key(ann)
         names = [await put(shop, "Re: Tent", key, From=f"{one}@work.example") for one in "abc"]
         expected = [("has_duplicate", duplicate), ("separate_reply", names[1])]

@@ -166,7 +166,8 @@ async def test_thanks_stay_done_unless_the_subject_or_the_text_says_more(tmp_pat
         await shop.receive(Message_ID="<first@x>")
         customer = await shop.customer()
         for subject, text, waits in cases:
-            await shop.call(f"/api/conversations/{customer}/case", {"act": "done"})
+            done = {"act": "done", "seq": len(await shop.texts())}
+            await shop.call(f"/api/conversations/{customer}/case", done)
             await shop.receive(text, Subject=subject, References="<first@x>")
             case = await shop.store.read(case_entries.read_case, await shop.customer())
             assert bool(case.waiting_since) is waits, (subject, text)

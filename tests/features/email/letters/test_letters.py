@@ -149,7 +149,7 @@ async def test_undo_restores_an_answer_and_its_deadline(tmp_path, db):
 
         await change(shop, FileTable.update(created_at=1))
         assert await shop.store.write(files.delete_unsent) == 0
-        await shop.call(f"{path}/case", {"act": "done"}, "anna")
+        await shop.call(f"{path}/case", {"act": "done", "seq": 2}, "anna")
         assert (await act(shop, "cancel")).code == 200
         assert await shop.store.write(files.delete_unsent) == 0
         assert (await read_case(shop, name)).waiting_since == before.waiting_since
@@ -157,7 +157,7 @@ async def test_undo_restores_an_answer_and_its_deadline(tmp_path, db):
         assert (await shop.ask(PATH, body | {"clientId": "a"}, "anna")).code == 409
 
         await write(shop, **body, clientId="b")
-        await shop.call(f"{path}/case", {"act": "done"}, "anna")
+        await shop.call(f"{path}/case", {"act": "done", "seq": 2}, "anna")
         await end_hold(shop, node=None)  # it died while delivering
         assert (await write(shop, **body, clientId="b"))["message"]["seq"] == 3
         assert (await act(shop, "cancel", "b")).code == 409
@@ -233,7 +233,7 @@ async def test_a_forward_wakes_its_source_and_is_erased_with_it(tmp_path, db):
         assert await shop.store.read(files.read_whole, new, attached.file.id) == PDF
         assert (await read_case(shop, name)).waiting_since
 
-        await shop.call(f"/api/conversations/{name}/case", {"act": "snooze"})
+        await shop.call(f"/api/conversations/{name}/case", {"act": "snooze", "seq": 2})
         key = await shop.sent_key(new, MILL)
         await shop.reply(key, "It is.", From=MILL, Subject=f"Re: {(await shop.route(new)).subject}")
         assert (await shop.texts(new))[-1].endswith("It is.")
@@ -280,7 +280,7 @@ async def test_letters_that_cannot_leave_become_notes(tmp_path, db, is_erased):
         await write(shop, conversation=name)
         await write(shop, **await make_forward(shop, name), clientId="b")
         await write(shop, **NEW, clientId="c")
-        await shop.call(f"/api/conversations/{name}/case", {"act": "done"})
+        await shop.call(f"/api/conversations/{name}/case", {"act": "done", "seq": 2})
         await shop.store.write(accounts.disable_user, "anna")
         await (export_and_erase(shop, "anna") if is_erased else end_hold(shop))
         notes = {name: 2, await shop.customer(MILL): 1}

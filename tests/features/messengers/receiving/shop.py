@@ -99,8 +99,9 @@ class ReceivingShop(MessengerAdmin):
     async def texts(self, user=ANN):
         return [message.msg for message in await self.messages(user)]
 
-    async def act(self, act):
-        await self.call(f"/api/conversations/{(await self.address()).customer}/case", {"act": act})
+    async def act(self, act, **fields):
+        customer = (await self.address()).customer
+        await self.call(f"/api/conversations/{customer}/case", {"act": act, **fields})
 
 
 @contextlib.asynccontextmanager

@@ -143,7 +143,7 @@ async def test_it_needs_the_switch_and_a_question(tmp_path):
     async with closed_shop(tmp_path) as (shop, away):
         await shop.save(awayReply=False)
         await shop.receive(says("a"))
-        await shop.act("done")
+        await shop.act("done", seq=1)
         await shop.save(awayReply=True)
         await shop.receive(says("Thanks"))
         await shop.receive(says("c"))

@@ -37,7 +37,7 @@ async def is_waiting_after_arrival(shop, customer, seq):
 async def test_only_a_decision_to_queue_outlasts_the_arrival(tmp_path, act, waits):
     async with unconfirmed_answer(tmp_path) as (shop, customer):
         seen = (await shop.store.read(topics.find_conversation, customer)).assignee
-        await shop.call(f"/api/conversations/{customer}/case", {"act": act, "seen": seen})
+        await shop.act(act, seen=seen)
         assert await is_waiting_after_arrival(shop, customer, 2) == waits
 
 
@@ -52,7 +52,7 @@ async def test_only_a_question_outlasts_the_arrival(tmp_path, is_start):
 async def test_another_lost_answer_counts_only_for_its_wait(tmp_path, is_same_wait):
     async with unconfirmed_answer(tmp_path, UnconfirmedError()) as (shop, customer):
         if not is_same_wait:
-            await shop.act("done")
+            await shop.act("done", seq=2)
         await shop.receive(says("And in red?"))
         await shop.call("/api/messages", {"receiver": customer, "msg": "No."})
         await shop.wait_for_states(customer, "unknown", "unknown")

@@ -246,7 +246,7 @@ def test_a_lost_take_is_repeated_without_effect_and_a_takeover_is_explained(wind
 
     def lose_response(route):
         route.fetch()
-        colleague.request(path, {"act": "done"})
+        colleague.request(path, {"act": "done", "seq": 1})
         route.abort()
 
     windows.expected_error = re.compile("ERR_FAILED.*/case")

@@ -146,7 +146,9 @@ def test_undo_restores_the_snooze(windows, staff, desk, queue, act):
     desk.select("Ada")
     desk.say("I will ask the depot")
     desk.sees("I will ask the depot")
-    before = ben.request(f"{path}/case", {"act": "snooze", "msg": "Ask the depot"})["case"]
+    before = ben.request(f"{path}/case", {"act": "snooze", "msg": "Ask the depot", "seq": 2})[
+        "case"
+    ]
     expect(desk.log).to_contain_text("Ben snoozed")
     if act == "done":
         desk.page.keyboard.press("Alt+c")

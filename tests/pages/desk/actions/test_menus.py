@@ -93,7 +93,7 @@ def test_a_late_response_hides_no_newer_entry(staff, windows):
 
     def respond_after_a_change(route):
         response = route.fetch()
-        colleague.request(f"/api/conversations/{rosa.user}/case", {"act": "done"})
+        colleague.request(f"/api/conversations/{rosa.user}/case", {"act": "done", "seq": 1})
         expect(desk.log).to_contain_text("marked this as done")
         route.fulfill(response=response)
 

@@ -36,7 +36,7 @@ def test_each_topic_has_its_own_labels(windows, staff):
     desk.filter_by("Label", "All labels")
 
     for act in ("reopen", "done"):
-        admin.request(f"/api/conversations/{kim.user}/case", {"act": act})
+        admin.request(f"/api/conversations/{kim.user}/case", {"act": act, "seq": 1})
     expect(desk.log.get_by_text("marked this as done")).to_have_count(2)
     expect(earlier).to_have_count(0)
     kim.say("Can I send it back?")

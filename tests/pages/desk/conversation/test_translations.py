@@ -117,7 +117,7 @@ def test_the_messages_from_a_duplicate_are_translated(windows, start_cluster, mo
     desk, shown = open_desk(windows, staff, "Zelt", "Frage A")
     main, other = (desk.person(one).get_attribute("data-name") for one in ("Zelt", "Heringe"))
     colleague = staff.peer(windows, staff.hire("Ben"))
-    colleague.request(f"/api/conversations/{other}/duplicate", {"of": main})
+    colleague.request(f"/api/conversations/{other}/duplicate", {"of": main, "seq": 1})
     desk.sees("Frage B")
     Assist(desk).choose("messages")
     expect(shown).to_contain_text(["Question A", "Question B"])

@@ -105,7 +105,7 @@ class SpamHandler(ApiHandler):
         accounts_only=True,
     )
     async def post(self, user: str) -> None:
-        """It fails with `unread` if the customer has written since `seq` or `seenTime`.
+        """`seq` and `seenTime` work as for `done`, so it can fail with `unread`.
 
         A rule sets the sender's further e-mail aside. None is added for a form, for mail that came
         via another sender, for your own domains, or in place of a rule that a person chose.
@@ -115,7 +115,7 @@ class SpamHandler(ApiHandler):
         services = self.services
         by = Author(self.caller.user, self.caller.display_name)
         seen_ms = round(body.seen_time.timestamp() * 1000) if body.seen_time else None
-        close = Close(by, seq=body.seq, seen_at=seen_ms, reason=ClosingReason.SPAM)
+        close = Close(by, seq=body.seq or 0, seen_at=seen_ms, reason=ClosingReason.SPAM)
         close = body.make_repeatable(close)
         try:
             case, entry = await services.chat.cases.act(self.caller, name, close)
