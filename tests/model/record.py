@@ -96,6 +96,7 @@ class Record:
     closed_by_person_ms: int | None = None  # None once the conversation is open again
     is_blocked: bool = False
     is_blocked_as_spam: bool = False  # the last closing was Spam, and made the block
+    spam_ms: int = 0  # the time of that closing, whose entry retention deletes
     is_rated: bool = False  # a further rating replaces the last one
     topic_ms: int = 0  # the start of the current topic
     previous_topic_ms: int = 0
@@ -348,6 +349,7 @@ class Record:
         was_blocked = self.is_blocked
         self.block(now_ms, agent)
         self.is_blocked_as_spam, self.is_rated = not was_blocked, False
+        self.spam_ms = now_ms
 
     def unblock(self, now_ms: int) -> None:
         self.is_blocked = self.is_blocked_as_spam = False
@@ -475,6 +477,7 @@ class Record:
 
     def forget_before(self, cutoff_ms: int) -> None:
         self.forward = self.forward if self.forwarded_ms >= cutoff_ms else ""
+        self.is_blocked_as_spam &= self.spam_ms >= cutoff_ms
         self.messages = [m for m in self.messages if m.sent_ms >= cutoff_ms or self._is_spared(m)]
         if self.topic_ended_ms < cutoff_ms or not self.messages:
             self.topic_ended_ms = 0
