@@ -160,6 +160,7 @@ def test_a_name_does_not_turn_the_subject_around() -> None:
         ("See https://a.example/?b=1&c=2.", ["https://a.example/?b=1&amp;c=2"]),
         ("(at https://a.example/b_(c))", ["https://a.example/b_(c)"]),
         ('"https://a.example/"onclick=x', ["https://a.example/"]),
+        ("curl 'https://a.example/b' -d x", ["https://a.example/b"]),
         ("[Track](https://a.example/b)", ["https://a.example/b"]),
         ("请看https://a.example/b谢谢", ["https://a.example/b"]),
         ("https://a.example/größe https://a.example/中文", []),

@@ -23,6 +23,7 @@ ORDINARY = [
     "1. Mai\n\n-5 degrees\n-3 degrees",
     "- a bullet\n1. and a number",
     "```\nnever closed",
+    "````\nclosed by a shorter fence\n```",
     "[1](2) [x](javascript:alert(1)) [x](data:text/html,a) [x](//a.example) [ ](https://a.example)",
     "[bank](https://bank.example@evil.example) [x](https://) [x](mailto:nobody)",
     "[ww`w`.bank.example](https://evil.example)",
@@ -53,6 +54,7 @@ FORMATTED = [
     ("To do:\r\n- **a**\r\n* b\r\n\r\nend", "To do:\nbullet|{b:a}\nbullet|b\n\nend"),
     ("3. a\n7. b\n   - c\n- d\n- e", "number3|a\nnumber7|b\n   - c\nbullet|d\nbullet|e"),
     ("```sh\n- **a**\n\n```\n_b_\n```", "code|- **a**\ncode|\n{i:b}\n```"),
+    ("````\n```sh\n_a_\n```\n````\n_b_", "code|```sh\ncode|_a_\ncode|```\n{i:b}"),
     (
         "a\u2060~~_b_~~\u2060 \u2060~~https://a.example/~c~~\u2060",
         "a{is:b} {s:https://a.example/~c}",

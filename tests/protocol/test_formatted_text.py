@@ -28,6 +28,17 @@ def test_html_escapes_texts_and_targets():
     )
 
 
+@pytest.mark.parametrize("formatted", [False, True])
+@pytest.mark.parametrize("word", ["run", "größe"])
+def test_email_keeps_indentation_runs_of_spaces_and_tabs(word, formatted):
+    text = f" steps:\n  - {word}:   make\n    x: 1\n\n\tat Main"
+    mail = build_and_parse(msgspec.structs.replace(answer(text), formatted=formatted))
+    markup = mail.get_body(("html",)).get_content().replace("&nbsp;", "·")
+    for line in (">·steps:<", f">··- {word}: ··make<", ">····x: 1<", ':pre">\t</span>at Main<'):
+        assert line in markup
+    assert text in mail.get_body(("plain",)).get_content().replace("\r", "")
+
+
 def test_a_letter_has_only_tables_and_struck_text():
     table = write_table([["<a>", "b|c\\"], [strike("2") + "\n3", "**d**"]])
     assert (

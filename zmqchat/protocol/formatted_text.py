@@ -24,7 +24,7 @@ _RULE = re.compile(rf"\|(?: *:?-+:? *\|)+{MARK} *")
 _ROW = re.compile(r"\|([^\n]*)\| *")
 _BAR = re.compile(r"(?<!\\)\|")
 
-FENCE = re.compile(r"```[A-Za-z0-9+#-]* *")
+_FENCE = re.compile(r"(`{3,})[A-Za-z0-9+#-]* *")
 _ITEM = re.compile(r"(?:[-*]|([0-9]{1,3})\.) +(?=\S)")
 _TOKEN = re.compile(
     r"`(?P<code>[^`]+)`(?![A-Za-z0-9])"
@@ -89,11 +89,10 @@ def parse(text: str, *, formatted: bool = True) -> list[Line]:
     """Split a text into lines and spans. Unless it is formatted, only what has `MARK` counts."""
     lines: list[Line] = []
     rows = re.split(r"\r?\n", text)
-    last_fence = max((index for index, row in enumerate(rows) if row == "```"), default=0)
+    blocks = find_code_blocks(rows) if formatted else {}
     index = 0
     while index < len(rows):
-        if formatted and index < last_fence and FENCE.fullmatch(rows[index]):
-            end = rows.index("```", index + 1)
+        if end := blocks.get(index, 0):
             lines += (Line("code", [Span(row)]) for row in rows[index + 1 : end])
             index = end + 1
             continue
@@ -111,6 +110,21 @@ def parse(text: str, *, formatted: bool = True) -> list[Line]:
         lines += items
         index = end
     return lines
+
+
+def find_code_blocks(rows: list[str]) -> dict[int, int]:
+    """Map the index of each opening fence to that of the equally long fence that closes it."""
+    last_indexes = {row: index for index, row in enumerate(rows)}
+    blocks: dict[int, int] = {}
+    end = -1
+    for index, row in enumerate(rows):
+        if (
+            index > end
+            and (fence := _FENCE.fullmatch(row))
+            and last_indexes.get(fence[1], 0) > index
+        ):
+            end = blocks[index] = rows.index(fence[1], index + 1)
+    return blocks
 
 
 def _read_table(rows: list[str], start: int, *, formatted: bool) -> tuple[list[Line], int]:
@@ -240,6 +254,8 @@ def _span_to_text(span: Span) -> str:
 
 # An empty line in an e-mail. Some mail clients ignore the height of an empty element.
 PARAGRAPH_GAP = '<div style="font-size:12px;line-height:12px"><br></div>'
+_COLLAPSING_SPACE = re.compile(r"(?:^|(?<=[ \t])|(?<=<br>)|(?<=<code>)) ")
+_TABS = re.compile(r"\t+")
 _TABLE_STYLE = ' style="margin:4px 0;border-collapse:collapse;font:inherit"'
 _CELL_STYLE = ' style="padding:4px 10px;border:1px solid #c4c4cc;text-align:start"'
 
@@ -280,7 +296,20 @@ def table_to_html(rows: Iterable[Line], attributes: str = "", cell_attributes: s
 
 
 def line_to_html(line: Line) -> str:
-    return "".join(map(_span_to_html, line.spans)) or "<br>"
+    return keep_spaces("".join(map(_span_to_html, line.spans))) or "<br>"
+
+
+def keep_spaces(markup: str) -> str:
+    """Keep the indentation, runs of spaces and tabs in HTML that we have rendered.
+
+    Outlook ignores ``white-space``, so spaces that would collapse become no-break spaces. A tab has
+    no such twin, and needs the style.
+
+    >>> keep_spaces("a:<br>  b  c d")
+    'a:<br>&nbsp;&nbsp;b &nbsp;c d'
+    """
+    markup = _COLLAPSING_SPACE.sub("&nbsp;", markup)
+    return _TABS.sub(r'<span style="white-space:pre">\g<0></span>', markup)
 
 
 def _span_to_html(span: Span) -> str:

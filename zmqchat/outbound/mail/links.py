@@ -6,7 +6,7 @@ import re
 
 _SKIPPED_OR_URL = re.compile(
     r"<(a|code|pre)\b.*?</\1>"
-    r"|(?P<url>\bhttps?://(?:[\w.~:/?#\[\]@!$()*+,;=%|-]|&amp;|&#x27;(?=\w))++)",
+    r"|(?P<url>\bhttps?://(?:[\w.~:/?#\[\]@!$()*+,;=%|-]|&amp;|&#x27;(?=\w))+)",
     re.ASCII | re.DOTALL,
 )
 _PLAIN_HOST = re.compile(r"https?://[\w.:-]++(?:[/?#]|\Z)")  # a user name could disguise the host

@@ -15,6 +15,7 @@ from typing import Literal, NamedTuple
 from zmqchat.i18n.translator import Translator
 from zmqchat.outbound.text import inline
 from zmqchat.protocol import team_mail
+from zmqchat.protocol.formatted_text import keep_spaces
 from zmqchat.protocol.names import clean_name, one_line
 from zmqchat.protocol.text_direction import directed_html, directed_text
 
@@ -193,7 +194,7 @@ def _render_html(content: MailContent, t: Translator, branding: Branding) -> str
 
 
 def line_to_html(text: str, url: str = "") -> str:
-    escaped = directed_html(text).replace("\n", "<br>")
+    escaped = keep_spaces(directed_html(text).replace("\n", "<br>"))
     return _LINK.format(url=html.escape(url), text=escaped) if url else escaped
 
 
@@ -201,7 +202,7 @@ def lines_to_html(text: str) -> str:
     """Give each line its own direction; many mail programs lack ``unicode-bidi: plaintext``."""
     if text.isascii():
         return f'<div dir="ltr">{line_to_html(text)}</div>'
-    lines = (directed_html(line) or "<br>" for line in text.splitlines())
+    lines = (line_to_html(line) or "<br>" for line in text.splitlines())
     return "".join(f'<div dir="auto">{line}</div>' for line in lines)
 
 

@@ -223,7 +223,7 @@ export function makeText({ text, formatted }, maxLines = MAX_LINES) {
   const end = findCollapsedLength(text, maxLines);
   const hasMarkup = formatted || text.includes(MARK);
   const paragraph = hasMarkup
-    ? make("div", "text", renderFormatted(text.slice(0, end), formatted))
+    ? make("div", "text", renderFormatted(text, formatted, end))
     : orderNumbers(make("p", "text", ...formatText(text.slice(0, end))));
   if (end === text.length) return [paragraph];
   const moreButton = makeMoreButton(paragraph, () => {

@@ -32,6 +32,7 @@ import { activateEarlierTexts } from "./conversation/earlier-texts.js";
 import { activateThanksBar } from "./conversation/thanks-bar.js";
 import { activateEmojiPicker } from "./writing/emoji-picker.js";
 import { activateFormatBar } from "./writing/format-bar.js";
+import { protectPastedText } from "./writing/pasting.js";
 import { ColleagueScheduleList } from "./writing/colleagues-scheduled.js";
 import { activateOneHistory } from "./conversation/one-history.js";
 import { activateMailMenu } from "./mail/mail-menu.js";
@@ -63,6 +64,7 @@ activateEditor();
 activateSeen();
 activateDrafts();
 activateFormatBar(byId("text", HTMLTextAreaElement));
+protectPastedText();
 activateEmojiPicker(byId("text", HTMLTextAreaElement));
 if (account) new ColleagueScheduleList(); // without accounts, agents are indistinguishable
 activateAssist();

@@ -93,6 +93,9 @@ def test_a_customer_sees_formatting_only_in_formatted_messages(windows, urls):
     expect(zoe.page.locator(".formatted ul")).to_have_css("list-style-type", "disc")
     expect(zoe.page.locator(".message .text strong")).to_have_text(["new"])
 
+    desk.request("/api/messages", body | {"msg": "```\n" + "_a_\n" * 50 + "```"})
+    expect(zoe.page.locator(".formatted pre")).to_have_text("_a_" * 39)  # still collapsed
+
 
 def test_an_agent_formats_and_edits_an_answer(windows, staff):
     ada = windows.peers.customer(staff.urls[0], "Ada", "**as typed**")
@@ -140,6 +143,15 @@ def test_an_agent_formats_and_edits_an_answer(windows, staff):
     editor.press("Enter")
     expect(answer.locator("code")).to_have_text("Green")
     expect(editor).to_have_count(0)  # the event can precede the response that closes it
+
+    page.context.grant_permissions(["clipboard-read", "clipboard-write"])
+    for pasted in ("ID=`cat _a_`", "Error" + "\n\tat A.<init> &amp;" * 30):
+        box.clear()
+        page.evaluate("(text) => navigator.clipboard.writeText(text)", pasted)
+        box.press("Control+v")
+        expect(box).to_have_value(f"```\n{pasted}\n```\n")
+        box.press("Control+z")
+        expect(box).to_have_value(pasted)
 
     desk.say("2*3*4")
     assert "formatted" not in ada.sees("2*3*4")

@@ -25,7 +25,7 @@ const [STRIKE_START, STRIKE_END] = [`${MARK}~~`, `~~${MARK}`];
 const STRIKE = /\u2060~~|~~\u2060/g;
 export const RULE = /^\|(?: *:?-+:? *\|)+\u2060 *$/;
 const ROW = /^\|([^\n]*)\| *$/;
-const FENCE = /^\x60{3}[A-Za-z0-9+#-]* *$/; // \x60 is the backtick
+export const FENCE = /^(\x60{3,})[A-Za-z0-9+#-]* *$/; // \x60 is the backtick
 const ITEM = /^(?:[-*]|([0-9]{1,3})\.) +(?=\S)/;
 const TOKEN = new RegExp(
   [
@@ -53,18 +53,19 @@ const IN_WORD = /^[A-Za-z0-9/\\][!-~]$/; // the characters outside and inside of
 /**
  * @param {string} text
  * @param {boolean} [formatted] if not, only what has `MARK` counts
+ * @param {number} [length] of the part to read; a block of code may end after it
  * @returns {Line[]}
  */
-export function parse(text, formatted = true) {
+export function parse(text, formatted = true, length = text.length) {
   /** @type {Line[]} */
   const lines = [];
-  const rows = text.split(/\r?\n/);
-  const lastFence = rows.lastIndexOf("```");
+  const rows = text.slice(0, length).split(/\r?\n/);
+  const blocks = findCodeBlocks(formatted ? text.split(/\r?\n/) : []);
   for (let index = 0; index < rows.length; ) {
-    if (formatted && index < lastFence && FENCE.test(rows[index])) {
-      const end = rows.indexOf("```", index + 1);
-      for (const row of rows.slice(index + 1, end)) lines.push(makeLine("code", [makeSpan(row)]));
-      index = end + 1;
+    const last = blocks.get(index);
+    if (last) {
+      for (const row of rows.slice(index + 1, last)) lines.push(makeLine("code", [makeSpan(row)]));
+      index = last + 1;
       continue;
     }
     let { items, end } = readTable(rows, index, formatted);
@@ -78,6 +79,24 @@ export function parse(text, formatted = true) {
     index = end;
   }
   return lines;
+}
+
+/**
+ * Return the index of each opening fence, with that of the equally long fence that closes it.
+ * @param {string[]} rows
+ */
+export function findCodeBlocks(rows) {
+  const lastIndexes = new Map(rows.map((row, index) => [row, index]));
+  /** @type {Map<number, number>} */
+  const blocks = new Map();
+  for (let index = 0; index < rows.length; index += 1) {
+    const fence = FENCE.exec(rows[index])?.[1];
+    if (!fence || (lastIndexes.get(fence) ?? 0) <= index) continue;
+    const end = rows.indexOf(fence, index + 1);
+    blocks.set(index, end);
+    index = end;
+  }
+  return blocks;
 }
 
 /**

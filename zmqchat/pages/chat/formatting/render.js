@@ -10,13 +10,14 @@ const MAX_ORDERED_CHARS = 4000; // ordering the numbers of a longer line would f
 /**
  * @param {string} text
  * @param {boolean} [formatted] false for a customer's e-mail, which has only tables and struck-out text
+ * @param {number} [length] of the part to show
  * @returns {HTMLElement}
  */
-export function renderFormatted(text, formatted = true) {
+export function renderFormatted(text, formatted = true, length = text.length) {
   const root = make("div", "formatted");
   const budget = { links: MAX_LINKS };
   let [parent, previousKind] = [/** @type {HTMLElement} */ (root), "text"];
-  for (const { kind, spans, number, cells, isHeader } of parse(text, formatted)) {
+  for (const { kind, spans, number, cells, isHeader } of parse(text, formatted, length)) {
     const content = joinTexts(spans);
     const isRightToLeft = isMostlyRightToLeft(content);
     if (kind !== previousKind) {

@@ -8,6 +8,7 @@
 import { make } from "../../ui/dom.js";
 import { Listbox } from "../../ui/listbox.js";
 import { EMOJI } from "./emoji.js";
+import { isPaste } from "./pasting.js";
 import { startsWithSlash } from "./slash.js";
 import { replaceRange, watchSelection } from "../../shell/writing/field-edits.js";
 
@@ -61,7 +62,8 @@ export function activateEmojiPicker(field) {
     if (typed) replaceRange(field, end - typed.length, end, emoji);
     close();
   };
-  field.addEventListener("input", () => {
+  field.addEventListener("input", (event) => {
+    if (isPaste(event)) return close(); // or Enter would replace the end of "render :ok"
     const { typed, found } = find();
     if (found.length === 0 || startsWithSlash(field.value)) return close(); // "/" finds replies
     shownFor = typed;

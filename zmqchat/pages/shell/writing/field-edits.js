@@ -1,5 +1,8 @@
 /** Changes the text of a field as typing would. */
 
+// Chromium types each line by itself, which takes seconds for a long stack trace.
+const MAX_TYPED_LINES = 20;
+
 /**
  * Replace a part of the focused field. Unlike `setRangeText`, this can be undone with Ctrl+Z.
  * @param {HTMLTextAreaElement} field
@@ -10,6 +13,15 @@
 export function replaceRange(field, start, end, text) {
   field.focus();
   field.setSelectionRange(start, end);
+  const { value } = field;
+  if (text.split("\n").length > MAX_TYPED_LINES) {
+    const html = text.replaceAll("&", "&amp;").replaceAll("<", "&lt;");
+    if (document.execCommand("insertHTML", false, html)) {
+      if (field.value === value.slice(0, start) + text + value.slice(end)) return;
+      field.value = value;
+      field.setSelectionRange(start, end);
+    }
+  }
   if (document.execCommand("insertText", false, text)) return;
   field.setRangeText(text, start, end, "end");
   field.dispatchEvent(new Event("input", { bubbles: true })); // saves the draft

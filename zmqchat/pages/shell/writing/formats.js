@@ -1,5 +1,5 @@
 /**
- * Bold, italic, a list and a link. Each of them only types markers into a field;
+ * Bold, italic, a list, a link and code. Each of them only types markers into a field;
  * see `chat/formatting/parse.js`.
  *
  * @typedef {object} Change
@@ -13,6 +13,7 @@
 
 import { icon, make } from "../../ui/dom.js";
 import { t, watchLanguage } from "../../ui/i18n.js";
+import { toggleCode } from "./code.js";
 import { replaceRange } from "./field-edits.js";
 
 const IS_APPLE = /^(Mac|iP)/.test(navigator.platform);
@@ -28,6 +29,7 @@ const FORMATS = [
   { name: "italic", label: "format.italic", key: "I", format: (...range) => toggleMarker("_", ...range) },
   { name: "list", label: "format.list", format: toggleList },
   { name: "link", label: "format.link", format: addLink },
+  { name: "code", label: "format.code", format: toggleCode },
 ];
 
 /**
@@ -71,7 +73,14 @@ function makeButton(field, { name, label, key, format }) {
  * @param {Format} format
  */
 function apply(field, format) {
-  const change = format(field.value, field.selectionStart, field.selectionEnd);
+  applyChange(field, format(field.value, field.selectionStart, field.selectionEnd));
+}
+
+/**
+ * @param {HTMLTextAreaElement} field
+ * @param {Change} change
+ */
+export function applyChange(field, change) {
   const { start, end, text, select: [from, to] = [0, text.length] } = change;
   replaceRange(field, start, end, text);
   field.setSelectionRange(start + from, start + to);

@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { plainText } from "../../zmqchat/pages/chat/formatting/parse.js";
+import { addMarks } from "../../zmqchat/pages/shell/replies/reply-text.js";
+import { leaveFence, protectPasted, toggleCode } from "../../zmqchat/pages/shell/writing/code.js";
+
+const SAMPLES = [
+  "export ID=`cat id.txt`",
+  "SELECT id FROM users WHERE name LIKE '_a_';",
+  "exclude = **/node_modules/**",
+  "- name: build\n- name: test",
+  "* * * * * backup\n* 5 * * * clean",
+  "/*\n * one\n * two\n */",
+  "steps:\n  - name: build\n    run: make",
+  'Traceback:\n  File "a.py", in __init__\n    f(*args, **kwargs)\nKeyError: _id_',
+  "Error: boom\n\tat Main.run(Main.java:5) ~[app.jar:1]",
+  "Run it:\n```sh\nmake _all_\n```\nDone.",
+  "````\n```\n*a*\n```\n````",
+  "```",
+  "[docs](https://a.example/docs)",
+  "curl https://a.example -d '_a_'",
+  "| id | name |\n|----|------|\n| 1  | Zoe  |",
+  "~~old~~",
+  "rm *a*",
+];
+// The cursor is at the bar.
+const PLACES = [
+  "|",
+  "Run |",
+  "Run | and **wait**",
+  "a|b",
+  "`a` |",
+  "it`s |",
+  "- a\n|",
+  "```\n|",
+  "```sh\nnever closed\n|",
+  "```\n|\n```",
+  "```\na\n```\n|",
+  "```\na\n```|",
+  "|```\na\n```",
+  "|\n```\na\n```",
+];
+
+const apply = (value, { start, end, text }) => value.slice(0, start) + text + value.slice(end);
+
+function paste(place, pasted) {
+  const [before, after] = place.split("|");
+  const value = before + pasted + after;
+  const change = protectPasted(value, before.length, before.length + pasted.length);
+  return change ? apply(value, change) : value;
+}
+
+test("every pasted character arrives, wherever the cursor is", () => {
+  for (const place of PLACES)
+    for (const sample of SAMPLES) {
+      const value = paste(place, sample);
+      for (const msg of [value, addMarks(value)])
+        assert.ok(plainText({ msg, formatted: true }).includes(sample), JSON.stringify(msg));
+    }
+});
+
+test("a second paste takes nothing from the first", () => {
+  for (const first of SAMPLES)
+    for (const second of SAMPLES) {
+      const before = `${paste("|", first)}\n`;
+      const value = before + second;
+      const change = protectPasted(value, before.length, value.length);
+      const shown = plainText({ msg: change ? apply(value, change) : value, formatted: true });
+      assert.ok(shown.includes(first) && shown.includes(second), JSON.stringify(value));
+    }
+});
+
+test("text that arrives anyway is pasted as it is", () => {
+  for (const [place, pasted] of [
+    ["|", "Dear Zoe,\n\nmy_file.txt costs 2*3 € - really."],
+    ["|", "1. Open it\n2. Close it"],
+    ["[form](|)", "https://a.example/_x_/a-b"],
+    ["**|**", "order-12"],
+    ["`|`", "_a_"],
+    ["```\n|\n```", "a:\n  - _b_"],
+  ])
+    assert.equal(paste(place, pasted), place.replace("|", pasted));
+});
+
+test("pasted code becomes one block, with fences that it does not contain", () => {
+  assert.equal(paste("Run | now", "rm *a*"), "Run \n```\nrm *a*\n```\n now");
+  assert.equal(paste("Run |", "a=`b`\n"), "Run \n```\na=`b`\n```\n");
+  assert.equal(paste("```\n|", "_a_\nb"), "```\n_a_\nb\n```\n");
+  assert.equal(paste("```\na\n|\n```", "```"), "````\na\n```\n````");
+});
+
+test("the button adds the marks of code, and removes them again", () => {
+  for (const [marked, expected] of [
+    ["a |b| c", "a `b` c"],
+    ["a `|b|` c", "a b c"],
+    ["a |`b`| c", "a b c"],
+    ["|a\nb|\nc", "```\na\nb\n```\nc"],
+    ["```\n|a|\nb\n```\nc", "a\nb\nc"],
+    ["||", "```\n\n```\n"],
+  ]) {
+    const [before, selected, after] = marked.split("|");
+    const value = before + selected + after;
+    const change = toggleCode(value, before.length, before.length + selected.length);
+    assert.equal(apply(value, change), expected);
+  }
+});
+
+test("typing beside a fence begins a new line", () => {
+  const value = "```\na\n```";
+  assert.deepEqual(leaveFence(value, 0), { start: 0, end: 0, text: "\n", select: [0, 0] });
+  assert.deepEqual(leaveFence(value, 9), { start: 9, end: 9, text: "\n", select: [1, 1] });
+  assert.deepEqual(leaveFence(value, 3), { start: 3, end: 3, text: "\n", select: [1, 1] });
+  assert.equal(leaveFence(value, 5), null);
+});
