@@ -11,9 +11,9 @@ from zmqchat.store.cases.case_state import Author
 from zmqchat.web.api.desk import CaseActionRequest
 
 
-def action(act: str, by: Author, **fields: Any) -> Action:
-    """Return the event for an action, given as in the REST API."""
-    return CaseActionRequest(CaseAction(act), **fields).to_event(by, {})
+def action(act: str, by: Author, *, seq: int | None = 10**9, **fields: Any) -> Action:
+    """Return the event for an action, given as in the REST API. By default, ``by`` has read all."""
+    return CaseActionRequest(CaseAction(act), seq=seq, **fields).to_event(by, {})
 
 
 def author_of(agent: Identity) -> Author:
