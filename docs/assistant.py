@@ -362,7 +362,7 @@ async def leave_draft(
 ) -> Json:
     """Leave an answer for the user to review and send. Each different text adds another one.
 
-    An e-mail gets a draft. A chat gets an internal note, of at most 2,000 characters.
+    An e-mail gets a draft. A chat gets an internal note.
     """
     latest = (await fetch_history(conversation, 0, 1))["data"]
     # A retry has the same id, and adds nothing. A later question can get the same text again.

@@ -11,6 +11,7 @@ from zmqchat.features.privacy import privacy, purge
 from zmqchat.features.search import notes as note_search
 from zmqchat.features.search import word_index
 from zmqchat.protocol.cases import Rating
+from zmqchat.protocol.client_events import MAX_MESSAGE_BYTES
 from zmqchat.store.cases import cases
 from zmqchat.store.cases.case_events import Close
 from zmqchat.store.db.transactions import open_database
@@ -52,6 +53,16 @@ async def test_results_are_the_same_before_and_after_indexing(db, monkeypatch):
         assert (newest.msg, has_more) == (ship, True)
         monkeypatch.setattr(note_search, "NEWEST_ENTRIES", 0)
         assert {q: await found(store, q) for q in expected} == expected
+
+
+async def test_the_end_of_the_longest_note_is_found(db, monkeypatch):
+    monkeypatch.setattr(note_search, "NEWEST_ENTRIES", 0)
+    trace = "".join(f"at Worker{number}.run\n" for number in range(4000))
+    note = f"{trace[: MAX_MESSAGE_BYTES - 8]} timeout"
+    async with opened(db) as store:
+        await add_notes(store, "u1", note)
+        await index_customers(store)
+        assert await found(store, "timeout") == [note]
 
 
 async def test_hidden_notes_are_neither_found_nor_counted(db, monkeypatch):

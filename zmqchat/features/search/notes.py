@@ -27,7 +27,7 @@ from zmqchat.store.db.visibility import UNRESTRICTED, Viewer, visible
 from zmqchat.store.models import CaseEntryTable, ConversationTable, NoteWordTable, fetch_rows
 
 WORD_CHARS = 12  # indexed characters per word
-MAX_WORDS = 2000  # maximum distinct words to index per note
+MAX_WORDS = 30_000  # distinct words per note; only a dump of digits has more
 MAX_LOOKUPS = 4  # maximum query words to look up in the index
 MAX_CANDIDATES = 200
 NEWEST_ENTRIES = 100  # case entries that are checked without the index

@@ -12,6 +12,7 @@
 import { makeBubble, updateBubble } from "./bubble.js";
 import { toDateKey, formatDay } from "./days.js";
 import { locateFirstLines } from "./first-lines.js";
+import { linkify } from "./links.js";
 import { focusNewestRow, moveTabStop, readTimeLast, stepThroughRows } from "./row-focus.js";
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
@@ -361,7 +362,7 @@ function showExtraRow(item, { key, kind, author, title, text, date, decorate }) 
     heading.replaceChildren(...(author ? [make("bdi", "", author), " "] : []), ...(title ? [title, timeLabel] : []));
     if (title) readTimeLast(item, timeLabel);
   }
-  setText(body, text);
+  if (body.textContent !== text) body.replaceChildren(...(kind === "note" ? linkify(text) : [text]));
   decorate?.(item);
 }
 
