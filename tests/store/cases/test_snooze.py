@@ -3,6 +3,7 @@
 import contextlib
 
 import pytest
+from msgspec import UNSET
 
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
@@ -174,3 +175,35 @@ async def test_polling_uses_an_index(db):
         query = ConversationTable.select(ConversationTable.customer).where(snooze._is_due(1, 0))
         sql, values = await store.read(lambda database: query.bind(database).sql())
         assert db.scans(sql, values, may_walk=False) == []
+
+
+PROMISES = {  # "promise" snoozes until Friday; the value is whether that is still offered
+    "promise": False,
+    "promise ask": True,
+    "promise ask answer": True,
+    "promise ask answer ask answer": True,
+    "promise ask answer promise": False,
+    "promise ask answer promise cancel": True,
+    "promise cancel": False,
+    "promise ask answer done ask": False,
+    "promise ask snooze ask": False,
+    "snooze ask": False,
+    "template ask": False,
+}
+
+
+async def test_the_time_of_an_interrupted_snooze_outlasts_the_answer(db):
+    friday = 4 * 24 * 3600 * 1000
+    events = {
+        "promise": Snooze(ANNA, friday, "call"),
+        "template": Snooze(ANNA, friday, awaits_reply=True),
+    }
+    async with snooze_desk(db) as desk:
+        for number, (story, is_offered) in enumerate(PROMISES.items()):
+            name = f"u{number}"
+            for step in ["ask", *story.split()]:
+                if step in events:
+                    case, _ = await desk.store.write(cases.act, name, events[step])
+                else:
+                    case = await desk.play(step, name)
+            assert case.promised_until == (iso_time(friday) if is_offered else UNSET), story

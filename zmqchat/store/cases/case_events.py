@@ -260,6 +260,7 @@ class Snooze(Action, frozen=True):
     seq: int | None = None
     seen_at: int | None = None
     by_program: bool = False  # a personal token wrote the reminder
+    awaits_reply: bool = False  # ``until`` only limits the wait for a reply, and promises nothing
 
 
 class Unsnooze(Action, frozen=True):

@@ -45,7 +45,7 @@ def is_typing(typed_at: int | None, now_ms: int) -> bool:
 
 def closed(case: CaseState, now_ms: int, reason: WaitEnd) -> CaseState:
     case = waits.end(waits.drop_snooze(case), now_ms, reason)
-    return replace(case, is_done=True, is_urgent=False)
+    return replace(case, is_done=True, is_urgent=False, promised_until=None)
 
 
 def reopened(case: CaseState, now_ms: int) -> CaseState:

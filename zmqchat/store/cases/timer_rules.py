@@ -41,6 +41,8 @@ def _snooze_due(case: CaseState, _event: events.SnoozeDue, now_ms: int) -> Chang
         return Change(case)
     agent, reason = case.assignee or snooze.by, SnoozeReason.SNOOZE_ENDED
     entry = NewEntry(CaseAction.WAIT, SYSTEM_AUTHOR, agent, snooze.reminder, reason=reason)
+    if (case.promised_until or 0) <= now_ms:
+        case = replace(case, promised_until=None)
     case = replace(case, waiting_since=now_ms, snooze=replace(snooze, woken_at=now_ms))
     return Change(case, entry, steps.notify([agent], NotificationKind.SNOOZE))
 

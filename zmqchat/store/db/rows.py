@@ -36,6 +36,7 @@ def make_case(
     snoozed_until: int | None,
     reminder: str | None,
     woken_at: int | None,
+    promised_until: int | None,
     is_blocked: int | None = None,
 ) -> Case:
     if is_topic_ended and not is_done:  # the customer has started a new topic
@@ -43,6 +44,8 @@ def make_case(
     if is_done or woken_at not in (None, waiting_since):  # the reminder was handled
         reminder = None
     is_snoozed = reminder is not None and waiting_since is None
+    if is_done or is_snoozed:
+        promised_until = None
     return Case(
         Status.DONE if is_done else Status.OPEN,
         None if waiting_since is None else client_events.iso_time(waiting_since),
@@ -56,6 +59,7 @@ def make_case(
         client_events.iso_time(snoozed_until) if is_snoozed and snoozed_until else None,
         reminder,
         blocked=True if is_blocked else msgspec.UNSET,
+        promised_until=client_events.iso_time(promised_until) if promised_until else msgspec.UNSET,
     )
 
 
@@ -163,6 +167,7 @@ CASE_ROW = (
     ConversationTable.snoozed_until,
     ConversationTable.reminder,
     ConversationTable.woken_at,
+    ConversationTable.promised_until,
     IS_BLOCKED,
 )
 MESSAGE_COLUMNS = ", ".join(map(_qualified_column, MessageRow._fields))

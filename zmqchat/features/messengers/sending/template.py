@@ -38,7 +38,7 @@ def send(
         )
         updates = [cases.apply(transactions, now_ms, row, Reopen(by))] if row.is_done else []
         [stored] = store.append_in_transaction(now_ms, [draft])
-        snooze = Snooze(by, until=now_ms + TEMPLATE_SNOOZE_MS)
+        snooze = Snooze(by, until=now_ms + TEMPLATE_SNOOZE_MS, awaits_reply=True)
         updates.append(cases.apply_if_exists(transactions, now_ms, customer, snooze))
         return stored, [update for update in updates if update]
 
