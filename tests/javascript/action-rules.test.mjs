@@ -4,7 +4,9 @@ import { test } from "node:test";
 import {
   chooseReopening,
   findApplicable,
+  findInterruptedSnooze,
   nameClosing,
+  nameUnsent,
 } from "../../zmqchat/pages/desk/actions/action-rules.js";
 
 const [CHAT, MAIL, MESSENGER] = ["", "email-", "telegram-"].map((k) => `v-${k}0123456789abcdef`);
@@ -54,4 +56,25 @@ test("one button brings back a closed conversation, also a blocked one", () => {
   const blocked = { blocked: true };
   assert.deepEqual(chooseReopening(blocked, true), { act: "reopen", text: "case.not_spam" });
   assert.deepEqual(chooseReopening(blocked, false), { act: "unblock", text: "details.unblock" });
+});
+
+test("an unsent note is named wherever an unsent answer is", () => {
+  const name = (answer, note) =>
+    ["leaving", "closing"].map((action) =>
+      nameUnsent({ answer, note }, action).join(" ").replaceAll("composer.", ""),
+    );
+  assert.deepEqual(name(false, false), ["", ""]);
+  assert.deepEqual(name(true, false), ["unsent", "done_with_draft"]);
+  assert.deepEqual(name(false, true), ["unsent_note", "done_with_note"]);
+  assert.deepEqual(name(true, true), ["unsent_note unsent", "unsent_note done_with_draft"]);
+});
+
+test("an interrupted snooze is offered until its time, with its reminder", () => {
+  const until = "2030-01-04T09:00:00.000Z";
+  const [due, state] = [Date.parse(until), { promisedUntil: until, reminder: null }];
+  const entries = [{ reason: "snoozed", msg: "old" }, { reason: "snoozed", msg: "call" }, {}];
+  assert.deepEqual(findInterruptedSnooze(state, due - 1, entries), { until, msg: "call" });
+  assert.equal(findInterruptedSnooze({ ...state, reminder: "call" }, due - 1).msg, "call");
+  assert.equal(findInterruptedSnooze(state, due, entries), null);
+  assert.equal(findInterruptedSnooze({ reminder: "call" }, 0, entries), null);
 });

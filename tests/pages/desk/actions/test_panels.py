@@ -11,7 +11,7 @@ pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
 def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     windows.expect_outage()  # one request is refused
-    staff.hire("Joaquin")
+    colleague = staff.peer(windows, staff.hire("Joaquin"))
     staff.hire("Quinn")
     customer = windows.peers.customer(staff.urls[0], "Odile", "Where is my label?")
     desk = staff.desk(windows, staff.hire("Pavel"))
@@ -34,14 +34,35 @@ def test_snooze_and_assign_panels_validate_input_and_add_notes(staff, windows):
     expect(desk.log).to_contain_text("Pavel snoozed this conversation")
     customer.say("Any news?")
     expect(desk.person("Odile")).to_contain_text("Back: Any news?")
+    # An action records the snooze's end at once. After a faster answer, the reminder would be due.
+    path = f"/api/conversations/{customer.user}/case"
+    colleague.request(path, {"act": "take"})
+    expect(desk.log).to_contain_text("Joaquin")
+    desk.act("Done")
+    expect(page.locator("#answered-first")).to_contain_text("Odile has no answer yet")
+    colleague.say("Not yet.", to=customer.user)
+    expect(page.locator("#answered-first")).to_be_empty()
+    expect(page.locator("#case-reminder")).to_be_empty()
+    colleague.request(path, {"act": "give_back", "seen": colleague.user})
+    expect(desk.log).to_contain_text("Joaquin gave this conversation back")
+    desk.act("Done")
+    expect(panel).to_contain_text("Reminder: ask the carrier")
+    expect(panel.get_by_role("button", name="Snooze again")).to_be_focused()
+    keys.press("Enter")
+    desk.return_to("Odile")
+    expect(page.locator("#case-reminder")).to_contain_text("ask the carrier")
 
+    desk.draft_note("See https://tracker.example/7.")
     desk.act("Assign to…")
+    expect(panel).to_contain_text("You have an unsent note")
     panel.get_by_role("combobox").fill("no such name")
     panel.get_by_label("Add a note").fill("needs")
     expect(panel.get_by_role("button", name="Assign")).to_be_disabled()
     panel.get_by_label("Add a note").fill("")
     keys.press("Escape")
     expect(panel).to_have_count(0)
+    desk.note.press("Enter")
+    expect(desk.log.get_by_role("link")).to_have_attribute("href", "https://tracker.example/7")
 
     desk.act("Assign to…")
     expect(panel.get_by_role("option", name="First admin")).to_have_count(1)
@@ -81,7 +102,9 @@ def test_actions_say_what_they_changed_and_what_a_colleague_did(staff, windows):
     vera.act("Snooze")
     vera.page.get_by_role("dialog").get_by_role("combobox").wait_for()
     path = f"/api/conversations/{customer.user}/case"
-    staff.peer(windows, staff.hire("Xaver")).request(path, {"act": "done"})
+    xaver = staff.peer(windows, staff.hire("Xaver"))
+    seq = len(xaver.request(f"/chatMsg/getHistoryChat/{customer.user}"))
+    xaver.request(path, {"act": "done", "seq": seq})
     vera.page.get_by_role("option", name="In 2 hours").click()
     expect(vera.page.get_by_role("dialog").get_by_role("alert")).to_contain_text("marked as done")
 

@@ -163,6 +163,11 @@ def test_rejected_notes_are_restored(windows: Windows, staff: Staff) -> None:
     note = desk.note
     desk.write_note("one")
     wait_for(desk, 1, asked)
+    asked.pop().fulfill(json={"code": 0, "msg": "not now"})
+    expect(note).to_have_value("one")
+    expect(note).to_be_focused()
+    note.press("Enter")
+    wait_for(desk, 1, asked)
     desk.draft_note("two")
     asked.pop().fulfill(json={"code": 0, "msg": "no"})
     returned = desk.page.locator("#pending-texts bdi")

@@ -37,7 +37,7 @@ import {
   team,
   typingTracker,
 } from "../components.js";
-import { answerChanged } from "../state/signals.js";
+import { answerChanged, noteChanged } from "../state/signals.js";
 import { chooseReopening, offersSpam } from "./action-rules.js";
 import { showDuplicateItems } from "./duplicates.js";
 import { trackTakeover } from "./takeover.js";
@@ -88,6 +88,8 @@ export function activateActionRow() {
   onClick(button("mention-next"), () => button("case-next").click());
   renderers.push(showColleagueNotice);
   answerChanged.subscribe(showColleagueNotice);
+  renderers.push(() => answerGuard.dropOutdated());
+  noteChanged.subscribe(() => answerGuard.dropOutdated());
   makeMenu(button("tools-more"), "tools-menu");
   activateSendMenu();
   watchComposer();

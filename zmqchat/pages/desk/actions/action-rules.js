@@ -3,6 +3,8 @@
  *
  * @typedef {import("../state/roster.js").Summary} Summary
  * @typedef {import("../../ui/i18n.js").Key} Key
+ * @typedef {import("../../client/protocol.js").Case} Case
+ * @typedef {{until: string, msg: string}} InterruptedSnooze its end, and its reminder
  */
 
 import { usesMessenger } from "../conversation/channels.js";
@@ -25,6 +27,36 @@ export function nameClosing({ spam, duplicateOf, thanks, noAnswerNeeded }) {
   if (duplicateOf) return "case.duplicate";
   if (thanks) return "thanks.close";
   return noAnswerNeeded ? "case.no_answer" : "case.done";
+}
+
+/**
+ * Return the texts that warn of what an action would leave unsent.
+ * @param {{answer: boolean, note: boolean}} unsent
+ * @param {"closing" | "leaving"} action closing must be chosen a second time
+ * @returns {Key[]}
+ */
+export function nameUnsent({ answer, note }, action) {
+  const isClosing = action === "closing";
+  /** @type {Key[]} */
+  const keys = [];
+  if (note) keys.push(isClosing && !answer ? "composer.done_with_note" : "composer.unsent_note");
+  if (answer) keys.push(isClosing ? "composer.done_with_draft" : "composer.unsent");
+  return keys;
+}
+
+/**
+ * Return the snooze that has ended early, if its time is still ahead. Once the customer has an
+ * answer, only the history has its reminder.
+ * @param {Case | null} state
+ * @param {number} now milliseconds
+ * @param {readonly import("../../client/protocol.js").CaseEntry[]} [entries]
+ * @returns {InterruptedSnooze | null}
+ */
+export function findInterruptedSnooze(state, now, entries = []) {
+  const until = state?.promisedUntil;
+  if (!until || Date.parse(until) <= now) return null;
+  const last = entries.filter(({ reason }) => reason === "snoozed").at(-1);
+  return { until, msg: state.reminder ?? last?.msg ?? "" };
 }
 
 /**

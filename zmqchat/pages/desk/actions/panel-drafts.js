@@ -10,16 +10,12 @@ export function getPanelDrafts(panel) {
   return new Drafts(account?.user ?? desk, PANEL_PREFIXES[panel]);
 }
 
-/** @type {Map<string, {time: Date, msg: string}>} each conversation's last snooze with a set time */
-export const lastSnoozes = new Map();
-
 export const SELECTION = ""; // in place of a conversation, for drafts and results
 
 /** @param {string} conversation */
 export function forgetPanelDrafts(conversation) {
   getPanelDrafts("assign").forget(conversation);
   getPanelDrafts("snooze").forget(conversation);
-  lastSnoozes.delete(conversation);
 }
 
 conversationErased.subscribe((conversation) => {

@@ -4,7 +4,6 @@ import { t } from "../../ui/i18n.js";
 import { serverDate } from "../../client/clock.js";
 import { icon, make, setText } from "../../ui/dom.js";
 import { ActionPanel } from "./action-panel.js";
-import { lastSnoozes } from "./panel-drafts.js";
 import { TimePicker, timeOption } from "./time-picker.js";
 
 /**
@@ -13,16 +12,14 @@ import { TimePicker, timeOption } from "./time-picker.js";
  * @param {string} options.title
  * @param {string} options.conversation
  * @param {string} options.currentReminder
+ * @param {import("./action-rules.js").InterruptedSnooze | null} [options.interrupted] it can be repeated
  * @param {string} options.customerName
  * @param {boolean} options.isUnanswered whether the customer is waiting for an answer. If so, a
  *   wake-up time is required, because the customer may not write again.
  * @param {import("./action-panel.js").SubmitAction} options.submit
  */
 export function openSnoozePanel(options) {
-  const { anchor, title, conversation, customerName, isUnanswered, submit } = options;
-  const previous = lastSnoozes.get(conversation);
-  // A snooze that ended early can be repeated with the same wake-up time.
-  const interrupted = previous && previous.time > serverDate() ? previous : null;
+  const { anchor, title, conversation, customerName, interrupted, isUnanswered, submit } = options;
   const reminder = make("input");
   Object.assign(reminder, { maxLength: 200, autocomplete: "off", placeholder: t("snooze.reminder") });
   reminder.setAttribute("aria-label", t("snooze.reminder"));
@@ -33,7 +30,7 @@ export function openSnoozePanel(options) {
     label: "snooze.until",
     control: reminder,
     extraOptions: [
-      ...(interrupted ? [timeOption(t("snooze.as_before"), interrupted.time)] : []),
+      ...(interrupted ? [timeOption(t("snooze.as_before"), new Date(interrupted.until))] : []),
       ...(isUnanswered ? [] : [untilReply]),
     ],
     onPick: () => panel.send(),
@@ -56,12 +53,7 @@ export function openSnoozePanel(options) {
     focus: reminder,
     hint: t(isUnanswered ? "snooze.hint_waiting" : "snooze.hint", { name: customerName }),
     getFields,
-    submit: async (fields) => {
-      await submit(fields);
-      const { until, msg } = fields;
-      if (until) lastSnoozes.set(conversation, { time: new Date(until), msg });
-      else lastSnoozes.delete(conversation);
-    },
+    submit,
   });
   panel.bindDraft("snooze", conversation, reminder);
   if (reminder.value === "") {

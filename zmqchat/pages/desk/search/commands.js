@@ -34,7 +34,7 @@ import { currentTheme } from "../../ui/theme.js";
 import { BULK_ACTIONS } from "../actions/bulk-actions.js";
 import { runBulkAction } from "../actions/bulk-bar.js";
 import { describeLeftChats } from "../../shell/left-chats.js";
-import { showFailure, submitAction } from "../actions/case-actions.js";
+import { draftWarning, showFailure, submitAction } from "../actions/case-actions.js";
 import { DUPLICATE_COMMAND } from "../actions/duplicates.js";
 import { commonTimes, isTooLate } from "../actions/time-picker.js";
 import { ASSIST_COMMANDS } from "../assist/menu.js";
@@ -352,11 +352,6 @@ function listHandovers() {
   }));
 }
 
-/** The panels that a variant skips would have warned about the draft. */
-function warnIfDraft() {
-  return chat.composer.hasContent ? t("composer.unsent") : "";
-}
-
 function listAssignments() {
   const current = currentCase();
   const colleagues = (team?.others ?? []).filter(({ user }) => user !== current?.assignee);
@@ -368,7 +363,7 @@ function listAssignments() {
       argument: name,
       id: JSON.stringify(recipient),
       icon: recipient.to ? "person" : "group",
-      detail: () => warnIfDraft() || state,
+      detail: () => draftWarning.describeOpen() || state,
       run: () => submitAction({ act: "give", ...recipient }),
     });
   return [
@@ -386,7 +381,7 @@ function listSnoozes() {
       text: () => t("palette.choice", { command: t("snooze.title"), choice: option.key }),
       argument: option.key,
       icon: "later",
-      detail: warnIfDraft,
+      detail: () => draftWarning.describeOpen(),
       run: () => submitAction({ act: "snooze", until: option.time?.toISOString(), msg: reminder ?? "" }),
     }),
   );

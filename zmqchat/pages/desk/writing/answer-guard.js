@@ -25,6 +25,8 @@ export class AnswerGuard {
   #shown = null;
   #knowsOfTypist = false; // whether this draft was blocked while a colleague was typing
   #warnedAbout = ""; // the conversation, its newest message and the warning, when closing was last blocked
+  /** @type {(() => boolean) | null} whether the shown warning about closing is still true */
+  #stillApplies = null;
 
   /** @param {(conversation: string) => boolean} hasDraft */
   constructor(hasDraft) {
@@ -113,14 +115,23 @@ export class AnswerGuard {
   /**
    * Show each warning once, and again after each new message.
    * @param {import("../state/case-requests.js").CaseSnapshot} target
-   * @param {string} warning "" if there is no reason to warn
+   * @param {() => string} getWarning returns "" if there is no reason to warn
    */
-  mayClose({ conversation, seq }, warning) {
+  mayClose({ conversation, seq }, getWarning) {
+    const warning = getWarning();
     const state = `${conversation} ${seq} ${warning}`;
     const isAllowed = warning === "" || this.#warnedAbout === state;
     if (!isAllowed) this.#warnedAbout = state;
     this.#setNotice(isAllowed ? [] : [warning]);
+    if (!isAllowed) this.#stillApplies = () => getWarning() === warning;
     return isAllowed;
+  }
+
+  /** Remove a warning about closing whose reason is gone. */
+  dropOutdated() {
+    if (this.#stillApplies === null || this.#stillApplies()) return;
+    this.#warnedAbout = "";
+    this.#setNotice();
   }
 
   /** @param {string | null} conversation a conversation whose warnings no longer apply */
@@ -162,6 +173,7 @@ export class AnswerGuard {
   /** @param {(Node | string)[]} content */
   #setNotice(content = []) {
     this.#shown = null;
+    this.#stillApplies = null;
     this.#notice.replaceChildren(...content);
   }
 
