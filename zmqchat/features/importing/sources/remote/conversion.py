@@ -11,6 +11,7 @@ import msgspec
 
 from zmqchat.features.importing.format import records
 from zmqchat.features.importing.format.report import ImportReport, Skip
+from zmqchat.features.replies.article_text import hide_code
 from zmqchat.protocol.customer_profile import RawAttributes, check_attributes
 
 UnixTime = Annotated[float, msgspec.Meta(ge=0, lt=2**35)]
@@ -109,9 +110,14 @@ def convert_variables(text: str) -> str:
 
     >>> convert_variables('Hi {{user.first_name|fallback:"there"}}: {{ order.number }}')
     'Hi {first name|there}: {?order.number}'
+    >>> convert_variables("Code stays: `{{user.first_name}}`")
+    'Code stays: `{{user.first_name}}`'
     """
+    hidden = hide_code(text)
 
     def convert(variable: re.Match[str]) -> str:
+        if hidden[variable.start()] == "`":
+            return variable[0]
         if (name := _PLACEHOLDERS.get(variable[1].strip())) is None:
             return f"{{?{variable[1].strip()}}}"
         fallback = _FALLBACK.search(variable[2] or "")
