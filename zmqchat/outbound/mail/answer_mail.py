@@ -165,7 +165,7 @@ def _default_subject(t: Translator, shop: str, *, is_notice: bool) -> str:
 
 def _attach(mail: EmailMessage, file: File, content: bytes) -> None:
     mime = file.type
-    if mime == "application/octet-stream":  # stored without a type, so that no browser renders it
+    if mime in ("application/octet-stream", "text/plain"):  # stored so that no browser renders it
         guessed, compression = mimetypes.guess_type(f"/{file.name}", strict=False)
         # A ``.fit`` file is a workout far more often than an astronomer's picture.
         mime = guessed if guessed and guessed != "image/fits" and not compression else mime
