@@ -6,6 +6,8 @@
  *   content: {conversation: string | null}}} StoredChange
  */
 
+import { pendingLetterPrefix } from "./pending-keys.js";
+
 /** @template {StoredChange} [Change=StoredChange] */
 export class PendingLetters {
   #storage;
@@ -15,7 +17,7 @@ export class PendingLetters {
    * @param {import("../client/safe-storage.js").SafeStorage} storage
    */
   constructor(user, storage) {
-    this.prefix = `zmqchat-letter/${encodeURIComponent(user)}/`;
+    this.prefix = pendingLetterPrefix(user);
     this.#storage = storage;
   }
 
@@ -38,10 +40,6 @@ export class PendingLetters {
   /** @param {Change} change */
   remove(change) {
     this.#storage.set(this.#getKey(change), "");
-  }
-
-  clear() {
-    this.#storage.removeAll(this.prefix);
   }
 
   /** @param {{id: string, version: string}} change */

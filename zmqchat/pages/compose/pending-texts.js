@@ -19,6 +19,7 @@
 
 import { isProxyRefusal, Refused, rethrowUnexpected } from "../client/rest.js";
 import { refusedRepeats } from "../net/changes.js";
+import { pendingTextPrefix } from "./pending-keys.js";
 
 /** One key per text, so that two tabs never overwrite each other's. */
 export class PendingTextStorage {
@@ -29,7 +30,7 @@ export class PendingTextStorage {
    * @param {SafeStorage} storage
    */
   constructor(user, storage) {
-    this.prefix = `zmqchat-pending/${encodeURIComponent(user)}/`;
+    this.prefix = pendingTextPrefix(user);
     this.#storage = storage;
   }
 
@@ -60,10 +61,6 @@ export class PendingTextStorage {
   /** @param {string} clientId */
   remove(clientId) {
     this.#storage.set(this.prefix + clientId, "");
-  }
-
-  clear() {
-    this.#storage.removeAll(this.prefix);
   }
 }
 

@@ -11,7 +11,7 @@
 
 import { desk } from "../chat/session.js";
 import { serverNow } from "../client/clock.js";
-import { listLocalConversations } from "../compose/clear-local-data.js";
+import { listLocalConversations } from "../compose/local-data.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
 import { lastAction, runningSteps } from "./actions/action-result.js";
 import { makeQuery } from "./lists/paging.js";

@@ -4,7 +4,7 @@
  * visible again. They go then, because a restricted agent cannot tell it from an erased one.
  */
 
-import { forgetDrafts, listLocalConversations } from "../compose/clear-local-data.js";
+import { forgetDrafts, listLocalConversations } from "../compose/local-data.js";
 import { Refused, rethrowUnexpected } from "../client/rest.js";
 import { byId, setText } from "../ui/dom.js";
 import { closeNotifications } from "../ui/browser/notifications.js";

@@ -14,7 +14,8 @@ import { bindPageTo, goToSignIn, restoreList, signOut, currentAccount } from "..
 import { LOADED, showLoadState } from "../net/load-state.js";
 import { allowInterruption, allowUnload } from "../compose/unload-guard.js";
 import { byId } from "../ui/dom.js";
-import { clearLocalData, hasLocalData } from "../compose/clear-local-data.js";
+import { clearLocalData } from "../compose/clear-local-data.js";
+import { hasLocalData } from "../compose/local-data.js";
 import { confirmDialog } from "../ui/dialog.js";
 import { describeLeftChats, fetchLeftChats } from "./left-chats.js";
 import { closeNotifications } from "../ui/browser/notifications.js";
