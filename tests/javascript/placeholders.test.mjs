@@ -79,7 +79,13 @@ test("a substitute for a name is not greeted", () => {
   const greet = (shown) =>
     fillPlaceholders("Hi {first name|there}", { name: ownName(shown, identifiers) });
   const addresses = ["ann@post.example", "'ann@post.example'", "@ann", "?"];
-  for (const shown of [...addresses, "+49301234", "shop:ann", "ann_lee", identifiers[1].slice(0, 64)]) {
+  for (const shown of [
+    ...addresses,
+    "+49301234",
+    "shop:ann",
+    "ann_lee",
+    identifiers[1].slice(0, 64),
+  ]) {
     assert.equal(greet(shown), "Hi there", shown);
   }
   for (const shown of ["Ann", "Ann @ Acme", "Ann (ann@post.example)"]) {
