@@ -217,6 +217,7 @@ class Driver:
     def send_with_mail(self, author: str, customer: str, text: str) -> tuple[int, bool]:
         """Answer while mail is set up; return the seq, and whether an e-mail leaves when due."""
         receiver = Receiver(answer_mails.RECEIVER, frozenset({EventKind.ANSWER}))
+        self._write(event_queue.delete_receiver, answer_mails.RECEIVER)  # left by a retry
         change_rules(self._store, receivers=[self._channels, receiver])
         try:
             return self.send(author, customer, text), self._run(self._run_mailer())
