@@ -22,6 +22,8 @@ const SAMPLES = [
   "| id | name |\n|----|------|\n| 1  | Zoe  |",
   "~~old~~",
   "rm *a*",
+  "007.   x\n008. y",
+  "9.  x\n10. y",
 ];
 // The cursor is at the bar.
 const PLACES = [
@@ -74,6 +76,8 @@ test("text that arrives anyway is pasted as it is", () => {
   for (const [place, pasted] of [
     ["|", "Dear Zoe,\n\nmy_file.txt costs 2*3 € - really."],
     ["|", "1. Open it\n2. Close it"],
+    ["|", "01. März 2027"],
+    ["Am |", "01. März 2027"],
     ["[form](|)", "https://a.example/_x_/a-b"],
     ["**|**", "order-12"],
     ["`|`", "_a_"],
@@ -84,6 +88,7 @@ test("text that arrives anyway is pasted as it is", () => {
 
 test("pasted code becomes one block, with fences that it does not contain", () => {
   assert.equal(paste("Run | now", "rm *a*"), "Run \n```\nrm *a*\n```\n now");
+  assert.equal(paste("|", "01. a\n02. b"), "```\n01. a\n02. b\n```\n");
   assert.equal(paste("Run |", "a=`b`\n"), "Run \n```\na=`b`\n```\n");
   assert.equal(paste("```\n|", "_a_\nb"), "```\n_a_\nb\n```\n");
   assert.equal(paste("```\na\n|\n```", "```"), "````\na\n```\n````");

@@ -16,7 +16,8 @@ import { FENCE, findCodeBlocks, parse } from "../../chat/formatting/parse.js";
 import { addMarks } from "../replies/reply-text.js";
 
 const TICK = "\x60";
-const MARKERS = /[*_\x60~[|-]/g;
+// A number counts as one if a list would drop its leading zeros, or spaces after it.
+const MARKERS = /[*_\x60~[|-]|^0(?=\d+\. )|^\d(?=\d*\. {2})/gm;
 const NO_MARKER = "%";
 const LAYOUT = /^\x60{3}|\n[ \t]+\S/m; // a fence, which a later one would close, or indentation
 
@@ -136,7 +137,7 @@ function findBlockAround(value, start, end) {
 
 /** @type {(value: string, start: number, end: number) => string} without markers in the range */
 const makeInert = (value, start, end) =>
-  value.slice(0, start) + value.slice(start, end).replace(MARKERS, NO_MARKER) + value.slice(end);
+  value.slice(0, start) + value.replace(MARKERS, NO_MARKER).slice(start, end) + value.slice(end);
 
 /**
  * Return the characters that a reader gets, with all markers alike.
