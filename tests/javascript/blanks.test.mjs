@@ -9,6 +9,9 @@ import {
   spaceAfter,
 } from "../../zmqchat/pages/shell/replies/reply-text.js";
 
+Object.assign(globalThis, { matchMedia: () => new EventTarget(), addEventListener: () => {} });
+const { rememberBlanks, selectBlank } = await import("../../zmqchat/pages/desk/writing/blanks.js");
+
 const EXAMPLES = JSON.parse(
   readFileSync(new URL("../protocol/typed_examples/blank.json", import.meta.url)),
 );
@@ -21,6 +24,23 @@ test("blanks are found one after another", () => {
     }
     assert.deepEqual(found, blanks, text);
   }
+});
+
+test("in an answer's code, only the blanks of an inserted reply count", () => {
+  const select = (value, from) => {
+    let selected = null;
+    const setSelectionRange = (start, end) => (selected = value.slice(start, end));
+    assert.equal(selectBlank({ value, setSelectionRange }, from), selected !== null);
+    return selected;
+  };
+  const pasted = "```\nGET /users{?page,size}\n```\nor `/users{?page}`";
+  assert.equal(select(pasted), null);
+  assert.equal(select(pasted, 6), null);
+  assert.equal(select(`${pasted} by {?day}`), "{?day}");
+  const reply = "```\nlogin {?user} {?host}\n```";
+  rememberBlanks(reply);
+  assert.equal(select(`${pasted}\n${reply}`), "{?user}");
+  assert.equal(select(reply, reply.indexOf("}")), "{?host}");
 });
 
 test("placeholders are replaced, and their fallbacks stay as typed", () => {

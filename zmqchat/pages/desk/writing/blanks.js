@@ -1,7 +1,16 @@
 /** Blanks such as `{?order number}`, which the agent fills in after inserting a saved reply. */
 
-import { findBlank } from "../../shell/replies/reply-text.js";
+import { findBlank, hideCode } from "../../shell/replies/reply-text.js";
 import { restoreOnCancel } from "../../ui/ime.js";
+
+/** @type {Set<string>} Only these count inside code, where a pasted `{?page}` is no blank. */
+const insertedBlanks = new Set();
+
+/** @param {string} reply the text that is being inserted */
+export function rememberBlanks(reply) {
+  for (let blank = findBlank(reply); blank; blank = findBlank(reply, blank.end))
+    insertedBlanks.add(reply.slice(blank.start, blank.end));
+}
 
 /**
  * Select the next blank, so that typing replaces it.
@@ -9,9 +18,16 @@ import { restoreOnCancel } from "../../ui/ime.js";
  * @returns {boolean} whether there is one
  */
 export function selectBlank(field, from = 0) {
-  const blank = findBlank(field.value, from);
-  if (blank) field.setSelectionRange(blank.start, blank.end);
-  return blank !== null;
+  const { value } = field;
+  const withoutCode = hideCode(value);
+  for (let blank = findBlank(value, from); blank; blank = findBlank(value, blank.end)) {
+    const { start, end } = blank;
+    const isCode = withoutCode[start] !== value[start];
+    if (isCode && !insertedBlanks.has(value.slice(start, end))) continue;
+    field.setSelectionRange(start, end);
+    return true;
+  }
+  return false;
 }
 
 /**

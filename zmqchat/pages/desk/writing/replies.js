@@ -17,7 +17,7 @@ import { t } from "../../ui/i18n.js";
 import { fillPlaceholders } from "./placeholders.js";
 import { chooseLanguage } from "./reply-language.js";
 import { filterReplies, findSlash, isReplySearch, startsWithSlash } from "./slash.js";
-import { activateBlanks, selectBlank } from "./blanks.js";
+import { activateBlanks, rememberBlanks, selectBlank } from "./blanks.js";
 import { plainText } from "../../chat/formatting/parse.js";
 import { fetchReplies, titleOf } from "../../shell/replies/library.js";
 import { spaceAfter, toMessage } from "../../shell/replies/reply-text.js";
@@ -279,6 +279,7 @@ export class ReplyPicker {
     const start = before + spaceAfter(before) + text;
     this.#setText(start + value.slice(selectionEnd).replace(/^[\p{L}\p{N}]/u, `${spaceAfter(start)}$&`));
     this.#field.setSelectionRange(start.length, start.length);
+    rememberBlanks(text);
     selectBlank(this.#field, selectionStart);
     this.#onInserted(name, text, replaced);
     return { start: selectionStart, end: start.length };

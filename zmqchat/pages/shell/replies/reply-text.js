@@ -31,7 +31,7 @@ function findCodeRows(rows) {
  * Return a copy of the same length, with a backtick for each character of code.
  * @param {string} text
  */
-function hideCode(text) {
+export function hideCode(text) {
   const hide = (/** @type {string} */ code) => "\x60".repeat(code.length);
   const isCode = findCodeRows(text.split(/\r?\n/));
   const rows = text.split("\n").map((row, index) => (isCode[index] ? hide(row) : row.replace(INLINE_CODE, hide)));
