@@ -46,7 +46,7 @@ OMITTED = {
         "reminder",
         "woken_at",
         "promised_until",
-        "is_promise_renewed",
+        "was_promised_until",
         "typed_at",
         "person_asked_at",
         "imported_seq",

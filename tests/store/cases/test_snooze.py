@@ -5,6 +5,7 @@ import contextlib
 import pytest
 from msgspec import UNSET
 
+from tests.store.db.old_rows import run_migration
 from tests.store.stores import draft, opened, store_draft
 from tests.support.cases import action
 from tests.support.waiting import count_open_cases, waiting_cases
@@ -17,7 +18,7 @@ from zmqchat.protocol.cases import CaseAction
 from zmqchat.protocol.client_events import iso_time
 from zmqchat.store.cases import case_entries, cases, snooze
 from zmqchat.store.cases.case_events import Snooze, SnoozeDue, Unsnooze
-from zmqchat.store.cases.case_rules import MAX_SNOOZE_MS
+from zmqchat.store.cases.case_rules import MAX_SNOOZE_MS, TEMPLATE_SNOOZE_MS
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.models import CaseEntryTable, ConversationTable, EndedWaitTable, fetch_rows
 
@@ -184,7 +185,17 @@ PROMISES = {  # "promise" snoozes until Friday; the value is whether that is sti
     "promise ask answer ask answer": True,
     "promise ask answer promise": False,
     "promise ask answer promise cancel": True,
+    "promise ask answer other cancel": True,
+    "promise ask answer other other cancel": True,
+    "promise ask answer template cancel": True,
     "promise cancel": False,
+    "promise other cancel": False,
+    "promise ask done reopen": True,
+    "promise ask done wait": True,
+    "promise ask answer done done reopen": True,
+    "promise ask answer done ask done reopen": False,
+    "promise ask answer done ask reopen": False,
+    "promise done reopen promise cancel": False,
     "promise ask answer done ask": False,
     "promise ask snooze ask": False,
     "snooze ask": False,
@@ -196,6 +207,7 @@ async def test_the_time_of_an_interrupted_snooze_outlasts_the_answer(db):
     friday = 4 * 24 * 3600 * 1000
     events = {
         "promise": Snooze(ANNA, friday, "call"),
+        "other": Snooze(ANNA, friday // 2, "write"),
         "template": Snooze(ANNA, friday, awaits_reply=True),
     }
     async with snooze_desk(db) as desk:
@@ -207,3 +219,22 @@ async def test_the_time_of_an_interrupted_snooze_outlasts_the_answer(db):
                 else:
                     case = await desk.play(step, name)
             assert case.promised_until == (iso_time(friday) if is_offered else UNSET), story
+
+
+async def test_the_migration_keeps_only_the_times_that_agents_chose(db):
+    friday, names = 4 * 24 * 3600 * 1000, ("chosen", "interrupted", "default", "template", "done")
+    async with snooze_desk(db) as desk:
+        for name in names:
+            await desk.play("ask", name)
+            times = {"default": None, "template": desk.now_ms + TEMPLATE_SNOOZE_MS}
+            await desk.store.write(cases.act, name, Snooze(ANNA, times.get(name, friday), "call"))
+        await desk.play("ask", "interrupted")
+        await desk.play("done", "done")
+    for column in ("promised_until", "was_promised_until"):
+        db.run(f"ALTER TABLE conversation DROP COLUMN {column}")
+    for _ in range(2):  # an interrupted migration is repeated
+        run_migration(db.url, "0074_promises")
+    async with snooze_desk(db) as later:
+        later.now_ms = desk.now_ms
+        offered = [(await later.play("ask answer", name)).promised_until for name in names]
+    assert offered == [iso_time(friday)] * 2 + [UNSET] * 3

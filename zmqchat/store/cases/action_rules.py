@@ -118,14 +118,12 @@ def _snooze(case: CaseState, event: events.Snooze, now_ms: int) -> Change:
     if case.is_done:
         raise NotApplicable("case_done", "act: cannot snooze a case that is done")
     steps.check_seen(case, event)
+    case = steps.set_promise(case, case.promised_until if event.awaits_reply else until)
     case = waits.drop_snooze(case)
     if not wants_person(case.person_asked_at, case.waiting_since, has_snooze=False):
         case = replace(case, person_asked_at=0)  # the snooze must not renew an earlier request
     if until is None and case.waiting_since is not None:
         until = now_ms + UNANSWERED_SNOOZE_MS
-    if not event.awaits_reply:
-        is_renewed = event.until is not None and event.until == case.promised_until
-        case = replace(case, promised_until=event.until, is_promise_renewed=is_renewed)
     snooze = SnoozeState(now_ms, until, event.reminder, event.by.account)
     case = replace(waits.end(case, now_ms, WaitEnd.SNOOZED), snooze=snooze)
     entry = NewEntry(
@@ -137,8 +135,7 @@ def _snooze(case: CaseState, event: events.Snooze, now_ms: int) -> Change:
 def _unsnooze(case: CaseState, event: events.Unsnooze, _now_ms: int) -> Change:
     if not waits.is_snoozed(case):
         raise Refused(ErrorCode.BAD_ARGUMENT, "act: the case is not snoozed")
-    if not case.is_promise_renewed:  # undoing a second snooze leaves the first one's promise
-        case = replace(case, promised_until=None)
+    case = replace(case, promised_until=case.was_promised_until)
     return Change(waits.drop_snooze(case), NewEntry(NOTE, event.by, reason=SnoozeReason.UNSNOOZED))
 
 

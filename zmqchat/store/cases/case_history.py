@@ -79,7 +79,7 @@ def read_state(database: Database, row: ConversationTable) -> CaseState:
         is_blocked=account is not None and account.disabled,
         snooze=None if row.snoozed_at is None else _read_snooze(database, row, row.snoozed_at),
         promised_until=row.promised_until,
-        is_promise_renewed=row.is_promise_renewed,
+        was_promised_until=row.was_promised_until,
         waits=waits,
         marks=marks,
         closed_follow_up=bool(marks and row.is_done) and _is_closed_follow_up(database, waits[-1]),

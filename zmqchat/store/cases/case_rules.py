@@ -130,6 +130,10 @@ def _apply_rule(case: CaseState, event: events.Event, now_ms: int) -> Change:
     change = _RULES[type(event)](waits.settle(case), event, now_ms)
     if case.snooze is not None:
         change = replace(change, case=waits.mark_snooze_end(case, change.case))
+    is_undone = case.was_promised_until and case.is_done and not change.case.is_done
+    if is_undone and not isinstance(event, events.CustomerWrote | events.CustomerEdited):
+        until = case.promised_until or case.was_promised_until
+        change = replace(change, case=replace(change.case, promised_until=until))
     case = change.case
     if case.open_thread_at is None or case.is_done or case.waiting_since or case.snooze:
         return change

@@ -97,7 +97,7 @@ class CaseState(msgspec.Struct, frozen=True, gc=False):
     is_blocked: bool = False
     snooze: SnoozeState | None = None
     promised_until: int | None = None  # the end of a snooze as an agent chose it; it outlasts that
-    is_promise_renewed: bool | None = None  # true if a second snooze has had the same end
+    was_promised_until: int | None = None  # before the last closing or snooze, for Undo
     waits: tuple[Wait, ...] = ()  # the most recent ones, oldest first
     marks: frozenset[WaitMark] = frozenset()
     closed_follow_up: bool = False  # the last wait was closed, but no answer was owed in it

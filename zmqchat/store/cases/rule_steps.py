@@ -43,9 +43,16 @@ def is_typing(typed_at: int | None, now_ms: int) -> bool:
     return typed_at is not None and now_ms < typed_at + TYPING_HOLD_MS
 
 
+def set_promise(case: CaseState, until: int | None) -> CaseState:
+    """Keep the time that was on offer, for Undo. Call this before closing or snoozing the case."""
+    if not case.is_done and not waits.is_snoozed(case):
+        case = replace(case, was_promised_until=case.promised_until)
+    return replace(case, promised_until=until)
+
+
 def closed(case: CaseState, now_ms: int, reason: WaitEnd) -> CaseState:
-    case = waits.end(waits.drop_snooze(case), now_ms, reason)
-    return replace(case, is_done=True, is_urgent=False, promised_until=None)
+    case = waits.end(waits.drop_snooze(set_promise(case, None)), now_ms, reason)
+    return replace(case, is_done=True, is_urgent=False)
 
 
 def reopened(case: CaseState, now_ms: int) -> CaseState:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from typing import Any
 
-_COLUMNS = {"promised_until": "BIGINT", "is_promise_renewed": "BOOLEAN"}
+_COLUMNS = ("promised_until", "was_promised_until")
 
 
 def up(migrator: Any, db: Any) -> None:  # noqa: ARG001 - the runner passes it
     existing = {column.name for column in db.get_columns("conversation")}
-    for name, kind in _COLUMNS.items():
+    for name in _COLUMNS:
         if name not in existing:
-            db.execute_sql(f"ALTER TABLE conversation ADD COLUMN {name} {kind}")
+            db.execute_sql(f"ALTER TABLE conversation ADD COLUMN {name} BIGINT")
     # No agent chose the time of a snooze that lasts exactly one day or three days.
     db.execute_sql(
         "UPDATE conversation SET promised_until = snoozed_until"

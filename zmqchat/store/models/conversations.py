@@ -36,7 +36,7 @@ class ConversationTable(Table):
     reminder = no_names(peewee.TextField(null=True))
     woken_at = peewee.BigIntegerField(null=True, column_name="back_since")  # when the snooze ended
     promised_until = peewee.BigIntegerField(null=True)  # these two: see `CaseState`
-    is_promise_renewed = peewee.BooleanField(null=True)
+    was_promised_until = peewee.BigIntegerField(null=True)
     typed_at = peewee.BigIntegerField(null=True)  # when an agent was last seen typing
     person_asked_at = peewee.BigIntegerField(default=0)  # see `case_rules.wants_person`
     imported_seq = peewee.BigIntegerField(default=0)  # equals ``last_seq`` until a person writes

@@ -86,7 +86,7 @@ def test_a_note_about_the_customer_reaches_her_next_mail(desk, receive, windows,
     expect(desk.person("Six tents")).to_be_visible()
 
 
-def test_a_second_mail_is_closed_as_a_duplicate(desk, receive):
+def test_a_second_mail_is_closed_as_a_duplicate(desk, receive, windows, staff):
     page, joe = desk.page, "Joe Bloggs <joe@home.example>"
     notice, others = page.locator("#field-notice"), page.locator("#others-list li")
     receive(joe, "My voucher", "It does not work", files={"code.txt": b"4711"})
@@ -104,9 +104,17 @@ def test_a_second_mail_is_closed_as_a_duplicate(desk, receive):
     notice.get_by_role("button", name="Open").click()
     desk.sees("Still nothing")
     expect(others).to_contain_text(["My voucher"])
+    path = f"/api/conversations/{page.evaluate('history.state.conversation')}/case"
+    until = page.evaluate("new Date(Date.now() + 7_200_000).toISOString()")
+    colleague = staff.peer(windows, staff.hire("Ben"))
+    colleague.request(path, {"act": "snooze", "until": until, "seq": 1})
+    colleague.request(path, {"act": "wait"})
+    expect(desk.log).to_contain_text("Ben marked this as unanswered")
     page.locator("#case-done-more").click()
     is_accessible(page)
     page.get_by_role("menuitem", name="Close as duplicate of “My voucher”").click()
+    expect(page.get_by_role("button", name="Snooze again")).to_be_focused()
+    page.get_by_role("button", name="Close anyway").click()
     hears(page, "Duplicate: Joe Bloggs", exact=True)
     desk.select("My voucher")
     expect(desk.bubble("Still nothing")).to_contain_text("from the duplicate")

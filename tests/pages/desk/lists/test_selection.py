@@ -97,6 +97,20 @@ def test_assign_reports_an_ended_snooze_which_undo_restores(windows, staff):
     undo(page, 2)
     expect(page.locator("#waiting-count")).to_have_text("1")
 
+    staff.peer(windows, staff.hire("Bert")).request(
+        f"/api/conversations/{mails[0]}/case", {"act": "wait"}
+    )
+    expect(page.locator("#waiting-count")).to_have_text("2")
+    page.locator("#waiting-tab").click()
+    row(page, mails[0]).press("Space")
+    press(page, "Select all 2")
+    press(page, "Done")
+    page.get_by_role("dialog").get_by_role("button", name="No answer needed").click()
+    expect(page.get_by_role("button", name="Close the others")).to_be_focused()
+    page.keyboard.press("Enter")
+    expect(page.locator("#waiting-count")).to_have_text("1")
+    expect(row(page, mails[0])).to_be_visible()
+
 
 def test_the_focus_moves_to_the_row_after_the_closed_ones(windows, staff):
     mails = store_mails(staff, 8)
