@@ -476,14 +476,17 @@ class Record:
         return is_new and message.sent_ms != self.imported_ms
 
     def forget_before(self, cutoff_ms: int) -> None:
-        self.forward = self.forward if self.forwarded_ms >= cutoff_ms else ""
-        self.is_blocked_as_spam &= self.spam_ms >= cutoff_ms
         self.messages = [m for m in self.messages if m.sent_ms >= cutoff_ms or self._is_spared(m)]
-        if self.topic_ended_ms < cutoff_ms or not self.messages:
+        entries_ms = cutoff_ms  # a spared question keeps the entries of its wait
+        if any(message.sent_ms < cutoff_ms for message in self.messages):
+            entries_ms = min(cutoff_ms, self.since_ms or self.woken_ms)
+        self.forward = self.forward if self.forwarded_ms >= cutoff_ms else ""
+        self.is_blocked_as_spam &= self.spam_ms >= entries_ms
+        if self.topic_ended_ms < entries_ms or not self.messages:
             self.topic_ended_ms = 0
         self.waits = [
             wait
             for wait in self.waits
             if wait.ended_ms >= cutoff_ms or (self.scheduled and wait.answer is None)
         ]
-        self.ratings = [rating for rating in self.ratings if rating.at_ms >= cutoff_ms]
+        self.ratings = [rating for rating in self.ratings if rating.at_ms >= entries_ms]

@@ -15,7 +15,7 @@ from zmqchat.features.privacy.message_data import OLD_MESSAGES
 from zmqchat.features.privacy.purge import DAY_MS
 from zmqchat.features.privacy.retention import RetentionPreview
 from zmqchat.store.cases import cases
-from zmqchat.store.cases.case_events import Close, Reopen, Snooze
+from zmqchat.store.cases.case_events import AddNote, Close, Reopen, Snooze
 from zmqchat.store.cases.case_state import Author
 from zmqchat.store.database import Store
 from zmqchat.store.db import audit_log
@@ -95,6 +95,39 @@ async def test_a_question_is_spared_until_its_wait_ends(db: TempDatabase) -> Non
             await store.write(cases.act, name, Close(ANNA))
         await run(store, Retention(conversations_days=31))
     assert [count(db, table) for table in ("message", "file", "file_chunk")] == [0, 0, 0]
+
+
+async def test_a_spared_question_keeps_the_entries_and_topic_of_its_wait(db: TempDatabase) -> None:
+    now_ms = NOW_MS - 100 * DAY_MS
+    steps = [None, AddNote(ANNA, "earlier"), Close(ANNA), None, AddNote(ANNA, "approved")]
+    steps += [Close(ANNA), Reopen(ANNA)]
+    async with opened(db, clock=lambda: now_ms) as store:
+        for name in ("imported", "snoozed", "waits"):
+            for step in steps:
+                now_ms += 1
+                if step is None:
+                    await store_draft(store, draft(name, "Where is it?"))
+                else:
+                    await store.write(cases.act, name, step)
+        db.run("UPDATE conversation SET imported_seq = last_seq WHERE customer = 'imported'")
+        await store.write(cases.act, "snoozed", Snooze(ANNA, NOW_MS + DAY_MS, "call"))
+        now_ms = NOW_MS
+        await confirm_date(store)
+        await run(store, MONTH)
+        of_case = "JOIN conversation c ON c.id = conversation_id"
+        notes = db.run(f"SELECT customer, msg FROM case_entry {of_case} WHERE msg > ''")
+        assert sorted(notes) == [
+            ("snoozed", "approved"),
+            ("snoozed", "call"),
+            ("waits", "approved"),
+        ]
+        topics = db.run(f"SELECT customer, first_seq FROM topic {of_case}")
+        assert sorted(topics) == [("snoozed", 2), ("waits", 2)]
+        assert db.run("SELECT reminder FROM conversation WHERE reminder > ''") == [("call",)]
+        for name in ("snoozed", "waits"):
+            await store.write(cases.act, name, Close(ANNA))
+        await run(store, Retention(conversations_days=31))
+    assert not db.run(f"SELECT id FROM case_entry WHERE create_time < {NOW_MS}")
 
 
 async def test_a_question_that_waits_again_during_a_step_is_spared(db: TempDatabase) -> None:

@@ -36,11 +36,11 @@ from zmqchat.store.models import (
 MAX_CASES_PER_STEP = 20
 
 
-def purge_reminders(database: Database, purged_entries: Sequence[int]) -> None:
+def purge_reminders(database: Database) -> None:
     """Clear the text of reminders whose entries were purged. The snoozes stay in effect."""
     table, entry = ConversationTable, CaseEntryTable
     is_snooze = (entry.conversation == table.id) & (entry.reason == str(SnoozeReason.SNOOZED))
-    remaining = entry.select().where(is_snooze & entry.id.not_in(purged_entries))
+    remaining = entry.select().where(is_snooze)
     expired = (table.snoozed_at >= 0) & (table.reminder != "") & ~fn.EXISTS(remaining)
     table.update(reminder="").where(expired).execute(database)
 
