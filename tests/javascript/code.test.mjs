@@ -34,8 +34,7 @@ const PLACES = [
   "`a` |",
   "it`s |",
   "- a\n|",
-  "```\n|",
-  "```sh\nnever closed\n|",
+  "```|",
   "```\n|\n```",
   "```\na\n```\n|",
   "```\na\n```|",
@@ -90,8 +89,50 @@ test("pasted code becomes one block, with fences that it does not contain", () =
   assert.equal(paste("Run | now", "rm *a*"), "Run \n```\nrm *a*\n```\n now");
   assert.equal(paste("|", "01. a\n02. b"), "```\n01. a\n02. b\n```\n");
   assert.equal(paste("Run |", "a=`b`\n"), "Run \n```\na=`b`\n```\n");
-  assert.equal(paste("```\n|", "_a_\nb"), "```\n_a_\nb\n```\n");
+  assert.equal(paste("```|", "a\n_b_"), "```\na\n_b_\n```\n");
+  assert.equal(paste("```\n|", "```\n_a_"), "````\n```\n_a_\n````\n");
   assert.equal(paste("```\na\n|\n```", "```"), "````\na\n```\n````");
+});
+
+test("the agent closes the code that she has opened", () => {
+  for (const [place, pasted, typed, expected] of [
+    ["Run `|", "ls *a* __b__", "` now", "Run ls *a* __b__ now"],
+    ["`a` or `ls |", "*a*  b", "`", "a or ls *a*  b"],
+    ["```\n|", "a:\n  - _b_", "\n```", "a:\n  - _b_"],
+    ["```sh\ncd\n|", "a=`b`", "\n```", "cd\na=`b`"],
+  ])
+    assert.equal(plainText({ msg: paste(place, pasted) + typed, formatted: true }), expected);
+  for (const pasted of ["a=`b`", "_a_\n_b_"])
+    assert.ok(plainText({ msg: paste("Run `|", pasted), formatted: true }).includes(pasted));
+});
+
+test("sentences stay as they are, also in a list", () => {
+  for (const pasted of [
+    "Please try:\n- restart the app\n- clear the cache",
+    "* Restart\n* Sign in",
+    "Colours:\n- red\n- green",
+    "- 再起動\n- ログイン",
+    'It works.  Really?  "Yes."  Good.  \nBye',
+  ])
+    assert.equal(paste("|", pasted), pasted);
+});
+
+test("columns, and lists that are not sentences, become code", () => {
+  for (const pasted of [
+    "acme  --name  x",
+    "find .  -name x",
+    "NAME      READY\nweb-1     1/1",
+    "Done.   3 s",
+    "> npm run build\n> tsc -p .\n1. step\n1. step",
+    "script:\n- npm install\n- npm test",
+    "- name: build it\n- name: test it",
+    "- curl\n- git",
+    "- old line\n- older line\n+ new line",
+    "- let a = 1\n- let b = 2",
+    "* 5 * * * run it\n* 6 * * * run it",
+    "Please try:\n- delete the _cache_\n- restart the app",
+  ])
+    assert.equal(paste("|", pasted), ["```", pasted, "```\n"].join("\n"));
 });
 
 test("the button adds the marks of code, and removes them again", () => {
@@ -101,6 +142,8 @@ test("the button adds the marks of code, and removes them again", () => {
     ["a |`b`| c", "a b c"],
     ["|a\nb|\nc", "```\na\nb\n```\nc"],
     ["```\n|a|\nb\n```\nc", "a\nb\nc"],
+    ["|```\na\n```\n|", "a\n"],
+    ["|\n```\na\n```\n\n|", "\na\n\n"],
     ["||", "```\n\n```\n"],
   ]) {
     const [before, selected, after] = marked.split("|");

@@ -150,6 +150,7 @@ def test_an_agent_formats_and_edits_an_answer(windows, staff):
         page.evaluate("(text) => navigator.clipboard.writeText(text)", pasted)
         box.press("Control+v")
         expect(box).to_have_value(f"```\n{pasted}\n```\n")
+        assert page.locator(".toast", has_text="Pasted as code").count() <= 1
         box.press("Control+z")
         expect(box).to_have_value(pasted)
 

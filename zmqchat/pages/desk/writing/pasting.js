@@ -21,6 +21,8 @@ export function isPaste(event) {
 export function protectPastedText() {
   /** @type {number | null} where the text that is being pasted begins */
   let pasteStart = null;
+  /** @type {HTMLElement | undefined} */
+  let notice;
   document.addEventListener("beforeinput", (event) => {
     pasteStart = null;
     const field = getField(event);
@@ -44,7 +46,8 @@ export function protectPastedText() {
     const change = protectPasted(value, start, selectionEnd);
     if (!change) return;
     applyChange(field, change);
-    showToast(t("format.pasted_as_code"), "good");
+    notice?.remove();
+    notice = showToast(t("format.pasted_as_code"), "good");
   });
 }
 

@@ -19,11 +19,19 @@ const TICK = "\x60";
 // A number counts as one if a list would drop its leading zeros, or spaces after it.
 const MARKERS = /[*_\x60~[|-]|^0(?=\d+\. )|^\d(?=\d*\. {2})/gm;
 const NO_MARKER = "%";
-const LAYOUT = /^\x60{3}|\n[ \t]+\S/m; // a fence, which a later one would close, or indentation
+const FENCE_START = /^\x60{3}/m;
+// Indentation, a run of spaces, or a number that repeats, which no list of steps does.
+const LAYOUT = /\n[ \t]+\S|\S {2,}\S|^(\d+\. ).*\n\1/m;
+const SENTENCE_GAP = /[.!?…]["')”’]? {2}(?![ -])/g;
+const BULLETS = /^[-*](?= \S)/gm;
+const WORDS = /^(?:[-*] )?\p{Lu}|\p{L} \p{L}|\p{Lo}/mu;
+// A key of YAML, a line of a diff, an assignment, a field of cron, an option, or a statement's end.
+const SYNTAX = /^(?:- )?[a-z_][\w.-]*:(?: |$)|^(?:\+|@@|-[^ \n])| [=*] | --?[a-z]|(?:[{}]|\);)$/m;
 
 /**
  * Return the change that makes a pasted range arrive as it is, or null if it needs none.
- * Indented lines become code too: elsewhere, an e-mail must indent with no-break spaces.
+ * Indentation and columns become code too: elsewhere, an e-mail needs no-break spaces for them.
+ * A list of sentences stays a list.
  * @param {string} value the text after pasting
  * @param {number} start
  * @param {number} end
@@ -40,7 +48,12 @@ export function protectPasted(value, start, end) {
     const cursor = text.indexOf("\n") + 1 + end - block.from;
     return { start: block.start, end: block.end, text, select: [cursor, cursor] };
   }
-  if (!LAYOUT.test(pasted) && readAsSent(value) === readAsSent(inert)) return null;
+  const hasFence = FENCE_START.test(pasted); // a later one would close it
+  if (!hasFence && continuesCode(value.slice(0, start), pasted)) return null;
+  const hasLayout = hasFence || LAYOUT.test(pasted.replace(SENTENCE_GAP, ". "));
+  const isProse = WORDS.test(pasted) && !SYNTAX.test(pasted);
+  const toKeep = isProse ? makeInert(value, start, end, BULLETS) : value;
+  if (!hasLayout && readAsSent(toKeep) === readAsSent(inert)) return null;
   const change = makeBlock(value, start, end); // a letter typed beside inline code would end it
   return { ...change, select: [change.text.length, change.text.length] };
 }
@@ -50,9 +63,10 @@ export function protectPasted(value, start, end) {
  * @type {import("./formats.js").Format}
  */
 export function toggleCode(value, start, end) {
-  const block = findBlockAround(value, start, end);
-  if (block) return { start: block.start, end: block.end, text: value.slice(block.from, block.to) };
   const selected = value.slice(start, end);
+  const from = start + Math.max(selected.search(/\S/), 0); // Ctrl+A selects the newlines around a block
+  const block = findBlockAround(value, from, from + selected.trim().length);
+  if (block) return { start: block.start, end: block.end, text: value.slice(block.from, block.to) };
   if (/^\x60[^\x60\n]+\x60$/.test(selected)) return { start, end, text: selected.slice(1, -1) };
   if (value.endsWith(TICK, start) && value.startsWith(TICK, end) && !selected.includes(TICK))
     return { start: start - 1, end: end + 1, text: selected };
@@ -91,6 +105,18 @@ function makeBlock(value, start, end) {
   const text = after.startsWith("\n") ? fenced : `${fenced}\n`;
   const from = fenced.indexOf("\n", gap.length) + 1;
   return { start: opening, end, text, select: [from, from + content.length] };
+}
+
+/**
+ * Whether the agent has opened code that can hold the pasted text, and so will close it too.
+ * @param {string} before
+ * @param {string} pasted
+ */
+function continuesCode(before, pasted) {
+  const opening = findUnclosedFence(before);
+  if (opening !== undefined) return before.includes("\n", opening);
+  const row = before.slice(before.lastIndexOf("\n") + 1).replace(/\x60[^\x60]+\x60/g, "");
+  return /(?:^|[^\w\x60])\x60[^\x60]*$/.test(row) && !/[\n\x60]/.test(pasted); // not in a word
 }
 
 /** @param {string} code */
@@ -135,9 +161,9 @@ function findBlockAround(value, start, end) {
     .find((block) => block.start <= start && end <= block.end);
 }
 
-/** @type {(value: string, start: number, end: number) => string} without markers in the range */
-const makeInert = (value, start, end) =>
-  value.slice(0, start) + value.replace(MARKERS, NO_MARKER).slice(start, end) + value.slice(end);
+/** @type {(value: string, start: number, end: number, markers?: RegExp) => string} without them in the range */
+const makeInert = (value, start, end, markers = MARKERS) =>
+  value.slice(0, start) + value.replace(markers, NO_MARKER).slice(start, end) + value.slice(end);
 
 /**
  * Return the characters that a reader gets, with all markers alike.
