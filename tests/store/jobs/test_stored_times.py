@@ -31,7 +31,9 @@ OTHER_TIMES = {
     "moved by a function, or only at a start": """
         conversation.waiting_since conversation.woken_at conversation.updated_at wait_mark.since
         event.at event.due_at""",
-    "chosen by a person": "conversation.snoozed_until alert_preference.paused_until",
+    "chosen by a person": """
+        conversation.snoozed_until conversation.promised_until conversation.was_promised_until
+        alert_preference.paused_until""",
     "decides about access, or about an erasure": """
         user.link_expires_at scoped_token.expires_at device.expires_at sign_out.at
         sso_nonce.expires_at sso_session.confirmed_at erasure.erased_at
