@@ -189,16 +189,15 @@ async def test_an_invitation_is_sent_or_audited(tmp_path, server, caplog):
     async with one_node(tmp_path, mail=node_mail(tmp_path, server)) as node:
 
         def invite():
-            node.services.outbound.send_invitation(
+            return node.services.outbound.send_invitation(
                 to="b@example.com", user="ben", path="/s#l", language="en", inviter="A\nB", hours=24
             )
 
-        invite()
-        await until("the invitation", lambda: server.mails, lambda: caplog.text)
+        assert await invite() == ""
         assert text_of(server.mails[0]).startswith("A B has invited you")
         assert f"{node.record.url}/s#l\n" in text_of(server.mails[0])
         server.refusal = "554 no"
-        invite()
+        assert await invite() == "554 no"
         await until("a warning", lambda: "giving up" in caplog.text, lambda: caplog.text)
         await node.services.outbound._staff_mailer._tasks.finish(60)
         assert await dropped_mails(node.services.store) == [("ben", "invitation: 554 no")]

@@ -19,7 +19,7 @@ from zmqchat.outbound.http import CheckedHttpClient
 from zmqchat.outbound.mail import mailer
 from zmqchat.outbound.mail.mailer import Mailer
 from zmqchat.outbound.mail.oauth import AccessTokens
-from zmqchat.outbound.mail.staff_mail import StaffMailer
+from zmqchat.outbound.mail.staff_mail import INVITATION_WAIT_S, StaffMailer
 from zmqchat.outbound.probes import probe, probe_url
 from zmqchat.outbound.results import NotSent, SendResult
 from zmqchat.outbound.sender import Sender, SenderContext
@@ -280,9 +280,14 @@ class Outbound:
         values = {"user": user, "minutes": str(minutes)}
         self._staff_mailer.send_link("reset", to, path, language, values)
 
-    def send_invitation(
+    async def send_invitation(
         self, *, to: str, user: str, path: str, language: str, inviter: str, hours: int
-    ) -> None:
-        """E-mail an invitation link in the background; ``inviter`` is a display name."""
+    ) -> str:
+        """E-mail an invitation link; ``inviter`` is a display name.
+
+        Returns the problem if the first attempt fails soon. Retries run in the background.
+        """
         values = {"user": user, "inviter": inviter, "hours": str(hours)}
-        self._staff_mailer.send_link("invitation", to, path, language, values)
+        first_problem = self._staff_mailer.send_link("invitation", to, path, language, values)
+        await asyncio.wait([first_problem], timeout=INVITATION_WAIT_S)
+        return first_problem.result() if first_problem.done() else ""

@@ -3,6 +3,8 @@
 import contextlib
 import re
 
+import pytest
+
 from tests.outbound import smtp_server
 from tests.settings.admin import admin_node
 from tests.support.accounts import ask, data_of, error_of
@@ -17,10 +19,11 @@ BEN = {"user": "ben", "displayName": "Ben", "email": "ben@shop.example"}
 
 
 @contextlib.asynccontextmanager
-async def shop(folder, monkeypatch):
+async def shop(folder, monkeypatch, refusal=""):
     """Yield an admin, and a function that returns the token in the next e-mail."""
     with smtp_server.SmtpServer(folder) as server:
         monkeypatch.setenv("SSL_CERT_FILE", str(server.certificate))
+        server.refusal_of_recipient = refusal
         (password_file := folder / "mail.password").write_text(smtp_server.PASSWORD)
         login = {"user": smtp_server.USER, "password_file": str(password_file)}
 
@@ -45,7 +48,7 @@ async def alert_address(admin):
 async def test_the_invitation_is_mailed_and_alerts_wait_for_it(tmp_path, monkeypatch):
     async with shop(tmp_path, monkeypatch) as (admin, next_token):
         invited = await invite(admin, sendEmail=True)
-        assert invited["emailedTo"] == BEN["email"]
+        assert (invited["emailedTo"], invited["emailProblem"]) == (BEN["email"], "")
         assert await next_token("/sign-in?invited#link=") == invited["link"]
         assert await alert_address(admin) == ""
         for change in (accounts.disable_user, accounts.enable_user):
@@ -63,6 +66,14 @@ async def test_the_invitation_is_mailed_and_alerts_wait_for_it(tmp_path, monkeyp
         await admin.store.write(restore_hold.begin)
         held = await invite(admin, user="on hold", email="h@shop.example", sendEmail=True)
         assert not held["emailedTo"]
+
+
+@pytest.mark.parametrize("refusal", ["550 no such user", "451 try again later"])
+async def test_a_refused_invitation_is_reported(tmp_path, monkeypatch, refusal):
+    async with shop(tmp_path, monkeypatch, refusal) as (admin, _):
+        invited = await invite(admin, sendEmail=True)
+        assert (invited["emailedTo"], invited["emailProblem"]) == ("", refusal)
+        data_of(await ask(f"{admin.url}/api/sign-in", body={"link": invited["link"]}))
 
 
 async def test_a_reset_link_sets_the_first_password_and_survives_changes(tmp_path, monkeypatch):

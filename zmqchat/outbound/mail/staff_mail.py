@@ -31,6 +31,7 @@ from zmqchat.timeouts import scaled
 log = logging.getLogger(__name__)
 
 TEST_TIMEOUT_S = scaled(20.0)
+INVITATION_WAIT_S = scaled(5.0)  # for the first attempt
 LINK_DELAYS_S = (0.0, 5.0, 30.0, 120.0)  # delay before each attempt
 
 
@@ -54,37 +55,56 @@ class StaffMailer:
 
     def send_link(
         self, kind: NoticeKind, to: str, path: str, language: str, values: dict[str, str]
-    ) -> None:
-        """E-mail a sign-in link for the account ``values["user"]`` in the background."""
+    ) -> asyncio.Future[str]:
+        """E-mail a sign-in link for the account ``values["user"]`` in the background.
+
+        The future gets the problem of the first attempt, or "" if it succeeded.
+        """
+        first_problem: asyncio.Future[str] = asyncio.get_running_loop().create_future()
         if self._mailer.server.is_complete:
-            self._tasks.spawn(self._send_link(kind, to, path, language, values))
+            self._tasks.spawn(self._send_link(kind, to, path, language, values, first_problem))
+        else:
+            first_problem.set_result(INCOMPLETE.summary)
+        return first_problem
 
     async def stop(self) -> None:
         await self._tasks.finish()
 
     async def _send_link(
-        self, kind: NoticeKind, to: str, path: str, language: str, values: dict[str, str]
+        self,
+        kind: NoticeKind,
+        to: str,
+        path: str,
+        language: str,
+        values: dict[str, str],
+        first_problem: asyncio.Future[str],
     ) -> None:
         mail = self._build(kind, smtp_address(clean_email(to)), path, language, values)
         user, problem = values["user"], ""
         for delay_s in LINK_DELAYS_S:
             await asyncio.sleep(delay_s)
-            try:
-                if await self._store.read(restore_hold.is_held):
-                    problem = "outgoing mail is on hold until the database restore is confirmed"
-                    break
-                reply = (await self._submit(mail)).reply
-            except StoreUnavailable as error:
-                problem = str(error)
-                continue
-            if reply.ok:
+            problem, is_final = await self._attempt(mail)
+            if not first_problem.done():
+                first_problem.set_result(problem)
+            if not problem:
                 return
-            problem = clean_cause(reply.summary)
-            if (reply.status or 0) >= 500:
+            if is_final:
                 break
         log.warning("cannot send the %s e-mail to %s, giving up: %s", kind, user, problem)
         with contextlib.suppress(StoreUnavailable):
             await self._store.write(event_queue.audit_dropped_mail, user, f"{kind}: {problem}")
+
+    async def _attempt(self, mail: OutgoingMail) -> tuple[str, bool]:
+        """Return the problem, or "" after a success, and whether a retry is useless."""
+        try:
+            if await self._store.read(restore_hold.is_held):
+                return "outgoing mail is on hold until the database restore is confirmed", True
+            reply = (await self._submit(mail)).reply
+        except StoreUnavailable as error:
+            return str(error) or "the database is unavailable", False
+        if reply.ok:
+            return "", True
+        return clean_cause(reply.summary) or "no response", (reply.status or 0) >= 500
 
     def _build(
         self, kind: NoticeKind, to: str, path: str, language: str, values: dict[str, str]

@@ -24,6 +24,7 @@
  * @property {string} link single-use sign-in token
  * @property {number} expiresAt milliseconds since 1970
  * @property {string} [emailedTo] the address to which the link is being sent
+ * @property {string} [emailProblem] why the first attempt to e-mail it failed
  *
  * @typedef {object} TeamList
  * @property {{id: string, name: string, members: {user: string, lead: boolean}[]}[]} teams

@@ -379,7 +379,7 @@ async function toggleDisabled(colleague) {
  * @param {SignInLink} signInLink
  * @param {string} name
  */
-function showLink({ link, expiresAt, emailedTo }, name) {
+function showLink({ link, expiresAt, emailedTo, emailProblem }, name) {
   const address = byId("link-address", HTMLInputElement);
   setText(byId("link-title", HTMLElement), t("team.link_title", { name }));
   const time = formatFullTime(new Date(expiresAt));
@@ -387,6 +387,9 @@ function showLink({ link, expiresAt, emailedTo }, name) {
     ? t("team.link_emailed", { email: emailedTo, time })
     : t("team.link_hint", { name, time });
   setText(byId("link-hint", HTMLElement), hint);
+  const problemLabel = byId("link-problem", HTMLElement);
+  problemLabel.hidden = !emailProblem;
+  setText(problemLabel, emailProblem ? t("team.link_not_emailed", { problem: emailProblem }) : "");
   setText(byId("copied", HTMLElement), "");
   address.value = `${location.origin}/sign-in#link=${link}`;
   byId("link", HTMLDialogElement).showModal();

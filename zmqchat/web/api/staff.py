@@ -57,6 +57,7 @@ class SignInLink(msgspec.Struct, rename="camel"):
     link: str
     expires_at: int  # milliseconds since 1970
     emailed_to: str = ""  # the address to which the link is being sent
+    email_problem: str = ""  # why the first attempt to e-mail it failed
 
 
 class StaffAccount(msgspec.Struct, rename="camel"):
@@ -145,6 +146,8 @@ class AccountsHandler(StaffHandler):
         """Append the returned `link` to `/sign-in#link=`, and send that URL to the colleague.
 
         Set `imported` to invite an agent whose account an import has created.
+        With `sendEmail`, the response waits up to 5 s for the mail server. If sending fails,
+        `emailedTo` is empty, and `emailProblem` has the cause.
         """
         body = self.parse_body(Invitation)
         name = parse_name(body.user, "user name")
@@ -166,8 +169,7 @@ class AccountsHandler(StaffHandler):
         is_mailed = body.send_email and account.email and await outbound.can_send_links()
         link = await self.create_link(name)
         if is_mailed:
-            link.emailed_to = account.email
-            outbound.send_invitation(
+            link.email_problem = await outbound.send_invitation(
                 to=account.email,
                 user=name,
                 path=INVITATION_PATH + link.link,
@@ -175,6 +177,7 @@ class AccountsHandler(StaffHandler):
                 inviter=self.caller.display_name,
                 hours=accounts.INVITATION_MINUTES // 60,
             )
+            link.emailed_to = "" if link.email_problem else account.email
         self.respond(link)
 
 
