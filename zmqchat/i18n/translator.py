@@ -86,6 +86,18 @@ class Translator:
         is_soon = day - today < datetime.timedelta(weeks=1)
         return format_date(day, "EEEE" if is_soon else "long", _locale(self.language))
 
+    def format_duration(self, duration_ms: int) -> str:
+        """Format a duration in whole minutes, hours or days, such as ``90 mins`` or ``2 hrs``."""
+        from babel.units import format_unit  # noqa: PLC0415 - slow to import
+
+        minutes = max(1, duration_ms // 60_000)
+        unit, size = next(
+            ((unit, size) for unit, size in (("day", 1440), ("hour", 60)) if minutes >= 2 * size),
+            ("minute", 1),
+        )
+        locale = _locale(self.language)
+        return format_unit(minutes // size, f"duration-{unit}", "short", locale=locale)
+
     def format_weekday(self, weekday: int) -> str:
         """Return the name of a weekday, with 0 for Monday."""
         return str(_locale(self.language).days["format"]["wide"][weekday])

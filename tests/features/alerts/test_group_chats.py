@@ -57,8 +57,17 @@ async def test_each_service_accepts_an_alert(tmp_path, service):
     async with posting(tmp_path, service) as (server, send):
         assert (await send()).ok
     assert server.posts == [
-        "A customer is waiting\nTom (10 min)\nhttps://chat.example/desk/c/shop%3Atom%2F1"
+        "A customer is waiting\nTom (10 mins)\nhttps://chat.example/desk/c/shop%3Atom%2F1"
     ]
+
+
+async def test_a_long_wait_is_in_hours_or_days(tmp_path):
+    waits = {0: "1 min", 119: "119 mins", 120: "2 hrs", 2879: "47 hrs", 3098: "2 days"}
+    async with posting(tmp_path, "slack") as (server, send):
+        for minutes in waits:
+            await send(WaitingCustomer("tom", "Tom", NOW_MS - minutes * 60_000))
+    lines = [post.splitlines()[1] for post in server.posts]
+    assert lines == [f"Tom ({wait})" for wait in waits.values()]
 
 
 async def test_summary_follows_the_language_and_content_settings(tmp_path):

@@ -114,16 +114,15 @@ class GroupChatTransport:
         t = StaffTranslator(config.language, custom=self._settings.config.phrases)
         listed, lines = alert.customers[:MAX_LINES], []
         for customer in listed:
-            minutes = max(1, round((self._now_ms() - customer.since_ms) / 60_000))
             has_preview = config.show_content and customer.excerpt
             words = neutralize(customer.excerpt, MAX_PREVIEW_BYTES // len(listed), t.direction)
             lines.append(
                 t(
-                    "channel.customer_with_text" if has_preview else "channel.customer",
+                    "channel.waiting_with_text" if has_preview else "channel.waiting",
                     name=customer.with_channel(
                         neutralize(customer.name, MAX_NAME_BYTES, t.direction), t
                     ),
-                    minutes=minutes,
+                    time=t.format_duration(self._now_ms() - customer.since_ms),
                     words=words,
                 )
             )
