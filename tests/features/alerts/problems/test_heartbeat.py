@@ -11,6 +11,7 @@ from tornado.netutil import bind_sockets
 from tornado.web import Application, RequestHandler
 
 from tests.settings.admin import admin_node
+from tests.support.accounts import ask, data_of
 from tests.support.databases import USER
 from zmqchat.cli.common import load_config
 from zmqchat.cli.diagnosis import doctor
@@ -100,6 +101,8 @@ async def test_findings_of_the_database_probe_reach_every_report(
         cluster = await asyncio.to_thread(fetch_status, load_config(file))
         assert cluster.nodes[0].status.is_ready
         problem = "".join(one.detail for one in cluster.problems if one.kind == "database")
+        writes = data_of(await ask(f"{node.record.url}/readyz"))["checks"]["writes"]
+        assert writes == (problem if problem.startswith("writes fail") else "ok")
         get_value = node.services.registry.get_sample_value
         causes = [
             cause
