@@ -20,7 +20,7 @@ NEXT_YEAR = datetime.now(UTC).year + 1
 
 def test_opening_hours_breaks_and_days_off_are_saved(windows, start):
     """The page also fits a phone, and stays within its budget."""
-    windows.context = {"timezone_id": "Europe/Berlin"}
+    windows.context = {"timezone_id": "Asia/Calcutta"}
     page = open_as(windows, start(), "Greta", "/settings/hours")
     expect(page.get_by_text("No opening hours yet")).to_be_visible()
     page.get_by_label("Open on Monday").check()
@@ -48,7 +48,11 @@ def test_opening_hours_breaks_and_days_off_are_saved(windows, start):
     hours = stored(page, "support")
     assert hours["hours.fri"] == "9:00-12:30, 14:00-18:00"
     assert hours["hours.sat"] == "9:00-12:30, 14:00-18:00"  # it closes when Friday does
-    assert hours["hours.time_zone"] == "Europe/Berlin"
+    assert hours["hours.time_zone"] == "Asia/Calcutta"
+    zones = field(page, "Time zone").locator("option")
+    expect(zones.first).to_contain_text("Asia/Kolkata")
+    expect(zones.filter(has_text=re.compile("Kolkata|Kyiv|Ho Chi Minh"))).to_have_count(3)
+    expect(zones.filter(has_text=re.compile("Calcutta|Kiev|Saigon"))).to_have_count(0)
     assert hours["hours.closed"] == [f"{NEXT_YEAR}-12-31", f"{NEXT_YEAR + 1}-01-01"]
     click(field(page, "Tuesday"), "Remove this break")
     expect(field(page, "Tuesday").get_by_label("To", exact=True)).to_have_value(re.compile("^6:00"))

@@ -13,6 +13,7 @@ from zmqchat.config import Appearance, Config, Site
 from zmqchat.config.sections.limits import get_mail_file_limit
 from zmqchat.config.site_hours import find_first_weekday, site_open_periods
 from zmqchat.config.team_rules import page_parts
+from zmqchat.config.time_zones import list_time_zones
 from zmqchat.errors import ErrorCode, Refused
 from zmqchat.i18n.catalogues import languages
 from zmqchat.protocol.file_types import PROGRAM_NAME
@@ -134,6 +135,7 @@ async def render_page(
         version=version(),
         localizer=Localizer.for_request(handler, services.config, services.config.find_site(site)),
         chat_languages=" ".join(languages()),
+        time_zones=_time_zones_text() if page == "settings" else "",
         desk=services.config.support.account,
         nodes=" ".join(origins.urls_for(handler.request, services.cluster.peers.all_urls())),
         auth="open" if services.access.sign_ins is None else "accounts",
@@ -212,6 +214,10 @@ def _featured_agents_json(services: Services) -> str:
     profiles = services.settings.teams.public_profiles.values()
     featured = sorted(profiles, key=lambda profile: profile.picture is None)
     return msgspec.json.encode(featured[:_MAX_FEATURED_AGENTS]).decode()
+
+
+def _time_zones_text() -> str:
+    return " ".join(",".join([name, *former]) for name, former in list_time_zones().items())
 
 
 def _routing_json(config: Config, site: str) -> str:
