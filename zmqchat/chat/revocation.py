@@ -1,7 +1,7 @@
 """Closes sessions after a sign-out or password change, or when an account is disabled or erased.
 
-It also closes those that came from an e-mail's link, once that access ends. Every user's account is
-also checked when the user connects.
+It also closes those whose access has ended, such as by *Forget*; see `link_access`. Every user's
+account is also checked when the user connects.
 
 CLI commands change only the database, and a sign-out reaches only one node. Every node therefore
 polls for changed accounts every `ACCOUNT_RECHECK_S`, and also when the store rejects a write by a

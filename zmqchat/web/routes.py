@@ -30,6 +30,7 @@ from zmqchat.web.api import (
 )
 from zmqchat.web.api.auth import (
     api_tokens,
+    forget,
     mail_rating,
     password_reset,
     second_factor,
@@ -46,7 +47,14 @@ from zmqchat.web.server.http import MAX_BODY_BYTES, STREAMED, MaxBody
 Sections = Mapping[str, Sequence[ModuleType]]  # modules with handlers, by their heading in the docs
 
 CORE_SECTIONS: Sections = {
-    "Identity and sign-in": (sign_in, unsubscribe, mail_rating, visitor_cookie, password_reset),
+    "Identity and sign-in": (
+        sign_in,
+        forget,
+        unsubscribe,
+        mail_rating,
+        visitor_cookie,
+        password_reset,
+    ),
     "Second factor": (second_factor,),
     "Single sign-on": (sso,),
     "Tokens": (api_tokens,),

@@ -11,7 +11,7 @@ from zmqchat.features.privacy import privacy
 from zmqchat.store.accounts import accounts, link_access, returns
 from zmqchat.store.channels import mail_links
 from zmqchat.store.db.records import Returning
-from zmqchat.store.messages import customer_profile
+from zmqchat.store.messages import customer_profile, forgetting
 
 pytestmark = pytest.mark.long
 
@@ -60,6 +60,14 @@ def test_a_stranger_stays_out_when_the_customer_writes_again(shop, name):
     assert shop.read(link_access.read, name).covers(stranger)
     assert shop.read(mail_links.is_revoked, name, 5, "")
     assert [one for (one,) in shop.db.run("SELECT customer FROM customer_details")] == [name]
+
+
+def test_a_forgotten_chat_stays_closed(shop):
+    shop.call(forgetting.forget, VISITOR, is_visitor=True)
+    for _ in range(2):  # the first restore passes it on
+        shop.run("restore saved --yes")
+        assert shop.read(link_access.read, VISITOR).covers(None)
+        assert shop.read(mail_links.is_revoked, VISITOR, 5, "")
 
 
 @pytest.mark.parametrize(("name", "erased"), [(VISITOR, SITE_USER), (SITE_USER, VISITOR)])

@@ -45,6 +45,7 @@ from zmqchat.protocol.customer_profile import Details, Edits
 from zmqchat.store.accounts import bots
 from zmqchat.store.db import backup_health, health
 from zmqchat.store.db.dialects.base import Database, Dialect, as_start_error
+from zmqchat.store.db.records import EndedAccess
 from zmqchat.store.db.transactions import Transactions
 from zmqchat.store.declarations import FeatureData
 from zmqchat.store.jobs import restore_hold
@@ -264,7 +265,7 @@ def _repeat_customer_changes(
     with transactions.write() as now_ms:
         changes = customers.CustomerChanges(transactions, now_ms, result)
         changes.correct_addresses(people.unseal(read("addresses"), tuple[Details, Edits]))
-        changes.end_link_access(people.unseal(read("link_access"), tuple[int, str]))
+        changes.end_link_access(people.unseal(read("link_access"), EndedAccess))
         changes.unsubscribe(read("unsubscribed"))
         changes.block_shop(people.unseal(read("shop_blocks"), int))
         changes.separate(people.unseal(read("separations"), str))

@@ -50,8 +50,11 @@ def _read_addresses(replaced: Database) -> Iterator[tuple[str, tuple[Details, Ed
 
 def read_ended_link_access(replaced: Database) -> Iterator[Row]:
     at, kept = UserTable.link_access_ended_at, UserTable.link_access_kept
-    rows = read_rows(replaced, UserTable.name, at, kept, where=at > 0)
-    ended = ((name, (at_ms, browser or "")) for name, at_ms, browser in rows)
+    rows = read_rows(replaced, UserTable.name, at, kept, UserTable.forgotten_at, where=at > 0)
+    ended = (
+        (name, EndedAccess(at_ms, browser or "", forgotten_at or 0))
+        for name, at_ms, browser, forgotten_at in rows
+    )
     return seal(replaced, ended)
 
 
@@ -124,10 +127,10 @@ class CustomerChanges:
             if is_changed:
                 self._result.kept.append(f"changed: the e-mail address of {name!r}")
 
-    def end_link_access(self, later: Iterable[tuple[str, tuple[int, str]]]) -> None:
-        for name, (at_ms, kept) in later:
-            if at_ms > link_access.read(self._database, name).at_ms:
-                link_access.save(self._transactions, self._now_ms, name, EndedAccess(at_ms, kept))
+    def end_link_access(self, later: Iterable[tuple[str, EndedAccess]]) -> None:
+        for name, ended in later:
+            if ended.at_ms > link_access.read(self._database, name).at_ms:
+                link_access.save(self._transactions, self._now_ms, name, ended)
                 self._report_revoked(name)
 
     def _report_revoked(self, name: str) -> None:

@@ -215,6 +215,7 @@ DATASETS = (
             "public": ("is_public", bool),
             # See `models.AUDITOR_DISABLED_AT`.
             "disabledAt": ("disabled_at", lambda at: iso_time(at) if at else None),
+            "forgottenAt": ("forgotten_at", iso_time),
             "createTime": ("created_at", iso_time),
         },
     ),

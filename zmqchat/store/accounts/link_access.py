@@ -2,7 +2,7 @@
 
 An identity from a link carries a `LinkAccess`, as do its renewals, tickets and file tokens. The
 account holds an `EndedAccess`, against which every request and socket is checked. The customer's
-own identities carry none, so they stay valid.
+own identities carry none, so they stay valid, until a visitor chooses *Forget*.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from zmqchat.store.db.records import EndedAccess
 from zmqchat.store.db.transactions import Transactions
 
 ID_BYTES = 8
-ENDED = "access through the link in an e-mail has ended"
+ENDED = "access has ended: the chat was forgotten, or its e-mail address has changed"
 
 
 def read(database: Database, customer: str) -> EndedAccess:
@@ -42,11 +42,22 @@ def end(
     """
     ended = read(transactions.database, customer)
     kept = "" if keep is None or ended.covers(keep) else keep.id
-    save(transactions, now_ms, customer, EndedAccess(max(now_ms, ended.at_ms + 1), kept))
+    at_ms = max(now_ms, ended.at_ms + 1)
+    save(transactions, now_ms, customer, ended._replace(at_ms=at_ms, kept=kept))
+
+
+def end_all(transactions: Transactions, now_ms: int, visitor: str) -> None:
+    """Like `end`, but also end the identities without a link. A visitor never gets another."""
+    at_ms = max(now_ms, read(transactions.database, visitor).at_ms + 1)
+    save(transactions, now_ms, visitor, EndedAccess(at_ms, forgotten_at_ms=now_ms))
 
 
 def save(transactions: Transactions, now_ms: int, customer: str, ended: EndedAccess) -> None:
     """Store ``ended`` in a transaction. A missing account is created: its tokens would be valid."""
     accounts.get_or_create(transactions, now_ms, customer, Role.CUSTOMER, customer)
-    values = {"link_access_ended_at": ended.at_ms, "link_access_kept": ended.kept or None}
+    values = {
+        "link_access_ended_at": ended.at_ms,
+        "link_access_kept": ended.kept or None,
+        "forgotten_at": ended.forgotten_at_ms or None,
+    }
     accounts.change(transactions.database, now_ms, customer, **values)

@@ -198,14 +198,17 @@ def parse_session_name(session: str) -> tuple[str, int] | None:
 
 
 class EndedAccess(NamedTuple):
-    """The last time that the access from a customer's e-mailed links was ended."""
+    """When the access from a customer's e-mailed links was last ended, and a visitor's own."""
 
     at_ms: int = 0  # only ever rises, even if the clock is set back
     kept: str = ""  # the id of the one `LinkAccess` that was not ended
+    forgotten_at_ms: int = 0  # once this is set, only identities from later links are valid
 
     def covers(self, link: LinkAccess | None) -> bool:
         """Whether an identity with this ``link`` has lost its access."""
-        return link is not None and link.after_ms < self.at_ms and link.id != self.kept
+        if link is None:
+            return self.forgotten_at_ms > 0
+        return link.after_ms < self.at_ms and link.id != self.kept
 
 
 class AccountRecord(msgspec.Struct, frozen=True):

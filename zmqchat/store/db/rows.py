@@ -190,12 +190,14 @@ ACCOUNT_ROW = (
     UserTable.sso_issuer,
     UserTable.link_access_ended_at,
     UserTable.link_access_kept,
+    UserTable.forgotten_at,
 )
 
 
 def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
     name, role, display_name, password_hash, version, disabled_at, changed_at, is_bot = row[:8]
-    email, picture, is_auditor, is_public, sso_issuer, links_ended_at, kept_link = row[8:]
+    email, picture, is_auditor, is_public, sso_issuer, links_ended_at, kept_link = row[8:15]
+    forgotten_at = None if password_hash else row[15]  # an operator may give a visitor a password
     is_disabled = bool(disabled_at)  # see `models.AUDITOR_DISABLED_AT`
     role = Role.BOT if is_bot else Role(role)
     return AccountRecord(
@@ -211,7 +213,7 @@ def account_from_row(row: tuple[Any, ...]) -> AccountRecord:
         bool(is_auditor),
         bool(is_public),
         sso_issuer or "",
-        EndedAccess(links_ended_at or 0, kept_link or ""),
+        EndedAccess(links_ended_at or 0, kept_link or "", forgotten_at or 0),
     )
 
 

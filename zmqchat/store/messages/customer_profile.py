@@ -110,7 +110,8 @@ def revoke_links(
         link_access.end(transactions, now_ms, customer, keep)
     if not old.preferred_email:
         return edits
-    return msgspec.structs.replace(edits, links_revoked_at=now_ms, verified_email="")
+    revoked_at = max(now_ms, edits.links_revoked_at + 1)  # a lower time would revive links
+    return msgspec.structs.replace(edits, links_revoked_at=revoked_at, verified_email="")
 
 
 def verify_email(transactions: Transactions, customer: str, key: str) -> bool:

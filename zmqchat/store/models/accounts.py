@@ -38,6 +38,7 @@ class UserTable(Table):
     # A customer's `EndedAccess`.
     link_access_ended_at = peewee.BigIntegerField(null=True)
     link_access_kept = no_names(peewee.CharField(32, null=True))
+    forgotten_at = peewee.BigIntegerField(null=True)
 
 
 class ScopedTokenTable(Table):

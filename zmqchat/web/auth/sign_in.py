@@ -321,16 +321,19 @@ class SignIns:
         """Return the customer to whom an e-mail with this link went, or raise `Refused`."""
         self._limiter.requests.check_new_identity(request)
         token = self._read_mail_token(Purpose.MAIL, link, request)
-        identity = await self.authenticator.verify_account(msgspec.structs.replace(token, jti=""))
-        if identity.is_returning:  # only her site can let her return
-            raise Refused(ErrorCode.ERASED)
         store, key = self._store, to_revocation_key(link)
         access = await store.read(link_access.make, token.sub)
+        claims = msgspec.structs.replace(token, jti="", link=access)
+        identity = await self.authenticator.verify_account(claims)
+        if identity.is_returning:  # only her site can let her return
+            raise Refused(ErrorCode.ERASED)
         is_revoked = await store.read(mail_links.is_revoked, token.sub, token.iat, key)
         if is_revoked or await store.read(
             mail_links.is_to_former_address, store.name_hash, token.sub, token.jti
         ):
-            reason = "the e-mail address has changed since this link was sent, or it was shared"
+            reason = (
+                "the e-mail address has changed, the chat was forgotten, or this link was shared"
+            )
             self.audit_trail.record_rejection("identity_refused", request, reason, user=token.sub)
             raise Refused(ErrorCode.UNAUTHENTICATED, reason)
         return MailLink(identity._replace(link=access), token.jti)

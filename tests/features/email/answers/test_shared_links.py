@@ -71,3 +71,19 @@ async def test_a_link_behind_a_scanner_is_revoked_by_its_reply_key(tmp_path, mai
         await receive(shop, SCANNED, In_Reply_To=letter["Message-ID"], Cc=CARL)
         assert not await opens(shop, letter)
         data_of(await ask(f"{shop.here.url}/api/me", phone))
+
+
+async def test_an_answer_after_forget_brings_a_link_that_works(tmp_path, mail_servers):
+    async with open_shop(tmp_path, mail_servers, {"mail": Mail(after_s=0)}) as shop:
+        await ask_in_chat(shop, shop.ann.address)
+        (letter,) = await inbox(shop.ann)
+        await shop.call(f"/api/customers/{shop.here['ann'].user}/forget", {}, "ann")
+        await shop.answer("Later")
+        later = next(one for one in await inbox(shop.ann, 2) if "Later" in text_of(one))
+        assert not await opens(shop, letter)
+        phone = await open_link(shop, later)
+        data_of(await ask(f"{shop.here.url}/api/identity", phone, {}))  # a renewal
+
+        data_of(await ask(f"{shop.here.url}/api/customers/{phone.user}/forget", phone, {}))
+        assert not await opens(shop, later)
+        assert (await ask(f"{shop.here.url}/api/me", phone)).code == 401

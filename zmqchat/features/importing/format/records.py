@@ -40,6 +40,7 @@ class Account(Record, kw_only=True):
     email: str | None = None
     bot: bool = False
     disabled_at: Time | None = None  # of a blocked customer
+    forgotten_at: Time | None = None  # of a visitor who has chosen *Forget*
     create_time: Time | None = None
 
 

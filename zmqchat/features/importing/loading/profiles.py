@@ -14,7 +14,7 @@ from zmqchat.features.importing.loading.context import Context
 from zmqchat.features.importing.loading.staging import StagedHistory
 from zmqchat.protocol import customer_profile
 from zmqchat.protocol.customer_profile import CustomerAttributes, Details, Edits, RawAttributes
-from zmqchat.protocol.names import MAX_NAME_CHARS, clean_name, one_line
+from zmqchat.protocol.names import MAX_NAME_CHARS, VISITOR_PREFIX, clean_name, one_line
 from zmqchat.store.messages.masked_details import mask_details
 from zmqchat.store.models.channels import ChannelAddressTable
 
@@ -28,6 +28,7 @@ class Profile(NamedTuple):
     display_name: str
     created_at: int | None
     disabled_at: int | None
+    forgotten_at: int | None
     details: Details
     edits: Edits
     address: ChannelAddress | None
@@ -49,10 +50,12 @@ def read_profile(context: Context, staged: StagedHistory) -> Profile:
         details, edits = NO_DETAILS, NO_EDITS
     if account.email and not details.preferred_email:
         details = replace(details, email=valid_email(account.email))
+    is_own_visitor = context.source.is_archive and staged.name.startswith(VISITOR_PREFIX)
     return Profile(
         display_name(context, account.display_name),
         staged.to_ms(account.create_time) if account.create_time else None,
         staged.to_ms(account.disabled_at) if account.disabled_at else None,
+        staged.to_ms(account.forgotten_at) if is_own_visitor and account.forgotten_at else None,
         details,
         edits,
         _read_address(context, staged),

@@ -158,17 +158,19 @@ def _store_profiles(database: Database, writes: Sequence[Write], now_ms: int) ->
         name, profile, target = write.customer, write.plan.profile, write.plan.target
         if not write.part.messages and (target.origin or target.case):
             continue
-        ended_at = profile.edits.links_revoked_at or None  # ended access must not return
+        # Ended access must not return.
+        ended_at = profile.edits.links_revoked_at or profile.forgotten_at
         if profile.display_name or profile.disabled_at or ended_at:
             times = (profile.created_at or now_ms, now_ms, profile.disabled_at, ended_at)
-            users.append((name, Role.CUSTOMER.value, profile.display_name or name, 0, *times))
+            account = (name, Role.CUSTOMER.value, profile.display_name or name, 0)
+            users.append((*account, *times, profile.forgotten_at))
         if (profile.details, profile.edits) != (NO_DETAILS, NO_EDITS):
             edited = None if profile.edits == NO_EDITS else _encode(profile.edits)
             details.append((name, _encode(profile.details), edited, now_ms))
         _store_address(database, write, now_ms)
     columns = ("name", "role", "display_name", "password_version")
     time_columns = ("created_at", "changed_at", "disabled_at", "link_access_ended_at")
-    insert_new_rows(database, models.UserTable, (*columns, *time_columns), users)
+    insert_new_rows(database, models.UserTable, (*columns, *time_columns, "forgotten_at"), users)
     columns = ("customer", "told", "edits", "changed_at")
     insert_new_rows(database, models.CustomerDetailsTable, columns, details)
 

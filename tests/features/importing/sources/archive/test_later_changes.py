@@ -76,6 +76,17 @@ def test_access_from_revoked_links_stays_ended(db, tmp_path):
     assert [ended.covers(LinkAccess("a", after_ms)) for after_ms in (0, 5000)] == [True, False]
 
 
+def test_a_forgotten_chat_stays_closed(db, tmp_path):
+    account = {"name": "v-1", "forgottenAt": "2024-05-01T10:00:00.000Z"}
+    said = message(conversation="v-1", sender="v-1")
+    exported = {"zmqchatVersion": "0.3.0"}
+    path = write_archive(tmp_path, manifest=exported, accounts=[account], messages=[said])
+    import_archive(db, path)
+    with open_database(db.url) as transactions:
+        ended = link_access.read(transactions.database, "v-1")
+    assert [ended.covers(one) for one in (None, LinkAccess("a", 0))] == [True, True]
+
+
 def test_a_deleted_section_stays_deleted(db, tmp_path):
     path = write_archive(tmp_path, reply_sections=[{"key": "orders", "titles": {"en": "Orders"}}])
     for expected in (["orders"], []):
