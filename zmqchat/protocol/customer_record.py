@@ -45,7 +45,11 @@ class RecordOverview(msgspec.Struct, frozen=True):
 def check_note(text: str) -> str:
     note = without_controls(text).strip()
     if len(note) > MAX_NOTE_CHARS:
-        raise InvalidField("text", f"expected at most {MAX_NOTE_CHARS} characters, got {len(note)}")
+        raise InvalidField(
+            "text",
+            f"expected at most {MAX_NOTE_CHARS} characters, got {len(note)}",
+            reason="too_long",
+        )
     return note
 
 

@@ -117,16 +117,19 @@ class SearchQuery(NamedTuple):
     def parse(cls, text: str, max_chars: int = MAX_CHARS) -> SearchQuery:
         """Parse a user's query; raise `Refused` if it is too long or too broad."""
         if len(text) > max_chars:
-            raise _query_error(f"{len(text)} characters; expected at most {max_chars}")
+            problem = f"{len(text)} characters; expected at most {max_chars}"
+            raise Refused(ErrorCode.BAD_ARGUMENT, f"q: {problem}", reason="too_long")
         folded = fold_letters(text)
         runs = tuple(dict.fromkeys(split_runs(folded)))
         if any(map(_is_selective, runs)):
             return cls(runs, tuple(map(re.compile, map(re.escape, SHORT_TERM.findall(folded)))))
         parts = folded.split()
         if not runs and "Sc" not in map(unicodedata.category, folded):  # a currency sign
-            raise InvalidField("q", "expected letters, digits or symbols")
+            raise InvalidField("q", "expected letters, digits or symbols", reason="short_query")
         if all(map(str.isalnum, parts)):
-            raise InvalidField("q", "expected more than single letters or digits")
+            raise InvalidField(
+                "q", "expected more than single letters or digits", reason="short_query"
+            )
         return cls((), (re.compile(r"\s*".join(map(re.escape, parts))),))
 
     @property
@@ -163,7 +166,3 @@ def _query_grams(run: str) -> Iterator[Gram]:
 def _is_selective(run: str) -> bool:
     """Whether a run narrows the search. A single ASCII character matches almost everything."""
     return len(run) > 1 or not run.isascii()
-
-
-def _query_error(text: str) -> Refused:
-    return Refused(ErrorCode.BAD_ARGUMENT, f"q: {text}")

@@ -277,6 +277,7 @@ class SettingsEdit:
             raise Refused(
                 ErrorCode.BAD_ARGUMENT,
                 f"too many sites, webhooks, group chats and teams; the limit is {MAX_LIST_CARDS}",
+                reason="too_many",
             )
         if card.id not in self._card_ids or is_leftover(card):  # a new item inherits nothing
             card.section.on_removal(self._database, card.id.item_id)

@@ -152,7 +152,7 @@ def test_a_spreadsheet_is_checked_and_imported_on_a_phone(windows, staff):
     is_accessible(page)
     click(page, "All texts")
     expect(page.get_by_role("button", name="Sizes")).to_be_focused()
-    assert page.evaluate(PROBLEM_IN_CHINESE) == "无法保存此值。 look: size: expected a number"
+    assert page.evaluate(PROBLEM_IN_CHINESE) == "格式不正确，请检查内容是否完整、是否应填在此栏。"
 
 
 def test_a_question_to_tap_is_linked_to_an_article(windows, staff):

@@ -63,7 +63,7 @@ def test_admin_invites_disables_and_enables_a_colleague(windows: Windows, staff:
     expect(row.get_by_role("button", name="More actions")).to_be_focused()
     expect(page.get_by_role("list", name="Disabled")).to_contain_text("rosa-team")
     hers.wait_for_url("**/sign-in?**")
-    expect(hers.get_by_role("alert")).to_contain_text("this account may not be used any more")
+    expect(hers.get_by_role("alert")).to_contain_text("Ask an admin to enable it")
     page.keyboard.press("Enter")
     expect(row.get_by_role("menuitem", name="Enable")).to_be_focused()
     page.keyboard.press("Enter")

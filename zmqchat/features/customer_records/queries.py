@@ -113,7 +113,7 @@ def merge_fields(record: StoredRecord, changes: FieldChanges) -> StoredRecord:
     fields = {name: value for name, value in (record.fields | changes).items() if value}
     if len(fields) > MAX_FIELDS:
         expected = f"expected at most {MAX_FIELDS} including the stored ones"
-        raise InvalidField("fields", f"{expected}, got {len(fields)}")
+        raise InvalidField("fields", f"{expected}, got {len(fields)}", reason="too_many")
     return record._replace(fields_json=msgspec.json.encode(fields).decode())
 
 

@@ -44,7 +44,9 @@ def create(transactions: Transactions, name: str, colour: int | None = None) -> 
             return existing
         used = [label.colour for label in read(database)]
         if len(used) >= MAX_LABELS:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"too many labels; at most {MAX_LABELS}")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, f"too many labels; at most {MAX_LABELS}", reason="too_many"
+            )
         colour = colour or min(range(1, COLOUR_COUNT + 1), key=used.count)
         label_id = LabelTable.insert(values, colour=colour).execute(database)
         return Label(label_id, values["name"], colour)
@@ -59,7 +61,11 @@ def update(
         label = _get(database, label_id)
         values = _parse_name(label.name if name is None else name)
         if _find_by_name(database, values) not in (None, label):
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"label {values['name']!r} already exists")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT,
+                f"label {values['name']!r} already exists",
+                reason="duplicate",
+            )
         change = LabelTable.update(values, colour=colour or label.colour)
         change.where(LabelTable.id == label_id).execute(database)
         return _get(database, label_id)
@@ -102,7 +108,11 @@ def apply(
                 table.insert(topic=topic_id, label=_get(database, label_id).id).execute(database)
                 ids.append(label_id)
         if len(ids) > MAX_PER_TOPIC:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"a topic has at most {MAX_PER_TOPIC} labels")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT,
+                f"a topic has at most {MAX_PER_TOPIC} labels",
+                reason="too_many",
+            )
         ConversationTable.update(labels=topics.encode_labels(ids)).where(where).execute(database)
         return case_entries.read_case(database, customer)
 
@@ -111,7 +121,9 @@ def _parse_name(text: str) -> dict[str, Any]:
     """Validate a label name, and return the values of its two columns."""
     name = one_line(text)
     if is_blank(name) or len(name) > MAX_CHARS or min(name) < " ":
-        raise Refused(ErrorCode.BAD_ARGUMENT, f"a label has 1 to {MAX_CHARS} printable characters")
+        detail = f"a label has 1 to {MAX_CHARS} printable characters"
+        reason = "too_long" if len(name) > MAX_CHARS else "required"
+        raise Refused(ErrorCode.BAD_ARGUMENT, detail, reason=reason)
     return {"name": name, "folded_name": name_key(name)[: 3 * MAX_CHARS]}
 
 

@@ -129,6 +129,8 @@ class LinkCandidatesHandler(ApiHandler):
 
     async def _search(self, name: str, query: str) -> None:
         if len(query) > MAX_QUERY_CHARS:
-            raise InvalidField("q", f"expected at most {MAX_QUERY_CHARS} characters")
+            raise InvalidField(
+                "q", f"expected at most {MAX_QUERY_CHARS} characters", reason="too_long"
+            )
         await self.log_read(ReadKind.SEARCHED, detail=query)
         self.respond(await self.services.store.read(overview.search, name, query, self.viewer))

@@ -53,7 +53,7 @@ class Ownership(NamedTuple):
 
 def parse_address(email: str) -> str:
     if not (address := normalize_address(email)):
-        raise InvalidField("email", "expected an e-mail address")
+        raise InvalidField("email", "expected an e-mail address", reason="invalid_email")
     return address
 
 

@@ -133,16 +133,16 @@ def too_large_error() -> Refused:
     return Refused(ErrorCode.FILE_TOO_LARGE, f"expected at most {MAX_CSV_BYTES} bytes")
 
 
-def _error(detail: str) -> Refused:
-    return Refused(ErrorCode.BAD_ARGUMENT, detail)
+def _error(detail: str, reason: str = "csv_content") -> Refused:
+    return Refused(ErrorCode.BAD_ARGUMENT, detail, reason=reason)
 
 
 def _decode(data: bytes, language: str, encoding: str | None, warnings: list[str]) -> str:
     if data.startswith((b"PK\x03\x04", b"\xd0\xcf\x11\xe0")):
-        raise _error(f"the file is a workbook or an archive; {_SAVE_AS}")
+        raise _error(f"the file is a workbook or an archive; {_SAVE_AS}", reason="csv_encoding")
     text = _decode_as(data, encoding) if encoding else _decode_unlabelled(data, language, warnings)
     if "\0" in text:
-        raise _error(f"the file is not text in a known encoding; {_SAVE_AS}")
+        raise _error(f"the file is not text in a known encoding; {_SAVE_AS}", reason="csv_encoding")
     return text
 
 
@@ -150,7 +150,7 @@ def _decode_as(data: bytes, encoding: str) -> str:
     with contextlib.suppress(LookupError, ValueError):
         if _ENCODINGS.fullmatch(codec := codecs.lookup(encoding[:40]).name):
             return data.decode(codec if codec.startswith("utf") else choose_codec(data, codec))
-    raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}")
+    raise _error(f"cannot read the file as {encoding[:40]!r}; {_SAVE_AS}", reason="csv_encoding")
 
 
 def _decode_unlabelled(data: bytes, language: str, warnings: list[str]) -> str:
@@ -163,7 +163,7 @@ def _decode_unlabelled(data: bytes, language: str, warnings: list[str]) -> str:
     try:
         text = text_file.decode(data)
     except ValueError as error:
-        raise _error(str(error)) from None
+        raise _error(str(error), reason="csv_encoding") from None
     if doubt := describe_doubt(data):
         warnings.append(f"{doubt}; if that is meant, open the sheet and {_SAVE_AS}")
     return text
@@ -202,7 +202,8 @@ def _find_header(
                 if "text" in fields and fields & {"name", "title"}:
                     return header, columns, records
     expected = 'expected a header row with the columns "title" (or "name") and "text"'
-    raise _error("; ".join([expected, *doubts]))  # a wrongly guessed encoding hides the header
+    detail = "; ".join([expected, *doubts])  # a wrongly guessed encoding hides the header
+    raise _error(detail, reason="csv_header")
 
 
 def _read_records(text: str, separator: str) -> _Records:

@@ -77,7 +77,7 @@ class RowGroups:
                 fit, chosen = self._choose(row, free)
                 if fit < 0:
                     detail = f"line {row.line}: too many replies are named {name!r}; add a name"
-                    raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+                    raise Refused(ErrorCode.BAD_ARGUMENT, detail, reason="csv_content")
                 free.remove(chosen)
                 named[chosen] = row
         return named

@@ -37,7 +37,7 @@ class InvalidReply(Refused):
     """A rejected change, with a ``reason`` that pages can translate."""
 
     def __init__(self, reason: str, detail: str) -> None:
-        super().__init__(ErrorCode.BAD_ARGUMENT, detail)
+        super().__init__(ErrorCode.BAD_ARGUMENT, detail, reason=reason)
         self.data = {"reason": reason}
 
 
@@ -102,7 +102,7 @@ def parse_titles(titles: Texts, mask: Mask) -> Texts:
 def _parse_line(label: str, text: str, limit: int) -> str:
     if len(line := one_line(text)) > limit:
         detail = f"a {label} has {len(line)} characters; the limit is {limit}"
-        raise Refused(ErrorCode.BAD_ARGUMENT, detail)
+        raise Refused(ErrorCode.BAD_ARGUMENT, detail, reason="too_long")
     return "" if is_blank(line) else line
 
 

@@ -48,7 +48,7 @@ def find(edit: LibraryEdit, titles: Texts) -> Section | None:
 def put(edit: LibraryEdit, key: str | None, titles: Texts, position: int | None = None) -> Section:
     """Store a section under ``key``, or under a new key."""
     if not (titles := rules.parse_titles(titles, edit.transactions.mask)):
-        raise Refused(ErrorCode.BAD_ARGUMENT, "a section needs a title")
+        raise Refused(ErrorCode.BAD_ARGUMENT, "a section needs a title", reason="required")
     if key is None:
         slug = rules.to_slug(next(iter(titles.values()))) or "section"
         key = rules.unused_slug(slug, edit.sections)

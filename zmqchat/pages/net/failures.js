@@ -1,5 +1,6 @@
 /**
- * User-facing error messages. The server's English text is shown if no translation names the cause.
+ * User-facing error messages. Staff get a sentence that says what to do: the reason's own, or else
+ * the code's `refused.advice`. Without these, the server's English text names the cause.
  */
 
 import { OutcomeUnknown, refusedRepeats } from "./changes.js";
@@ -7,23 +8,19 @@ import { isProxyRefusal, ProxyRefused, RateLimited, Refused, QueryTimeout, Unrea
 import { isRightToLeft } from "../ui/dom.js";
 import { t, translateIfKnown } from "../ui/i18n.js";
 
-const VAGUE_CODES = ["bad_argument", "invalid_setting"]; // only the server's text names the cause
-
 /**
- * The text for each `reason`. A field's name cannot choose one: `to` is a date or an address.
+ * Reasons whose text has another name. A field's name cannot choose a text: `to` is a date or an address.
  * @type {Record<string, string>}
  */
-const REASON_TEXTS = {
-  common_password: "refused.bad_argument.common_password",
-  email_in_use: "refused.bad_argument.email_in_use",
-  invalid_email: "refused.bad_argument.email",
-  invalid_first_date: "refused.bad_argument.from",
-  invalid_last_date: "refused.bad_argument.to",
-  own_address: "refused.bad_argument.own_address",
-  time_out_of_range: "refused.bad_argument.until",
-  too_many_drafts: "refused.bad_argument.drafts",
-  too_many_files: "refused.bad_argument.files",
-  weak_password: "refused.bad_argument.weak_password",
+const TEXT_NAMES = {
+  invalid_email: "email",
+  invalid_first_date: "from",
+  invalid_last_date: "to",
+  message_too_large: "too_long",
+  time_out_of_range: "until",
+  too_many_drafts: "drafts",
+  too_many_files: "files",
+  too_many_tokens: "too_many",
 };
 
 /**
@@ -41,8 +38,14 @@ export function describeError(error) {
   if (error instanceof Unreachable) return t("failed.unreachable");
   if (!(error instanceof Refused)) throw error;
   if (isProxyRefusal(error)) return describeProxyRefusal(error);
-  const key = error.reason && REASON_TEXTS[error.reason];
-  return (key && translateIfKnown(key)) || describeErrorCode(error.code, error.message);
+  const reason = error.reason ?? error.code;
+  const name = TEXT_NAMES[reason] ?? reason;
+  return (
+    translateIfKnown(`refused.bad_argument.${name}`, { cause: getCause(error.message) }) ??
+    translateIfKnown(`invalid.${name}`) ??
+    translateIfKnown(`refused.advice.${error.code}`) ??
+    describeErrorCode(error.code, error.message)
+  );
 }
 
 /** @param {Refused} error */
@@ -59,10 +62,14 @@ function describeProxyRefusal(error) {
 export function describeErrorCode(code, text) {
   const message = translateIfKnown(`refused.${code}`);
   if (message === null) return markEnglish(text);
-  // The server's text begins with the English for `message`.
-  const cause = VAGUE_CODES.includes(code) && text?.replace(/^invalid (argument|setting)(: |$)/, "");
+  const cause = code === "bad_argument" && getCause(text);
   if (!cause) return message;
   return `${message}${/\p{P}$/u.test(message) ? "" : ":"} ${markEnglish(cause)}`;
+}
+
+/** @param {string} [text] a server's text, which begins with the English for its code */
+function getCause(text) {
+  return text?.replace(/^invalid argument(: |$)/, "") ?? "";
 }
 
 /**

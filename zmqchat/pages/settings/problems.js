@@ -1,7 +1,7 @@
 /** Describes rejected values, conflicting edits by two admins, and delivery test results. */
 
 import { codeBlock, panel, row } from "../shell/forms/parts.js";
-import { describeError, describeErrorCode } from "../net/failures.js";
+import { describeError } from "../net/failures.js";
 import { Refused } from "../client/rest.js";
 import { make } from "../ui/dom.js";
 import { t, translateIfKnown } from "../ui/i18n.js";
@@ -10,7 +10,14 @@ import { DAYS } from "./hours/week.js";
 
 const SIGN_IN_STATUSES = [530, 534, 535]; // RFC 4954, section 6
 /** @type {Record<string, string>} settings that share the error texts of another */
-const SAME_TEXTS = { address: "sender", imap_server: "server", smtp_server: "server" };
+const SAME_TEXTS = {
+  address: "sender",
+  email: "sender",
+  "team.email": "sender",
+  imap_server: "server",
+  smtp_server: "server",
+  privacy_url: "url",
+};
 
 /**
  * @param {unknown} error a REST error; anything else is rethrown
@@ -25,7 +32,7 @@ export function describeProblem(error, explanations = {}) {
     (problem.reason === "invalid" ? translateIfKnown(`invalid.${problem.path}`) : null) ??
     translateIfKnown(`invalid.${problem.reason}.${key}`) ??
     translateIfKnown(`invalid.${problem.reason === "invalid" ? key : problem.reason}`) ??
-    describeErrorCode("invalid_setting", problem.message);
+    (problem.reason === "invalid" ? t("messenger.invalid") : t("refused.advice.bad_argument"));
   if (!problem.entry) return text;
   const invalidEntry = t("invalid.entry", { entry: problem.entry });
   return `${invalidEntry} ${text}`;

@@ -63,9 +63,7 @@ addEventListener("hashchange", () => {
 });
 const signOutReason = takeSignOutReason();
 if (signOutReason === "ended") showError(signInForm, t("sign_in.ended"));
-if (signOutReason === "disabled") {
-  showError(signInForm, t("status.closed", { reason: t("refused.disabled") }));
-}
+if (signOutReason === "disabled") showError(signInForm, t("refused.advice.disabled"));
 nameField.value ||= new URLSearchParams(location.hash.slice(1)).get("name") ?? ""; // from a QR code
 (nameField.value ? passwordField : nameField).focus();
 if (sso.allowsPasswords && SUPPORTS_PASSKEYS) offerPasskey();

@@ -108,9 +108,15 @@ def add(
         if factor.kind is FactorKind.TOTP:
             _delete(database, user, FactorTable.kind == factor.kind)
         elif len(existing) >= MAX_FACTORS:
-            raise Refused(ErrorCode.BAD_ARGUMENT, f"at most {MAX_FACTORS} factors are allowed")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT,
+                f"at most {MAX_FACTORS} factors are allowed",
+                reason="too_many",
+            )
         if _read(database, FactorTable.key == factor.key):
-            raise Refused(ErrorCode.BAD_ARGUMENT, "this passkey is already registered")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, "this passkey is already registered", reason="duplicate"
+            )
         _insert(database, now_ms, factor)
         if existing:
             return []

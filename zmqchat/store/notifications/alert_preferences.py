@@ -31,7 +31,9 @@ class QuietHours(msgspec.Struct, frozen=True, rename="camel"):
         if not (_TIME.fullmatch(self.start) and _TIME.fullmatch(self.end)):
             raise InvalidField("quietHours", "expected times such as 07:30")
         if self.start == self.end:
-            raise Refused(ErrorCode.BAD_ARGUMENT, "quietHours: start and end must differ")
+            raise Refused(
+                ErrorCode.BAD_ARGUMENT, "quietHours: start and end must differ", reason="same_times"
+            )
         if not is_zone(self.time_zone):
             raise InvalidField("timeZone", "expected a name such as Europe/Berlin")
 

@@ -214,7 +214,7 @@ class OwnAlertsHandler(AuthHandler):
         until_ms = body.paused_until
         if isinstance(until_ms, int) and not now_ms < until_ms <= now_ms + MAX_PAUSE_MS:
             text = "expected a time within the next year, in milliseconds since 1970"
-            raise InvalidField("pausedUntil", text)
+            raise InvalidField("pausedUntil", text, reason="time_out_of_range")
         fields = msgspec.structs.asdict(body)
         return {name: value for name, value in fields.items() if value is not UNSET}
 

@@ -172,7 +172,7 @@ class Origins:
         address = self._proxies.client_address(request)
         action = "otherwise add it" if self._lacks_url else "add it"
         self._throttled_log.warn("request refused", address, f"{text}; {action} to {setting}")
-        raise Refused(ErrorCode.FORBIDDEN, text)
+        raise Refused(ErrorCode.FORBIDDEN, text, reason="unknown_origin")
 
     def is_known(self, origin: str, request: HTTPServerRequest) -> bool:
         """Whether an origin may read responses, which includes refusals."""
@@ -193,7 +193,7 @@ class Origins:
         if self._lacks_url and self._find_requested(request) is None:
             text = f"the host name {request.host[:200]!r}; {URL_ADVICE}"
             self._throttled_log.warn("request refused", self._proxies.client_address(request), text)
-            raise Refused(ErrorCode.FORBIDDEN, text)
+            raise Refused(ErrorCode.FORBIDDEN, text, reason="unknown_origin")
 
     def urls_for(self, request: HTTPServerRequest, node_urls: list[str]) -> list[str]:
         """Return the URLs at which the requesting client can connect to these nodes."""

@@ -95,7 +95,7 @@ class NewMailHandler(messages.SenderHandler):
         if (mailbox := _list_visible(services, self.viewer).get(body.mailbox)) is None:
             raise Refused(ErrorCode.NOT_FOUND, "unknown mailbox")
         if is_blank(subject := store.mask(one_line(body.subject))):
-            raise InvalidField("subject", "expected a text")
+            raise InvalidField("subject", "expected a text", reason="required")
         send = Send(
             body.msg,
             identity.user,

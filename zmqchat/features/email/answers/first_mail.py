@@ -44,7 +44,9 @@ def add(transactions: Transactions, store: Store, viewer: Viewer, mail: FirstMai
         row = topics.find_conversation(database, customer)
         if row is not None and not may_change(viewer, row.team, row.assignee):
             raise Refused(
-                ErrorCode.FORBIDDEN, "another team has the conversation with this address"
+                ErrorCode.FORBIDDEN,
+                "another team has the conversation with this address",
+                reason="other_team",
             )
         draft = replace(mail.make_draft(customer), team=mailbox.team, starts_thread=True)
         (stored,) = store.append_in_transaction(now_ms, [draft])

@@ -114,7 +114,9 @@ class SetAsideHandler(_SetAsideHandler):
     async def _list(self, query: SetAsideQuery) -> None:
         words = query.q
         if len(words) > set_aside.MAX_QUERY_CHARS:
-            raise InvalidField("q", f"expected at most {set_aside.MAX_QUERY_CHARS} characters")
+            raise InvalidField(
+                "q", f"expected at most {set_aside.MAX_QUERY_CHARS} characters", reason="too_long"
+            )
         mails, next_id, mark = await self.services.store.read(
             set_aside.list_page,
             self.visible,

@@ -43,7 +43,9 @@ def release(transactions: Transactions, store: Store, claimed: DueMessage) -> Re
         rows.mark_sent(database, now_ms, author, client_id)
         if letter.kind != "answer":
             if contacts.is_blocked(database, letter.to):
-                raise Refused(ErrorCode.DISABLED, "the recipient is blocked")
+                raise Refused(
+                    ErrorCode.DISABLED, "the recipient is blocked", reason="address_blocked"
+                )
             draft = replace(draft, assigns_case=not letter.later)
             return _store(transactions, now_ms, store, draft, letter)
         if claimed.draft.after_seq is None:  # its author has chosen to send it now

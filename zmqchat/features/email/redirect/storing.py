@@ -74,7 +74,11 @@ def check(database: Database, request: Redirection) -> Redirected | None:
     if address == _find_recipient(database, source):
         raise Refused(ErrorCode.BAD_ARGUMENT, "address: answers already go there")
     if contacts.is_blocked(database, address):
-        raise Refused(ErrorCode.FORBIDDEN, "this address is blocked; unblock it first")
+        raise Refused(
+            ErrorCode.FORBIDDEN,
+            "this address is blocked; unblock it first",
+            reason="address_blocked",
+        )
     if _overrides_admin(database, request):
         raise Refused(ErrorCode.FORBIDDEN, "always: an admin's rule sets this sender aside")
     return None
@@ -114,7 +118,11 @@ def commit(
         if request.always and (via := copy.envelope.via):
             form = sender_rules.SenderAction.FORM
             if not sender_rules.add(database, now_ms, request.mailbox.id, via.address, form):
-                raise Refused(ErrorCode.BAD_ARGUMENT, "always: the list of sender rules is full")
+                raise Refused(
+                    ErrorCode.BAD_ARGUMENT,
+                    "always: the list of sender rules is full",
+                    reason="too_many",
+                )
         return Redirected(customer, _is_closed(database, source.customer), stored, updates)
 
 

@@ -74,7 +74,10 @@ export async function importReplies(mainLanguage) {
 
 /** @param {Report} report */
 function describe({ added, changed, unchanged, articles, warnings, problems }) {
-  if (problems.length > 0) return problems.slice(0, MAX_LISTED).map(({ line, message }) => make("p", "problem", t("csv.problem", { line, message: markEnglish(message) })));
+  if (problems.length > 0) {
+    const lines = problems.slice(0, MAX_LISTED).map(({ line, message }) => t("csv.problem", { line, message: markEnglish(message) }));
+    return [t("refused.bad_argument.csv_content", { cause: "" }), ...lines].map((text) => make("p", "problem", text));
+  }
   const counts = { added: added.length, changed: changed.length, unchanged: unchanged.length, articles };
   const names = [...changed, ...added];
   const sample = [...names.slice(0, MAX_LISTED), ...(names.length > MAX_LISTED ? ["…"] : [])].join(" · ");
