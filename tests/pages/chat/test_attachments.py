@@ -113,6 +113,8 @@ def test_files_are_exchanged_without_metadata_and_with_the_right_extension(
     with customer.page.expect_download() as saved:
         customer.page.get_by_role("button", name="Save notes.txt").click()
     assert Path(saved.value.path()).read_bytes() == TEXT["buffer"]
+    with customer.page.expect_download():  # the name is inside the button's target
+        customer.log.locator(".file .name", has_text="notes.txt").click(force=True)
 
 
 def test_file_is_a_card_in_the_chat_and_labelled_in_lists_and_search_results(

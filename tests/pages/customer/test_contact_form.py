@@ -49,6 +49,7 @@ def has_shop_look(page, title="Wool"):
 def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, running):
     shop, staff, office = running
     widget = write(windows, shop)
+    expect(widget.frame.get_by_text("Already chatting with us?")).to_have_count(0)
     field = widget.frame.locator("#address")
     expect(field).to_be_focused()
     field.press("Enter")
@@ -69,7 +70,10 @@ def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, runni
     wait_until(lambda: office.mails, "a mail", state=lambda: office.refused)
     _, opening, stopping = links_in(office.mails[0])
     has_shop_look(windows.page(stopping))
-    page = windows.page(opening)
+    page = windows.page(f"{opening.partition('/mail')[0]}/?site=shop")
+    to_widget = page.get_by_role("link", name=f"Continue on {shop.origin.partition('//')[2]}")
+    expect(to_widget).to_have_attribute("href", shop.origin)
+    page.goto(opening)  # it replaces the empty conversation without a warning
     has_shop_look(page)
     page.get_by_label("Remember me on this device").check()
     page.get_by_role("button", name="Continue", exact=True).click()
@@ -77,6 +81,7 @@ def test_address_is_asked_once_and_its_mail_opens_the_shops_pages(windows, runni
     customer.sees("It left today.")
     has_shop_look(page)
     expect(page.get_by_role("link", name="Website")).to_have_attribute("href", shop.origin)
+    expect(to_widget).to_be_hidden()
     customer.say("Thank you")
     customer.sees("Thank you")
     expect(page.locator("#address")).to_be_hidden()

@@ -61,6 +61,9 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     expect(stranger.box).to_be_visible()
     assert stranger.texts() == []
     page = stranger.page
+    expect(page.get_by_text("Already chatting with us?")).to_have_count(0)  # there is no website
+    stranger.say("Do you sell tents?")
+    agent.sees("Do you sell tents?")
     page.goto(opening)
     page.get_by_label("Remember me on this device").check()
     page.get_by_role("button", name="Continue", exact=True).click()
@@ -76,6 +79,7 @@ def test_reply_is_mailed_to_a_customer_who_left(windows, start_cluster, mail_ser
     page = windows.page(stopping)
     page.get_by_role("button", name="Stop these e-mails").click()
     expect(page.locator("#result")).to_contain_text("to this address any more")
+    expect(page.get_by_text("enter another address in the chat")).to_be_visible()
     agent.say("You are welcome.", to=user)
 
     def waiting() -> int:

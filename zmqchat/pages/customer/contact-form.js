@@ -250,6 +250,7 @@ export class ContactForm {
     const saved = t(getsMail ? "contact.saved_email" : "contact.saved", { email });
     if (email && !this.#email.hidden) sentences.push(saved);
     else if (!email && this.#savedEmail) sentences.push(t("contact.removed"));
+    if (sendsMail && this.#isUnsubscribed && !this.#email.hidden) sentences.push(t("address.use_another"));
     setText(this.#confirmation, sentences.join(" "));
   }
 }
