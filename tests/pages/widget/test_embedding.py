@@ -62,6 +62,13 @@ def test_chat_works_until_reload_without_any_storage(windows: Windows, shop: Web
     widget.launcher.click()
     widget.is_new()
 
+    widget.page.add_init_script("delete Object.hasOwn")  # as before Safari 15.4
+    widget.page.reload()
+    widget.launcher.click()
+    expect(widget.page.get_by_role("status")).to_contain_text("This browser is too old")
+    expect(widget.page.get_by_role("button", name="Try again")).to_be_hidden()
+    expect(widget.iframe).to_have_count(0)
+
 
 AGAIN = """() => new Promise((loaded) => {
     const { src, dataset } = document.querySelector("script[data-site]");

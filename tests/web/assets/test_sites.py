@@ -107,7 +107,7 @@ async def test_a_first_page_view_loads_about_13_kb(tmp_path: Path, accepted: str
                 decompress_response=False,
             )
             size += len(response.body)
-    assert size <= 13_100
+    assert size <= 13_500
 
 
 @pytest.mark.parametrize("mode", ["open", "accounts"])
