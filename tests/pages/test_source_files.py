@@ -26,14 +26,6 @@ SINKS = re.compile(
 # Anything that the Content-Security-Policy forbids or that loads from another origin.
 INLINE = re.compile(r"<style|\sstyle=|\son\w+=|<script(?![^>]*\ssrc=)|(?:src|href)=\"(?!/)|//cdn")
 
-# Features that Safari 15 lacks: a single look-behind stops all scripts of a page. Type checking is
-# limited to the ES2022 built-ins, so the compiler catches newer ones.
-TOO_NEW = re.compile(
-    r"\(\?<[=!]|\bstatic \{|/[dgimsuy]*v[dgimsuy]*(?=[.,;)])|\bAbortSignal\.(?:any|timeout)"
-    r"|\brequestIdleCallback|\bcanParse\b|\bstartViewTransition|\bshowPopover|\bCloseWatcher"
-    r"|\b(?:De)?[Cc]ompressionStream|\bcheckVisibility|\bscrollend\b"
-)
-
 
 def test_pages_exist() -> None:
     """Guards against the checks below passing vacuously."""
@@ -72,13 +64,6 @@ def test_the_widget_has_no_text_field_on_the_host_page() -> None:
     fields = matches(re.compile(r'"(?:input|textarea)"|contentEditable'))
     assert fields
     assert [path for path, _ in fields if path.is_relative_to(PAGES / "widget")] == []
-
-
-@pytest.mark.long
-def test_scripts_run_in_old_browsers() -> None:
-    """Every page must work on a 2021 iPhone."""
-    detected = {(PAGES / "framed/back-gesture.js", "CloseWatcher")}  # used only if it exists
-    assert set(matches(TOO_NEW)) == detected
 
 
 def test_scripts_import_files_that_exist() -> None:

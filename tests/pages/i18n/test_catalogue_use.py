@@ -158,10 +158,10 @@ class Texts(HTMLParser):
 
 @pytest.mark.parametrize("page", HTML)
 def test_html_has_no_hard_coded_text(page: str) -> None:
-    """Until the translations load, the tab shows the project name."""
+    """Until the translations load, the tab shows the project name. The node writes one text."""
     texts = Texts()
     texts.feed(HTML[page])
-    assert texts.found == ["zmqchat"]
+    assert texts.found == ["zmqchat", read_catalogue("en", "common")["page.too_old"]]
 
 
 def test_scripts_have_no_hard_coded_text() -> None:

@@ -144,8 +144,8 @@ function makeCard({ file, load }) {
   button.type = "button";
   button.hidden = load === null;
   button.addEventListener("click", async () => {
-    if (load === null || button.ariaBusy === "true") return;
-    button.ariaBusy = "true";
+    if (load === null || button.getAttribute("aria-busy") === "true") return;
+    button.setAttribute("aria-busy", "true");
     setText(errorLabel, "");
     try {
       saveBlob(await load(), file.name);
@@ -153,7 +153,7 @@ function makeCard({ file, load }) {
       if (isExpired(error)) showExpired(card);
       else setText(errorLabel, describeError(error));
     } finally {
-      button.ariaBusy = "false";
+      button.setAttribute("aria-busy", "false");
     }
   });
   const card = make("div", "file", icon("file"), labels, button);

@@ -1,6 +1,7 @@
 /** DOM helpers. Strings are always inserted as text, never as markup. */
 
 import { applyDirection } from "./direction.js";
+import { recordText, showsNodes, showsText } from "./unchanged.js";
 
 /**
  * Return an element that must exist in the page's HTML.
@@ -28,7 +29,13 @@ export function make(tag, className = "", ...children) {
   if (className) element.className = className;
   element.append(...children);
   if (tag === "bdi") applyDirection(element);
+  if (tag === "pre" || tag === "code") element.translate = false;
   return element;
+}
+
+/** @param {...(Node | string)} parts of an address, which the browser must not translate */
+export function makeAddress(...parts) {
+  return Object.assign(make("bdi", "", ...parts), { translate: false });
 }
 
 /**
@@ -42,14 +49,25 @@ export function icon(name) {
 }
 
 /**
+ * @param {Element} element
+ * @param {string} name
+ * @param {string | null} value null removes the attribute
+ */
+export function setAttribute(element, name, value) {
+  if (value === null) element.removeAttribute(name);
+  else element.setAttribute(name, value);
+}
+
+/**
  * Set an element's text only if it has changed, so that screen readers do not repeat it.
  * @param {HTMLElement} element
  * @param {string} text
  */
 export function setText(element, text) {
-  if (element.textContent === text) return;
+  if (showsText(element, text)) return;
   element.textContent = text;
   if (element.localName === "bdi") applyDirection(element);
+  recordText(element);
 }
 
 export function isRightToLeft() {
@@ -111,7 +129,7 @@ export function pathIcon(path) {
   const stroke = "fill='none' stroke='#000' stroke-width='1.75' stroke-linecap='round' stroke-linejoin='round'";
   const svg = `<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 24 24' ${stroke}><path d='${path}'/></svg>`;
   const element = make("span", "icon");
-  element.style.maskImage = `url("data:image/svg+xml,${encodeURIComponent(svg)}")`;
+  element.style.webkitMaskImage = `url("data:image/svg+xml,${encodeURIComponent(svg)}")`;
   return element;
 }
 
@@ -121,5 +139,5 @@ export function pathIcon(path) {
  * @param {Element} wanted
  */
 export function replaceElement(shown, wanted) {
-  if (!shown.isEqualNode(wanted)) shown.replaceWith(wanted);
+  if (!showsNodes([shown], [wanted])) shown.replaceWith(wanted);
 }

@@ -58,7 +58,7 @@ function addSteps(dialog, title, gallery, show) {
   const at = (step = 0) => /** @type {GalleryItem} */ (gallery.at((index + step) % gallery.length));
   const steps = [-1, 1].map((step) => ({ step, button: makeButton("", "light", () => move(step)) }));
   const label = () => {
-    for (const { step, button } of steps) button.ariaLabel = t("files.picture", { name: at(step).name });
+    for (const { step, button } of steps) button.setAttribute("aria-label", t("files.picture", { name: at(step).name }));
   };
   const move = async (/** @type {number} */ step) => {
     index += step;

@@ -9,7 +9,7 @@
  * @property {() => void} onExpired called if the file has been deleted
  */
 
-import { icon, make, setText } from "../../ui/dom.js";
+import { icon, make, setAttribute, setText } from "../../ui/dom.js";
 import { describeError } from "../../net/failures.js";
 import { formatSize } from "../../compose/file-kinds.js";
 import { isExpired } from "./picture.js";
@@ -57,7 +57,8 @@ export class Player {
     this.#controls = make("div", "controls", this.#media, this.#toggle, ...parts);
     this.element = make("div", "player", this.#controls, card, this.#problem);
     this.element.setAttribute("role", "group");
-    this.element.ariaLabel = this.element.title = file.name;
+    this.element.title = file.name;
+    this.element.setAttribute("aria-label", file.name);
     this.element.dataset.kind = isVideo ? "video" : "audio";
     this.#problem.setAttribute("role", "alert");
     this.#toggle.type = this.#speed.type = "button";
@@ -159,12 +160,12 @@ export class Player {
     const isPlaying = this.#state === "ready" && !media.paused;
     this.element.dataset.player = this.#state;
     media.controls = media instanceof HTMLVideoElement && this.#state === "ready";
-    this.#toggle.ariaLabel = t(isPlaying ? "files.pause" : "files.play");
-    this.#toggle.ariaBusy = String(this.#state === "loading");
+    this.#toggle.setAttribute("aria-label", t(isPlaying ? "files.pause" : "files.play"));
+    this.#toggle.setAttribute("aria-busy", String(this.#state === "loading"));
     this.#icon.classList.toggle("icon-play", !isPlaying);
     this.#icon.classList.toggle("icon-pause", isPlaying);
     setText(this.#speed, `${media.playbackRate.toLocaleString(currentLocale())}×`);
-    this.#speed.ariaLabel = `${t("files.speed")} ${this.#speed.textContent}`;
+    this.#speed.setAttribute("aria-label", `${t("files.speed")} ${this.#speed.textContent}`);
     this.#renderPosition();
     const failure = this.#error ? t("files.load_failed", { reason: describeError(this.#error) }) : "";
     setText(this.#problem, this.#state === "unplayable" ? t("files.no_playback") : failure);
@@ -173,14 +174,14 @@ export class Player {
   #renderPosition() {
     const { currentTime, duration, readyState } = this.#media;
     const position = this.#position;
-    position.ariaLabel = t("files.position");
+    position.setAttribute("aria-label", t("files.position"));
     if (readyState === 0 && this.#startAt > 0) return; // continuing with a new URL
     const isKnown = Number.isFinite(duration); // recordings by browsers state no duration
     position.disabled = !isKnown;
     position.max = String(isKnown ? Math.ceil(duration) : 1);
     position.value = this.#media.ended ? position.max : String(isKnown ? currentTime : 0);
     const shown = formatTime(isKnown && currentTime === 0 ? duration : currentTime);
-    position.ariaValueText = isKnown ? `${formatTime(currentTime)} / ${formatTime(duration)}` : null;
+    setAttribute(position, "aria-valuetext", isKnown ? `${formatTime(currentTime)} / ${formatTime(duration)}` : null);
     setText(this.#time, readyState === 0 ? formatSize(this.#file.bytes) : shown);
   }
 }

@@ -7,7 +7,7 @@ import { toMessage } from "../../shell/replies/reply-text.js";
 import { putBlock } from "../../shell/writing/field-edits.js";
 import { announce } from "../../ui/announcer.js";
 import { confirmDialog } from "../../ui/dialog.js";
-import { byId, setText } from "../../ui/dom.js";
+import { byId, setAttribute, setText } from "../../ui/dom.js";
 import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
 import { chat, lists, noteForm, renderers } from "../components.js";
@@ -137,7 +137,7 @@ function showLiveChats() {
   const back = byId("back", HTMLElement);
   const waiting = getOpenLetter() === null ? [] : lists.queue.connected;
   const count = waiting.filter((name) => name !== chat.name).length;
-  back.ariaDescription = count > 0 ? t("queue.here_count", { count }) : null;
+  setAttribute(back, "aria-description", count > 0 ? t("queue.here_count", { count }) : null);
   if (count > 0) back.dataset.here = String(count);
   else delete back.dataset.here;
 }

@@ -105,7 +105,9 @@ function revealSubjectAndQuote(sawSubject) {
 function isMailLoading() {
   if (getDraftChannel() === null || isCorrection(getOpenLetter())) return false;
   return (
-    byId("log", HTMLElement).ariaBusy === "true" || getEnvelopes().isLoading || areDefaultsLoading()
+    byId("log", HTMLElement).getAttribute("aria-busy") === "true" ||
+    getEnvelopes().isLoading ||
+    areDefaultsLoading()
   );
 }
 
@@ -143,7 +145,8 @@ export async function submitLetter(options, onSending, sawDefaults = hasDefaults
 
 /** @param {Letter} answer while the thread loads again, she has seen as much as at its last Send */
 function findSeen({ id }) {
-  const isLoading = byId("log", HTMLElement).ariaBusy === "true" || chat.messages.length === 0;
+  const isLoading =
+    byId("log", HTMLElement).getAttribute("aria-busy") === "true" || chat.messages.length === 0;
   return (isLoading && getSession(id).lastSend?.seen) || confirmSeen();
 }
 

@@ -1,6 +1,6 @@
 /** A scrolling list of customers. Its rows are not reordered while the agent is using it. */
 
-import { make, setText } from "../../ui/dom.js";
+import { make, setAttribute, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { groupRows, isRunningGroup } from "./list-layout.js";
 import { watchRows } from "./row-gestures.js";
@@ -82,7 +82,7 @@ export class CustomerList {
     const button = /** @type {HTMLElement} */ (item.querySelector("button"));
     const group = this.#groups.get(name);
     item.classList.toggle("running", isRunningGroup(group));
-    button.ariaDescription = group ? t(GROUP_TITLES[group]) : null;
+    setAttribute(button, "aria-description", group ? t(GROUP_TITLES[group]) : null);
   }
 
   /** @param {HTMLElement} element */

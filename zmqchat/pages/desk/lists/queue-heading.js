@@ -126,7 +126,8 @@ export class QueueHeading {
     const passed = headings.filter(({ index }) => index <= topIndex).length;
     this.#panel.classList.toggle("grouped", headings.length > 0);
     while (this.#titles.length < headings.length) {
-      const title = Object.assign(make("p", "queue-group"), { ariaHidden: "true" });
+      const title = make("p", "queue-group");
+      title.setAttribute("aria-hidden", "true");
       byId("queue-heading", HTMLElement).after(title);
       this.#titles.push(title);
     }

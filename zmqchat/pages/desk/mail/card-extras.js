@@ -101,15 +101,15 @@ function makeChip(attachment) {
   const sign = icon(isPicture(file.type) ? "picture" : "file");
   const chip = make("button", "file-chip", sign, make("bdi", "name", file.name), size);
   chip.onclick = async () => {
-    if (load === null || chip.ariaBusy === "true") return;
-    chip.ariaBusy = "true";
+    if (load === null || chip.getAttribute("aria-busy") === "true") return;
+    chip.setAttribute("aria-busy", "true");
     try {
       (isPicture(file.type) ? openLightbox : saveBlob)(await load(), file.name, chip);
       setText(size, formatSize(file.bytes));
     } catch (error) {
       setText(size, isExpired(error) ? t("files.expired") : describeError(error));
     } finally {
-      chip.ariaBusy = "false";
+      chip.setAttribute("aria-busy", "false");
     }
   };
   return chip;
