@@ -22,6 +22,15 @@ from zmqchat.store.notifications import service_notifications
 
 pytestmark = [pytest.mark.browser, pytest.mark.cluster]
 
+# A password manager that ignores every attribute. Like Bitwarden, it focuses the field first.
+AUTOFILL = """(input) => {
+    input.click();
+    input.focus();
+    input.value = "her own login";
+    for (const type of ["input", "change"]) input.dispatchEvent(new Event(type, { bubbles: true }));
+    input.blur();
+}"""
+
 
 def let_the_failure_last(staff):
     """Make it five minutes old, and notify the admins as the next check would."""
@@ -102,6 +111,11 @@ def test_a_mail_server_is_set_up_and_tested(windows, start, mail_server):
     click(page, "Send a test e-mail")
     expect(page.locator(".delivery")).to_contain_text("didn't accept the sign-in")
     enter(page, "Password", PASSWORD)
+    is_saved(page, "Password")
+    for label, value in (("User name", USER), ("Password", "")):
+        expect(box(page, label)).to_have_attribute("data-lpignore", "true")
+        box(page, label).evaluate(AUTOFILL)
+        expect(box(page, label)).to_have_value(value)
     click(page, "Send a test e-mail")
     expect(page.locator(".delivery")).to_contain_text(re.compile("Sent to .?chat@shop.example"))
     expect(box(page, "Password")).to_have_value("")

@@ -1,6 +1,7 @@
 /** The profile page, where agents change their own details, alerts and password. */
 
 import { requireSignIn } from "../shell/agent.js";
+import { rejectAutofill } from "../shell/forms/autofill.js";
 import { input, NO_AUTOCORRECT, switchControl } from "../shell/forms/controls.js";
 import { Field } from "../shell/forms/field.js";
 import { button, formCard, hint, row } from "../shell/forms/parts.js";
@@ -99,6 +100,7 @@ async function update(changes) {
 function makeNameField() {
   const name = input({ value: profile.displayName, autocomplete: "name", maxLength: 64 });
   const field = new Field(t("first_password.display_name"), name);
+  rejectAutofill(name, () => (name.value = profile.displayName));
   name.addEventListener("change", () => save(field, () => update({ displayName: name.value })));
   return field.element;
 }
@@ -186,9 +188,12 @@ function makeFirstPasswordCard() {
   return formCard(t("sign_in.password"), makeForm([field], t("first_password.title"), submit));
 }
 
-/** @param {"current-password" | "new-password"} autocomplete */
+/**
+ * Password managers must see this input, which `input` would hide from them.
+ * @param {"current-password" | "new-password"} autocomplete
+ */
 function makePasswordInput(autocomplete) {
-  return input({ type: "password", autocomplete, required: true });
+  return Object.assign(make("input"), { type: "password", autocomplete, required: true });
 }
 
 /** @param {Field} field */

@@ -1,6 +1,7 @@
 /** A field for the password or client secret of an external server. */
 
 import { guardUnload } from "../compose/unload-guard.js";
+import { rejectAutofill } from "../shell/forms/autofill.js";
 import { input } from "../shell/forms/controls.js";
 import { Field } from "../shell/forms/field.js";
 import { Unreachable } from "../client/rest.js";
@@ -25,6 +26,7 @@ export function makePasswordField(card, serverPath, label, help) {
     () => (passwordInput.placeholder = card.secret === "stored" ? t("email.password_stored") : ""),
   );
   guardUnload(() => passwordInput.value !== "");
+  rejectAutofill(passwordInput, () => (passwordInput.value = ""));
   passwordInput.addEventListener("change", () => save(passwordInput.value));
   let pendingPassword = ""; // a password that was rejected because no server is set yet
   card.watch(() => {

@@ -16,6 +16,7 @@
  */
 
 import { allowUnload, guardUnload } from "../compose/unload-guard.js";
+import { rejectAutofill } from "../shell/forms/autofill.js";
 import { Field } from "../shell/forms/field.js";
 import { button, disclosure, row } from "../shell/forms/parts.js";
 import { Refused, Unreachable } from "../client/rest.js";
@@ -141,6 +142,9 @@ export class Setting {
 
   /** @param {HTMLElement} element */
   #addListeners(element) {
+    rejectAutofill(element, () =>
+      this.#control.set(unsaved.has(this) ? this.#card.unsavedValues[this.#path] : this.#baseValue),
+    );
     element.addEventListener("input", () => this.#onInput());
     if (this.#options.isManualSave) return;
     element.addEventListener("change", () => this.save());

@@ -4,6 +4,7 @@
  * @typedef {import("../../ui/label-chip.js").Label} Label
  */
 
+import { rejectAutofill } from "../../shell/forms/autofill.js";
 import { input, menuControl } from "../../shell/forms/controls.js";
 import { formCard, hint, iconButton, liveRegion, row, setAriaLabel } from "../../shell/forms/parts.js";
 import { confirmDialog } from "../../ui/dialog.js";
@@ -95,6 +96,7 @@ function makeRow(label, labels, onDeleted) {
   const element = setAriaLabel(make("div", "", controls, status, errorLabel), label.name);
   element.setAttribute("role", "group");
   colour.set(label.colour);
+  rejectAutofill(nameInput, () => (nameInput.value = label.name));
   nameInput.addEventListener("change", () => save({ name: nameInput.value }));
   colour.element.addEventListener("change", () => save({ colour: colour.get() }));
   return { element, update };

@@ -13,6 +13,7 @@
 
 import { icon, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { hideFromPasswordManagers } from "./autofill.js";
 import { ensureId } from "./parts.js";
 
 /** Input properties for addresses and other technical text. */
@@ -27,11 +28,16 @@ export function notifyChange(element) {
 }
 
 /**
+ * Create an input. Password managers are told to ignore it, unless `autocomplete` asks for the
+ * user's own data. "new-password" does not: it is the only value that stops the browser's own manager.
  * @param {Partial<HTMLInputElement>} [properties]
  * @returns {HTMLInputElement}
  */
 export function input(properties = {}) {
-  return Object.assign(make("input"), { autocomplete: "off" }, properties);
+  const { autocomplete = "off" } = properties;
+  const element = Object.assign(make("input"), { autocomplete }, properties);
+  if (autocomplete === "off" || autocomplete === "new-password") hideFromPasswordManagers(element);
+  return element;
 }
 
 /**

@@ -4,6 +4,7 @@ import { confirmDialog, openDialog } from "../../ui/dialog.js";
 import { make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
+import { rejectAutofill } from "../forms/autofill.js";
 import { button, iconButton, liveRegion, setAriaLabel } from "../forms/parts.js";
 import { titleOf } from "./library.js";
 import { showProblemOf } from "./problems.js";
@@ -63,6 +64,7 @@ export async function editSections(library, language) {
   function makeRow({ key, titles }, position) {
     const name = titleOf({ titles }, language);
     const field = makeTitleField(name, titles[language] ?? "");
+    rejectAutofill(field, () => (field.value = titles[language] ?? ""));
     field.addEventListener("change", () => send({ key, titles: { ...titles, [language]: field.value } }));
     const up = iconButton("up", t("sections.move_up", { name }), async () => {
       if (await send({ key, position: position - 1 })) show(position - 1);
