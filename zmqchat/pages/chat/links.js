@@ -58,7 +58,7 @@ export function makeLabelledLink(text, address, budget) {
   const url = budget.links > 0 ? parseUrl(address) : null;
   if (url === null) return null;
   budget.links -= 1;
-  return Object.assign(makeLink(text, url), { title: url.href, dir: "auto" });
+  return Object.assign(makeLink(text, url), { title: url.href, dir: "auto", translate: true });
 }
 
 /**
@@ -117,5 +117,6 @@ function makeLink(address, url) {
   anchor.target = "_blank";
   anchor.rel = "noopener noreferrer nofollow";
   anchor.dir = "ltr";
+  anchor.translate = false;
   return anchor;
 }

@@ -17,6 +17,7 @@ import { focusNewestRow, moveTabStop, readTimeLast, stepThroughRows } from "./ro
 import { make, setText } from "../ui/dom.js";
 import { KeyedList } from "../ui/keyed-list.js";
 import { dateFormatter, t } from "../ui/i18n.js";
+import { recordText, showsText } from "../ui/unchanged.js";
 
 const EDGE_PX = 100; // within this distance, the thread counts as scrolled to its start or end
 const formatTime = dateFormatter({ timeStyle: "short" });
@@ -357,12 +358,16 @@ function showExtraRow(item, { key, kind, author, title, text, date, decorate }) 
   item.dataset.kind = kind;
   const time = title === "" ? "" : ` · ${formatTime(date)}`;
   const name = author ? `${author} ` : "";
-  if (heading.textContent !== name + title + time) {
+  if (!showsText(heading, name + title + time)) {
     const timeLabel = make("span", "", time);
     heading.replaceChildren(...(author ? [make("bdi", "", author), " "] : []), ...(title ? [title, timeLabel] : []));
     if (title) readTimeLast(item, timeLabel);
+    recordText(heading);
   }
-  if (body.textContent !== text) body.replaceChildren(...(kind === "note" ? linkify(text) : [text]));
+  if (!showsText(body, text)) {
+    body.replaceChildren(...(kind === "note" ? linkify(text) : [text]));
+    recordText(body);
+  }
   decorate?.(item);
 }
 

@@ -8,6 +8,7 @@ import { serverNow } from "../client/clock.js";
 import { byId, metaContent, setText } from "../ui/dom.js";
 import { toDateKey } from "../chat/days.js";
 import { dateFormatter, t, watchLanguage } from "../ui/i18n.js";
+import { showsText } from "../ui/unchanged.js";
 import { site, siteText } from "./site-settings.js";
 
 const PERIODS_PATTERN = /name="zmqchat-openings" content="(.*?)"/;
@@ -89,7 +90,7 @@ export class Availability {
     if (this.#isAvailable === null) return;
     this.#statusLine.dataset.here = String(this.#isAvailable);
     const text = this.#isAvailable ? t("availability.now") : describeNextOpening(this.#openPeriods);
-    if (text === this.#statusLine.textContent) return;
+    if (showsText(this.#statusLine, text)) return;
     setText(this.#statusLine, text);
     this.#onChanged();
   }

@@ -20,6 +20,7 @@
 import { formCard, link, panel } from "../shell/forms/parts.js";
 import { make, setText } from "../ui/dom.js";
 import { t } from "../ui/i18n.js";
+import { recordText, showsText } from "../ui/unchanged.js";
 import { poll } from "../shell/forms/api.js";
 import { formatDuration, formatTimeAgo } from "../shell/forms/formats.js";
 
@@ -133,8 +134,9 @@ function keepListing(container, list, isListed, makeName) {
     });
     container.hidden = lines.length === 0;
     // Replacing unchanged lines would take the focus from their links.
-    if (list.textContent !== lines.map((line) => line.textContent).join("")) {
+    if (!showsText(list, lines.map((line) => line.textContent).join(""))) {
       list.replaceChildren(...lines);
+      recordText(list);
     }
   });
 }

@@ -1,6 +1,7 @@
 /** Formats times as short relative labels. */
 
 import { serverDate, serverNow } from "../client/clock.js";
+import { setText } from "../ui/dom.js";
 import { dateFormatter, t } from "../ui/i18n.js";
 
 const MINUTE_MS = 60_000;
@@ -54,8 +55,7 @@ export function showTime(element, time, format = relativeTime) {
   const isKnown = time !== "";
   element.dateTime = time;
   element.title = isKnown ? formatDateTime(date) : "";
-  const text = isKnown ? format(date) : "";
-  if (element.textContent !== text) element.textContent = text;
+  setText(element, isKnown ? format(date) : "");
 }
 
 /** @param {Date} date */

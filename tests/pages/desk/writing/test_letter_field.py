@@ -95,7 +95,11 @@ def test_an_answer_survives_a_reload_and_undo(desk, mailbox, mail_servers):
     expect(page.locator("#letter-from")).to_have_value(ALIAS)
     expect(page.locator("#letter-signature")).to_have_text("4 Mill Lane")
     expect(page.locator("#letter-quote")).to_contain_text("Is it in stock?")
+    translated = page.locator("#letter-signature")
+    translated.evaluate("(line) => (line.innerHTML = '<font>4 Mühlenweg</font>')")  # as Chrome does
     desk.box.press_sequentially("Dear Helen,\nit is.")
+    expect(translated).to_have_text("4 Mühlenweg")
+    assert not page.locator("#letter-from").evaluate("(menu) => menu.translate")
     expect(page.locator("#letter-quote-text")).to_be_hidden()
     page.get_by_role("button", name="Bcc").click()
     page.keyboard.insert_text(f"Books, Our <{books.address}>")

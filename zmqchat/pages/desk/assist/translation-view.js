@@ -13,6 +13,7 @@ import { focusRow } from "../../chat/row-focus.js";
 import { make } from "../../ui/dom.js";
 import { currentLanguage, formatList, isolate, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
+import { showsNodes } from "../../ui/unchanged.js";
 
 /**
  * @param {HTMLElement} item
@@ -22,7 +23,7 @@ export function drawTranslation(item, view) {
   const shown = item.querySelector(".translation");
   const wanted = makeTranslation(view);
   const next = item.querySelector(":scope > :is(.mail-tools, .foot)");
-  if (shown?.isEqualNode(wanted) && shown.nextSibling === next) return;
+  if (wanted && showsNodes(shown ? [shown] : [], [wanted]) && shown?.nextSibling === next) return;
   const hadFocus = shown?.contains(document.activeElement);
   shown?.remove();
   if (wanted) item.insertBefore(wanted, next);

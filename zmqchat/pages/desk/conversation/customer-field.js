@@ -7,6 +7,7 @@ import { hasTouchKeyboard } from "../../ui/enter-key.js";
 import { t } from "../../ui/i18n.js";
 import { showError } from "../../ui/toasts.js";
 import { isSaving, whileSaving } from "../../ui/readiness.js";
+import { showsNodes } from "../../ui/unchanged.js";
 
 /**
  * @param {unknown} error
@@ -29,9 +30,7 @@ export function describeEditError(error) {
  * @param {Node[]} nodes
  */
 export function replaceIfChanged(container, nodes) {
-  const shown = container.childNodes;
-  const isSame = nodes.length === shown.length && nodes.every((node, i) => node.isEqualNode(shown[i]));
-  if (!isSame) container.replaceChildren(...nodes);
+  if (!showsNodes(container.childNodes, nodes)) container.replaceChildren(...nodes);
 }
 
 /**
@@ -74,7 +73,7 @@ export function openField({ row, button, label, hint, properties, seen, save, ..
     const isSaveKey = isMultiline && event.key === "Enter" && (event.ctrlKey || event.metaKey);
     if (!isSaveKey && event.key !== "Escape") return;
     event.stopPropagation();
-    if (isSaveKey) form.requestSubmit();
+    if (isSaveKey) submit(input.value.trim());
     else finish();
   });
   form.addEventListener("input", () => saveDraft?.(input.value, seen));

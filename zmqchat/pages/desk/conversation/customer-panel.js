@@ -11,7 +11,7 @@ import { showLoadState } from "../../net/load-state.js";
 import { kindIcon, kindName } from "../../shell/channel-kinds.js";
 import { isMessenger } from "../../shell/is-messenger.js";
 import { serverDate } from "../../client/clock.js";
-import { byId, icon, make, setText } from "../../ui/dom.js";
+import { byId, icon, make, makeAddress, setText } from "../../ui/dom.js";
 import { currentLocale, t } from "../../ui/i18n.js";
 import { languageName } from "../../ui/languages.js";
 import { getPanelDrafts } from "../actions/panel-drafts.js";
@@ -125,7 +125,7 @@ function describeHandle() {
   if (channel === null || !isMessenger(channel.kind)) return [];
   const { kind, name, handle, to } = channel;
   const account = joinParts(...new Set([kindName(kind), name]));
-  return [kindIcon(kind), make("span", "", make("bdi", "", handle || to)), make("small", "", account)];
+  return [kindIcon(kind), make("span", "", makeAddress(handle || to)), make("small", "", account)];
 }
 
 function showAddresses() {
@@ -153,7 +153,7 @@ function showAddresses() {
 function describeAddress({ address, source, verified }, isPreferred, hasWarning) {
   const state = verified ? make("small", "verified", t("customer.verified")) : make("small", "", t(UNVERIFIED[source]));
   const parts = details.isEmailFixed ? linkDomain(address) : [address]; // a click edits the others
-  const lines = [make("span", "", make("bdi", "", ...parts)), ...(hasWarning ? [] : [state])];
+  const lines = [make("span", "", makeAddress(...parts)), ...(hasWarning ? [] : [state])];
   return isPreferred ? [...lines, make("small", "", t("customer.gets_mail"))] : lines;
 }
 

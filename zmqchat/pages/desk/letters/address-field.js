@@ -3,7 +3,7 @@
 import { api } from "../../chat/session.js";
 import { rethrowUnexpected } from "../../client/rest.js";
 import { button, setAriaLabel } from "../../shell/forms/parts.js";
-import { byId, icon, make, replaceElement } from "../../ui/dom.js";
+import { byId, icon, make, makeAddress, replaceElement } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 
 export const MAX_COPIES = 10;
@@ -76,7 +76,7 @@ export class AddressField {
       this.#onChanged(isOffered ? [...others, address] : others);
     };
     if (isOffered) return button(t("letter.add", { address }), toggle, "quiet");
-    const element = button(make("bdi", "", address), toggle);
+    const element = button(makeAddress(address), toggle);
     element.className = "recipient";
     element.append(icon("remove"));
     return setAriaLabel(element, t("files.remove", { name: address }));

@@ -1,7 +1,7 @@
 /** The links in a received e-mail. They always show where they lead, since phones have no tooltip. */
 
 import { makeLabelledLink } from "../../chat/links.js";
-import { make } from "../../ui/dom.js";
+import { make, makeAddress } from "../../ui/dom.js";
 
 const ALLOWED = /^(?:https?:\/\/|mailto:|tel:)/i;
 const WEB_ADDRESS = /^https?:\/\/\S+$/i;
@@ -22,7 +22,7 @@ export function makeMailLink(label, url) {
   const named = text.replace(/^(?:https?:\/\/)?(?:www\.)?/, "").split(/[/?#]/)[0];
   const isSameNumber = link.protocol === "tel:" && toDigits(text) === toDigits(place);
   if (named === place.toLowerCase() || isSameNumber) return [link];
-  return [link, make("span", "link-host", " (", make("bdi", "", place), ")")];
+  return [link, make("span", "link-host", " (", makeAddress(place), ")")];
 }
 
 /** @param {string} text */

@@ -4,6 +4,7 @@ import { formatDay } from "../../chat/days.js";
 import { kindIcon } from "../../shell/channel-kinds.js";
 import { byId, make, setText } from "../../ui/dom.js";
 import { isolate, t } from "../../ui/i18n.js";
+import { showsNodes } from "../../ui/unchanged.js";
 import { chat, isReadOnly, lists, navigation, person, team } from "../components.js";
 import { showFailure } from "../actions/case-actions.js";
 import { getCustomerChannel, joinParts } from "../conversation/channels.js";
@@ -46,8 +47,7 @@ export function showOthers() {
 
 /** @param {HTMLElement[]} items the focus stays on its button, if that still exists */
 function replaceItems(items) {
-  const old = list.children;
-  if (items.length === old.length && items.every((item, i) => item.isEqualNode(old[i]))) return;
+  if (showsNodes(list.children, items)) return;
   const focused = list.querySelector(":focus");
   list.replaceChildren(...items);
   if (focused) (document.getElementById(focused.id) ?? byId("customer-menu", HTMLElement)).focus();

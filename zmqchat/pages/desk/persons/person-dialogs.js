@@ -9,7 +9,7 @@ import { api, names } from "../../chat/session.js";
 import { showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { openDialog } from "../../ui/dialog.js";
-import { make, setText } from "../../ui/dom.js";
+import { make, makeAddress, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { watchFinishedText } from "../../ui/ime.js";
 import { delivery, details, person } from "../components.js";
@@ -36,7 +36,7 @@ function makeSummary(name, { address = "", verified = false }, facts) {
     "span",
     "person-summary",
     make("span", "", make("bdi", "", name)),
-    address && address !== name ? make("small", "", make("bdi", "", address)) : "",
+    address && address !== name ? make("small", "", makeAddress(address)) : "",
     make("small", "", [...state, ...facts].join(" · ")),
   );
 }

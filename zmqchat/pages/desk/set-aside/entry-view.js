@@ -14,7 +14,7 @@ import { showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
 import { button, iconButton, liveRegion } from "../../shell/forms/parts.js";
 import { formatFullTime } from "../../shell/relative-time.js";
-import { byId, make, setText } from "../../ui/dom.js";
+import { byId, make, makeAddress, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { showError, showToast } from "../../ui/toasts.js";
 import { account, isReadOnly, listFeed, navigation } from "../components.js";
@@ -139,7 +139,7 @@ async function loadEntry(mail) {
 function makeMail(entry) {
   const { sender, via, to, cc, problem } = entry;
   const name = make("b", "", make("bdi", "", describeSender(entry)));
-  const address = make("bdi", "", sender?.name ? sender.address : "");
+  const address = makeAddress(sender?.name ? sender.address : "");
   const time = make("time", "", formatFullTime(new Date(entry.time)));
   const facts = [
     via && t("email.from", { address: via.address }),

@@ -10,6 +10,7 @@ import { LOADED, showLoadState } from "../../net/load-state.js";
 import { announceChanges } from "../../ui/announcer.js";
 import { byId, make } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
+import { showsNodes } from "../../ui/unchanged.js";
 import { chat, delivery, renderers, reportErrors } from "../components.js";
 import { connectionStatus } from "../status/connection.js";
 import { gapReplayed } from "../state/signals.js";
@@ -61,9 +62,7 @@ export class ColleagueScheduleList {
     const hasFailed = colleagueAnswers.error && connectionStatus.isOnline;
     showLoadState(this.#loadState, hasFailed ? colleagueAnswers : LOADED, t("schedule.list"));
     const rows = this.#answers.map(makeRow);
-    const shown = this.#element.children;
-    const isSame = rows.length === shown.length && rows.every((row, i) => row.isEqualNode(shown[i]));
-    if (isSame) return;
+    if (showsNodes(this.#element.children, rows)) return;
     this.#element.replaceChildren(...rows);
     // The channel names each answer's recipients.
     if (colleagueAnswers.data && delivery.getChannel(chat.name)) reportErrors(delivery.reload(chat.name));

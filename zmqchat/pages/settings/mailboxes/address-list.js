@@ -3,7 +3,7 @@
 import { attempt, enqueue } from "../../shell/forms/api.js";
 import { input, NO_AUTOCORRECT } from "../../shell/forms/controls.js";
 import { formCard, hint, iconButton, liveRegion, setAriaLabel } from "../../shell/forms/parts.js";
-import { make } from "../../ui/dom.js";
+import { make, makeAddress } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 
 const MAX_ADDRESS_CHARS = 254;
@@ -48,7 +48,7 @@ export class AddressList {
    * @param {...Node} controls
    */
   makeRow(address, remove, ...controls) {
-    const row = make("li", "", make("bdi", "", address), ...controls);
+    const row = make("li", "", makeAddress(address), ...controls);
     if (!remove) return row;
     const onClick = async () => {
       await this.run(remove);

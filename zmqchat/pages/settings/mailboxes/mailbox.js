@@ -9,7 +9,7 @@ import { switchControl, textControl, NO_AUTOCORRECT } from "../../shell/forms/co
 import { button, formCard, hint, liveRegion, row } from "../../shell/forms/parts.js";
 import { CHANNELS_PATH } from "../../shell/settings-menu.js";
 import { confirmDialog } from "../../ui/dialog.js";
-import { make } from "../../ui/dom.js";
+import { make, makeAddress } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { getCards } from "../cards.js";
 import { assessMailbox, makeHealthCell } from "../channels/channel-health.js";
@@ -65,7 +65,7 @@ function makeOverview(card) {
 
 /** @param {Card} card */
 function makeSummary(card) {
-  const address = make("strong", "", make("bdi", "", card.values["address"]));
+  const address = make("strong", "", makeAddress(card.values["address"]));
   const provider = hint(describeProvider(card.values));
   const name = make("div", "", hint(t("mailbox.title")), address, provider);
   const receiving = makeDirection(card, "mailbox", t("mailbox.receiving"));

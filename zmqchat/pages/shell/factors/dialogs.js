@@ -201,5 +201,5 @@ function hint(text) {
 
 /** @param {string} text */
 function codeBlock(text) {
-  return Object.assign(make("pre", "", text), { dir: "ltr", translate: false });
+  return Object.assign(make("pre", "", text), { dir: "ltr" });
 }
