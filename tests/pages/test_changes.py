@@ -55,6 +55,7 @@ CHANGES = {
         "/api/customers/{user}",
         "/api/customers/{user}/articles/helped",
         "/api/customers/{user}/articles/offer",
+        "/api/customers/{user}/forget",
         "/api/customers/{user}/note",
         "/api/date/confirm",
         "/api/identity",

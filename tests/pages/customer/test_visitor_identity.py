@@ -168,12 +168,14 @@ def test_forgetting_a_conversation_leaves_no_data(visit: Visit) -> None:
     visit.traffic.lets_out = lambda _wire, event: event["key"] != Key.MESSAGE
     customer.say("never stored")
     customer.page.get_by_role("button", name="Settings").click()
-    customer.page.get_by_role("button", name="Forget this conversation on this device").click()
+    customer.page.get_by_role("button", name="Forget this conversation").click()
     question = customer.page.get_by_role("dialog")
-    expect(question).to_contain_text("won't be able to read this conversation again")
+    expect(question).to_contain_text("no longer open on any device")
     expect(question).to_contain_text("have not sent yet will be lost")
     user = customer.identity["user"]
-    question.get_by_role("button", name="Forget it").click()
+    with customer.page.expect_response("**/forget*") as ended:
+        question.get_by_role("button", name="Forget it").click()
+    assert ended.value.ok
     starts_over(customer, user)
 
 

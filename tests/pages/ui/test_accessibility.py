@@ -53,7 +53,7 @@ def test_the_customers_page_is_accessible(
     expect(customer.page.get_by_role("button", name="Try again")).to_be_visible()
     is_accessible(customer.page)
     customer.page.get_by_role("button", name="Settings").click()
-    customer.page.get_by_role("button", name="Forget this conversation on this device").click()
+    customer.page.get_by_role("button", name="Forget this conversation").click()
     is_accessible(customer.page)
 
 

@@ -139,7 +139,7 @@ class CustomerPage(ChatPage):
 
     def forget(self, answer: str = "Forget it") -> None:
         """Choose to forget the conversation in the settings, and answer the confirmation."""
-        forget = self.page.get_by_role("button", name="Forget this conversation on this device")
+        forget = self.page.get_by_role("button", name="Forget this conversation")
         if not forget.is_visible():
             self.page.get_by_role("button", name="Settings").click()
         forget.click()

@@ -22,19 +22,30 @@ export async function openDialog(dialog) {
  *   labels, and a heading
  * @returns {Promise<boolean>} whether the user confirmed; Escape cancels
  */
-export async function confirmDialog(text, { yes, no, title = "", isDestructive = false }) {
+export async function confirmDialog(text, options) {
+  return (await chooseDialog(text, options)) === "yes";
+}
+
+/**
+ * Like `confirmDialog`, with one to three answers.
+ * @param {string} text
+ * @param {{yes: string, no?: string, other?: string, title?: string, isDestructive?: boolean}} options
+ * @returns {Promise<string>} "yes", "no" or "other"; "" for Escape
+ */
+export function chooseDialog(text, { yes, no = "", other = "", title = "", isDestructive = false }) {
+  const cancel = no && makeButton(no, "no", "quiet");
   const confirm = makeButton(yes, "yes", isDestructive ? "destructive" : "");
   const form = make(
     "form",
     "question",
     title && make("h2", "", title),
     make("p", "", text),
-    make("div", "answers", makeButton(no, "no", "quiet"), confirm),
+    make("div", "answers", cancel, other && makeButton(other, "other", "quiet"), confirm),
   );
   form.method = "dialog";
   const dialog = make("dialog", "", form);
   dialog.setAttribute("aria-label", `${title} ${text}`.trim());
-  return (await openDialog(dialog)) === "yes";
+  return openDialog(dialog);
 }
 
 /**
