@@ -47,8 +47,9 @@ def test_no_script_interprets_text_as_markup() -> None:
 
 @pytest.mark.parametrize("page", HTML)
 def test_each_page_starts_with_the_input_method_listener(page: str) -> None:
-    start = f'"{page}/{page}.js":async()=>{{await $use("ui/ime.js");'
-    assert start in page_script(page, "").decode()
+    script = page_script(page, "").decode()
+    position = re.findall(r'^"(\S+\.js)":async', script, re.MULTILINE).index("ui/ime.js")
+    assert f'"{page}/{page}.js":async()=>{{await $at({position});' in script
 
 
 def test_no_key_handler_has_its_own_guard_against_input_methods() -> None:
