@@ -72,3 +72,42 @@ test("a message is repeated on an open socket until it is acknowledged", async (
   wait(60);
   assert.deepEqual(sent, [clientId, clientId]);
 });
+
+function writeBehindUpload(context) {
+  context.mock.timers.enable({ apis: ["setTimeout"] });
+  const sent = [];
+  const unsent = new UnsentMessages(
+    { put() {}, remove() {}, all: () => [] },
+    ({ data }) => sent.push(data.msg) > 0,
+    () => {},
+  );
+  const photo = unsent.add({ conversation: "ann", msg: "photo", file: { id: "" } });
+  const text = unsent.add({ conversation: "ann", msg: "text", file: null });
+  return { unsent, sent, photo, text };
+}
+
+test("a text follows an earlier upload, which delays no other conversation", async (context) => {
+  const { unsent, sent, photo } = writeBehindUpload(context);
+  unsent.add({ conversation: "bob", msg: "for Bob", file: null });
+  unsent.markUploadFailed(photo);
+  unsent.markUploaded(photo, { id: "file" });
+  await unsent.remove(photo, 1);
+  assert.deepEqual(sent, ["for Bob", "photo", "text"]);
+});
+
+test("a text waits 15 s for an upload, also over a reconnect, without a warning", (context) => {
+  const { unsent, sent, text } = writeBehindUpload(context);
+  context.mock.timers.tick(14_999);
+  unsent.connected();
+  assert.deepEqual([sent, unsent.get(text).isOverdue], [[], false]);
+  context.mock.timers.tick(1);
+  assert.deepEqual(sent, ["text"]);
+});
+
+for (const end of ["markRefused", "remove"]) {
+  test(`a text does not wait for an upload after ${end}`, async (context) => {
+    const { unsent, sent, photo } = writeBehindUpload(context);
+    await unsent[end](photo);
+    assert.deepEqual(sent, ["text"]);
+  });
+}

@@ -114,11 +114,11 @@ def test_persistent_send_failures_are_reported(windows: Windows, urls: list[str]
         line.cut(page)
 
     customer = enter(windows, urls, "Ilse", prepare=prepare)
+    customer.say("only text")
+    wait_for(customer, 1, lambda: traffic.sent(Key.MESSAGE))
     choose(customer, TEXT)
     send(customer, "with a file")
     wait_for(customer, 1, line.asked)
-    customer.say("only text")
-    wait_for(customer, 1, lambda: traffic.sent(Key.MESSAGE))
     texts = ("with a file", "only text")
     for text in texts:
         expect(customer.bubble(text).get_by_role("button", name="Try again")).to_be_hidden()

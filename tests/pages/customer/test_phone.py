@@ -85,22 +85,23 @@ def test_a_refused_file_hides_no_later_message(windows: Windows, urls: list[str]
     assert customer.texts()[-3:] == ["refused", "an answer", "thanks"]
 
 
-def test_a_message_overtakes_a_running_upload(windows: Windows, urls: list[str]) -> None:
+def test_a_message_overtakes_a_long_upload(windows: Windows, urls: list[str]) -> None:
     """It appears below the picture, which moves to its place when it has arrived."""
     held: list[Route] = []
     windows.context = {"viewport": PHONE_WITH_KEYBOARD}
-    customer = talk(
-        windows,
-        urls[0],
-        "Resi P",
-        5,
-        prepare=lambda page: page.route("**/api/files/**", held.append),
-    )
+
+    def prepare(page: Page) -> None:
+        page.clock.install()
+        page.route("**/api/files/**", held.append)
+
+    customer = talk(windows, urls[0], "Resi P", 5, prepare=prepare)
     picture: FilePayload = {"name": "a.png", "mimeType": "image/png", "buffer": png()}
     customer.page.locator("#picker").set_input_files([picture, {**picture, "name": "b.png"}])
     customer.say("picture")
     wait_for(customer, 1, held)
     customer.say("text")
+    expect(customer.bubble("text")).to_have_attribute("data-state", "waiting")
+    customer.page.clock.run_for(15_000)
     customer.sees("text")
     expect(customer.bubble("text")).to_be_in_viewport(ratio=1)
     assert customer.texts()[-3:] == ["picture", "", "text"]

@@ -8,7 +8,8 @@
  * until they are acknowledged or discarded.
  *
  * Each conversation has at most one message in flight. A node can reject one message for a retry
- * and accept the next, so sending several at once could reorder them.
+ * and accept the next, so sending several at once could reorder them. A message also waits for
+ * earlier uploads, but only for `UPLOAD_WAIT_MS`, since a large file can take minutes.
  *
  * An unsent message has no seq yet. It is displayed below the message whose seq is in its `after`
  * property, or at the end if that property is not set.
@@ -35,6 +36,7 @@
  * @property {boolean} isOverdue whether the message has waited long enough to warn the user
  * @property {boolean} isRestored whether it was written before a reload, or in another tab
  * @property {number | undefined} overdueTimer
+ * @property {number} [uploadTimer] set while the message must not overtake an upload
  *
  * @typedef {SavedMessage & DeliveryStatus} Unsent
  *
@@ -55,6 +57,7 @@ import { serverNow } from "./clock.js";
 
 const ACK_TIMEOUT_MS = 10_000;
 const OVERDUE_MS = 10_000;
+const UPLOAD_WAIT_MS = 15_000;
 const STUCK_MS = 60_000;
 const REPLACED = "own_answer"; // the refusal of a message that its author has replaced
 
@@ -102,6 +105,12 @@ export class UnsentMessages {
     const writtenAt = this.#nextWrittenAt();
     const unsent = this.#track({ ...message, clientId, writtenAt, refusal: "", refusalText: "" });
     this.#storage.put(unsent);
+    if (isFileReady(unsent) && this.#followsUpload(unsent)) {
+      unsent.uploadTimer = setTimeout(() => {
+        unsent.uploadTimer = undefined;
+        this.#sendNext(unsent.conversation);
+      }, UPLOAD_WAIT_MS);
+    }
     this.#sendOrQueue(unsent);
     return clientId;
   }
@@ -287,6 +296,12 @@ export class UnsentMessages {
   }
 
   /** @param {Unsent} unsent */
+  #followsUpload({ conversation, writtenAt }) {
+    const earlier = this.messagesIn(conversation).filter((other) => other.writtenAt < writtenAt);
+    return earlier.some((other) => other.state !== "refused" && !isFileReady(other));
+  }
+
+  /** @param {Unsent} unsent */
   #sendOrQueue(unsent) {
     if (!isFileReady(unsent)) return this.#setState(unsent, "uploading");
     this.#sendNext(unsent.conversation);
@@ -308,7 +323,7 @@ export class UnsentMessages {
   }
 
   /**
-   * Send the conversation's oldest message, unless one is in flight or waits for its retry.
+   * Send the conversation's oldest message, unless one is in flight, or waits for its retry or an upload.
    * @param {string} conversation
    */
   #sendNext(conversation) {
@@ -316,7 +331,9 @@ export class UnsentMessages {
     const active = this.#attempts.get(conversation)?.unsent;
     if (active && queue.includes(active)) return this.#setQueueState(conversation, active.state);
     this.#endAttempt(conversation);
-    if (queue.length > 0) this.#trySend(queue[0]);
+    const [next] = queue;
+    if (next?.uploadTimer && this.#followsUpload(next)) this.#setQueueState(conversation, "waiting");
+    else if (next) this.#trySend(next);
   }
 
   /** @param {string} conversation */
@@ -373,6 +390,7 @@ export class UnsentMessages {
     const unsent = this.#byClientId.get(clientId);
     if (unsent === undefined) return undefined;
     clearTimeout(unsent.overdueTimer);
+    clearTimeout(unsent.uploadTimer);
     this.#byClientId.delete(clientId);
     // Not at once: the caller may be about to remove the next message too.
     queueMicrotask(() => this.#sendNext(unsent.conversation));
@@ -438,7 +456,8 @@ export class UnsentMessages {
    */
   #startOverdueTimer(unsent) {
     if (unsent.isOverdue || unsent.overdueTimer !== undefined) return;
-    unsent.overdueTimer = setTimeout(() => this.#setOverdue(unsent, true), OVERDUE_MS);
+    const delayMs = OVERDUE_MS + (unsent.uploadTimer ? UPLOAD_WAIT_MS : 0);
+    unsent.overdueTimer = setTimeout(() => this.#setOverdue(unsent, true), delayMs);
   }
 
   /**
