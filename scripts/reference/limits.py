@@ -246,7 +246,8 @@ SECTIONS = {
         "CSV file": f"{_size(csv_file.MAX_CSV_BYTES)}, {csv_file.MAX_CSV_ROWS:,} rows and"
         f" {csv_file.MAX_CSV_COLUMNS} columns",
         "search in the help centre": f"{_chars(help_search.MAX_QUERY_CHARS)} and"
-        f" {help_search.MAX_RESULTS} results; it counts as {1 + help_search.SEARCH_COST} requests",
+        f" {help_search.MAX_RESULTS} results; it counts as {1 + help_search.SEARCH_COST} requests."
+        " The pages search the start of a longer text",
         "such searches by meaning": f"{help_search.MODEL_SEARCHES_PER_S} per second on a node;"
         " further ones compare only words",
         "a customer's requests for offered articles": f"{matcher.REQUESTS_PER_MIN} per minute",

@@ -158,8 +158,10 @@ async def test_search_by_words(tmp_path):
         }.items():
             assert await here.slugs(f"q={quote(query)}") == expected
             await here.page(f"/help/shop/en?q={quote(query)}")
+        pasted = "a" * 501
+        assert "at most 500 characters" in await here.page(f"/api/articles?q={pasted}", 400)
+        assert f"#ask={pasted}" in await here.page(f"/help/shop/en?q={pasted}")
         for path in ("/help/shop/en", "/api/articles"):
-            assert "at most 500 characters" in await here.page(f"{path}?q={'a' * 501}", 400)
             await here.page(f"{path}?q=%ff", 400)
 
 

@@ -57,8 +57,8 @@ def test_an_offered_article_solves_the_question(windows, shop, website):
     frame = widget.frame
     widget.launcher.click()
     widget.say(QUESTION)
-    expect(frame.locator("#offer")).to_contain_text("We're closed until")
-    expect(frame.locator("#follow-up")).to_be_hidden()
+    expect(frame.locator("#offer")).to_contain_text(TITLE)
+    expect(frame.locator("#follow-up")).to_contain_text("We're closed until")
     press(frame, TITLE)
     expect(frame.get_by_role("heading", name="How it works")).to_be_visible()
     press(frame, "Yes")
@@ -86,18 +86,24 @@ def test_an_offered_article_solves_the_question(windows, shop, website):
 
 
 def test_the_question_for_an_address_follows_the_offer(windows, shop):
-    page = windows.page(f"{shop.urls[0]}/?site=shop", prepare=lambda page: page.clock.install())
+    page = windows.page(f"{shop.urls[0]}/?site=shop")
     visitor, offer, address = CustomerPage(page), page.locator("#offer"), page.locator("#address")
     visitor.say("Do you ship to Peru?")
     expect(address).to_be_focused()
     expect(offer).to_be_hidden()
     visitor.say(QUESTION)
     expect(offer).to_contain_text(TITLE)
-    expect(address).to_be_hidden()
-    page.clock.fast_forward(20_000)
-    expect(address).to_be_visible()
+    assert address.is_visible()
     is_accessible(page)
+    with page.expect_response("**/articles/offer?*"):
+        page.clock.install()
+        page.reload()
+    expect(offer).to_contain_text(TITLE)
+    expect(address).to_be_visible()
+    page.clock.run_for(2000)
+    expect(address).not_to_be_focused()
     press(page, "None of these")
+    expect(address).to_be_focused()
     with page.expect_response("**/articles/offer?*"):
         page.reload()
     expect(address).to_be_visible()
@@ -131,10 +137,14 @@ def test_a_visitor_finds_an_article_without_writing(windows, shop):
     is_accessible(page)
     press(page, "Back")
     expect(page.get_by_role("button", name=TITLE)).to_be_focused()
-    search.fill("quokka")
+    pasted = "quokka " * 100 + "end"
+    search.clear()
+    with page.expect_response("**/api/articles?*q=quokka*") as searched:
+        page.keyboard.insert_text(pasted)
+    assert searched.value.ok
     expect(page.locator("#help-status")).not_to_be_empty()
     press(page, "Ask us this")
-    expect(field).to_have_value("quokka\nGröße & 1+1")
+    expect(field).to_have_value(f"{pasted}\nGröße & 1+1")
 
     field.fill("")
     press(page, "Send it back?")

@@ -97,3 +97,36 @@ def test_dismissed_rating_prompt_returns_only_after_a_new_message(
     customer.sees("one more thing")
     agent.mark_done(user, "one more thing")
     expect(rating).to_be_visible()
+
+    # A comment that was not saved is sent before her next message, and when she closes the form.
+    line = customer.page.locator("#rating-line")
+
+    def paste(comment: str) -> None:
+        customer.page.locator("#rating-bad").click()
+        line.click()
+        customer.page.keyboard.insert_text(comment)
+
+    def has_arrived(comment: str) -> None:
+        wait_for(customer, 1, lambda: [e for e in agent.received(Key.CASE) if comment in str(e)])
+
+    def write_again(text: str) -> None:
+        customer.say(text)
+        customer.sees(text)
+        agent.mark_done(user, text)
+
+    paste("The zip is broken.")
+    write_again("and the pole")
+    has_arrived("The zip is broken.")
+    expect(customer.box).to_have_value("")
+
+    too_long = "é" * 501
+    paste(too_long)
+    rating.get_by_role("button", name="Close").click()
+    expect(rating).to_contain_text("2 bytes too many")
+    write_again("and the pegs")
+    expect(customer.box).to_have_value(too_long)
+
+    paste("é" * 500)
+    rating.get_by_role("button", name="Close").click()
+    expect(rating).to_be_hidden()
+    has_arrived("é" * 500)

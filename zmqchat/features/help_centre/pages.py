@@ -14,7 +14,7 @@ from tornado.web import Finish
 from zmqchat.errors import ErrorCode
 from zmqchat.features.help_centre import addresses, indexing
 from zmqchat.features.help_centre.centres import HelpCentre, HelpCentres
-from zmqchat.features.help_centre.search import ArticleSearch
+from zmqchat.features.help_centre.search import MAX_QUERY_CHARS, ArticleSearch
 from zmqchat.features.help_centre.view import HelpView
 from zmqchat.web.assets.html_pages import respond_not_found
 from zmqchat.web.assets.localization import Localizer
@@ -150,7 +150,7 @@ class HelpHomeHandler(_HelpHandler):
         view = await self._open(site, language)
         if query := self.get_query_argument("q", ""):
             search = self.services.component(ArticleSearch)
-            found = await search.find(self.request, view.centre.articles, query)
+            found = await search.find(self.request, view.centre.articles, query[:MAX_QUERY_CHARS])
             await self._send_page(view, lambda: view.results(query, found))
         else:
             await self._send_page(view, view.home)

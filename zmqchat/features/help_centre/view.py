@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import datetime
 import functools
+import zoneinfo
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
 from tornado.template import Loader
 
 from zmqchat.config import Config
+from zmqchat.config.site_hours import site_hours
 from zmqchat.features.help_centre import addresses, indexing, theme
 from zmqchat.features.help_centre.centres import HelpCentre
-from zmqchat.features.help_centre.search import MAX_QUERY_CHARS
 from zmqchat.features.replies.article_text import to_html, to_plain
 from zmqchat.features.replies.records import Reply
 from zmqchat.i18n.catalogues import languages
@@ -59,6 +60,7 @@ class HelpView:
         self.site = site = centre.site
         self.language = language
         self.origin = origin
+        self._zone = zoneinfo.ZoneInfo(site_hours(config, site.name).time_zone)
         self._version = version()  # before the texts, which this call may reload
         self.t = _HelpTranslator(language, site.language, custom=config.phrases)
         self.style = theme.site_style(site.look.colour, site.look.theme)
@@ -119,7 +121,7 @@ class HelpView:
         if time is None:
             return ""
         tag = "en-gb" if self.t.language == "en" else self.t.language  # as in e-mails
-        day = datetime.date.fromisoformat(time[:10])
+        day = datetime.datetime.fromisoformat(time).astimezone(self._zone).date()
         return format_date(day, "long", _find_locale(tag) or "en_GB")
 
     def _render(
@@ -139,7 +141,6 @@ class HelpView:
             choices=versions or indexing.home_versions(self.centre),
             language_name=_language_name,
             query=query,
-            max_query_chars=MAX_QUERY_CHARS,
             chat_path=addresses.chat_path(self.site.name, self.language, query),
             **values,
         )

@@ -8,13 +8,10 @@
  */
 
 import { applyFieldDirection } from "../ui/direction.js";
-import { setText } from "../ui/dom.js";
 import { getEnterAction, hasTouchKeyboard, isSendKey, watchEnterAction } from "../ui/enter-key.js";
-import { MAX_MESSAGE_BYTES, byteLength } from "./limits.js";
+import { MAX_MESSAGE_BYTES, byteLength, checkLength } from "./limits.js";
 import { toWellFormed } from "../client/protocol.js";
-import { t, watchLanguage } from "../ui/i18n.js";
-
-const WARNING_FRACTION = 0.9; // show the byte counter above this fraction of the size limit
+import { watchLanguage } from "../ui/i18n.js";
 
 export class Composer {
   /** Lets the desk page block sending, and observe changes to the text and the files. */
@@ -184,12 +181,7 @@ export class Composer {
     this.#updateButton();
     applyFieldDirection(this.#field);
     this.#resize();
-    const remaining = MAX_MESSAGE_BYTES - byteLength(this.text.trimEnd());
-    const isNearLimit = remaining < (1 - WARNING_FRACTION) * MAX_MESSAGE_BYTES;
-    setText(this.#byteCounter, isNearLimit ? formatRemaining(remaining) : "");
-    // The error text is constant, so that it is announced once rather than on every keystroke.
-    const error = remaining < 0 ? t("composer.too_long", { most: MAX_MESSAGE_BYTES }) : "";
-    setText(this.#errorLabel, error);
+    checkLength(this.text.trimEnd(), MAX_MESSAGE_BYTES, this.#byteCounter, this.#errorLabel);
   }
 
   /** @returns {boolean} whether the message was queued */
@@ -206,12 +198,6 @@ export class Composer {
   #updateEnterKeyHint() {
     this.#field.enterKeyHint = getEnterAction() === "send" && !this.letter ? "send" : "enter";
   }
-}
-
-/** @param {number} remaining bytes; negative if over the limit */
-function formatRemaining(remaining) {
-  if (remaining < 0) return t("composer.bytes_over", { count: -remaining });
-  return t("composer.bytes_left", { count: remaining });
 }
 
 /**

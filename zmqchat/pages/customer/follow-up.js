@@ -62,6 +62,7 @@ export class FollowUp {
   #isShown = false;
   #isEditing = false; // whether the customer has opened the form
   #isJustSaved = false;
+  #isFocusDue = false; // the field takes the focus once, but not from offered articles
   #timer = 0;
   /** @type {Resource<ContactStatus, {mayShow: boolean}>} */
   #status = new Resource(
@@ -266,6 +267,11 @@ export class FollowUp {
     this.#options.chat.extraRowsChanged();
   }
 
+  /** The address that later answers go to, or "". */
+  get answerEmail() {
+    return this.#mailWorks && !this.#contact.unsubscribed ? this.#usableEmail : "";
+  }
+
   get #usableEmail() {
     return this.#contact.email === this.#bouncedEmail ? "" : this.#contact.email;
   }
@@ -279,16 +285,17 @@ export class FollowUp {
     const [email, { unsubscribed }] = [this.#usableEmail, this.#contact];
     const hadFocus = this.#root.contains(document.activeElement);
     const isDeclined = Date.now() < Number(browserStorage.get(DECLINED_KEY)) + DECLINED_MS;
-    const isVisible = this.#isShown && (!this.#options.offer.isHolding || this.#form.hasInput);
-    const isFree = isVisible && !contactForm.isOpen; // one question at a time
+    const isFree = this.#isShown && !contactForm.isOpen; // one question at a time
     const lacksAddress = isFree && this.#mayAsk && !email;
     const isAsking = isFree && (this.#isEditing || (lacksAddress && !isDeclined));
     const hasCard = (this.#mailWorks || this.#mayAsk) && email !== "" && !isAsking;
     const isPromised = hasCard && this.#mailWorks && !unsubscribed;
     const isThanked = isPromised && this.#isJustSaved && isFree;
+    // Beside "Not sent yet", promise nothing. Only the question for the address stays.
+    const isStalled = this.#options.chat.unsent.some(({ isOverdue }) => isOverdue);
 
     const texts = this.#isMailOff ? TEXTS_WITHOUT_MAIL : TEXTS_WITH_MAIL;
-    const sentences = this.#needsAnswer ? [availability.describeWait()] : [];
+    const sentences = this.#needsAnswer && !isStalled ? [availability.describeWait()] : [];
     if (email !== this.#contact.email) sentences.push(t("address.bounced", { email: this.#bouncedEmail }));
     if (isAsking || (isPromised && this.#isJustSaved)) sentences.push(t(texts.question));
     else if (!isPromised && isFree) sentences.push(t("address.in_chat"));
@@ -300,8 +307,9 @@ export class FollowUp {
     setText(byId("address-skip", HTMLElement), t(email ? "message.cancel" : "contact.skip"));
     byId("address-card", HTMLElement).classList.toggle("promised", isPromised);
     const parts = {
-      "follow-up": isVisible,
+      "follow-up": this.#isShown && (isAsking || !isStalled),
       "address-card": hasCard,
+      "address-hint": isFree && this.#mailWorks && unsubscribed,
       "address-change": isFree,
       "address-name": isFree && contactForm.lacksName,
       "address-add": lacksAddress && !isAsking,
@@ -310,14 +318,21 @@ export class FollowUp {
     for (const [id, isShown] of Object.entries(parts)) byId(id, HTMLElement).hidden = !isShown;
     if (isAsking && !this.#form.isOpen && !this.#isEditing) this.#startAsking();
     this.#form.toggle(isAsking);
+    if (isAsking && this.#isFocusDue && !this.#options.offer.isOpen) this.#focusSoon();
     if (hadFocus && !isAsking) this.#recoverFocus(isThanked);
   }
 
   #startAsking() {
     const texts = this.#unanswered.filter(({ msg, file }) => msg !== file?.name);
     this.#form.fill(lastAddress(texts.map(({ msg }) => msg).join("\n")));
-    if (this.#isMailOff) return; // the answer arrives in the chat, so the focus stays there
+    this.#isFocusDue = !this.#isMailOff; // otherwise the answer arrives in the chat, so the focus stays there
+  }
+
+  #focusSoon() {
+    this.#isFocusDue = false;
     setTimeout(() => {
+      this.#isFocusDue = this.#options.offer.isOpen;
+      if (this.#isFocusDue) return;
       const { composer } = this.#options.chat;
       const focused = document.activeElement;
       const isIdle = focused?.matches(`#log, ${NEWEST_ROW_SELECTOR}`) || byId("composer", HTMLElement).contains(focused);

@@ -1,12 +1,17 @@
 /**
  * Lets the customer rate a closed conversation with a thumbs up or down and an optional comment.
  * The node stores the rating and sends it to all of the customer's pages.
+ *
+ * A typed comment is sent when the customer leaves the form. If a node can no longer accept it, it
+ * moves to the message field.
  */
 
 import { byId, setText } from "../ui/dom.js";
 import { hasTouchKeyboard } from "../ui/enter-key.js";
-import { KEY } from "../client/protocol.js";
+import { KEY, MAX_COMMENT_BYTES, toWellFormed } from "../client/protocol.js";
+import { checkLength } from "../compose/limits.js";
 import { browserStorage, tabStorage } from "../ui/browser/storage.js";
+import { isPageVisible } from "../ui/browser/visibility.js";
 import { t, watchLanguage } from "../ui/i18n.js";
 
 const DISMISSED_KEY = "zmqchat-rating-closed"; // "yes" until the customer writes again
@@ -40,9 +45,13 @@ export class RatingForm {
     bad: byId("rating-bad", HTMLButtonElement),
   };
   #send;
+  #onReturned;
   /** @type {string | null} */
   #rating = null;
   #savedComment = ""; // the comment stored on the node
+  #sentComment = ""; // the node may store it with masked numbers
+  /** @type {object | null} waits for the comment's confirmation */
+  #heldMessage = null;
   #isCommenting = false; // whether the comment field is open and not yet submitted
   #pendingRating = ""; // the chosen rating, until a node confirms it
   #wasShown = false; // once shown, the form stays visible to display the result
@@ -54,70 +63,102 @@ export class RatingForm {
   /**
    * @param {string} user
    * @param {(event: object) => boolean} send
+   * @param {(comment: string) => void} onReturned gets a comment that can no longer be sent
    */
-  constructor(user, send) {
+  constructor(user, send, onReturned) {
     const unsent = loadUnsent(user);
     this.#restoredRating = unsent?.rating ?? "";
     this.#input.value = unsent?.msg ?? "";
-    this.#input.addEventListener("input", () => this.#storeUnsent());
+    this.#input.addEventListener("input", () => {
+      this.#checkLength();
+      this.#storeUnsent();
+    });
     this.#user = user;
     this.#send = send;
+    this.#onReturned = onReturned;
     for (const [rating, button] of Object.entries(this.#buttons)) {
       button.addEventListener("click", () => {
         // If the comment was edited, this click submits it and closes the comment field.
-        this.#isCommenting = this.#input.value === this.#savedComment;
+        this.#isCommenting = !this.#isEdited || !this.#checkLength();
         this.#sendRating(rating);
       });
     }
     this.#form.addEventListener("submit", (event) => {
       event.preventDefault();
+      if (!this.#checkLength()) return this.#input.focus();
       this.#isCommenting = false;
       if (this.#rating) this.#sendRating(this.#rating);
     });
     byId("text", HTMLElement).addEventListener("focus", () => {
       if (!this.#isCommenting || this.#restoredRating) return;
-      this.#isCommenting = this.#input.value !== this.#savedComment;
+      this.#isCommenting = this.#isEdited;
       this.#render();
     });
     byId("rating-skip", HTMLButtonElement).addEventListener("click", () => {
+      if (this.#rating && !this.#checkLength()) return this.#input.focus();
+      this.#sendComment();
+      this.#restoredRating = "";
       browserStorage.set(DISMISSED_KEY, "yes");
       this.#form.hidden = true;
       this.#storeUnsent();
       if (!hasTouchKeyboard()) byId("text", HTMLTextAreaElement).focus();
     });
+    document.addEventListener("visibilitychange", () => {
+      // `resetRating` empties the storage, which a forgotten comment must not enter again.
+      if (!isPageVisible() && !this.#restoredRating && tabStorage.get(UNSENT_KEY)) this.#sendComment();
+    });
     watchLanguage(() => this.#render());
   }
 
-  /** Handle a reconnect. If no node has confirmed the rating, the next `update` call resends it. */
-  connected() {
+  /**
+   * A message ends the right to rate, and a node may store it before an earlier rating. So an unsent
+   * comment takes its place, and it follows the confirmation, or else with the outbox's retry.
+   * @param {{key?: number}} event
+   * @returns {object} the event to send now
+   */
+  putCommentFirst(event) {
+    if (event.key !== KEY.MESSAGE) return event;
+    const rating = !this.#heldMessage && this.#commentedRating;
+    this.#heldMessage = rating ? event : null;
+    return rating ? this.#startRating(rating) : event;
+  }
+
+  /** Handle a lost connection. If no node has confirmed the rating, the next `update` call resends it. */
+  disconnected() {
     this.#needsResend = true;
+    this.#heldMessage = null;
   }
 
   /** @param {import("../client/protocol.js").RatingState} state */
   update({ mayRate, rating, msg }) {
+    const isUnchanged = rating === this.#rating && msg === this.#savedComment;
     if (mayRate && this.#pendingRating && this.#needsResend) {
-      if (rating === this.#rating && msg === this.#savedComment) return this.#sendRating(this.#pendingRating);
+      if (isUnchanged) return this.#sendRating(this.#pendingRating);
       this.#restoredRating = this.#pendingRating; // another device may have rated since
-    }
+    } else if (mayRate && this.#heldMessage && isUnchanged) return; // the confirmation is still to come
+    if (this.#heldMessage) this.#send(this.#heldMessage);
+    this.#heldMessage = null;
+    const isConfirmed = this.#pendingRating && !this.#restoredRating && rating && this.#input.value === this.#sentComment;
+    if (isConfirmed || (!this.#isEdited && !this.#restoredRating)) this.#input.value = msg;
     this.#pendingRating = "";
     const hasArrived = rating === this.#restoredRating && msg === this.#input.value;
     if (!mayRate || hasArrived) this.#restoredRating = "";
     if (this.#restoredRating) {
       this.#isCommenting = true;
       this.#wasShown = true;
-    } else if (rating === null || this.#input !== document.activeElement) {
-      this.#input.value = msg;
     }
     this.#rating = this.#restoredRating || rating;
     this.#savedComment = msg;
+    if (!mayRate) this.#returnComment();
     this.#wasShown ||= mayRate && rating === null;
-    this.#form.hidden = !mayRate || !this.#wasShown || browserStorage.get(DISMISSED_KEY) !== "";
+    this.#form.hidden = !mayRate || !this.#wasShown || (browserStorage.get(DISMISSED_KEY) !== "" && !this.#restoredRating);
     this.#storeUnsent();
     this.#render();
   }
 
   /** Hide the form because a new customer message reopened the conversation. */
   close() {
+    this.#returnComment();
     this.#pendingRating = "";
     this.#wasShown = false;
     this.#isCommenting = false;
@@ -126,20 +167,51 @@ export class RatingForm {
     this.#form.hidden = true;
   }
 
+  get #isEdited() {
+    return this.#input.value !== this.#savedComment;
+  }
+
+  /** The rating to send with a comment that no node has, unless that is too long. */
+  get #commentedRating() {
+    return this.#isEdited && this.#checkLength() && (this.#pendingRating || this.#rating);
+  }
+
+  #sendComment() {
+    const rating = this.#commentedRating;
+    if (rating) this.#sendRating(rating);
+  }
+
+  #checkLength() {
+    return checkLength(this.#input.value, MAX_COMMENT_BYTES, byId("rating-left", HTMLElement), byId("rating-problem", HTMLElement));
+  }
+
+  #returnComment() {
+    if (this.#isEdited && this.#input.value.trim()) this.#onReturned(this.#input.value);
+    this.#input.value = this.#savedComment;
+  }
+
   /** @param {string} rating */
   #sendRating(rating) {
+    this.#needsResend = !this.#send(this.#startRating(rating));
+  }
+
+  /**
+   * @param {string} rating
+   * @returns {object} the event to send
+   */
+  #startRating(rating) {
+    this.#needsResend = false;
     this.#pendingRating = rating;
     this.#restoredRating = "";
     this.#storeUnsent();
-    this.#needsResend = !this.#send({ key: KEY.RATE, data: { rating, msg: this.#input.value } });
+    this.#sentComment = this.#checkLength() ? this.#input.value : this.#savedComment;
+    return { key: KEY.RATE, data: { rating, msg: toWellFormed(this.#sentComment) } };
   }
 
   #storeUnsent() {
     const msg = this.#input.value;
-    const isEdited = this.#isCommenting && msg !== this.#savedComment;
-    const rating = this.#pendingRating || this.#restoredRating || (isEdited && this.#rating);
-    const isUnsent = rating && !this.#form.hidden;
-    tabStorage.set(UNSENT_KEY, isUnsent ? JSON.stringify({ user: this.#user, rating, msg }) : "");
+    const rating = this.#pendingRating || this.#restoredRating || (this.#isEdited && this.#rating);
+    tabStorage.set(UNSENT_KEY, rating ? JSON.stringify({ user: this.#user, rating, msg }) : "");
   }
 
   #render() {
@@ -152,6 +224,7 @@ export class RatingForm {
     this.#input.placeholder = t(this.#rating === "bad" ? "rating.comment_bad" : "rating.comment");
     this.#input.setAttribute("aria-label", this.#input.placeholder);
     this.#toggleComment(this.#rating !== null && this.#isCommenting);
+    this.#checkLength();
   }
 
   /** What appears with the words, and does not take the focus. */

@@ -114,6 +114,9 @@ async def test_a_confirmed_rating_reaches_the_webhook_and_the_figures(rating_sho
         data_of(await rate(shop, token))
         figures = await shop.call("/api/ratings", who="root")
         assert (figures["good"], figures["bad"]) == (1, 0)
+        assert (await shop.store.read(cases.find_rating, shop.customer)).msg == "Late"
+        data_of(await rate(shop, token, msg="Here now"))
+        assert (await shop.store.read(cases.find_rating, shop.customer)).msg == "Here now"
 
 
 async def test_the_token_names_nobody_and_signs_nobody_in(rating_shop):

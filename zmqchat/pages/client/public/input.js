@@ -1,7 +1,7 @@
 /** Validates the arguments of the public calls. */
 
 import { newClientId } from "../client-id.js";
-import { toWellFormed } from "../protocol.js";
+import { MAX_COMMENT_BYTES, toWellFormed } from "../protocol.js";
 import { ClientError } from "./errors.js";
 import { requireApis } from "./runtime.js";
 
@@ -28,7 +28,6 @@ import { requireApis } from "./runtime.js";
 
 // The protocol's limits. A node closes the socket for a much larger message, instead of refusing it.
 const MAX_MESSAGE_BYTES = 65_536;
-const MAX_COMMENT_BYTES = 1000;
 const MAX_PAGE_LENGTH = 1000;
 const MAX_TEAM_LENGTH = 64;
 

@@ -1,13 +1,11 @@
 /** The ways from the chat to help articles, and from the help centre to the chat's field. */
 
 import { isPageVisible } from "../../ui/browser/visibility.js";
-import { byId, setText, truncate } from "../../ui/dom.js";
+import { byId, setText } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { closePreferencesMenu } from "../../ui/preferences-menu.js";
 import { HelpDialog } from "./help-dialog.js";
 import { ArticleRequests } from "./requests.js";
-
-const MAX_ASKED_CHARS = 500;
 
 export class Articles {
   #composer;
@@ -56,7 +54,7 @@ export class Articles {
     const text = new URLSearchParams(location.hash.slice(1)).get("ask");
     if (text === null) return;
     history.replaceState(history.state, "", location.pathname + location.search);
-    this.#fill(truncate(text.trim(), MAX_ASKED_CHARS));
+    this.#fill(text.trim());
   }
 
   onCustomerMessage() {

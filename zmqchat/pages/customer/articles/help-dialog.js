@@ -13,11 +13,12 @@ import { renderFormatted } from "../../chat/formatting/render.js";
 import { describeError } from "../../net/failures.js";
 import { showLoadState } from "../../net/load-state.js";
 import { Resource } from "../../net/resource.js";
-import { byId, make, setText } from "../../ui/dom.js";
+import { byId, make, setText, truncate } from "../../ui/dom.js";
 import { t } from "../../ui/i18n.js";
 import { watchFinishedText } from "../../ui/ime.js";
 
 const SEARCH_DELAY_MS = 500;
+const MAX_QUERY_CHARS = 500; // "Ask us this" still takes the complete text
 
 export class HelpDialog {
   element = byId("help", HTMLDialogElement);
@@ -103,7 +104,7 @@ export class HelpDialog {
   #search() {
     const verdicts = { no: () => this.#ask() };
     this.#showView(this.#form);
-    this.#load(() => this.#requests.search(this.#query.value.trim()), (articles) => {
+    this.#load(() => this.#requests.search(truncate(this.#query.value.trim(), MAX_QUERY_CHARS)), (articles) => {
       const choices = toChoices(articles, (slug) => this.openArticle(slug, verdicts));
       this.#results.show(choices, t("help.title"));
       if (articles.length === 0) setText(this.#status, t("help.nothing"));

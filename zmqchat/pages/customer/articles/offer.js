@@ -1,5 +1,5 @@
 /**
- * The automatic message that offers articles while no agent is available. It precedes the question
+ * The automatic message that offers articles while no agent is available. It stands above the question
  * for an address, and is no answer: the customer waits until they say that an article helped.
  */
 
@@ -12,13 +12,9 @@ import { t } from "../../ui/i18n.js";
 import { toChoices } from "./help-dialog.js";
 
 const BOT_DELAY_MS = 500; // a bot may answer first
-const LOADING_HOLD_MS = 3000;
-const READING_HOLD_MS = 20_000;
 const FINISHED_KEY = "zmqchat-offer-finished"; // the start of the wait that gets no more offers
 
 export class ArticleOffer {
-  /** Whether the question for an address must wait. */
-  isHolding = false;
   #root = byId("offer", HTMLElement);
   #buttons = new ButtonGroup("rows");
   #options;
@@ -30,7 +26,6 @@ export class ArticleOffer {
   #helpful = [];
   #questionsKey = ""; // identifies the unanswered messages and their texts
   #requestedKey = "";
-  #holdTimer = 0;
   #loadTimer = 0;
 
   /**
@@ -47,9 +42,11 @@ export class ArticleOffer {
     this.#root.append(this.#buttons.element);
     announceChanges(this.#buttons.element);
     byId("log", HTMLElement).append(this.#root);
-    options.dialog.element.addEventListener("close", () => {
-      if (this.isHolding) this.#hold(this.#offer ? READING_HOLD_MS : LOADING_HOLD_MS);
-    });
+  }
+
+  /** Whether the customer has articles to choose from. */
+  get isOpen() {
+    return this.#offer !== null;
   }
 
   /** Call this before each render of the conversation. */
@@ -60,11 +57,9 @@ export class ArticleOffer {
     const answerIndex = messages.map(({ sender }) => sender === user).lastIndexOf(false);
     const key = messages.slice(answerIndex + 1).map(({ seq, msg }) => `${seq} ${msg}`).join("\n");
     if (key !== this.#questionsKey) {
-      const isFirst = this.#questionsKey === "" || this.#thanks === "offer.solved";
       [this.#questionsKey, this.#thanks] = [key, null];
       clearTimeout(this.#loadTimer);
-      if (!key || !availability.isAway) [this.#offer, this.isHolding] = [null, false];
-      else if (isFirst) this.#hold(LOADING_HOLD_MS);
+      if (!key || !availability.isAway) this.#offer = null;
     }
     if (key && key !== this.#requestedKey && availability.isAway) {
       this.#requestedKey = key;
@@ -77,23 +72,9 @@ export class ArticleOffer {
   async #load(key) {
     const offer = await this.#options.requests.offer().catch(rethrowUnexpected);
     if (key !== this.#questionsKey) return;
-    const hadOffer = this.#offer !== null;
     const isDue = offer && offer.articles.length > 0 && offer.waitingSince !== tabStorage.get(FINISHED_KEY);
     this.#offer = isDue ? offer : null;
-    if (!isDue) this.isHolding = false;
-    else if (!hadOffer) this.#hold(READING_HOLD_MS);
     this.#options.chat.extraRowsChanged();
-  }
-
-  /** @param {number} durationMs */
-  #hold(durationMs) {
-    const { chat, dialog } = this.#options;
-    this.isHolding = true;
-    clearTimeout(this.#holdTimer);
-    this.#holdTimer = setTimeout(() => {
-      if (!dialog.element.open) this.isHolding = false;
-      chat.extraRowsChanged();
-    }, durationMs);
   }
 
   /**
@@ -107,7 +88,6 @@ export class ArticleOffer {
       this.#thanks = needsAnswer ? "offer.still_waiting" : "offer.solved";
       this.#helpful = offer.articles.filter((article) => article.slug === slug);
       this.#finish(offer);
-      if (!needsAnswer) this.#hold(LOADING_HOLD_MS); // until `onHelped` has withdrawn the question
       onHelped();
     };
     dialog.openArticle(slug, { yes, no: () => this.#finish(offer) });
@@ -116,19 +96,17 @@ export class ArticleOffer {
   /** @param {import("./requests.js").Offer} offer */
   #finish({ waitingSince }) {
     tabStorage.set(FINISHED_KEY, waitingSince ?? "");
-    [this.#offer, this.isHolding] = [null, false];
+    this.#offer = null;
     this.#options.chat.extraRowsChanged();
   }
 
   #render() {
-    const [offer, { availability, dialog }] = [this.#offer, this.#options];
+    const [offer, { dialog }] = [this.#offer, this.#options];
     const choices = offer ? toChoices(offer.articles, (slug) => this.#open(offer, slug)) : [];
     if (offer) choices.push({ label: t("offer.none"), isQuiet: true, onPress: () => this.#finish(offer) });
     else if (this.#thanks) choices.push(...toChoices(this.#helpful, (slug) => dialog.openArticle(slug, null)));
     this.#buttons.show(choices, t("help.title"));
     this.#root.hidden = !offer && !this.#thanks;
-    const wait = offer && this.isHolding && availability.isAway ? availability.describeWait() : "";
-    const text = `${wait} ${t(this.#thanks ?? "offer.question")}`.trim();
-    setText(byId("offer-text", HTMLElement), this.#root.hidden ? "" : text);
+    setText(byId("offer-text", HTMLElement), this.#root.hidden ? "" : t(this.#thanks ?? "offer.question"));
   }
 }

@@ -37,7 +37,10 @@ class MailRatingHandler(AuthHandler):
         accounts_only=True,
     )
     async def post(self) -> None:
-        """It is `forbidden` if the conversation is open again, or has a later answer."""
+        """It is `forbidden` if the conversation is open again, or has a later answer.
+
+        An empty `msg` keeps the comment of the rating that is replaced.
+        """
         body, services = self.parse_body(MailRating), self.services
         rate = validate_rate(Rate(body.rating, body.msg))
         customer, seq = await self._find_answer(body)
