@@ -37,7 +37,7 @@ OTHER_TIMES = {
     "decides about access, or about an erasure": """
         user.link_expires_at scoped_token.expires_at device.expires_at sign_out.at
         sso_nonce.expires_at sso_session.confirmed_at erasure.erased_at
-        user.link_access_ended_at""",
+        user.link_access_ended_at user.forgotten_at""",
     "limited where it is read": "factor.locked_until import_run.renewed_at",
     "decides about a deletion, which a lower time would bring forward": """
         user.changed_at customer_details.changed_at customer_record.changed_at letter.updated_at
