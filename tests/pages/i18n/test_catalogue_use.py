@@ -38,7 +38,7 @@ TECHNICAL = {
     "(pointer: fine) and (min-width: 641px)",
     "(max-width: 640px) and (pointer: coarse)",
     *("button, a", "button:enabled, a", "${Math.max(end, MARGIN_PX)}px"),
-    ".app-header a",
+    *(".app-header a", "#text, .edit-dialog textarea", ":scope > :not(bdo, font)"),
     ":is(input, button):not([hidden])",
     "label, input, button",
     "strong, button",

@@ -19,7 +19,7 @@ const TAKES_OTHERS = FILE_TYPES.includes(OTHER);
 const HEIC = "image/heic";
 const OFFICE = "application/vnd.openxmlformats-officedocument";
 const OPEN_DOCUMENT = "application/vnd.oasis.opendocument";
-const TEXT_EXTENSIONS = "txt log md json jsonl har yaml yml toml ini conf sql diff patch xml";
+const TEXT_EXTENSIONS = "txt,log,md,json,jsonl,har,yaml,yml,toml,ini,conf,sql,diff,patch,xml";
 
 /** If the browser reports one of these types, accept the file and let the node detect its type. */
 const SNIFFED_TYPES = /^($|application\/octet-stream$|image\/(?!svg))/;
@@ -37,7 +37,7 @@ const MEDIA_TYPES = Object.freeze({
   heif: HEIC,
   hif: HEIC,
   pdf: "application/pdf",
-  ...Object.fromEntries(TEXT_EXTENSIONS.split(" ").map((extension) => [extension, "text/plain"])),
+  ...Object.fromEntries(TEXT_EXTENSIONS.split(",").map((extension) => [extension, "text/plain"])),
   csv: "text/csv",
   vcf: "text/vcard",
   ics: "text/calendar",
