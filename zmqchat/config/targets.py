@@ -1,6 +1,7 @@
 """The deadline of a waiting conversation: the start of its wait plus a target, in opening hours.
 
-Deadlines are never stored, so a change of the hours or targets applies to every wait at once.
+Deadlines are never stored, so a change of the hours or targets applies to every running wait at
+once. `zmqchat.store.settings.past_rules` keeps the earlier values for the waits that have ended.
 """
 
 from __future__ import annotations
@@ -37,7 +38,7 @@ class DeadlineRules:
             TargetKind.MESSENGER: targets.messenger_s * 1000,
             TargetKind.EMAIL: targets.email_s * 1000,
         }
-        # Everything that the deadlines depend on.
+        # Everything that the deadlines depend on; `past_rules` must store all of it.
         site_schedules = sorted((site.name, site.hours) for site in config.auth.sites)
         self.inputs = (targets, config.support.hours, site_schedules)
 

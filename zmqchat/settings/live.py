@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 from collections.abc import Callable
 
 from zmqchat.config import Config, Webhook
 from zmqchat.config.cards import CardId
+from zmqchat.config.targets import DeadlineRules
+from zmqchat.errors import StoreUnavailable
 from zmqchat.settings import rotation
 from zmqchat.settings.mail_accounts import MailAccount
 from zmqchat.settings.merging import MergedSettings, SettingsSources
@@ -18,7 +21,7 @@ from zmqchat.store.database import Store
 from zmqchat.store.db.dialects.base import Database
 from zmqchat.store.db.read_order import Urgency, reading_as
 from zmqchat.store.db.records import AccountRecord
-from zmqchat.store.settings import stored_settings
+from zmqchat.store.settings import past_rules, stored_settings
 from zmqchat.store.settings.stored_settings import StoredSettings
 from zmqchat.tasks import PeriodicTask
 
@@ -45,12 +48,14 @@ class LiveSettings:
         self._staff = StaffCache()
         self._callbacks: list[Callable[[], object]] = []
         self._reload_lock = asyncio.Lock()  # an older read must not replace a newer one
+        self._record_lock = asyncio.Lock()  # separate, since connecting agents wait for the other
+        self._recorded_rules: object = None
         self._started_reads = 0
         self._applied_read = 0  # the number of the last read that succeeded
         self._teams_in_use: frozenset[str] = frozenset()
         self.merged = MergedSettings(sources, self._stored)
         self.teams = TeamDirectory()
-        self.reload_task = PeriodicTask(RELOAD_JOB, self.reload, lambda: POLL_INTERVAL_S)
+        self.reload_task = PeriodicTask(RELOAD_JOB, self.refresh, lambda: POLL_INTERVAL_S)
 
     @property
     def config(self) -> Config:
@@ -94,7 +99,17 @@ class LiveSettings:
     async def propagate_change(self) -> None:
         """Apply a committed change on this node, and notify the other nodes."""
         self._announce()
+        await self.refresh()
+
+    async def refresh(self) -> None:
+        """Reload, and record new targets and opening hours for the statistics."""
         await self.reload()
+        async with self._record_lock:
+            inputs = DeadlineRules(self.config).inputs
+            if inputs != self._recorded_rules:
+                with contextlib.suppress(StoreUnavailable):  # the next poll tries again
+                    await self._store.write(past_rules.record, self.config)
+                    self._recorded_rules = inputs
 
     async def store_refresh_token(self, account: MailAccount, token: str) -> None:
         """Store a rotated token. Nodes load it with their next poll, without `on_change`."""

@@ -22,6 +22,14 @@ class ShopSettingTable(Table):
         indexes = ((("section", "item"), True),)
 
 
+class PastRulesTable(Table):
+    """One version of the targets and opening hours; see `store.settings.past_rules`."""
+
+    id = peewee.BigAutoField()
+    since = peewee.BigIntegerField()  # it applies to waits that ended after this time
+    value = no_names(peewee.TextField())  # JSON
+
+
 class SecretTable(Table):
     """A secret setting. Stored separately, so that no export reads it by accident."""
 

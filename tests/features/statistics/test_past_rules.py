@@ -1,0 +1,53 @@
+"""A new target or new opening hours change no earlier figure, however they arrive."""
+
+import asyncio
+import datetime
+
+import pytest
+
+from tests.settings.admin import admin_node
+from tests.store.stores import TempSqlite, draft, store_draft
+from zmqchat.config.sections.desk import AnswerTargets, DeskConfig
+
+MINUTE_MS = 60_000
+
+
+async def answer_after_ten_minutes(admin, db, customer):
+    await store_draft(admin.store, draft(customer, "Where is my tent?"))
+    await store_draft(admin.store, draft(customer, "On its way.", agent="anna"))
+    ((last,),) = db.run("SELECT MAX(id) FROM ended_wait")
+    statement = f"UPDATE ended_wait SET since = ended_at - {10 * MINUTE_MS} WHERE id = {last}"
+    await asyncio.to_thread(db.run, statement)
+
+
+async def figures(admin):
+    total = (await admin.call("/api/numbers/overview"))["total"]
+    return total["withinTarget"], total["answers"], total["usualWaitMs"] // MINUTE_MS
+
+
+@pytest.mark.long
+async def test_new_values_apply_only_to_later_answers(tmp_path):
+    db, today = TempSqlite(tmp_path), datetime.datetime.now(datetime.UTC).date()
+    days_off = f"{today - datetime.timedelta(1)}..{today + datetime.timedelta(1)}"
+    async with admin_node(tmp_path) as admin:
+        await answer_after_ten_minutes(admin, db, "u1")
+        assert await figures(admin) == (0, 1, 10)
+        await admin.change("desk/-", {"targets.chat_s": 900})
+        assert await figures(admin) == (0, 1, 10)
+        await answer_after_ten_minutes(admin, db, "u2")
+        assert await figures(admin) == (1, 2, 10)
+
+    desk = DeskConfig(targets=AnswerTargets(chat_s=60))
+    async with admin_node(tmp_path, desk=desk) as admin:
+        assert await figures(admin) == (1, 2, 10)
+        await answer_after_ten_minutes(admin, db, "u3")
+        assert await figures(admin) == (1, 3, 10)
+
+        hours = {f"hours.{day}": "0:00-24:00" for day in ("weekdays", "sat", "sun")}
+        await admin.change("support/-", hours | {"hours.closed": [days_off]})
+        assert await figures(admin) == (1, 3, 10)
+        for customer in "u4", "u5", "u6", "u7":
+            await answer_after_ten_minutes(admin, db, customer)
+        assert await figures(admin) == (5, 7, 0)
+        await admin.change("support/-", {"hours.closed": []})
+        assert await figures(admin) == (5, 7, 0)
